@@ -166,6 +166,9 @@ class SYNCLINE_EXPORT LeafEdit {
 
   bool failed() const { return error_.has_value(); }
   const std::optional<Error>& error() const { return error_; }
+  bool has_written(const Dot& dot) const {
+    return dot.actor == self_ && !written_.empty() && dot.counter >= written_.front().dot.counter;
+  }
   LeafMap take_delta() { return std::move(delta_); }
   // Undoes everything that was written.
   void undo();

@@ -1,5 +1,8 @@
 #include "crdt/document/calls.h"
 
+#include <algorithm>
+
+#include "crdt/counter_logic.h"
 #include "crdt/document/editor.h"
 #include "crdt/document/json_scalars.h"
 #include "crdt/document/rendering.h"
@@ -124,9 +127,14 @@ void Writing::edit_struct(std::string_view stored, std::string_view before, std:
       const Result<std::string> again = reread(json);
       return again && *again == after;
     };
-    if (const auto edited =
-            editor.parse(with_struct_edit(sink_, base->root(), was->root(), is->root(), reads_as_after)))
-      editor.put(steps, edited->root(), base->root());
+    const auto stages = with_struct_edit(sink_, base->root(), was->root(), is->root(), reads_as_after);
+    std::optional<JsonTree> last;
+    for (const std::string& json : stages) {
+      auto edited = editor.parse(json);
+      if (!edited) return;
+      editor.put(steps, edited->root(), (last ? *last : *base).root());
+      last = std::move(edited);
+    }
   });
 }
 
@@ -201,6 +209,18 @@ std::string Writing::make_counter() const {
   std::string path = Place().path();
   edit("count in", [&path](Editor& editor, Steps steps) { path = editor.convert(steps, Form::counter); });
   return path;
+}
+
+void Writing::declare_counter() const {
+  const std::string content = make_counter();
+  if (sink_.failed() || sink_.is_seed()) return;
+  const Place place = Place::at(content);
+  const auto is_written = [this](const counter::Part& part) {
+    return sink_.has_written({part.owner, part.share.live});
+  };
+  if (std::ranges::any_of(counter::scan_parts(sink_, Type::pn_counter, place), is_written) &&
+      counter_total(sink_, Type::pn_counter, place).total == 0)
+    counter_reset(sink_, Type::pn_counter, place);
 }
 
 Error error_at(std::string_view operation, Place document, std::string_view pointer, const Error& error) {

@@ -1,6 +1,7 @@
 #include "crdt/document/creating.h"
 
 #include <algorithm>
+#include <optional>
 #include <vector>
 
 #include "crdt/counter_logic.h"
@@ -34,21 +35,35 @@ std::string marker_for(Form form, std::uint64_t number) {
   return marker;
 }
 
-// No peer can replace a write of the running change, and an agreed keyspace has no concurrent edits.
-bool may_be_shared(const Sink& sink, const Spot& spot) {
-  return !sink.is_seed() && sink.can_append() && spot.write().counter != pending_counter;
+// The write that a container replaces. An absent place has none.
+struct Replaced {
+  Dot write;
+  std::string_view bytes;
+};
+
+// A seed keeps its fresh ids, and an agreed keyspace has no concurrent edits.
+bool shares_ids(const Sink& sink) { return !sink.is_seed() && sink.can_append(); }
+
+// Returns nothing if no peer can make the same container, because the running change wrote its base. An empty
+// base is a default, which stands for an absent place.
+std::optional<Replaced> shared_origin(const Sink& sink, const Spot& spot) {
+  if (!shares_ids(sink)) return std::nullopt;
+  const std::string_view held = spot.held().bytes;
+  if (sink.has_written(spot.write()) && (held == "0" || held == R"("")")) return Replaced();
+  if (spot.write().counter == pending_counter) return std::nullopt;
+  return Replaced{spot.write(), held};
 }
 
 // Returns the marker that each replica makes for this state of the place. A counter gets a branch of its own.
-std::string derived_marker(const Sink& sink, const Spot& spot, Form form) {
+std::string derived_marker(const Sink& sink, const Replaced& origin, Form form) {
   const auto append_id = [](std::string& marker, std::uint64_t number, std::size_t bytes) {
     for (; bytes-- > 0; number /= 255) marker.push_back(static_cast<char>(1 + number % 255));
   };
   const std::uint64_t replaced =
-      mixed(mixed(static_cast<std::uint64_t>(form), spot.write().actor.view()), spot.held().bytes);
+      mixed(mixed(static_cast<std::uint64_t>(form), origin.write.actor.view()), origin.bytes);
   const std::size_t own_bytes = form == Form::counter ? branch_id_bytes : 0;
   std::string marker{static_cast<char>(form), derived_id_mark};
-  append_id(marker, sequence::stir(replaced, spot.write().counter), content_id_bytes - 1 - own_bytes);
+  append_id(marker, sequence::stir(replaced, origin.write.counter), content_id_bytes - 1 - own_bytes);
   const ActorId self = sink.self();
   append_id(marker,
             sequence::stir(sequence::stir(mixed(replaced, self.view()), sink.hlc()), sink.next_counter()),
@@ -115,9 +130,11 @@ class Creator {
   }
 
   // Returns the payload of the register for a value. A marker is built in `buffer`.
-  std::string_view payload_for(Form form, const JsonNode& json, std::string& buffer) const {
+  std::string_view payload_for(Form form, const JsonNode& json, bool is_absent, std::string& buffer) const {
     if (form == Form::value) return json.text();
     if (form == Form::object) return buffer.assign(1, static_cast<char>(form));
+    if (is_absent && form == Form::array && json.children().empty() && shares_ids(sink_))
+      return buffer = derived_marker(sink_, {}, form);
     return buffer = marker_for(form, fresh_number(sink_, json.text()));
   }
 
@@ -168,7 +185,7 @@ class Creator {
 
   void add_place(Form form, const JsonNode& json) {
     std::string marker;
-    const std::string_view payload = payload_for(form, json, marker);
+    const std::string_view payload = payload_for(form, json, true, marker);
     sink_.put(path_, hlc_, payload);
     fill(form, payload, json);
   }
@@ -225,7 +242,7 @@ void overwrite_within(Sink& sink, const Spot& spot, const JsonNode& json, std::u
   Creator creator(sink, spot.path(), spot.depth(), json, budget);
   const Form form = creator.form_for(json, spot.path().size(), spot.depth(), spot.is_element());
   std::string marker;
-  write_register(sink, spot, creator.payload_for(form, json, marker));
+  write_register(sink, spot, creator.payload_for(form, json, spot.form() == Form::absent, marker));
   creator.fill(form, marker, json);
 }
 
@@ -252,9 +269,10 @@ void overwrite_whole(Sink& sink, const Spot& spot, const JsonNode& json) {
 
 std::string convert_spot(Sink& sink, const Spot& spot, Form form, const JsonNode* base) {
   if (!check_depth(sink, spot.depth())) return Place().path();
-  const bool is_shared = may_be_shared(sink, spot);
+  const std::optional<Replaced> origin = shared_origin(sink, spot);
+  const bool is_shared = origin.has_value();
   const std::string marker = is_shared
-                                 ? derived_marker(sink, spot, form)
+                                 ? derived_marker(sink, *origin, form)
                                  : marker_for(form, fresh_number(sink, base != nullptr ? base->text() : ""));
   replace_register(sink, spot, marker, form);
   std::string content = spot.path();
@@ -273,8 +291,9 @@ std::string convert_spot(Sink& sink, const Spot& spot, Form form, const JsonNode
 }
 
 bool begin_array_at(Sink& sink, const Spot& spot) {
-  if (!may_be_shared(sink, spot) || spot.depth() + 2 > place_depth_max) return false;
-  replace_register(sink, spot, derived_marker(sink, spot, Form::array), Form::array);
+  const std::optional<Replaced> origin = shared_origin(sink, spot);
+  if (!origin || spot.depth() + 2 > place_depth_max) return false;
+  replace_register(sink, spot, derived_marker(sink, *origin, Form::array), Form::array);
   return true;
 }
 

@@ -57,6 +57,8 @@ class SYNCLINE_EXPORT Sink : public Source {
   virtual std::uint64_t hlc() const = 0;
   virtual std::chrono::milliseconds drift_max() const = 0;
   virtual std::uint64_t next_counter() const = 0;
+  // Returns whether the running change has made this live dot of a register or a counter.
+  virtual bool has_written(const Dot& dot) const { return dot.counter == pending_counter; }
   // Returns false in an agreed keyspace, which can't hold texts and lists.
   virtual bool can_append() const = 0;
   virtual std::string& key_buffer() = 0;
@@ -140,6 +142,10 @@ class SinkOf final : public Sink {
     return Hlc::default_drift_max;
   }
   std::uint64_t next_counter() const override { return access_.next_counter(); }
+  bool has_written(const Dot& dot) const override {
+    if constexpr (requires { access_.has_written(dot); }) return access_.has_written(dot);
+    return Sink::has_written(dot);
+  }
   bool can_append() const override {
     if constexpr (requires { access_.can_append(); }) return access_.can_append();
     return true;

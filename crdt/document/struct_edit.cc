@@ -157,19 +157,30 @@ class StructEdit {
       json_ += stored->text();
     } else if (after.is_object() && has_kind(stored)) {
       write_object(stored, before, after);
-    } else if (after.is_object() && stored == nullptr && has_kind(before) &&
-               new_objects_ == NewObjects::changes) {
-      has_partial_object_ = true;
+    } else if (after.is_object() && stored == nullptr && has_kind(before)) {
+      has_new_object_ = true;
       write_object(nullptr, before, after);
     } else if (after.is_array() && has_kind(stored) && has_kind(before) && !is_unchanged(before, *stored)) {
       write_array(stored->children(), before->children(), after.children());
     } else {
+      if (stored == nullptr && after.is_array() && has_kind(before) && before->children().empty())
+        new_arrays_.emplace_back(json_.size(), after.text().size());
       json_ += after.text();
     }
   }
 
-  std::string take() { return std::move(json_); }
-  bool has_partial_object() const { return has_partial_object_; }
+  const std::string& json() const { return json_; }
+  bool has_new_object() const { return has_new_object_; }
+  std::vector<std::string> stages() const {
+    if (new_arrays_.empty()) return {json_};
+    std::string emptied;
+    std::size_t copied = 0;
+    for (const auto& [at, size] : new_arrays_) {
+      emptied.append(json_, copied, at - copied).append("[]");
+      copied = at + size;
+    }
+    return {emptied.append(json_, copied), json_};
+  }
 
  private:
   static bool is_unchanged(const JsonNode* before, const JsonNode& after) {
@@ -180,6 +191,7 @@ class StructEdit {
     const auto known = [before](std::string_view name) {
       return before != nullptr ? before->member(name) : nullptr;
     };
+    const bool is_whole = stored == nullptr && new_objects_ == NewObjects::whole;
     json_ += '{';
     for (const JsonNode& member : stored != nullptr ? stored->children() : Nodes()) {
       if (known(member.name()) != nullptr || after.member(member.name()) != nullptr) continue;
@@ -189,7 +201,7 @@ class StructEdit {
     for (const JsonNode& member : after.children()) {
       const JsonNode* const was = stored != nullptr ? stored->member(member.name()) : nullptr;
       // A default that is written could beat what a peer writes there on purpose.
-      if (was == nullptr && is_unchanged(known(member.name()), member)) continue;
+      if (was == nullptr && !is_whole && is_unchanged(known(member.name()), member)) continue;
       begin_member(member.name());
       write(was, known(member.name()), member);
     }
@@ -223,21 +235,22 @@ class StructEdit {
 
   const Sink& sink_;
   NewObjects new_objects_;
-  bool has_partial_object_ = false;
+  bool has_new_object_ = false;
   std::string json_;
+  std::vector<std::pair<std::size_t, std::size_t>> new_arrays_;  // Their places and sizes in `json_`.
 };
 
 }  // namespace
 
-std::string with_struct_edit(const Sink& sink, const JsonNode& stored, const JsonNode& before,
-                             const JsonNode& after,
-                             const std::function<bool(std::string_view)>& reads_as_after) {
+std::vector<std::string> with_struct_edit(const Sink& sink, const JsonNode& stored, const JsonNode& before,
+                                          const JsonNode& after,
+                                          const std::function<bool(std::string_view)>& reads_as_after) {
   StructEdit lean(sink, StructEdit::NewObjects::changes);
   lean.write(&stored, &before, after);
-  if (std::string json = lean.take(); !lean.has_partial_object() || reads_as_after(json)) return json;
+  if (!lean.has_new_object() || reads_as_after(lean.json())) return lean.stages();
   StructEdit whole(sink, StructEdit::NewObjects::whole);
   whole.write(&stored, &before, after);
-  return whole.take();
+  return whole.stages();
 }
 
 }  // namespace syncline::document

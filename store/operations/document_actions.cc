@@ -36,7 +36,7 @@ class DocumentEditor {
     writer_.text().mark(mark.span.range, mark.span.attribute, mark.span.value, mark.expand);
   }
 
-  void operator()(const MakeCounter& /*make*/) { writer_.counter(); }
+  void operator()(const MakeCounter& /*make*/) { writer_.declare_counter(); }
   void operator()(const Add& add) { writer_.counter().add(add.by); }
 
   template <class Other>

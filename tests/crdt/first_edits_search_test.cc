@@ -13,12 +13,15 @@ namespace syncline {
 namespace {
 
 enum class Container { array, counter, text };
-// Release 0.3 gives each container a fresh id, as a change without a time still does.
+// With defaults, there is no record at first. An edit creates it with an empty container, two levels deep.
+enum class Beginning { base, defaults };
+// Release 0.3 gives each container a fresh id, and 0.4 each default. A change without a time still does.
 enum class OlderPeer { none, held_to_its_rule, held_to_ours };
 
 class FirstEditSearch {
  public:
-  FirstEditSearch(Container container, OlderPeer older) : container_(container), older_(older) {}
+  FirstEditSearch(Container container, OlderPeer older, Beginning beginning = Beginning::base)
+      : container_(container), older_(older), has_defaults_(beginning == Beginning::defaults) {}
 
   // Returns the first history that breaks a rule, or an empty text.
   std::string run(std::size_t copies, unsigned steps) {
@@ -26,6 +29,7 @@ class FirstEditSearch {
     LeafEdit edit(first, actor(9), 1);
     writer(edit).put("{}");
     if (container_ != Container::array) writer(edit).at("/k").put(base());
+    if (has_defaults_) first = LeafMap();
     expand({std::vector<Copy>(copies, {first}), {}, ""}, steps);
     return broken_;
   }
@@ -51,15 +55,25 @@ class FirstEditSearch {
   static Document::Writer<LeafEdit> writer(LeafEdit& edit) {
     return Document::Writer<LeafEdit>(WriteHome<LeafEdit>(edit, {}));
   }
-  static std::string read(const LeafMap& leaves) {
-    return Document::View<AloneHome>(AloneHome(leaves, Place().path())).at("/k").json().value_or("");
+  const char* pointer() const { return has_defaults_ ? "/o/k" : "/k"; }
+  std::string read(const LeafMap& leaves) const {
+    return Document::View<AloneHome>(AloneHome(leaves, Place().path())).at(pointer()).json().value_or("");
   }
   std::string base() const {
     return container_ == Container::array ? R"(["X"])" : container_ == Container::text ? R"("XY")" : "1024";
   }
 
+  void put_default(LeafEdit& edit) const {
+    constexpr const char* empty[] = {"[]", "0", R"("")"};
+    writer(edit).put(std::string(R"({"o":{"k":)") + empty[static_cast<int>(container_)] + "}}");
+    if (container_ == Container::counter) writer(edit).at(pointer()).declare_counter();
+    if (container_ == Container::text) writer(edit).at(pointer()).text();
+  }
+  void erase(LeafEdit& edit) const { writer(edit).at(has_defaults_ ? "" : "/k").erase(); }
+
   void edit_place(LeafEdit& edit, std::size_t number) const {
-    auto place = writer(edit).at("/k");
+    auto place = writer(edit).at(pointer());
+    if (has_defaults_ && !place.exists()) put_default(edit);
     const std::string letter(1, static_cast<char>('a' + number));
     if (container_ == Container::array) return place.push_back('"' + letter + '"');
     if (container_ == Container::counter) return void(place.counter().add(std::int64_t{1} << number));
@@ -94,10 +108,10 @@ class FirstEditSearch {
       };
       take("edits", is_older && older_ == OlderPeer::held_to_its_rule ? Kind::older_conversion : Kind::edit,
            [&](LeafEdit& edit, Copy&) { edit_place(edit, world.writes.size()); });
-      take("erases", Kind::reset, [](LeafEdit& edit, Copy&) { writer(edit).at("/k").erase(); });
+      take("erases", Kind::reset, [this](LeafEdit& edit, Copy&) { erase(edit); });
       take("puts", Kind::reset, [this](LeafEdit& edit, Copy&) {
-        writer(edit).at("/k").erase();
-        writer(edit).at("/k").put(base());
+        erase(edit);
+        has_defaults_ ? put_default(edit) : writer(edit).at("/k").put(base());
       });
       take("collects", std::nullopt, [&mine](LeafEdit& edit, Copy&) { collect(edit, mine.leaves); });
       for (std::size_t other = 0; other < world.copies.size(); ++other)
@@ -124,7 +138,7 @@ class FirstEditSearch {
     }
     for (std::size_t at = 0; at < writes.size(); ++at)
       if ((writes[at].seen & resets) == resets) current |= edits & (1U << at);
-    if (bases > 1 || (bases == 0 && resets == 0 && container_ != Container::array))
+    if (bases > 1 || (bases == 0 && resets == 0 && !has_defaults_ && container_ != Container::array))
       return "no single base: " + json;
     if ((shown & replaced) != 0) return "a replaced edit returned: " + json;
     const bool is_calm = ((edits & ~current) | older) == (((edits & ~current) | older) & replaced);
@@ -133,14 +147,16 @@ class FirstEditSearch {
 
   Container container_;
   OlderPeer older_;
+  bool has_defaults_;
   std::string broken_;
   std::size_t states_ = 0;
 };
 
 class FirstEdits : public testing::TestWithParam<Container> {
  protected:
-  static void expect_rules(OlderPeer older, std::size_t copies, unsigned steps) {
-    FirstEditSearch search(GetParam(), older);
+  static void expect_rules(OlderPeer older, std::size_t copies, unsigned steps,
+                           Beginning beginning = Beginning::base) {
+    FirstEditSearch search(GetParam(), older, beginning);
     EXPECT_EQ(search.run(copies, steps), "");
     EXPECT_GT(search.states(), 500U);
     std::cout << copies << " copies, " << steps << " steps: " << search.states() << " states\n";
@@ -156,9 +172,56 @@ TEST_P(FirstEdits, AnOlderWriterDoublesNothing) {
   expect_rules(OlderPeer::held_to_its_rule, 2, depth(5, 6, 8));
 }
 
+TEST_P(FirstEdits, DefaultsMergeAlsoInRecreatedRecords) {
+  expect_rules(OlderPeer::none, 2, depth(5, 7, 8), Beginning::defaults);
+  expect_rules(OlderPeer::none, 3, depth(4, 5, 7), Beginning::defaults);
+  expect_rules(OlderPeer::held_to_its_rule, 2, depth(5, 6, 8), Beginning::defaults);
+  EXPECT_NE(FirstEditSearch(GetParam(), OlderPeer::held_to_ours, Beginning::defaults).run(2, 3), "");
+}
+
 TEST_P(FirstEdits, FreshIdsLoseAnEdit) {
   EXPECT_NE(FirstEditSearch(GetParam(), OlderPeer::held_to_ours).run(2, 3).find("an edit was lost"),
             std::string::npos);
+}
+
+// Returns what two replicas read after each has made the same call.
+std::string after_both(std::string_view start, const std::function<void(LeafEdit&)>& call) {
+  LeafMap first;
+  LeafEdit begin(first, actor(9), 1);
+  Document::Writer<LeafEdit> record(WriteHome<LeafEdit>(begin, {}));
+  record.put(start);
+  if (record.at("/votes").exists()) record.at("/votes").counter();
+  LeafMap merged;
+  for (const int number : {1, 2}) {
+    LeafMap copy = first;
+    LeafEdit edit(copy, actor(static_cast<std::uint8_t>(number)), 2);
+    call(edit);
+    merged.merge(copy);
+  }
+  return Document::View<AloneHome>(AloneHome(merged, Place().path())).json().value_or("");
+}
+
+TEST(DefaultsMerge, TwoResetsGiveZeroAndTwoSubtractionsBothCount) {
+  for (const bool declares : {true, false}) {
+    const auto to_zero = [declares](LeafEdit& edit) {
+      Document::Writer<LeafEdit> record(WriteHome<LeafEdit>(edit, {}));
+      record.put(R"({"votes":0})");
+      if (declares) record.at("/votes").declare_counter();
+    };
+    EXPECT_EQ(after_both(R"({"votes":2})", to_zero), declares ? R"({"votes":0})" : R"({"votes":-2})");
+  }
+}
+
+TEST(DefaultsMerge, EditsOfAStructFillTheSameAbsentArrays) {
+  const auto append = [](LeafEdit& edit) {
+    document::SinkOf sink(edit);
+    document::Writing(sink, {}, "", "")
+        .edit_struct(R"({"l":[{"n":1}]})", R"({"l":[{"n":1,"t":[]}],"o":{"t":[]},"t":[]})",
+                     R"({"l":[{"n":1,"t":[7]}],"o":{"t":[7]},"t":[7],"xy":[1,2]})",
+                     [](std::string_view json) -> Result<std::string> { return std::string(json); });
+  };
+  EXPECT_EQ(after_both(R"({"l":[{"n":1}]})", append),
+            R"({"l":[{"n":1,"t":[7,7]}],"o":{"t":[7,7]},"t":[7,7],"xy":[1,2]})");
 }
 
 INSTANTIATE_TEST_SUITE_P(DocumentSearch, FirstEdits,

@@ -150,13 +150,6 @@ class Editor:
         found = _native.sl_doc_peek_pinned(self._update, self._key, pointer)
         return self._origin.decode(*found) if found[0] else None
 
-    def create(self, pointer: str, content: Encoded) -> Stored:
-        """Fills an absent place. An empty array merges with one that a peer's first insertion creates."""
-        if content.json != b"[]":
-            return self.set(pointer, content)
-        self.erase(self.insert(pointer, 0, Encoded(b"null", [])).pointer)
-        return self._finish(pointer, content)
-
     def set(self, pointer: str, content: Encoded, base: bytes = b"") -> Stored:
         if content.json[0] in b"[{":
             self._complete_removals(pointer)

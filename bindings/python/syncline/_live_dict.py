@@ -42,7 +42,7 @@ class LiveDict(View, DictEdits):
             def write(editor: Editor) -> tuple[Stored, Any]:
                 self._require_object(editor, [name])
                 found = editor.read(pointer)
-                return (found, None) if found else (editor.create(pointer, content), default)
+                return (found, None) if found else (editor.set(pointer, content), default)
 
             self._show_member(name, *self._edit(write))
         return self[name]
