@@ -158,6 +158,8 @@ syncline_library(store UMBRELLA
     commit/reservations.h
     commit/scrubbed_file.cc
     commit/scrubbed_file.h
+    commit/told_store.cc
+    commit/told_store.h
     commit/update_tokens.cc
     commit/update_tokens.h
     delivery/delivery_json.cc
@@ -165,6 +167,8 @@ syncline_library(store UMBRELLA
     delivery/only_here.h
     delivery/setting_aside.cc
     delivery/setting_aside.h
+    delivery/work_mover.cc
+    delivery/work_mover.h
     dependents/callback_gate.h
     dependents/dependent.cc
     dependents/dependent.h
@@ -281,8 +285,6 @@ syncline_library(store UMBRELLA
     grants/grant_request.cc
     grants/grant_request.h
     grants/replica_grants.h
-    grants/told_store.cc
-    grants/told_store.h
     health/stall_watch.cc
     health/stall_watch.h
     journal/journal.cc

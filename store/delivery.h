@@ -14,7 +14,7 @@
 
 namespace syncline {
 
-// The work that waited in a keyspace when the device started over there, or dropped it.
+// Work that the rules forbid, or that waited in a keyspace when the device started over there or dropped it.
 struct SetAside {
   std::uint64_t id = 0;  // 1, 2, 3... A store never uses an id again.
   std::string keyspace;
@@ -24,8 +24,16 @@ struct SetAside {
   std::string rule{};  // With `forbidden`, a sentence that names the key, the place and the rule.
   // The references of the files that no hub had. Attachments::file() reads them until the item is dismissed.
   std::vector<std::string> files{};
+  bool restorable = false;  // Replica::restore() can repeat the changes. Otherwise there are only the values.
+  bool uncertain = false;   // Some changes may have left the device, and may take effect by themselves.
+  bool arrived = false;     // All changes that had left have taken effect. A restore skips them.
 
   friend bool operator==(const SetAside&, const SetAside&) = default;
+};
+
+struct RestoreOptions {
+  bool skip_forbidden = false;     // Restores the allowed keys, and leaves the others in the item.
+  bool even_if_uncertain = false;  // Accepts that a change counts twice if it arrives after all.
 };
 
 // Return a JSON object, or an array of them.

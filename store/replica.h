@@ -203,10 +203,16 @@ class SYNCLINE_EXPORT Replica {
   // Calls `notify` when a keyspace is opened or its state of delivery has changed. A slow watcher gets only
   // the newest state of each keyspace. Calls run like those of Keyspace::watch().
   [[nodiscard]] Subscription watch_deliveries(std::function<void(const Delivery&)> notify);
-  // Returns the work that start_over() and drop_keyspace() have set aside, oldest first. It stays until
+  // Returns the work that was set aside, oldest first. It stays until restore() or
   // dismiss(), also in backups and after purge(), and no peer gets it. The list is full at
   // EngineOptions::log_unsent_bytes_max, but an empty one takes an item of any size. Fails like a read.
   Result<std::vector<SetAside>> set_aside();
+  // Repeats the changes of an item as if they had arrived late, so newer edits win. Removes the item in the
+  // same commit, and waits for the disk. On error, nothing changes. Fails like dismiss(), and with
+  // - `denied` if the access or a rule forbids the result;
+  // - `no_peer` until the keyspace has loaded all that the changes build on;
+  // - `aborted` if the item is uncertain, and `unsupported` if it isn't restorable.
+  Result<void> restore(std::uint64_t id, RestoreOptions options = {});
   // Removes an item from set_aside(), and waits for the disk. Fails with `invalid_argument` if there is no
   // such item, and otherwise like update().
   Result<void> dismiss(std::uint64_t id);
@@ -390,9 +396,18 @@ class SYNCLINE_EXPORT Replica {
   // Notes that a hub has turned this device away before a link began, and that trying again won't help. All
   // keyspaces then show Obstacle::no_access until a hub lets the device in. Has no effect while one does.
   void note_denied();
+  // While this is set, keyspaces without another obstacle show Obstacle::needs_login.
+  void set_needs_login(bool needs_login);
+  // Returns what became of the own change with this dot. Only a device with
+  // EngineOptions::stores_pending follows the changes that were moved or set aside.
+  ChangeFate fate_of(std::string_view keyspace, const Dot& dot) const;
+  // Sets aside what a front hadn't saved when it had to start over. `values` is its only_here(). Fails like
+  // start_over().
+  Result<void> keep_unsaved(std::string_view keyspace, std::string values);
   // Notes that this replica is a hub; see Engine::declare_hub(). Call it before write_as().
   void declare_hub();
   // Writes under actors with this prefix from now on; see Engine::write_as(). Call it before connect().
+  // The file of a device keeps the prefix, for what the next run writes before this call.
   Result<void> write_as(const ActorPrefix& prefix, std::vector<ActorPrefix> former = {});
   // Sets the name that edit records give as their writer: the name from which the prefix of write_as() comes.
   // The store keeps it. Has no effect without ReplicaOptions::judged. A Node calls it by itself.

@@ -124,6 +124,7 @@ syncline_library(sync
     link/strangers.cc
     link/strangers.h
     link/version_questions.h
+    names/derived_id.h
     names/doubts.cc
     names/expiry_marks.h
     names/holding.cc
@@ -144,6 +145,8 @@ syncline_library(sync
     own/fingerprints.cc
     own/fingerprints.h
     own/front_links.h
+    own/held_changes.cc
+    own/held_changes.h
     own/lent_actors.cc
     own/lent_actors.h
     own/offered_changes.cc
@@ -181,6 +184,8 @@ syncline_library(sync
     parts/open_sessions.h
     parts/own_actors.cc
     parts/own_actors.h
+    parts/refused_changes.cc
+    parts/refused_changes.h
     pass/actor_ids.h
     pass/digest_pass.cc
     pass/dot_bits.h
@@ -213,6 +218,20 @@ syncline_library(sync
     pass/staged_pass.h
     pass/stamps_ahead.cc
     pass/stamps_ahead.h
+    refused/aside_work.cc
+    refused/aside_work.h
+    refused/change_trail.cc
+    refused/change_trail.h
+    refused/hub_copy.cc
+    refused/hub_copy.h
+    refused/net_effect.cc
+    refused/net_effect.h
+    refused/refused_move.cc
+    refused/refused_move.h
+    refused/triage.cc
+    refused/triage.h
+    refused/waiting_changes.cc
+    refused/waiting_changes.h
     roles/acknowledgements.cc
     roles/chunk_reader.h
     roles/chunk_runs.cc
@@ -227,6 +246,8 @@ syncline_library(sync
     roles/own_pass.h
     roles/own_work_gate.cc
     roles/own_work_gate.h
+    roles/own_work_judge.cc
+    roles/own_work_judge.h
     roles/pass_needs.cc
     roles/pass_needs.h
     roles/pass_receiver.cc

@@ -29,6 +29,7 @@ enum class Obstacle : std::uint8_t {
   forbidden,         // The hub's write rules forbid a change.
   needs_judged,      // The hub judges the keyspace, and the device lacks it in ReplicaOptions::judged.
   store_stopped,     // The device's own store takes no writes, so nothing arrives. No message has this one.
+  needs_login,       // The device needs a new token, now or soon. This doesn't change Delivery::state.
 };
 
 // Returns the name of the value, such as "read_only".
@@ -71,6 +72,9 @@ struct Delivery {
 
 // Returns the name of the value, such as "loading".
 SYNCLINE_EXPORT std::string_view to_string(Delivery::State state);
+
+// What became of one change of a device.
+enum class ChangeFate : std::uint8_t { unknown, waiting, delivered, set_aside };
 
 // A device has changes in a keyspace that this hub doesn't take.
 struct RefusedWork {

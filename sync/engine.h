@@ -59,6 +59,7 @@ class KnownGrants;
 class HeldKeyspaces;
 class KeyspaceState;
 class LeafListener;
+class RefusedChanges;
 class ToldFacts;
 class WatchedLeaves;
 class Seed;
@@ -148,7 +149,9 @@ struct Notice {
     joined [[deprecated("never reported: watchers get the events of a pass"), maybe_unused]],
     founded_twice,  // A peer follows another order of an agreed keyspace; see Replica::rejoin().
     evicted,        // The keyspace was deleted or the user was removed, so this replica dropped its copy.
-    started_over,   // The user may only read now, so this device set its waiting work aside.
+    started_over,   // The user may only read now, or a copy moved the waiting work. It was set aside.
+    work_moved,     // Allowed changes have passed a forbidden one. The others were set aside.
+    work_arrived,   // Changes that were set aside have come back from a hub.
   };
   Kind kind;
   std::string keyspace;
@@ -297,6 +300,9 @@ class SYNCLINE_EXPORT Engine {
   // The keyspaces in `kept`, which is sorted, keep the actors that they have.
   Result<void> write_as(const ActorPrefix& prefix, Time now, std::vector<ActorPrefix> former = {},
                         const std::vector<std::string>& kept = {});
+  // Put a device's prefix into told(), and take it from there. Until write_as(), new actors have that prefix.
+  void keep_name();
+  void restore_name();
   // Notes that this replica is a hub. Otherwise, a replica with a name counts as a device, which may have to
   // push each of its changes. Call it before write_as().
   void declare_hub();
@@ -488,6 +494,8 @@ class SYNCLINE_EXPORT Engine {
 
   // Returns what computes the states of delivery. For store/.
   DeliveryTracker& delivery_desk();
+  // Returns what moves and restores the work of a device. For store/.
+  RefusedChanges& refused_changes();
   // Return what this replica knows about grants, and all that it stores of what hubs have said. For store/.
   KnownGrants& grants();
   ToldFacts& told();

@@ -59,6 +59,9 @@ struct KeyspaceRecord {
   // Further merged leaves, if PassStaging::takes_packed_leaves(). Their keys ascend, and are above those of
   // all other merged leaves. Each key and each value follows its size as a varint.
   std::string merged_packed{};
+
+  // Waiting changes leave after this record. It must survive a power failure, even if others needn't.
+  bool must_sync = false;
 };
 
 // Marks an update as done, so that a retry doesn't apply it again: see Keyspace::update(). Only the replica
@@ -146,6 +149,9 @@ struct Head {
   // unless some keyspace has `self`.
   bool notices_copies = false;
 };
+
+// Returns whether the store has written the keyspace as a device with a name, or with a hub.
+SYNCLINE_EXPORT bool is_written_as_device(const KeyspaceHead& keyspace);
 
 // Adds a record to a head. Leaves KeyspaceHead::self unchanged, because only a store can prove that it is
 // valid.

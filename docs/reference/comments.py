@@ -35,7 +35,8 @@ HIDDEN = {
     "crdt/standalone.h": "state",
     "store/keyspace.h": "ask",
     "store/reader.h": "Reader for_each_live scan scan_from step_back index",
-    "store/replica.h": """addresses_max addresses keep_addresses note_denied borrow hand_in poll_event
+    "store/replica.h": """addresses_max addresses keep_addresses note_denied set_needs_login fate_of
+        keep_unsaved borrow hand_in poll_event
         lend choose_feed take_arrivals is_refused take_file_bytes owes_grant_answer refuses send_addresses
         send_group lists_revision peer_prefixes peer_lists send_presence peer_copy""",
     "store/update.h": "Update leaves",

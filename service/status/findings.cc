@@ -171,7 +171,12 @@ Finding explain(const Notice& notice) {
     case evicted:
       return finding(LogLevel::info, "A keyspace was deleted or its user removed, so this copy is gone", "");
     case started_over:
-      return finding(LogLevel::info, "The user may now only read, so the keyspace started over", "");
+      return finding(LogLevel::info, "The keyspace started over, and its waiting work was set aside", "");
+    case work_moved:
+      return finding(LogLevel::info, "Waiting work has passed a forbidden change",
+                     "See what was left behind: syncline set-aside.");
+    case work_arrived:
+      return finding(LogLevel::info, "Changes that were set aside have arrived", "");
     case early_dropped:
       break;
   }

@@ -40,6 +40,8 @@ std::string advice_for_refusal(Obstacle obstacle, Reading reading) {
                  "Upgrade the device, and open its replica with the keyspace's prefix in the option "
                  "judged.") +
              start_over;
+    case Obstacle::needs_login:
+      return "Put a new token into the file that the device's --token names.";
     case Obstacle::no_access:
       return grant + drop;
     case Obstacle::not_held:

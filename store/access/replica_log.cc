@@ -29,6 +29,8 @@ LogLevel level_of(Notice::Kind kind) {
     case Notice::Kind::access_changed:
     case Notice::Kind::evicted:
     case Notice::Kind::started_over:
+    case Notice::Kind::work_moved:
+    case Notice::Kind::work_arrived:
     case Notice::Kind::joined:
       break;
   }
@@ -70,7 +72,11 @@ const char* text_of(Notice::Kind kind) {
     case Notice::Kind::evicted:
       return "dropped a keyspace that was deleted, or from which the user was removed";
     case Notice::Kind::started_over:
-      return "started over in a keyspace that the user may now only read";
+      return "started over in a keyspace whose waiting work can't be delivered";
+    case Notice::Kind::work_moved:
+      return "moved waiting work past a forbidden change";
+    case Notice::Kind::work_arrived:
+      return "changes that were set aside have arrived";
     case Notice::Kind::early_dropped:
       break;
   }

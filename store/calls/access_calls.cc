@@ -15,6 +15,8 @@ Result<void> Replica::write_as(const ActorPrefix& prefix, std::vector<ActorPrefi
   if (auto logs = turn->committer.need_logs(*access); !logs) return turn.fail(logs.error());
   const auto moved = access->engine().write_as(prefix, access->now(), std::move(former),
                                                votes_to_keep(*access, turn->agreements));
+  if (turn->file.store() != nullptr) access->engine().keep_name();
+  turn->evictions.save(*access);
   const auto stored = turn->committer.commit(std::move(*access), Need::durable).stored;
   return turn.finish(moved ? stored : moved);
 }

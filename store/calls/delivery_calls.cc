@@ -7,6 +7,7 @@
 #include "store/async/promise.h"
 #include "store/calls/replica_state.h"
 #include "sync/delivery/delivery_tracker.h"
+#include "sync/parts/refused_changes.h"
 
 namespace syncline {
 namespace {
@@ -96,6 +97,19 @@ void Replica::note_denied() {
   turn.finish();
 }
 
+void Replica::set_needs_login(bool needs_login) {
+  CallTurn turn(state_);
+  if (const auto access = turn.access()) access->engine().delivery_desk().set_needs_login(needs_login);
+  turn.finish();
+}
+
+ChangeFate Replica::fate_of(std::string_view keyspace, const Dot& dot) const {
+  auto lock = state_->gate.lock();
+  const auto access = lock.access();
+  if (!access) return ChangeFate::unknown;
+  return access->engine().refused_changes().fate_of(keyspace, access->engine().find_keyspace(keyspace), dot);
+}
+
 std::vector<RefusedWork> Replica::refused_work() const {
   auto lock = state_->gate.lock();
   const auto access = lock.access();
@@ -119,6 +133,23 @@ Result<std::vector<SetAside>> Replica::set_aside() {
   auto access = turn.access();
   if (!access) return turn.fail(access.error());
   return turn.finish(turn->aside.read(access->engine()));
+}
+
+Result<void> Replica::restore(std::uint64_t id, RestoreOptions options) {
+  if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
+  CallTurn turn(state_);
+  auto access = turn->committer.await_idle(turn.lock());
+  if (!access) return turn.fail(access.error());
+  Result<void> restored = turn->mover.restore(std::move(*access), id, options);
+  turn->evictions.note_room();
+  return turn.finish(std::move(restored));
+}
+
+Result<void> Replica::keep_unsaved(std::string_view keyspace, std::string values) {
+  CallTurn turn(state_);
+  auto access = turn->committer.await_idle(turn.lock());
+  if (!access) return turn.fail(access.error());
+  return turn.finish(turn->mover.keep_unsaved(std::move(*access), keyspace, std::move(values)));
 }
 
 Result<void> Replica::dismiss(std::uint64_t id) {

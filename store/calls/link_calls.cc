@@ -133,6 +133,7 @@ Result<bool> Replica::Link::Impl::receive(std::string_view bytes, bool may_put_o
   Result<bool> stored = turn->committer.after_receiving(std::move(access), arrival);
   if (stored && !handled) link->error = handled.error();
   turn->evictions.tend(turn.lock());
+  turn->mover.tend(turn.lock());
   if (turn.is_open()) turn->quorums.handle_frames(turn.open_access(), link);
   // Answering a tick puts off the own one, so run() may never be due on this side of an idle link.
   if (has_tick && turn.is_open()) turn->chores.collect_in_time(turn.open_access());
@@ -186,6 +187,7 @@ void Replica::Link::run() {
         turn->notifier.waits().note_news();
     }
     turn->evictions.tend(turn.lock());
+    turn->mover.tend(turn.lock());
   }
   turn.finish();
 }

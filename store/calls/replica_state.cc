@@ -58,6 +58,7 @@ Result<void> ReplicaState::open(ReplicaOptions& options, Head head) {
   access.engine().edit_desk().set_prefixes(judged);
   agreements.open(access);
   evictions.restore(access);
+  access.engine().restore_name();
   return {};
 }
 

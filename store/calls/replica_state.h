@@ -18,7 +18,7 @@
 #include "store/chores/chores.h"
 #include "store/commit/agreements.h"
 #include "store/commit/committer.h"
-#include "store/delivery/setting_aside.h"
+#include "store/delivery/work_mover.h"
 #include "store/dropping/drops.h"
 #include "store/grants/evictions.h"
 #include "store/keyspaces/rights_giver.h"
@@ -72,6 +72,7 @@ struct ReplicaState final : private CommitListener, public std::enable_shared_fr
   FileConnector files;
   Drops drops;
   SettingAside setting_aside;
+  WorkMover mover{aside, setting_aside, committer, keyspaces, notifier, files, links, log};
   Evictions evictions{setting_aside, committer, keyspaces, links, log};
   CloseWatch before_close{log};
   std::weak_ptr<GrantAuthority> grant_authority;  // Empty unless this is a hub with grants.

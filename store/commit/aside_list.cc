@@ -22,6 +22,11 @@ constexpr std::string_view cause_field = "cause";
 constexpr std::string_view rule_field = "rule";
 constexpr std::string_view file_field = "file";  // Followed by 0, 1...
 constexpr std::string_view bytes_field = "bytes";
+constexpr std::string_view work_bytes_field = "work";
+constexpr std::string_view work_field = "work/";  // These two are followed by the numbers of their pieces.
+constexpr std::string_view left_field = "left/";
+
+using AsideEntry = AsideList::Entry;
 
 std::uint64_t count_in(const std::optional<Value>& value) {
   return value && value->integer() != nullptr ? static_cast<std::uint64_t>(*value->integer()) : 0;
@@ -33,7 +38,7 @@ std::string blob_in(const std::optional<Value>& value) {
 
 struct AsideIndex {
   std::uint64_t last_id = 0;
-  std::map<std::uint64_t, std::uint64_t> bytes;  // Of the values, by id.
+  std::map<std::uint64_t, std::uint64_t> bytes;  // Of the values and the work, by id.
 };
 
 Result<AsideIndex> read_aside_index(Engine& engine) {
@@ -43,29 +48,58 @@ Result<AsideIndex> read_aside_index(Engine& engine) {
   Reader reader(engine, *list);
   index.last_id = count_in(reader.reg(last_id_key).value());
   for (const Value& id : reader.set(ids_key).elements())
-    index.bytes[count_in(id)] = count_in(reader.map(std::to_string(count_in(id))).find(bytes_field));
+    for (const std::string_view field : {bytes_field, work_bytes_field})
+      index.bytes[count_in(id)] += count_in(reader.map(std::to_string(count_in(id))).find(field));
   if (reader.error()) return tl::unexpected(*reader.error());
   return index;
 }
 
-Result<SetAside> read_aside_item(Engine& engine, std::uint64_t id, std::uint64_t bytes) {
+bool has_arrived(Engine& engine, std::string_view name, const Version& left) {
+  const KeyspaceState* const keyspace = engine.find_keyspace(name);
+  return !left.empty() && keyspace != nullptr && engine.version(*keyspace).includes(left);
+}
+
+void judge_aside_item(Engine& engine, AsideEntry& entry) {
+  SetAside& item = entry.item;
+  item.arrived = has_arrived(engine, item.keyspace, entry.left);
+  item.uncertain = entry.left.empty() ? !item.restorable : !item.arrived;
+}
+
+Error no_item_error(std::uint64_t id) {
+  return {Errc::invalid_argument, fmt::format("no work with the id {} is set aside", id)};
+}
+
+Result<AsideEntry> read_aside_item(Engine& engine, std::uint64_t id, bool with_work) {
   Reader reader(engine, *engine.find_keyspace(aside_keyspace));
   const auto fields = reader.map(std::to_string(id));
-  SetAside item;
+  const auto joined = [&fields](std::string_view name) {
+    std::string bytes;
+    for (std::size_t number = 0; const auto piece = fields.find(fmt::format("{}{}", name, number)); ++number)
+      bytes += blob_in(piece);
+    return bytes;
+  };
+  AsideEntry entry;
+  SetAside& item = entry.item;
   item.id = id;
   item.keyspace = blob_in(fields.find(keyspace_field));
   item.time = std::chrono::milliseconds(static_cast<std::int64_t>(count_in(fields.find(time_field))));
   item.obstacle = obstacle_from(count_in(fields.find(cause_field)));
   item.rule = blob_in(fields.find(rule_field));
-  for (std::size_t number = 0; const auto piece = fields.find(std::to_string(number)); ++number)
-    item.values += blob_in(piece);
+  item.values = joined("");
+  const std::uint64_t work_bytes = count_in(fields.find(work_bytes_field));
+  const auto left = Version::from_bytes(joined(left_field));
+  entry.left = left.value_or(Version());
+  if (with_work) entry.work = joined(work_field);
+  item.restorable = left && work_bytes > 0 && (!with_work || entry.work.size() == work_bytes);
+  const std::uint64_t bytes = count_in(fields.find(bytes_field));
   while (const auto file = fields.find(fmt::format("{}{}", file_field, item.files.size())))
     item.files.push_back(blob_in(file));
   if (reader.error()) return tl::unexpected(*reader.error());
   if (bytes == 0 || item.values.size() != bytes)
     return failure(Errc::damaged,
                    fmt::format("item {} of the work that was set aside is incomplete: dismiss it", id));
-  return item;
+  judge_aside_item(engine, entry);
+  return entry;
 }
 
 // No peer needs the log, which would keep a second copy of the values.
@@ -81,16 +115,22 @@ Result<void> change_aside_list(Engine& engine, absl::FunctionRef<void(Update&)> 
 }
 
 // Makes a change for each piece, because an item may exceed the limits of one. The last change lists it.
-Result<void> write_aside_item(Engine& engine, const SetAside& item) {
+Result<void> write_aside_item(Engine& engine, const AsideEntry& entry) {
+  const SetAside& item = entry.item;
   const std::string key = std::to_string(item.id);
   const std::size_t room = std::min(engine.options().value_bytes_max, engine.options().change_bytes_max);
   const std::size_t piece_bytes = std::clamp<std::size_t>(room / 2, 1, 32 * 1024);
   Result<void> done = change_aside_list(engine, [&](Update& tx) { tx.map(key).clear(); });
-  for (std::size_t at = 0; done && at < item.values.size(); at += piece_bytes) {
-    done = change_aside_list(engine, [&](Update& tx) {
-      tx.map(key).set(std::to_string(at / piece_bytes), Blob{item.values.substr(at, piece_bytes)});
-    });
-  }
+  const auto write_pieces = [&](std::string_view name, const std::string& bytes) {
+    for (std::size_t at = 0; done && at < bytes.size(); at += piece_bytes) {
+      done = change_aside_list(engine, [&](Update& tx) {
+        tx.map(key).set(fmt::format("{}{}", name, at / piece_bytes), Blob{bytes.substr(at, piece_bytes)});
+      });
+    }
+  };
+  write_pieces("", item.values);
+  write_pieces(work_field, entry.work);
+  write_pieces(left_field, entry.left.to_bytes());
   for (std::size_t i = 0; done && i < item.files.size(); ++i) {
     done = change_aside_list(engine, [&](Update& tx) {
       tx.map(key).set(fmt::format("{}{}", file_field, i), Blob{item.files[i]});
@@ -103,8 +143,9 @@ Result<void> write_aside_item(Engine& engine, const SetAside& item) {
     tx.map(key).set(cause_field, std::int64_t{number_of(item.obstacle)});
     if (!item.rule.empty()) tx.map(key).set(rule_field, Blob{item.rule.substr(0, piece_bytes)});
     tx.map(key).set(bytes_field, item.values.size());
+    tx.map(key).set(work_bytes_field, entry.work.size());
     tx.set(ids_key).insert(item.id);
-    tx.reg(last_id_key).set(item.id);
+    tx.reg(last_id_key).set(std::max(item.id, count_in(tx.reg(last_id_key).value())));
   });
 }
 
@@ -114,20 +155,43 @@ Result<std::vector<SetAside>> AsideList::read(Engine& engine) {
   const auto index = read_aside_index(engine);
   if (!index) return tl::unexpected(index.error());
   std::vector<SetAside> items;
+  awaited_.clear();
   for (const auto& [id, bytes] : index->bytes) {
-    auto item = read_aside_item(engine, id, bytes);
-    if (!item) return tl::unexpected(item.error());
-    items.push_back(std::move(*item));
+    auto entry = read_aside_item(engine, id, false);
+    if (!entry) return tl::unexpected(entry.error());
+    if (entry->item.uncertain && !entry->left.empty())
+      awaited_.emplace_back(entry->item.keyspace, entry->left);
+    items.push_back(std::move(entry->item));
   }
-  for (const SetAside& item : unsaved_)
-    if (item.id > index->last_id) items.push_back(item);
+  for (const Entry& entry : unsaved_)
+    if (entry.item.id > index->last_id) items.push_back(entry.item);
   return items;
 }
 
-Result<std::uint64_t> AsideList::add(Engine& engine, SetAside item) {
+Result<AsideEntry> AsideList::find(Engine& engine, std::uint64_t id) {
   const auto index = redo(engine).and_then([&] { return read_aside_index(engine); });
   if (!index) return tl::unexpected(index.error());
-  std::uint64_t total = item.values.size();
+  return index->bytes.contains(id) ? read_aside_item(engine, id, true) : tl::unexpected(no_item_error(id));
+}
+
+std::vector<std::string> AsideList::take_arrivals(Engine& engine) {
+  std::vector<std::string> keyspaces;
+  std::erase_if(awaited_, [&](const auto& each) {
+    if (!has_arrived(engine, each.first, each.second)) return false;
+    keyspaces.push_back(each.first);
+    return true;
+  });
+  return keyspaces;
+}
+
+Result<void> AsideList::replace(Engine& engine, const Entry& entry) {
+  return write_aside_item(engine, entry);
+}
+
+Result<std::uint64_t> AsideList::add(Engine& engine, Entry entry, OnFailure on_failure) {
+  const auto index = redo(engine).and_then([&] { return read_aside_index(engine); });
+  if (!index) return tl::unexpected(index.error());
+  std::uint64_t total = entry.item.values.size() + entry.work.size();
   for (const auto& [id, bytes] : index->bytes) total += bytes;
   if (const std::size_t limit = engine.options().log_unsent_bytes_max;
       total > limit && !index->bytes.empty()) {
@@ -136,9 +200,11 @@ Result<std::uint64_t> AsideList::add(Engine& engine, SetAside item) {
                                "{}: dismiss some of it first",
                                total, limit));
   }
-  item.id = index->last_id + 1;
-  if (const auto written = write_aside_item(engine, item); !written) return tl::unexpected(written.error());
-  unsaved_.push_back(std::move(item));
+  entry.item.id = index->last_id + 1;
+  entry.item.restorable = !entry.work.empty();
+  judge_aside_item(engine, entry);
+  if (const auto written = write_aside_item(engine, entry); !written) return tl::unexpected(written.error());
+  if (on_failure == OnFailure::repeated) unsaved_.push_back(std::move(entry));
   note_commit(engine);  // A replica in memory makes none.
   return index->last_id + 1;
 }
@@ -146,13 +212,12 @@ Result<std::uint64_t> AsideList::add(Engine& engine, SetAside item) {
 Result<void> AsideList::remove(Engine& engine, std::uint64_t id) {
   const auto index = redo(engine).and_then([&] { return read_aside_index(engine); });
   if (!index) return tl::unexpected(index.error());
-  if (!index->bytes.contains(id))
-    return failure(Errc::invalid_argument, fmt::format("no work with the id {} is set aside", id));
+  if (!index->bytes.contains(id)) return tl::unexpected(no_item_error(id));
   Result<void> done = change_aside_list(engine, [id](Update& tx) {
     tx.set(ids_key).erase(id);
     tx.map(std::to_string(id)).clear();
   });
-  if (done) std::erase_if(unsaved_, [id](const SetAside& item) { return item.id == id; });
+  if (done) std::erase_if(unsaved_, [id](const Entry& entry) { return entry.item.id == id; });
   return done;
 }
 
@@ -160,9 +225,9 @@ Result<void> AsideList::redo(Engine& engine) {
   if (!is_undone_) return {};
   const auto index = read_aside_index(engine);
   if (!index) return tl::unexpected(index.error());
-  for (const SetAside& item : unsaved_) {
-    if (item.id <= index->last_id) continue;
-    if (auto written = write_aside_item(engine, item); !written) return written;
+  for (const Entry& entry : unsaved_) {
+    if (entry.item.id <= index->last_id) continue;
+    if (auto written = write_aside_item(engine, entry); !written) return written;
   }
   is_undone_ = false;
   return {};

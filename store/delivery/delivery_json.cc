@@ -46,6 +46,9 @@ Json json_about(const SetAside& item) {
   json["cause"] = item.obstacle ? Json(cause_of(*item.obstacle)) : Json();
   json["reason"] = item.obstacle ? reason_of(*item.obstacle) : "no hub was known to have the changes";
   if (!item.rule.empty()) json["reason"] = item.rule;
+  json["restorable"] = item.restorable;
+  json["uncertain"] = item.uncertain;
+  json["arrived"] = item.arrived;
   json["values"] = raw_json(item.values);
   for (const std::string& reference : item.files) json["files"].push_back(reference);
   return json;

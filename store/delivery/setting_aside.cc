@@ -3,9 +3,11 @@
 #include <array>
 #include <utility>
 
+#include "store/commit/told_store.h"
 #include "store/delivery/only_here.h"
 #include "sync/delivery/delivery_tracker.h"
 #include "sync/names/names.h"
+#include "sync/parts/refused_changes.h"
 
 namespace syncline {
 
@@ -30,10 +32,18 @@ Result<void> SettingAside::drop(WriteAccess access, std::string_view name, std::
   Engine& engine = access.engine();
   const Time now = access.now();
   Delivery delivery = engine.delivery_desk().state_of(*engine.find_keyspace(name), now);
-  if (cause) delivery.obstacle = cause;
-  const auto id = aside_.add(engine, {0, names.front(), now.wall, delivery.obstacle, std::move(values),
-                                      cause ? "" : delivery.rule, std::move(files)});
+  if (cause || delivery.obstacle == Obstacle::needs_login) delivery.obstacle = cause;
+  if (cause) delivery.rule.clear();
+  if (engine.refused_changes().overtaken().contains(names.front()))
+    delivery.rule = "a copy of this device has delivered some or all of these changes";
+  PackedWork work = engine.refused_changes().give_up(*engine.find_keyspace(name));
+  if (engine.records_edits(name)) work.bytes.clear();  // The judge needs each edit by itself.
+  SetAside item{
+      0, names.front(), now.wall, delivery.obstacle, std::move(values), delivery.rule, std::move(files)};
+  const auto id =
+      aside_.add(engine, {std::move(item), std::move(work.bytes), work.left}, AsideList::OnFailure::repeated);
   if (!id) return tl::unexpected(id.error());
+  save_trail(engine);
   const std::uint64_t generation = engine.generation();  // A drop raises it.
   const Committed dropped = drops_.drop(std::move(access), names, when_gone);
   if (!dropped.access) return dropped.stored;

@@ -18,9 +18,12 @@ namespace syncline {
 
 class ProvenState {
  public:
-  // `start` identifies the machine and its last start; see Continuation.
-  void use(std::unique_ptr<SideFiles> files, std::optional<std::uint64_t> start) {
-    proof_.emplace(std::move(files), start);
+  // `start` identifies the machine and its last start; see Continuation. Without it, only a store with
+  // durable commits keeps a note. Otherwise a power failure could roll back the data and the note together.
+  void use(std::unique_ptr<SideFiles> files, std::optional<std::uint64_t> start, bool is_durable) {
+    constexpr std::uint64_t unknown_start = 0x6e6f'2062'6f6f'7421;
+    knows_start_ = start.has_value();
+    proof_.emplace(std::move(files), start || !is_durable ? start : unknown_start);
   }
 
   void use(std::unique_ptr<VoteWitness> witness) { witness_ = std::move(witness); }
@@ -32,10 +35,13 @@ class ProvenState {
   // Takes the heads as the store's state. Returns whether the store is the only continuation of its last run.
   bool load() {
     heads_.commit();
-    return proof_ && proof_->is_proven(heads_.value());
+    is_proven_by_files_ = proof_ && proof_->is_proven(heads_.value());
+    return is_proven_by_files_ && knows_start_;
   }
   // Returns whether the last run has confirmed a commit that the store lacks. Call it after load().
-  bool is_set_back() { return proof_ && proof_->proves_other_than(heads_.value()); }
+  bool is_set_back() { return knows_start_ && proof_->proves_other_than(heads_.value()); }
+  // Like the result of load(), but an image of the whole disk may pass, too.
+  bool is_proven_by_files() const { return is_proven_by_files_; }
   // Returns whether the witness shows that the store has all its votes. Call it after load().
   bool is_witnessed() const {
     const auto noted = proof_ && witness_ ? proof_->noted_state(heads_.value()) : std::nullopt;
@@ -71,6 +77,8 @@ class ProvenState {
   HeadSum heads_;
   std::optional<Continuation> proof_;
   std::unique_ptr<VoteWitness> witness_;
+  bool knows_start_ = false;
+  bool is_proven_by_files_ = false;
 };
 
 }  // namespace syncline

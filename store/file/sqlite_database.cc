@@ -158,6 +158,14 @@ Result<void> SqliteDatabase::begin_writing() {
   return begun && !std::exchange(is_log_marked_, true) ? mark_log(connection_) : begun;
 }
 
+Result<void> SqliteDatabase::sync_commits(bool on) {
+  if (!options_.relaxed || on == syncs_commits_) return {};
+  Result<void> done = end_reading();
+  if (done) done = connection_.execute(on ? "PRAGMA synchronous=FULL" : "PRAGMA synchronous=NORMAL");
+  if (done) syncs_commits_ = on;
+  return done;
+}
+
 void SqliteDatabase::roll_back() {
   is_log_marked_ = false;
   if (sqlite3_get_autocommit(connection_.get()) == 0) static_cast<void>(connection_.execute("ROLLBACK"));

@@ -31,6 +31,7 @@ struct SqliteStoreOptions {
   // Without side files, the store never writes under its old ids again; see Continuation.
   bool side_files = true;
   std::optional<std::uint64_t> start;  // Replaces machine_start(), so that a test can restart the machine.
+  bool knows_start = true;             // A test clears it, to be like a system without a boot id.
   std::size_t upkeep_pages = 256;      // About how many pages a slice of Upkeep reads.
 };
 
@@ -60,6 +61,8 @@ class SqliteDatabase {
   Result<void> begin_reading();
   Result<void> end_reading();
   Result<void> begin_writing();
+  // Sets whether the next commits of a relaxed store wait for the disk. Call it outside of a write.
+  Result<void> sync_commits(bool on);
   Result<void> commit() { return statements_[Sql::commit].bind().run(); }
   // Returns false outside a transaction for writes. SQLite may end one when a read fails.
   bool is_writing() const { return sqlite3_txn_state(connection_.get(), nullptr) == SQLITE_TXN_WRITE; }
@@ -107,6 +110,7 @@ class SqliteDatabase {
   Connection connection_;
   Statements statements_;
   Compressor compressor_;
+  bool syncs_commits_ = false;
   bool is_log_marked_ = false;  // See mark_log().
   int log_pages_ = 0;           // Number of pages in the write-ahead log.
 };

@@ -1,6 +1,7 @@
 #include "store/file/sqlite_store.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "store/file/foreign_merge.h"
@@ -9,6 +10,7 @@
 #include "store/file/sqlite_load.h"
 #include "sync/engine.h"
 #include "sync/names/names.h"
+#include "sync/rules/rules_file.h"
 
 namespace syncline {
 namespace {
@@ -30,7 +32,7 @@ SqliteStore::SqliteStore(std::unique_ptr<SqliteDatabase> database)
 Result<std::unique_ptr<SqliteStore>> SqliteStore::open(SqliteStoreOptions options) {
   if (options.path == ":memory:") options.side_files = false;
   const auto found = SealedFiles::of(options.path);  // SQLite changes the files when it opens them.
-  const auto start = options.start ? options.start : machine_start();
+  const auto start = options.start || !options.knows_start ? options.start : machine_start();
   auto witness = options.side_files && start ? std::make_unique<VoteWitness>(options.path, *start) : nullptr;
   auto database = SqliteDatabase::open(options);
   // A migration changes a few pages. load() takes the reserve again.
@@ -52,7 +54,7 @@ Result<std::unique_ptr<SqliteStore>> SqliteStore::open(SqliteStoreOptions option
     os::remove_file(store->database_->path() + end);
   auto side_files = SideFilesOnDisk::open(options.path);
   if (!side_files) return tl::unexpected(side_files.error());
-  if (*side_files) store->proven_.use(std::move(*side_files), start);
+  if (*side_files) store->proven_.use(std::move(*side_files), start, !options.relaxed);
   store->proven_.use(std::move(witness));
   store->seal_.use(found, start);
   return store;
@@ -63,8 +65,7 @@ Result<void> SqliteStore::close() {
   if (auto idle = await_disk(); !idle) return idle;
   if (auto saved = save_loss(); !saved) return saved;
   if (auto ended = database_->end_reading(); !ended) return ended;
-  if (database_->options().relaxed)
-    if (auto done = database_->connection().execute("PRAGMA synchronous=FULL"); !done) return done;
+  if (auto done = database_->sync_commits(true); !done) return done;
   if (scrub_.pages_checked() > 0)
     if (auto done = (*database_)[Sql::put_meta].bind(SqlText{"scrubbed"}, scrub_.last()).run(); !done)
       return done;
@@ -116,6 +117,7 @@ Result<void> SqliteStore::load_head(Head& head) {
 // If the store is the only continuation of its last run, it writes under the ids in the heads again.
 // Otherwise, it forgets them for good: the next run could only prove that it continues this one, which didn't
 // use these ids. For the ids of voters, a seal or a witness that holds is enough.
+// For those of a device on a system without a boot id, its files are enough.
 Result<void> SqliteStore::take_up_writers(Head& head, std::vector<WrittenHead> written, bool was_opened) {
   const auto sealed = seal_.load(*database_);
   if (!sealed) return tl::unexpected(sealed.error());
@@ -132,9 +134,17 @@ Result<void> SqliteStore::take_up_writers(Head& head, std::vector<WrittenHead> w
     const bool keeps_votes = !has_lost && (*sealed || (needs_seal && proven_.is_witnessed()));
     if (!keeps_votes && (has_lost || was_opened || !head.keyspaces.empty()))
       if (auto done = doubt_everything(head); !done) return done;
-    for (KeyspaceHead& keyspace : head.keyspaces)
-      if (!keeps_votes || !has_votes(keyspace.name)) keyspace.self.reset();
-    if (keeps_votes) std::erase_if(written, is_voter);
+    std::set<std::int64_t> kept;
+    for (KeyspaceHead& keyspace : head.keyspaces) {
+      const bool is_of_device = may_have_rules(keyspace.name) && is_written_as_device(keyspace);
+      if (has_votes(keyspace.name) ? keeps_votes
+                                   : is_of_device && !has_lost && proven_.is_proven_by_files()) {
+        kept.insert(numbers_.find(keyspace.name)->id);
+      } else {
+        keyspace.self.reset();
+      }
+    }
+    std::erase_if(written, [&kept](const WrittenHead& each) { return kept.contains(each.id); });
     const auto forgotten = forget_writers(written);
     // A full disk must not keep a store from being opened.
     if (!forgotten && forgotten.error().code != Errc::disk_full) return forgotten;
@@ -369,6 +379,9 @@ Result<void> SqliteStore::put_record(const Record& record, Sync sync) {
     if (auto opened = finish_opening(); !opened) return opened;
     const Result<void> sealed = votes || lists ? begin_seal() : Result<void>();
     if (!sealed) return sealed;
+    if (auto set = database_->sync_commits(std::ranges::any_of(record.keyspaces, &KeyspaceRecord::must_sync));
+        !set)
+      return set;
     return sync == Sync::now ? transact(write) : transact_later(write);
   };
   Result<void> done = attempt();

@@ -3,8 +3,8 @@
 #include <set>
 #include <utility>
 
+#include "store/commit/told_store.h"
 #include "store/delivery/only_here.h"
-#include "store/grants/told_store.h"
 #include "sync/delivery/delivery_tracker.h"
 #include "sync/parts/known_grants.h"
 

@@ -17,7 +17,7 @@ namespace syncline::os {
 // Returns bytes that identify the machine, or none if the system has no such id.
 std::string machine_id();
 // Returns bytes that the system draws at random at each start of the machine, or none if it doesn't tell
-// them. Without them, a store can't prove that it continues, and takes fresh ids each time it is opened.
+// them. Without them, only the durable store of a device keeps its ids when it is opened again.
 std::string boot_id();
 // Returns a text such as "process 17 on till-3".
 std::string process_name();

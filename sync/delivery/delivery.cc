@@ -38,6 +38,8 @@ constexpr ObstacleWords obstacle_words[] = {
      "start over on the device, and open its replica with the keyspace's prefix in the option judged"},
     {"store_stopped", "the device's own store takes no writes",
      "make room on the device if it is full, or else close the database and open it again"},
+    {"needs_login", "the device's token is missing, refused, expired or about to expire",
+     "log in again, and give the device the new token"},
 };
 
 const ObstacleWords& words_about(Obstacle obstacle) {

@@ -45,6 +45,7 @@ HubView DeliveryTracker::view_of_all(const OpenKeyspace& keyspace) const {
       all.obstacle = view.obstacle;
       all.rule = view.rule;
     }
+    all.is_passing = all.is_passing || view.is_passing;
     if (view.access) all.access = std::max(all.access.value_or(Access::none), *view.access);
     if (view.has && !all.has) all.has.emplace();
     if (view.has) all.has->merge(*view.has);
@@ -76,6 +77,7 @@ Delivery DeliveryTracker::state_of(const KeyspaceState& state, Time now) {
   const std::optional<Obstacle> obstacle = view.obstacle ? view.obstacle : facts.obstacle();
   if (obstacle && (!dots.empty() || (stops_reading(*obstacle) && view.stance != HubView::Stance::serves)))
     delivery.obstacle = obstacle;
+  if (view.is_passing) delivery.obstacle.reset();
   if (delivery.obstacle) delivery.rule = view.obstacle ? view.rule : facts.rule();
   if (!delivery.obstacle && dots.empty() && have_hubs_lost_data(keyspace))
     delivery.obstacle = Obstacle::hub_lost_data;
@@ -84,6 +86,7 @@ Delivery DeliveryTracker::state_of(const KeyspaceState& state, Time now) {
     delivery.obstacle = Obstacle::store_stopped;
     if (delivery.state == Delivery::State::synced) delivery.state = Delivery::State::unavailable;
   }
+  if (needs_login_ && !delivery.obstacle) delivery.obstacle = Obstacle::needs_login;
   return delivery;
 }
 
@@ -129,6 +132,10 @@ void DeliveryTracker::note_denied() {
 
 void DeliveryTracker::set_store_stopped(bool is_stopped) {
   if (std::exchange(is_store_stopped_, is_stopped) != is_stopped) note_links_changed();
+}
+
+void DeliveryTracker::set_needs_login(bool needs_login) {
+  if (std::exchange(needs_login_, needs_login) != needs_login) note_links_changed();
 }
 
 void DeliveryTracker::record_all() {
@@ -235,6 +242,10 @@ bool DeliveryTracker::have_hubs_lost_data(const OpenKeyspace& keyspace) const {
     }
   }
   return has_loss;
+}
+
+bool DeliveryTracker::is_forbidden_everywhere(const OpenKeyspace& keyspace) const {
+  return view_of_all(keyspace).obstacle.has_value();
 }
 
 bool DeliveryTracker::has_waiting() const {

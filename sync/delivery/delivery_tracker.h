@@ -47,6 +47,7 @@ struct HubView {
   std::optional<LocalVersion> has{};
   std::string_view rule{};     // See Delivery::rule. Valid until the link works again.
   bool has_lost_data = false;  // The hub has long lacked a change of another writer that this device has.
+  bool is_passing = false;     // The device is about to move its work past a forbidden change.
 };
 
 // A link to a hub, as the tracker sees it.
@@ -80,6 +81,8 @@ class SYNCLINE_EXPORT DeliveryTracker {
   void note_denied();
   // Notes whether this replica's own store refuses writes.
   void set_store_stopped(bool is_stopped);
+  // See Replica::set_needs_login().
+  void set_needs_login(bool needs_login);
   // Makes the next record say what hubs have acknowledged. Otherwise that waits for a keyspace's next change.
   void record_all();
   // While `on`, collects the names of keyspaces whose state may have changed. take_news() returns them once.
@@ -102,6 +105,8 @@ class SYNCLINE_EXPORT DeliveryTracker {
   bool has_active_hub(const OpenKeyspace& keyspace) const;
   // Returns whether all linked hubs lack changes that only an adoption can bring them.
   bool have_hubs_lost_data(const OpenKeyspace& keyspace) const;
+  // Returns whether each linked hub has answered, and none takes the next waiting change.
+  bool is_forbidden_everywhere(const OpenKeyspace& keyspace) const;
   // Returns whether own changes wait in any keyspace. O(keyspaces).
   bool has_waiting() const;
   // Notes that the keyspace is dropped, or that its dots were taken back.
@@ -117,6 +122,7 @@ class SYNCLINE_EXPORT DeliveryTracker {
   std::vector<const HubViewer*> hubs_;
   bool is_denied_ = false;
   bool is_store_stopped_ = false;
+  bool needs_login_ = false;
   std::uint64_t revision_ = 0;
   std::map<std::string, ChangeCount, std::less<>> counts_;  // Of keyspaces in which changes waited.
 

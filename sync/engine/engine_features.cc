@@ -14,6 +14,7 @@ DeliveryTracker& Engine::delivery_desk() { return impl_->delivery; }
 JudgedKeyspaces& Engine::edit_desk() { return impl_->edits; }
 bool Engine::records_edits(std::string_view keyspace) const { return impl_->edits.covers(keyspace); }
 KnownGrants& Engine::grants() { return impl_->grants; }
+RefusedChanges& Engine::refused_changes() { return impl_->refused; }
 ToldFacts& Engine::told() { return impl_->told; }
 rules::KnownRules& Engine::rules_desk() { return impl_->write_rules; }
 
@@ -22,6 +23,20 @@ rules::KnownRules& Engine::rules_desk() { return impl_->write_rules; }
 Result<void> Engine::write_as(const ActorPrefix& prefix, Time now, std::vector<ActorPrefix> former,
                               const std::vector<std::string>& kept) {
   return impl_->own.write_as(prefix, now, std::move(former), kept);
+}
+
+constexpr std::string_view own_name_fact = "name";
+
+void Engine::keep_name() {
+  const std::optional<ActorPrefix>& name = impl_->names.writes_as;
+  impl_->told.set(own_name_fact,
+                  name && !is_hub() ? std::string(name->bytes.begin(), name->bytes.end()) : "");
+}
+
+void Engine::restore_name() {
+  const std::string_view name = impl_->told.find(own_name_fact);
+  if (name.size() == sizeof(ActorPrefix))
+    std::ranges::copy(name, impl_->names.stored.emplace().bytes.begin());
 }
 
 void Engine::declare_hub() { impl_->names.is_hub = true; }

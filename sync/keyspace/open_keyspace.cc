@@ -8,8 +8,9 @@ OpenKeyspace::OpenKeyspace(std::string its_name, const EngineOptions& options, L
                            KeyspaceWork& work, const OwnNames& names, FrontLinks& fronts)
     : KeyspaceState(std::move(its_name), source, work),
       writers(*this, own_work, names, fronts, options.stores_pending),
-      changes(*this, writers, prints.kept(), options.early_bytes_max, work.changes_waiting),
-      deliveries(*this, writers, options.has_one_hub) {}
+      deliveries(*this, writers, options.has_one_hub),
+      changes(*this, writers, prints.kept(), deliveries, delivery, held, options.early_bytes_max,
+              work.changes_waiting) {}
 
 void OpenKeyspace::end_sessions() {
   own_work.close_all_links();
@@ -22,7 +23,7 @@ Result<void> OpenKeyspace::restore(KeyspaceHead& head) {
   if (head.self && *head.self >= actors().size())
     return failure(Errc::damaged, "the store's own actor isn't in its list of actors");
   if (head.self) own_work.write_as(*head.self);
-  const auto rest = delivery.restore(head.unsent);
+  const auto rest = delivery.restore(head.unsent, held);
   if (!rest) return tl::unexpected(rest.error());
   auto unsent = OwnWork::from_bytes(deliveries.take_bytes(*rest), actors().size());
   if (!unsent) return tl::unexpected(unsent.error());
@@ -48,7 +49,8 @@ Result<void> OpenKeyspace::restore_log(std::vector<LogRecord>& records) {
 KeyspaceRecord OpenKeyspace::take_record(std::uint64_t sequence) {
   KeyspaceRecord record = begin_record(sequence);
   record.unsent =
-      delivery.begin_record(sequence) + OwnWork::to_bytes(own_work.unsent()) + deliveries.to_bytes();
+      delivery.begin_record(sequence, held) + OwnWork::to_bytes(own_work.unsent()) + deliveries.to_bytes();
+  record.must_sync = held.begin_record(sequence);
   record.writers = writers.begin_record();
   record.prints = prints.kept().take_changed();
   if (self() != ActorTable::none) record.self = self();
@@ -62,6 +64,7 @@ bool OpenKeyspace::handle_persisted(std::uint64_t sequence) {
   if (!took_back) return false;
   const bool has_changes = persisted_digests().context != context_before;
   writers.handle_persisted();
+  held.handle_persisted(sequence);
   delivery.handle_persisted(sequence, has_changes);
   if (has_changes && persisted_passes() > passes_before) passes.end_pause();
   return *took_back;
@@ -73,6 +76,7 @@ void OpenKeyspace::undo() {
   passes.end();
   passes.clear_stored();
   writers.undo();
+  held.undo();
   end_sessions();
   prints.kept().undo(version(), actors().size());
   delivery.undo(version());

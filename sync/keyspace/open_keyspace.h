@@ -41,11 +41,12 @@ struct OpenKeyspace final : KeyspaceState {
   OwnWork own_work;
   Writers writers;
   Fingerprints prints{*this, own_work};
-  ChangeApplier changes;
   IncomingPasses passes{*this};
   Mender mender{*this};
   Deliveries deliveries;
   DeliveryFacts delivery{*this, writers};
+  HeldChanges held;
+  ChangeApplier changes;
   SafeChanges safe;
   Stability stability;
   std::chrono::milliseconds log_needed_until{0};  // For a long pass to a peer; see cut_stable().

@@ -31,6 +31,32 @@ bool has_other_dots(std::string_view value, std::string_view before) {
 
 }  // namespace
 
+void prepare_rewind(OpenKeyspace& keyspace) {
+  keyspace.passes.end();
+  if (keyspace.passes.slot().parked() != nullptr) keyspace.passes.clear_stored();
+  keyspace.changes.drop_early();
+}
+
+void rewind_own_work(OpenKeyspace& keyspace, std::uint64_t from,
+                     const std::map<std::uint32_t, std::uint64_t>& counters,
+                     const std::vector<std::uint32_t>& followed) {
+  keyspace.begin_rewind(counters, followed);
+  keyspace.drop_from_log(
+      from, [&](const LogEntry& entry) { return entry.first > keyspace.version()[entry.actor]; });
+  for (const auto& [actor, sent] : counters) keyspace.prints.kept().forget_above(actor, sent);
+  keyspace.own_work.set_unsent({});
+  keyspace.held.release({}, keyspace.version());
+  keyspace.end_sessions();
+  keyspace.stability.clear();
+}
+
+void leave_to_pass(OpenKeyspace& keyspace, std::uint32_t actor, std::size_t bytes_max) {
+  const auto number = keyspace.log().find_number(actor, 1);
+  if (!number || keyspace.log()[*number].size() <= bytes_max) return;
+  keyspace.prints.add_own();
+  keyspace.truncate_log(*number);
+}
+
 // If all changes of the keyspace are unsent, they began from nothing or from own seeds. So the leaves show
 // their net effect.
 Result<void> TakingBack::read_purged(std::size_t bytes_max) {
@@ -233,9 +259,7 @@ Result<void> TakingBack::read_sequences(const ActorId& fresh) {
 
 // Takes the changes back. Can't fail.
 void TakingBack::undo_unsent(std::uint64_t from) {
-  keyspace_.passes.end();
-  if (keyspace_.passes.slot().parked() != nullptr) keyspace_.passes.clear_stored();
-  keyspace_.changes.drop_early();
+  prepare_rewind(keyspace_);
   for (const auto& [key, leaf] : leaves_) {
     if (lost_.contains(key)) {
       keyspace_.forget_what_was_lost();
@@ -245,12 +269,7 @@ void TakingBack::undo_unsent(std::uint64_t from) {
           leaf.undone);
     }
   }
-  keyspace_.begin_rewind(sent_, followed_);
-  keyspace_.drop_from_log(from, [this](const LogEntry& entry) { return has({entry.actor, entry.first}); });
-  for (const auto& [actor, sent] : sent_) keyspace_.prints.kept().forget_above(actor, sent);
-  keyspace_.own_work.set_unsent({});
-  keyspace_.end_sessions();
-  keyspace_.stability.clear();
+  rewind_own_work(keyspace_, from, sent_, followed_);
 }
 
 Result<std::size_t> TakingBack::run(std::uint64_t from, const ActorId& fresh, std::uint64_t hlc,

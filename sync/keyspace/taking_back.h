@@ -8,6 +8,16 @@
 
 namespace syncline {
 
+// Sets own actors back to these counters, and drops their later changes from the log, from that place on. The
+// leaves must be back already. `followed` are the actors on which the changes depended.
+void rewind_own_work(OpenKeyspace& keyspace, std::uint64_t from,
+                     const std::map<std::uint32_t, std::uint64_t>& counters,
+                     const std::vector<std::uint32_t>& followed);
+// Ends the passes and early changes that a rewind would outdate. Call it before the leaves go back.
+void prepare_rewind(OpenKeyspace& keyspace);
+// Drops the change that a fresh actor has just made from the log if it is too large for a push.
+void leave_to_pass(OpenKeyspace& keyspace, std::uint32_t actor, std::size_t bytes_max);
+
 class TakingBack {
  public:
   explicit TakingBack(OpenKeyspace& keyspace) : keyspace_(keyspace) {}

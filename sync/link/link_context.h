@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 
 #include "sync/link/ack_timer.h"
 #include "sync/link/agenda.h"
@@ -72,6 +73,7 @@ struct LinkContext {
   VersionQuestions questions;  // About keyspaces, by number.
   CountTalk counts;
   LinkObstacles obstacles;
+  std::shared_ptr<const WriteTerms> terms;  // What the peer, a hub, demands of this device. May be null.
   RequestQueue requests;
   PassBorrower borrower;
   StallProbe stalls{borrower, questions, peer};

@@ -37,6 +37,7 @@ class LinkObstacles {
     std::optional<Obstacle> heard;
     OwnPass pass_said = OwnPass::no;
     bool pass_heard = false;
+    bool is_passing = false;  // See HubView::is_passing. Counts only with `found`.
 
     bool empty() const { return !found && !said && !heard && pass_said == OwnPass::no && !pass_heard; }
     bool is_pass_agreed() const { return pass_said == OwnPass::yes && pass_heard; }
@@ -55,6 +56,9 @@ class LinkObstacles {
   // Return whether this is news.
   bool set_found(const std::string& keyspace, std::optional<Obstacle> obstacle) {
     return set(keyspace, &Entry::found, obstacle);
+  }
+  bool set_passing(const std::string& keyspace, bool is_passing) {
+    return set(keyspace, &Entry::is_passing, is_passing);
   }
   bool set_heard(const std::string& keyspace, std::uint8_t cause) {
     const bool is_news = set(keyspace, &Entry::pass_heard, cause >= pass_bit);

@@ -91,21 +91,35 @@ void RulesExchange::send_breach(LinkContext& link, std::string_view keyspace, st
 }
 
 void RulesExchange::handle(std::string_view body) {
-  if (body.empty() || body.size() > 1 + terms_bytes_max || !is_believed_hub(link_)) return;
+  if (body.empty() || body.size() > 1 + terms_bytes_max) return;
   const RulesWord word{body.front()};
   ByteReader in(body.substr(1));
+  if (word == RulesWord::breach) return handle_breach(in);
+  if (!is_believed_hub(link_)) return;
   if (word == RulesWord::terms) {
     hub().gave_terms = true;
     write_rules_.set_terms(with_newest_roles(in.rest(), grants_));
+    link_.terms = std::make_shared<WriteTerms>(write_rules_.terms());
     link_.reports.note_news();  // Fronts must hear of them.
   } else if (word == RulesWord::fingerprint) {
     hub().fingerprint = in.varint().value_or(0);
-  } else if (word == RulesWord::breach) {
-    OpenKeyspace* const keyspace = link_.keyspaces.find(in.take(in.varint().value_or(0)).value_or(""));
-    if (keyspace == nullptr) return;
-    link_.obstacles.set_rule(keyspace->name(), shown_text(in.rest(), Breach::sentence_bytes_max));
-    keyspace->note_change();
   }
+}
+
+// A device holds back what it finds forbidden, so its hub learns the rule only from this message.
+void RulesExchange::handle_breach(ByteReader in) {
+  OpenKeyspace* const keyspace = link_.keyspaces.find(in.take(in.varint().value_or(0)).value_or(""));
+  if (keyspace == nullptr) return;
+  const std::string& name = keyspace->name();
+  if (is_believed_hub(link_)) {
+    keyspace->note_change();
+  } else {
+    const bool is_writer = link_.peer.is_attached() && link_.access_of_peer(name) == Access::write;
+    if (!is_writer) return;
+    if (link_.obstacles.rule_of(name, Obstacle::forbidden).empty())
+      ++link_.reports.metrics().changes_forbidden;
+  }
+  link_.obstacles.set_rule(name, shown_text(in.rest(), Breach::sentence_bytes_max));
 }
 
 void RulesExchange::handle_first_list(const Keyspaces& list) {

@@ -35,10 +35,11 @@ class RulesExchange {
   // Returns false if there was nothing to send.
   bool send();
 
-  // Tells a device which rule forbids its work in a keyspace.
+  // Tells the peer which rule forbids the device's work in a keyspace.
   static void send_breach(LinkContext& link, std::string_view keyspace, std::string_view sentence);
 
  private:
+  void handle_breach(ByteReader in);
   KnownRules::Hub& hub();
 
   LinkContext& link_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "fmt/core.h"
+#include "sync/rules/rules_file.h"
 
 namespace syncline {
 
@@ -11,6 +12,14 @@ Result<void> ChangeApplier::apply(const ChangeView& change, Origin origin,
   auto written = keyspace_.write_change(change, begin_change(change, origin), known);
   if (written) end_change(change, origin);
   return written;
+}
+
+// A change that can go out at once gets no mark, so it needs no second commit. A seed can't count twice.
+[[gnu::noinline]] void ChangeApplier::hold_unless_live(const ChangeView& change) {
+  const bool is_live = writers_.work().has_link() && held_.empty() && deliveries_.access() >= Access::write &&
+                       facts_.obstacle() != Obstacle::forbidden;
+  if (!is_live && change.hlc != 0 && may_have_rules(keyspace_.name()))
+    held_.hold({change.actor, change.first});
 }
 
 bool ChangeApplier::touches_lost(const ChangeView& change) const {

@@ -1,6 +1,8 @@
 // Applies changes to one keyspace in causal order, and notes those of this replica. Internal to sync/.
 #pragma once
 
+#include "sync/own/deliveries.h"
+#include "sync/own/delivery_facts.h"
 #include "sync/own/fingerprints.h"
 #include "sync/own/writers.h"
 #include "sync/seed.h"
@@ -14,9 +16,16 @@ enum class Applied { now, duplicate, reused, waits, dropped };
 class ChangeApplier {
  public:
   // The last two arguments are those of EarlyChanges.
-  ChangeApplier(KeyspaceState& keyspace, Writers& writers, OfflinePrints& prints, std::size_t early_bytes_max,
-                std::uint64_t& early_total)
-      : keyspace_(keyspace), writers_(writers), prints_(prints), early_(early_bytes_max, early_total) {}
+  ChangeApplier(KeyspaceState& keyspace, Writers& writers, OfflinePrints& prints,
+                const Deliveries& deliveries, const DeliveryFacts& facts, HeldChanges& held,
+                std::size_t early_bytes_max, std::uint64_t& early_total)
+      : keyspace_(keyspace),
+        writers_(writers),
+        prints_(prints),
+        deliveries_(deliveries),
+        facts_(facts),
+        held_(held),
+        early_(early_bytes_max, early_total) {}
 
   // Like KeyspaceState::write_change() and write_row().
   Result<void> apply(const ChangeView& change, Origin origin, std::span<const FoundLeaf* const> known = {});
@@ -46,13 +55,16 @@ class ChangeApplier {
     if (prints_.has_strangers() && keyspace_.in_memory()) meet_strangers();
     // Without dependencies, an own change may follow nothing else; see stands_alone() in engine_commit.cc. A
     // front's change follows only what the front had.
-    return {origin, own && work.may_move(),
+    return {origin, own && (work.may_move() || is_device()),
             own && !change.dependencies.empty() && !writers_.lent().has(change.actor)};
   }
   void end_change(const ChangeView& change, Origin origin) {
     origin == Origin::here ? writers_.note_change(change) : writers_.retire_if_foreign();
+    if (origin == Origin::here && is_device()) hold_unless_live(change);
     if (prints_.has_strangers()) meet_strangers();
   }
+  bool is_device() const { return deliveries_.are_tracked() && !writers_.work().borrowed_at(); }
+  void hold_unless_live(const ChangeView& change);
   void meet_strangers() { prints_.meet_strangers(keyspace_.actors(), keyspace_.persisted_version()); }
   bool touches_lost(const ChangeView& change) const;
   bool removes_only_known(const ChangeView& change) const;
@@ -64,6 +76,9 @@ class ChangeApplier {
   KeyspaceState& keyspace_;
   Writers& writers_;
   OfflinePrints& prints_;
+  const Deliveries& deliveries_;
+  const DeliveryFacts& facts_;
+  HeldChanges& held_;
   EarlyChanges early_;
 };
 

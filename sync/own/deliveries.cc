@@ -5,6 +5,9 @@
 
 namespace syncline {
 
+// See Deliveries::take_bytes().
+bool is_written_as_device(const KeyspaceHead& keyspace) { return keyspace.unsent.ends_with('\0'); }
+
 bool Deliveries::set_access(Access access) {
   if (std::exchange(access_, access) == access) return false;
   keyspace_.note_change();  // Sessions with other hubs may have to deliver changes now.

@@ -10,6 +10,9 @@ namespace {
 
 // Neither the bytes of OwnWork nor those of Deliveries can begin like this.
 constexpr std::string_view facts_mark("\0\1\0", 3);
+// A mark stands among the waiting dots, with this added to its counter. Older releases skip such an entry, so
+// their next record says that everything may have left.
+constexpr std::uint64_t held_offset = std::uint64_t{1} << 62;
 
 }  // namespace
 
@@ -71,14 +74,18 @@ bool DeliveryFacts::is_own(const IndexedDot& last) const {
 
 // ---- records ----
 
-std::string DeliveryFacts::to_bytes() const {
-  if (!has_met_hub()) return {};
+std::string DeliveryFacts::to_bytes(const HeldChanges::Marks& marks) const {
+  if (!has_met_hub() && marks.empty()) return {};
   std::string bytes(facts_mark);
-  put_varint(bytes, awaits_first_sync() ? 0U : 1U);
+  put_varint(bytes, awaits_first_sync() || !has_met_hub() ? 0U : 1U);
   put_varint(bytes, access_ ? static_cast<std::uint64_t>(*access_) + 1 : 0);
   put_varint(bytes, number_of(obstacle_));
   const std::vector<IndexedRange> dots = waiting();
-  put_varint(bytes, dots.size());
+  put_varint(bytes, dots.size() + marks.size());
+  for (const IndexedDot& mark : marks) {
+    put_varint(bytes, mark.actor);
+    put_varint(bytes, held_offset + mark.counter);
+  }
   for (const IndexedRange& range : dots) {
     put_varint(bytes, range.actor);
     put_varint(bytes, range.counter - 1);
@@ -90,7 +97,7 @@ std::string DeliveryFacts::to_bytes() const {
   return bytes;
 }
 
-Result<std::string_view> DeliveryFacts::restore(std::string_view bytes) {
+Result<std::string_view> DeliveryFacts::restore(std::string_view bytes, HeldChanges& held) {
   if (!bytes.starts_with(facts_mark)) return bytes;
   const auto damaged = [] { return failure(Errc::damaged, "the stored state of delivery can't be read"); };
   ByteReader in(bytes.substr(facts_mark.size()));
@@ -103,12 +110,14 @@ Result<std::string_view> DeliveryFacts::restore(std::string_view bytes) {
   if (*loaded != 0) first_sync_ = FirstSync::done;
   if (*access != 0) access_ = static_cast<Access>(*access - 1);
   obstacle_ = obstacle_from(*obstacle);
-  raise(keyspace_.version());
+  if (has_met_hub()) raise(keyspace_.version());
+  HeldChanges::Marks marks;
   for (std::uint64_t left = *count; left > 0; --left) {
     const auto index = in.varint();
     const auto had = in.varint();
     if (!index || !had || *index >= keyspace_.actors().size()) return damaged();
     const auto actor = static_cast<std::uint32_t>(*index);
+    if (*had >= held_offset) marks.push_back({actor, *had - held_offset});
     if (*had >= at_hubs_[actor]) continue;
     at_hubs_.forget(actor);
     at_hubs_.raise(actor, *had);
@@ -119,16 +128,17 @@ Result<std::string_view> DeliveryFacts::restore(std::string_view bytes) {
     if (!sentence) return damaged();
     set_obstacle(obstacle_, *sentence);
   }
+  held.restore(std::move(marks));
   return in.rest();
 }
 
-std::string DeliveryFacts::begin_record(std::uint64_t sequence) {
+std::string DeliveryFacts::begin_record(std::uint64_t sequence, const HeldChanges& held) {
   if (first_sync_ == FirstSync::merged) {
     first_sync_ = FirstSync::recorded;
     first_sync_record_ = sequence;
   }
   if (has_met_hub()) recorded_ = waiting();
-  return to_bytes();
+  return to_bytes(held.marks());
 }
 
 bool DeliveryFacts::is_record_outdated() const { return has_met_hub() && recorded_ != waiting(); }

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "sync/delivery.h"
+#include "sync/own/held_changes.h"
 #include "sync/own/writers.h"
 
 namespace syncline {
@@ -67,12 +68,12 @@ class DeliveryFacts {
   }
 
   // ---- records; docs/protocol/ describes the bytes ----
-  // Returns what stands at the start of KeyspaceRecord::unsent. Empty unless has_met_hub().
-  std::string to_bytes() const;
+  // Returns what stands at the start of KeyspaceRecord::unsent. Empty if there are no facts and no marks.
+  std::string to_bytes(const HeldChanges::Marks& marks = {}) const;
   // Reads to_bytes() at the start of `bytes`, and returns the rest. Fails as `damaged`.
-  Result<std::string_view> restore(std::string_view bytes);
+  Result<std::string_view> restore(std::string_view bytes, HeldChanges& held);
   // Like to_bytes(), for the record with this number.
-  std::string begin_record(std::uint64_t sequence);
+  std::string begin_record(std::uint64_t sequence, const HeldChanges& held);
   // Returns whether the last record names other waiting dots than waiting() does now.
   bool is_record_outdated() const;
   // `has_changes` says whether the record raised the version.

@@ -4,6 +4,8 @@
 #include <deque>
 #include <map>
 
+#include "sync/names/derived_id.h"
+
 namespace syncline {
 
 std::uint64_t Fingerprints::unsent_begin() const {
@@ -48,6 +50,19 @@ std::optional<std::uint64_t> Fingerprints::find_conflict(const std::vector<Print
     conflict = conflict || has_print || peer->counter < entry.last() || !unsent->copied;
   }
   return conflict ? std::optional(from) : std::nullopt;
+}
+
+// A derived actor has one change. If that is large, the log lacks it.
+bool Fingerprints::has_rival_move(const std::vector<Prints::Known>& theirs) const {
+  return std::ranges::any_of(theirs, [this](const Prints::Known& known) {
+    const std::uint32_t actor = keyspace_.actors().find(known.actor);
+    if (!is_derived_actor(known.actor) || known.counter == 0 || own_work_.find({actor, 1}) == nullptr)
+      return false;
+    if (known.counter != keyspace_.version()[actor]) return true;
+    if (const auto entry = keyspace_.log().find(actor, 1))
+      return known.prints != std::vector{print_of(keyspace_, *entry)};
+    return !known.prints.empty() && !kept_.of(actor).empty() && known.prints != kept_.of(actor);
+  });
 }
 
 // Only the newest fingerprints of each actor are kept, so older changes needn't be hashed.

@@ -17,6 +17,8 @@ class Fingerprints {
   // Returns the place in the log from which our unsent changes can't go to a peer, because the peer has other
   // changes under the same dots. `theirs` are the peer's fingerprints. Returns nothing if all changes can go.
   std::optional<std::uint64_t> find_conflict(const std::vector<Prints::Known>& theirs) const;
+  // Returns whether the peer has another change than ours under a derived actor (sync/names/derived_id.h).
+  bool has_rival_move(const std::vector<Prints::Known>& theirs) const;
   // Remembers the fingerprints of our unsent changes. Peers receive them together with the changes.
   void add_own();
   // Takes the fingerprints that a peer sent with changes or with a pass.

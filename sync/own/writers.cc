@@ -14,7 +14,7 @@ bool Writers::is_mine(std::uint32_t actor) const {
 }
 
 bool Writers::is_mine_now(std::uint32_t actor) const {
-  return names_.writes_as && names_.writes_as->begins(keyspace_.actors()[actor]);
+  return names_.for_new_actors() && names_.for_new_actors()->begins(keyspace_.actors()[actor]);
 }
 
 void Writers::note_change(const ChangeView& change) {

@@ -14,6 +14,9 @@ struct OwnNames {
   std::optional<ActorPrefix> writes_as;
   std::vector<ActorPrefix> wrote_as;
   bool is_hub = false;
+  std::optional<ActorPrefix> stored{};  // The device's name in its last run.
+
+  const std::optional<ActorPrefix>& for_new_actors() const { return writes_as ? writes_as : stored; }
 };
 
 class Writers {

@@ -10,6 +10,7 @@
 #include "sync/parts/intake.h"
 #include "sync/parts/known_grants.h"
 #include "sync/parts/listed_members.h"
+#include "sync/parts/refused_changes.h"
 
 namespace syncline {
 
@@ -41,6 +42,7 @@ struct EngineParts {
   rules::KnownRules write_rules{told, names, edits};
   Lending lending{clock, ids, names, reports};
   OwnActors own{options, clock, ids, names, keyspaces, reports, sessions, sent_rounds, lending};
+  RefusedChanges refused{options, clock, ids, names, own, sessions, delivery, write_rules, told, reports};
   Intake intake{options, clock, work.passes, reports, admission, own, edits, write_rules};
 };
 

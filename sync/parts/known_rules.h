@@ -46,6 +46,7 @@ class SYNCLINE_EXPORT KnownRules {
   std::uint64_t revision() const { return told_.revision(); }
   // Returns WriteTerms::to_json(), as a hub or a keeper gave it last.
   std::string_view terms_json() const;
+  const WriteTerms& terms();
   void set_terms(std::string_view json);
   // Like set_terms(), unless a linked peer has given terms.
   void assume_terms(std::string_view json);
@@ -59,7 +60,6 @@ class SYNCLINE_EXPORT KnownRules {
   void remove_hub(Hubs::iterator hub) { hubs_.erase(hub); }
 
  private:
-  const WriteTerms& terms();
   void bind(const OpenKeyspace& keyspace);
   // A device has `carry` by default, so only a hub's word counts for it.
   bool is_exempt(const OpenKeyspace& keyspace) const {

@@ -4,6 +4,7 @@
 
 #include "fmt/core.h"
 #include "sync/keyspace/taking_back.h"
+#include "sync/rules/rules_file.h"
 
 namespace syncline {
 namespace {
@@ -13,19 +14,18 @@ constexpr const char* name_of(Access access) {
   return names[static_cast<std::size_t>(access)];
 }
 
-// Drops the change that a move has just made from the log if it is too large for a push.
-void leave_to_pass(OpenKeyspace& keyspace, std::size_t bytes_max) {
-  const auto number = keyspace.log().find_number(keyspace.self(), 1);
-  if (!number || keyspace.log()[*number].size() <= bytes_max) return;
-  keyspace.prints.add_own();
-  keyspace.truncate_log(*number);
+// Returns the time of the newest unsent change, unless the log has none.
+std::optional<std::uint64_t> time_of_unsent(const OpenKeyspace& keyspace) {
+  for (std::uint64_t number = keyspace.log().end(); number-- > keyspace.log().begin();)
+    if (const LogEntry entry = keyspace.log()[number]; keyspace.own_work.is_unsent(entry)) return entry.hlc;
+  return std::nullopt;
 }
 
 }  // namespace
 
 // The store of a device remembers its name, so that a purge keeps its changes even before it has met a hub.
 void OwnActors::note_named_writer(OpenKeyspace& keyspace) const {
-  if (is_local_keyspace(keyspace.name()) || !names_.writes_as || names_.is_hub ||
+  if (is_local_keyspace(keyspace.name()) || !names_.for_new_actors() || names_.is_hub ||
       keyspace.deliveries.are_tracked())
     return;
   keyspace.deliveries.set_device(true);
@@ -34,7 +34,7 @@ void OwnActors::note_named_writer(OpenKeyspace& keyspace) const {
 
 std::uint32_t OwnActors::writer(OpenKeyspace& keyspace) {
   if (keyspace.self() == ActorTable::none) {
-    keyspace.writers.write_as(keyspace.actors().intern(ids_.draw_writer(names_.writes_as)));
+    keyspace.writers.write_as(keyspace.actors().intern(ids_.draw_writer(names_.for_new_actors())));
     note_named_writer(keyspace);
   }
   return keyspace.self();
@@ -54,21 +54,40 @@ Result<void> OwnActors::write_as(const ActorPrefix& prefix, Time now, std::vecto
       return !keyspace.writers.is_mine_now(stretch.actor);
     });
     if (moves) {
-      const auto moved =
-          TakingBack(keyspace).run(keyspace.log().begin(), ids_.draw_writer(prefix),
-                                   clock_.next_present(now.wall), names_.is_hub ? 0 : SIZE_MAX);
-      if (!moved) return tl::unexpected(moved.error());
-      if (!names_.is_hub) leave_to_pass(keyspace, options_.change_bytes_max);
-      reports_.metrics().changes_moved += *moved;
-      sessions_.begin_move(keyspace);
-      sessions_.invalidate();
-      reports_.queue_events(keyspace);
+      if (auto moved = move_to_name(keyspace, now); !moved) return moved;
     } else if (keyspace.self() != ActorTable::none && !keyspace.writers.is_mine_now(keyspace.self())) {
       keyspace.writers.forget_self();
     }
     if (keyspace.self() != ActorTable::none) note_named_writer(keyspace);
   }
   return {};
+}
+
+// Equal copies of a device make the same change, which then counts once.
+Result<void> OwnActors::move_to_name(OpenKeyspace& keyspace, Time now) {
+  const ActorId derived =
+      derived_actor(*names_.writes_as, keyspace.actors()[keyspace.own_work.unsent().front().actor]);
+  const bool derives = !names_.is_hub && may_have_rules(keyspace.name()) &&
+                       keyspace.actors().find(derived) == ActorTable::none;
+  const std::uint64_t present = clock_.next_present(now.wall);
+  note_named_writer(keyspace);
+  const auto moved = TakingBack(keyspace).run(
+      keyspace.log().begin(), derives ? derived : ids_.draw_writer(names_.writes_as),
+      derives ? time_of_unsent(keyspace).value_or(present) : present, names_.is_hub ? 0 : SIZE_MAX);
+  if (!moved) return tl::unexpected(moved.error());
+  if (!names_.is_hub) leave_to_pass(keyspace, keyspace.self(), options_.change_bytes_max);
+  end_move(keyspace, *moved);
+  return {};
+}
+
+void OwnActors::end_move(OpenKeyspace& keyspace, std::size_t changes) {
+  if (is_derived_actor(keyspace.actors()[keyspace.self()]))
+    keyspace.writers.write_as(keyspace.actors().intern(ids_.draw_writer(names_.writes_as)));
+  reports_.metrics().changes_moved += changes;
+  sent_rounds_.clear();
+  sessions_.begin_move(keyspace);
+  sessions_.invalidate();
+  reports_.queue_events(keyspace);
 }
 
 void OwnActors::check_amnesia(OpenKeyspace& keyspace, const LocalVersion& peer) {
@@ -98,16 +117,12 @@ Result<bool> OwnActors::compare_own_work(OpenKeyspace& keyspace, const std::vect
   const ActorId fresh = ids_.draw_writer(names_.writes_as);
   const auto moved = TakingBack(keyspace).run(*conflict, fresh, clock_.next_present(now.wall));
   if (!moved) return tl::unexpected(moved.error());
-  reports_.metrics().changes_moved += *moved;
-  sent_rounds_.clear();
   reports_.notice(
       Notice::Kind::amnesia, keyspace,
       fmt::format("another store wrote under our actor, and a peer has its changes: moved {} changes that "
                   "no peer had to a fresh actor, {}",
                   *moved, to_string(fresh)));
-  sessions_.begin_move(keyspace);
-  sessions_.invalidate();
-  reports_.queue_events(keyspace);
+  end_move(keyspace, *moved);
   return false;
 }
 

@@ -3,6 +3,9 @@
 // Internal to sync/.
 #pragma once
 
+#include <set>
+#include <string>
+
 #include "crdt/hlc.h"
 #include "sync/own/sent_rounds.h"
 #include "sync/parts/engine_reports.h"
@@ -58,9 +61,17 @@ class OwnActors {
   Result<bool> compare_own_work(OpenKeyspace& keyspace, const std::vector<Prints::Known>& theirs, Time now);
   // Notes what a hub lets this replica do.
   void note_access(OpenKeyspace& keyspace, Access access);
+  // Ends all sessions after so many changes have moved to the keyspace's present actor.
+  void end_move(OpenKeyspace& keyspace, std::size_t changes);
+
+  // ---- keyspaces whose waiting work a copy of this store has moved first; they must start over ----
+  const std::set<std::string>& overtaken() const { return overtaken_; }
+  void note_overtaken(const OpenKeyspace& keyspace) { overtaken_.insert(keyspace.name()); }
+  void note_dropped(const OpenKeyspace& keyspace) { overtaken_.erase(keyspace.name()); }
 
  private:
   void note_named_writer(OpenKeyspace& keyspace) const;
+  Result<void> move_to_name(OpenKeyspace& keyspace, Time now);
 
   const EngineOptions& options_;
   Hlc& clock_;
@@ -71,6 +82,7 @@ class OwnActors {
   OpenSessions& sessions_;
   SentRounds& sent_rounds_;
   Lending& lending_;
+  std::set<std::string> overtaken_;
 };
 
 }  // namespace syncline

@@ -61,6 +61,10 @@ void OwnWorkGate::try_open(Time now, bool is_equal) {
 }
 
 Result<void> OwnWorkGate::compare(const Prints& prints, Time now) {
+  if (link_.peer.reads(Hello::reads_prints) && keyspace_.state.prints.has_rival_move(prints.known)) {
+    own_.note_overtaken(keyspace_.state);  // The gate stays shut.
+    return {};
+  }
   const auto goes = own_.compare_own_work(keyspace_.state, prints.known, now);
   if (!goes) {
     // Ask again later.

@@ -98,6 +98,7 @@ void PassReceiver::note_lag(Time now) {
 
 bool PassReceiver::can_mend() const {
   if (may_be_hub && can_device_help()) return peer_.has_version();
+  if (judge_.wanted_copy() != nullptr) return true;
   return keyspace_.believes() && keyspace_.state.leaves().lost().waiting() > 0 && peer_.has_version();
 }
 
@@ -168,6 +169,7 @@ bool PassReceiver::send_want(Time now) {
   want.pass = id_ = ids_.next_pass();
   want.full = wanted.full;
   add_digests(want);
+  add_wanted_copy(want);
   if (!wanted.chunks.empty() && !wanted.by_digests) add_resume(want, persisted);
   want.version = names.named_entries(persisted);
   names.tell(persisted);
@@ -188,6 +190,21 @@ bool PassReceiver::send_want(Time now) {
   chunks_ = 0;
   state_ = State::awaiting;
   return true;
+}
+
+// Asks for the leaves that a move needs, as if they were lost. Then the peer leaves out no payload.
+void PassReceiver::add_wanted_copy(Want& want) {
+  HubCopy* const copy = judge_.wanted_copy();
+  if (copy == nullptr) return;
+  const bool is_free = pass().chunks.empty() && want.lost.empty() && !want.by_digests && !want.repair;
+  copy->handle_asked(is_free);
+  if (!is_free) return;
+  want.lost = copy->leaves();
+  std::size_t bytes = 0;
+  for (const std::string& leaf : want.lost) bytes += sizeof(std::string) + leaf.size();
+  if (bytes <= link_.options.chunk_bytes) return;
+  want.lost.clear();
+  want.full = pass().full = true;
 }
 
 // Tells the peer where the chunks end that an earlier link has staged.
@@ -308,6 +325,7 @@ Result<void> PassReceiver::append(const Chunk& chunk, StagedChunk staged, Time n
     ask_again(PassSlot::Chunks::drop, now.monotonic);
     return obeys ? Result<void>() : tl::unexpected(obeys.error());
   }
+  if (HubCopy* const copy = judge_.wanted_copy()) copy->handle_chunk(current, staged);
   current.digests = chunk.digests;
   current.meter.expect(from_round_size(chunk.round_size));
   auto added = intake_.stage_chunk(keyspace_.state, current, std::move(staged), chunk.closing, now);
@@ -394,6 +412,7 @@ Result<PassReceiver::Merge> PassReceiver::merge(Time now) {
   if (link_.peer.gives() == Feed::Kind::none && state.digests().context != before)
     link_.outbox.note_stood_in();
   end_adoption(true);
+  if (HubCopy* const copy = judge_.wanted_copy()) copy->handle_merged(whole->version());
   ++link_.metrics.passes_in;
   if (whole->full) ++link_.metrics.full_passes_in;
   if (whole->basis != nullptr) ++link_.metrics.digest_passes_in;

@@ -15,6 +15,7 @@
 #include "sync/roles/chunk_reader.h"
 #include "sync/roles/linked_keyspace.h"
 #include "sync/roles/own_work_gate.h"
+#include "sync/roles/own_work_judge.h"
 #include "sync/roles/pass_needs.h"
 #include "sync/roles/peer_knowledge.h"
 #include "sync/roles/status_sender.h"
@@ -51,7 +52,7 @@ class PassReceiver {
   };
 
   PassReceiver(LinkedKeyspace& keyspace, const PeerKnowledge& peer, StatusSender& status, OwnWorkGate& gate,
-               Intake& intake, IdSource& ids)
+               const OwnWorkJudge& judge, Intake& intake, IdSource& ids)
       : link_(keyspace.link),
         intake_(intake),
         ids_(ids),
@@ -59,6 +60,7 @@ class PassReceiver {
         peer_(peer),
         status_(status),
         gate_(gate),
+        judge_(judge),
         reader_(keyspace) {}
 
   State state() const { return slot().is_lent_to(ticket_) ? state_ : State::idle; }
@@ -121,6 +123,7 @@ class PassReceiver {
   void note_lag(Time now);
   void begin(Time now);
   void borrow_slot(std::unique_ptr<StagedPass> wanted, Time now);
+  void add_wanted_copy(Want& want);
   void add_resume(Want& want, const LocalVersion& persisted);
   bool would_repeat_all(const Chunk& chunk) const;
   Result<void> begin_chunks(const Chunk& chunk, Time now);
@@ -153,6 +156,7 @@ class PassReceiver {
   const PeerKnowledge& peer_;
   StatusSender& status_;
   OwnWorkGate& gate_;
+  const OwnWorkJudge& judge_;
 
   PassNeeds needs_;
   ChunkReader reader_;

@@ -50,6 +50,10 @@ std::vector<LogEntry> Pusher::take_entries(Time now) {
     const LogEntry entry = log[cursor_];
     if (!entry.whole || !may_push(cursor_)) continue;
     if (peer_.sent()[entry.actor] + 1 != entry.first) continue;
+    if (!judge_.lets_out(entry)) {
+      if (!judge_.is_behind_breach(cursor_)) break;
+      continue;  // A seed may follow.
+    }
     if (needs_pass(entry)) {
       status_.request(StatusSender::Reason::tell);  // Then the peer asks for one.
       continue;
@@ -101,7 +105,8 @@ bool Pusher::needs_pass(const LogEntry& entry) const {
 bool Pusher::prefers_pass() const {
   const std::optional<IndexedDot> first = keyspace_.state.delivery.pushed_in_vain();
   const bool is_front = keyspace_.state.own_work.borrowed_at().has_value();  // A keeper takes only pushes.
-  return first && !is_front && !has_pushed_large_ && !peer_.version().known.contains(*first);
+  return first && !is_front && !judge_.has_breach() && !has_pushed_large_ &&
+         !peer_.version().known.contains(*first);
 }
 
 // Returns whether that change must wait, because the hub has promised to ask for a pass, or may still do so.
@@ -148,6 +153,7 @@ void Pusher::tend_deliveries(Time now) {
   if (lacking) {
     const LogEntry entry = keyspace_.state.log()[*lacking];
     if (is_unwelcome_seed(entry)) report_refusal(*lacking, Obstacle::hub_too_old);
+    if (judge_.is_forbidden() && !judge_.is_passing()) report_refusal(*lacking, Obstacle::forbidden);
     was_sent = peer_.sent()[entry.actor] >= entry.first;
     is_coming = link_.peer.gives() == Feed::Kind::none && !keyspace_.state.deliveries.is_open(entry);
   }
@@ -226,6 +232,7 @@ std::optional<Obstacle> Pusher::obstacle() const {
   if (const auto heard = link_.obstacles.of(keyspace_.state.name()).heard) return heard;
   if (keyspace_.terms.here != Access::write) return std::nullopt;
   if (link_.obstacles.of(keyspace_.state.name()).is_pass_agreed()) return std::nullopt;
+  if (judge_.is_forbidden()) return Obstacle::forbidden;
   const std::optional<Obstacle> earlier = keyspace_.state.delivery.obstacle();
   if (earlier && earlier == find_gap()) return earlier;  // A new link needn't prove it again.
   if (!gap_) return redelivery_.misses() >= misses_max ? std::optional(Obstacle::not_accepted) : std::nullopt;

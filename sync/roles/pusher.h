@@ -18,6 +18,7 @@
 #include "sync/delivery/delivery_tracker.h"
 #include "sync/roles/linked_keyspace.h"
 #include "sync/roles/own_work_gate.h"
+#include "sync/roles/own_work_judge.h"
 #include "sync/roles/peer_knowledge.h"
 #include "sync/roles/redelivery.h"
 #include "sync/roles/status_sender.h"
@@ -30,13 +31,14 @@ class Pusher {
 
   // Log entries before `cursor` need no push.
   Pusher(LinkedKeyspace& keyspace, PeerKnowledge& peer, StatusSender& status, const OwnWorkGate& gate,
-         std::uint64_t cursor, DeliveryTracker& delivery)
+         const OwnWorkJudge& judge, std::uint64_t cursor, DeliveryTracker& delivery)
       : link_(keyspace.link),
         delivery_(delivery),
         keyspace_(keyspace),
         peer_(peer),
         status_(status),
         gate_(gate),
+        judge_(judge),
         cursor_(cursor) {}
 
   // Returns whether enough is known of the peer to push.
@@ -86,6 +88,7 @@ class Pusher {
   PeerKnowledge& peer_;
   StatusSender& status_;
   const OwnWorkGate& gate_;
+  const OwnWorkJudge& judge_;
 
   std::uint64_t cursor_;  // The next entry of the log to look at.
   Redelivery redelivery_;

@@ -39,9 +39,10 @@ KeyspaceSession::KeyspaceSession(LinkContext& link, const SharedKeyspaces& sibli
       peer_(keyspace_),
       status_(keyspace_, peer_, *kept.varint(), parts.doubts),
       gate_(keyspace_, peer_, parts.own),
-      pusher_(keyspace_, peer_, status_, gate_, *kept.varint(), parts.delivery),
+      judge_(keyspace_, peer_, gate_, parts.own, parts.refused),
+      pusher_(keyspace_, peer_, status_, gate_, judge_, *kept.varint(), parts.delivery),
       sender_(keyspace_, peer_, gate_, parts.sent_rounds),
-      receiver_(keyspace_, peer_, status_, gate_, parts.intake, parts.ids),
+      receiver_(keyspace_, peer_, status_, gate_, judge_, parts.intake, parts.ids),
       cuts_(keyspace_, peer_, std::move(cuts), parts.members),
       delivery_(keyspace_, peer_, gate_, pusher_, parts.delivery, parts.turned_away) {}
 
@@ -234,6 +235,7 @@ Result<void> KeyspaceSession::handle(const Want& want, Time now) {
         want, Error{Errc::invalid_argument, "the keyspace was founded twice, and has another order here"});
   } else {
     sender_.begin(want, *versions, now);
+    judge_.release(gives_pass());
   }
   return {};
 }
@@ -325,6 +327,7 @@ void KeyspaceSession::evaluate(Time now) {
   gate_.try_open(now);
   if (link_.is_outdated()) return;
   if (is_apart()) return report_rival();
+  judge_.release(gives_pass());
   receiver_.plan(now);
 }
 
@@ -337,7 +340,7 @@ bool KeyspaceSession::send_next(Time now) {
   if (send_status(now)) return true;
   if (receiver_.send_want(now) || send_requested_status(now)) return true;
   if (send_push(now) || status_.send_question()) return true;
-  if (sender_.send_chunk(now)) return true;
+  if (judge_.lets_all_out() && sender_.send_chunk(now)) return true;
   return gate_.is_open() && !is_holding_end() && cuts_.send(now);
 }
 
@@ -356,7 +359,9 @@ bool KeyspaceSession::send_push(Time now) {
 void KeyspaceSession::refresh() {
   OpenKeyspace& state = keyspace_.state;
   if (!link_.is_inner()) state.own_work.note_acknowledged(peer_.version().known);
+  judge_.look();
   delivery_.refresh();
+  link_.obstacles.set_passing(state.name(), judge_.is_passing());
   is_equal_ = gate_.is_open() && state.is_persisted() && state.leaves().lost().empty() && peer_.is_equal();
 }
 
@@ -368,6 +373,7 @@ bool KeyspaceSession::is_at_rest() const {
 }
 
 KeyspaceSession::Millis KeyspaceSession::due() const {
+  if (judge_.can_release(gives_pass())) return link_.began;
   // A peer that isn't believed may see more once the wait for other hubs is over.
   const Millis shown =
       keyspace_.believes() ? Agenda::never : keyspace_.state.safe.due().value_or(Agenda::never);

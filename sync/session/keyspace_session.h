@@ -6,6 +6,7 @@
 //   PeerKnowledge  what the peer has
 //   StatusSender   tells the peer what we have
 //   OwnWorkGate    protects changes that no peer has
+//   OwnWorkJudge   holds back changes that the hub's rules forbid
 //   Pusher         sends new changes
 //   PassSender     gives passes
 //   PassReceiver   asks for passes, and merges them
@@ -132,6 +133,7 @@ class KeyspaceSession {
   Result<void> merge_pass(Time now);
   bool send_status(Time now);
   bool send_requested_status(Time now) { return status_.is_requested() && send_status(now); }
+  bool gives_pass() const { return sender_.state() != PassSender::State::idle; }
   bool is_holding_end() const { return sender_.state() == PassSender::State::holding_end; }
 
   // ---- agreed keyspaces that were founded twice (rival_orders.cc) ----
@@ -146,6 +148,7 @@ class KeyspaceSession {
   PeerKnowledge peer_;
   StatusSender status_;
   OwnWorkGate gate_;
+  OwnWorkJudge judge_;
   Pusher pusher_;
   PassSender sender_;
   PassReceiver receiver_;

@@ -85,6 +85,7 @@ HubView RefusalExchange::view_of(const OpenKeyspace& keyspace) const {
   HubView view{.access = shared_.terms_of(number).here, .has = shared_.compared_version(number)};
   view.stance = view.has ? HubView::Stance::serves : HubView::Stance::undecided;
   if (view.has) view.obstacle = link_.obstacles.of(keyspace.name()).found;
+  view.is_passing = view.obstacle && link_.obstacles.of(keyspace.name()).is_passing;
   view.rule = link_.obstacles.rule_of(keyspace.name(), view.obstacle);
   view.has_lost_data = shared_.has_hub_lost_data(number);
   return view;

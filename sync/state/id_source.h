@@ -10,6 +10,7 @@
 
 #include "crdt/dot.h"
 #include "sync/access_rules.h"
+#include "sync/names/derived_id.h"
 
 namespace syncline {
 
@@ -24,6 +25,7 @@ class IdSource {
   ActorId draw_writer(const std::optional<ActorPrefix>& prefix) {
     ActorId id = draw();
     if (prefix) std::copy(prefix->bytes.begin(), prefix->bytes.end(), id.bytes.begin());
+    if (is_derived_actor(id)) ++id.bytes[sizeof(ActorPrefix)];
     return id;
   }
   // Returns the number of the next incoming pass. The numbers differ in all sessions and, most likely, after

@@ -1,9 +1,10 @@
-// Fuzzes what a store remembers for itself: its state of delivery, and the notes of dropped keyspaces. Both
-// parsers get each input.
+// Fuzzes what a store remembers for itself: its state of delivery, the notes of dropped keyspaces, and work
+// that was set aside. All parsers get each input.
 #include <gtest/gtest.h>
 
 #include "sync/keyspace/open_keyspace.h"
 #include "sync/own/drop_notes.h"
+#include "sync/refused/aside_work.h"
 #include "tests/fuzz/target.h"
 #include "tests/sync/peers.h"
 
@@ -27,11 +28,12 @@ const Peer& three_writers() {
 bool read_delivery_facts(std::string_view input) {
   OpenKeyspace& shop = opened(*three_writers().shop);
   DeliveryFacts facts(shop, shop.writers);
-  if (!facts.restore(input) || !facts.has_met_hub()) return false;
+  HeldChanges held;
+  if (!facts.restore(input, held) || !facts.has_met_hub()) return false;
   for (const IndexedRange& range : facts.waiting()) EXPECT_TRUE(shop.version().contains(range.last()));
   const std::string bytes = facts.to_bytes();
   DeliveryFacts again(shop, shop.writers);
-  EXPECT_TRUE(again.restore(bytes));
+  EXPECT_TRUE(again.restore(bytes, held));
   EXPECT_EQ(again.to_bytes(), bytes);
   return true;
 }
@@ -44,14 +46,28 @@ bool read_drop_note(std::string_view input) {
   return true;
 }
 
+bool read_aside_work(std::string_view input) {
+  static const Peer empty(2, {}, true);
+  const OpenKeyspace& shop = opened(*empty.shop);
+  const auto work = AsideWork::unpack(input, shop.actors());
+  if (!work || input.empty()) return false;
+  NetEffect effect(shop, work->actors(), shop.version());
+  EXPECT_TRUE(work->repeat(shop, nullptr, {}, effect));
+  const auto rows = effect.rows(ActorId());
+  for (const RowView& row : rows.value()) EXPECT_TRUE(row.removed.empty());
+  return true;
+}
+
 bool read_local_facts(std::string_view input) {
   const bool is_note = read_drop_note(input);
-  return read_delivery_facts(input) || is_note;
+  const bool is_work = read_aside_work(input);
+  return read_delivery_facts(input) || is_note || is_work;
 }
 
 std::string some_local_facts(sim::Rng& rng) {
   if (rng.one_in(2)) return DropNote{DropNote::Fate::awaited, "heir", three_writers().version()}.to_bytes();
   OpenKeyspace& shop = opened(*three_writers().shop);
+  if (rng.one_in(2)) return AsideWork::pack(shop.actors(), {}, own_changes_beyond(shop, {}).value());
   DeliveryFacts facts(shop, shop.writers);
   facts.set_access(static_cast<Access>(rng.below(4)));
   return facts.to_bytes();

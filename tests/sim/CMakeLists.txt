@@ -56,6 +56,7 @@ syncline_test(sim_delivery_test
     delivery/bad_days.cc delivery/bad_days.h delivery/bad_days_test.cc
     delivery/fleet.cc delivery/fleet.h
     delivery/narrow_link_test.cc
+    delivery/new_rules_test.cc
     delivery/reserve_hub_test.cc
     delivery/small_disk.h
     delivery/stalls_test.cc

@@ -94,8 +94,9 @@ syncline_test(fleet_test SOURCES fleet.h fleet_test.cc LINKS syncline::store)
 syncline_test(expiry_test SOURCES expiry_cluster_test.cc expiry_fixture.h expiry_test.cc LINKS syncline::store)
 syncline_test(expiry_search_test SOURCES expiry_search_test.cc LINKS syncline_dep::absl LABELS slow full OPTIMISED)
 syncline_test(rules_test
-  SOURCES rules/device_test.cc rules/edits_test.cc rules/forged_test.cc rules/judge_test.cc rules/rules_fixture.h
-  LINKS syncline::store syncline_dep::fmt)
+  SOURCES rules/device_test.cc rules/edits_test.cc rules/forged_test.cc rules/judge_test.cc
+    rules/moving_search_test.cc rules/moving_test.cc rules/rules_fixture.h
+  LINKS syncline::sim syncline_dep::sqlite syncline_dep::fmt)
 syncline_test(journal_test SOURCES journal_test.cc sample_journal.h LINKS syncline::store)
 # Replicas in files.
 syncline_test(file_test

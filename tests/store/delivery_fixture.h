@@ -13,15 +13,15 @@ namespace syncline {
 class HubLine {
  public:
   HubLine(Replica& device, Replica& hub, AccessRules rules, std::chrono::milliseconds delay = 0ms)
-      : delay_(delay),
-        up_{device.connect({.relay = false, .attached = true}, nullptr), {}},
-        down_{hub.connect({.relay = false}, nullptr), {}} {
-    down_.link->limit_peer(std::move(rules));
-    down_.link->name_peer("ada");
+      : device_(device), hub_(hub), rules_(std::move(rules)), delay_(delay) {
+    dial();
   }
 
   Replica::Link& at_hub() const { return *down_.link; }
+  // Connects again from now on, whenever the device has ended the link for a move.
+  void redial() { redials_ = true; }
   void step(std::chrono::milliseconds now) {
+    if (const auto error = up_.link->error(); error && error->code == Errc::closed && redials_) dial();
     carry(up_, down_, now);
     carry(down_, up_, now);
   }
@@ -32,6 +32,12 @@ class HubLine {
     std::deque<std::pair<std::chrono::milliseconds, std::string>> sent;
   };
 
+  void dial() {
+    up_ = {device_.connect({.relay = false, .attached = true}, nullptr), {}};
+    down_ = {hub_.connect({.relay = false}, nullptr), {}};
+    down_.link->limit_peer(rules_);
+    down_.link->name_peer("ada");
+  }
   void carry(End& from, End& to, std::chrono::milliseconds now) const {
     from.link->run();
     while (auto frame = from.link->send()) from.sent.emplace_back(now + delay_, std::move(*frame));
@@ -41,6 +47,10 @@ class HubLine {
       }
   }
 
+  Replica& device_;
+  Replica& hub_;
+  AccessRules rules_;
+  bool redials_ = false;
   std::chrono::milliseconds delay_;
   End up_, down_;
 };

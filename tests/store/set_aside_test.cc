@@ -40,7 +40,8 @@ TEST_F(SettingAside, KeepsTheWorkOfARemovedDeviceUntilItIsDismissed) {
   EXPECT_EQ(must(device->start_over("shop")), work);
   EXPECT_EQ(must(shop().to_json()), "{}");
   start_device();
-  EXPECT_EQ(must(device->set_aside()), (std::vector{SetAside{1, "shop", time, Obstacle::no_access, work}}));
+  EXPECT_EQ(must(device->set_aside()),
+            (std::vector{SetAside{1, "shop", time, Obstacle::no_access, work, "", {}, true}}));
   int calls = 0;
   const Subscription watch = device->watch_set_aside([&] { ++calls; });
   must(device->dismiss(1));

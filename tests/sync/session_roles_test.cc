@@ -139,9 +139,10 @@ struct Roles {
   PeerKnowledge peer{keyspace};
   StatusSender status{keyspace, peer, 0, parts.doubts};
   OwnWorkGate gate{keyspace, peer, parts.own};
-  Pusher pusher{keyspace, peer, status, gate, 0, parts.delivery};
+  OwnWorkJudge judge{keyspace, peer, gate, parts.own, parts.refused};
+  Pusher pusher{keyspace, peer, status, gate, judge, 0, parts.delivery};
   PassSender sender{keyspace, peer, gate, parts.sent_rounds};
-  PassReceiver receiver{keyspace, peer, status, gate, parts.intake, parts.ids};
+  PassReceiver receiver{keyspace, peer, status, gate, judge, parts.intake, parts.ids};
   Decoder decoder;
   Decoded last;
 };

@@ -56,7 +56,7 @@ TEST_F(RuledDevice, AModeratorRemovesButAddsNothing) {
 TEST_F(RuledDevice, ReportsWorkThatANewRoleForbidsAndStartsOver) {
   connect(as("editor"));
   line.reset();
-  for (const char* const key : {"free/before", "issue/4", "free/after"})
+  for (const char* const key : {"free/before", "issue/4", "issue/5"})
     EXPECT_EQ(try_put(key, R"({"title":"Tea"})"), "");
   connect(as("guest"));
   put(*hub, "news");
@@ -74,7 +74,7 @@ TEST_F(RuledDevice, ReportsWorkThatANewRoleForbidsAndStartsOver) {
   EXPECT_EQ(device_says() + hub_says(), "synced 0");
   const SetAside item = must(device->set_aside()).at(0);
   EXPECT_EQ(item.rule, guest_sentence);
-  EXPECT_EQ(item.values, R"({"free/after":{"title":"Tea"},"issue/4":{"title":"Tea"}})");
+  EXPECT_EQ(item.values, R"({"issue/4":{"title":"Tea"},"issue/5":{"title":"Tea"}})");
 }
 
 TEST_F(RuledDevice, DeliversOnceTheRulesAllowIt) {
@@ -226,7 +226,9 @@ TEST_F(RuledDevice, AViewersSeedDoesNothingAlsoWithoutRulesForKeys) {
 
 TEST_F(RuledDevice, MessagesKeepTheirBytes) {
   RulesAdmin(*hub).announce(*must(RulesFile::parse(R"({"k": {"keys": {}}})")));
-  put(*device, "x");
+  connect();
+  put(*device, "x");  // It may have left, so the hub gets to judge it.
+  line.reset();
   std::vector<std::string> bodies;
   for (const bool is_device : {true, false}) {
     const auto up = device->connect({.attached = is_device}, nullptr);

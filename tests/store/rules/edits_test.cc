@@ -344,9 +344,8 @@ class ForgedEdits : public JudgedEdits, public testing::WithParamInterface<bool>
   // Lets a new device bring the change. Returns why the hub refuses it.
   std::string verdict_on(absl::FunctionRef<void(Update&)> forge, AccessRules rules = as("editor")) {
     start_device();
-    connect(may(Access::carry));  // Then the device's log may drop the change.
-    line.reset();
-    write_unrecorded(shop(), forge);
+    connect(may(Access::carry));      // Then the device's log may drop the change.
+    write_unrecorded(shop(), forge);  // With a link, the device leaves the verdict to the hub.
     const DigestPair before = hubs().digests();
     connect(std::move(rules));
     EXPECT_EQ(line->at_hub().metrics().changes_in == 0, GetParam());

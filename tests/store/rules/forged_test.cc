@@ -49,8 +49,7 @@ class ForgedRows : public RuledDevice, public testing::WithParamInterface<WayIn>
   std::string verdict_on(absl::FunctionRef<void(Update&)> forge) {
     start_device();
     connect(may(Access::carry));  // Then the device's log may drop the change.
-    line.reset();
-    must(shop().update(forge));
+    must(shop().update(forge));   // With a link, the device leaves the verdict to the hub.
     const DigestPair before = hub->keyspace("shop").digests();
     connect(as("editor"));
     EXPECT_FALSE(line->at_hub().error());

@@ -1,4 +1,4 @@
-#include "store/grants/told_store.h"
+#include "store/commit/told_store.h"
 
 #include <algorithm>
 #include <string>
@@ -51,6 +51,10 @@ Result<void> load_told(Engine& engine) {
   if (reader.error()) return tl::unexpected(*reader.error());
   engine.told().restore(std::move(facts));
   return {};
+}
+
+void save_trail(Engine& engine) {
+  if (engine.options().stores_pending && engine.told().has_unsaved()) static_cast<void>(save_told(engine));
 }
 
 Result<void> save_told(Engine& engine) {

@@ -12,4 +12,8 @@ Result<void> load_told(Engine& engine);
 // Writes the facts that have changed. The caller commits.
 Result<void> save_told(Engine& engine);
 
+// Like save_told(), if the engine follows its changes (sync/refused/change_trail.h). After an error, only
+// this run can follow them.
+void save_trail(Engine& engine);
+
 }  // namespace syncline

@@ -1,0 +1,147 @@
+#include "store/delivery/work_mover.h"
+
+#include <optional>
+#include <set>
+#include <utility>
+
+#include "crdt/document/json_scalars.h"
+#include "crdt/document/json_tree.h"
+#include "fmt/core.h"
+#include "store/commit/told_store.h"
+#include "store/delivery/only_here.h"
+#include "store/json/json.h"
+#include "store/reader.h"
+#include "sync/parts/refused_changes.h"
+
+namespace syncline {
+namespace {
+
+// Returns the JSON object with only these keys, or all of it if it can't be taken apart.
+std::string with_only_keys(const std::string& values, const std::set<std::string>& keys) {
+  const auto tree = document::JsonTree::parse(values);
+  if (!tree) return values;
+  std::string json;
+  for (const std::string& key : keys) {
+    const document::JsonNode* const value = tree->root().member(key);
+    if (value == nullptr) return values;
+    document::append_string(json += json.empty() ? '{' : ',', key);
+    json.append(":").append(value->text());
+  }
+  return json + '}';
+}
+
+Result<void> check_item(const SetAside& item, RestoreOptions options) {
+  if (!item.restorable)
+    return failure(
+        Errc::unsupported,
+        fmt::format("item {} has only values: compare them with the present data, and dismiss it", item.id));
+  if (item.uncertain && !options.even_if_uncertain)
+    return failure(Errc::aborted, fmt::format("changes of item {} may still arrive, and would count twice: "
+                                              "wait, or restore it even if uncertain",
+                                              item.id));
+  return {};
+}
+
+}  // namespace
+
+void WorkMover::tend(ReplicaLock& lock) {
+  constexpr std::chrono::seconds pause(30);  // Each try reads the whole keyspace.
+  if (!lock.is_open()) return;
+  for (std::string& keyspace : list_.take_arrivals(lock.open_access().engine())) {
+    log_.add(Notice{Notice::Kind::work_arrived, std::move(keyspace), "a restore skips them"});
+    notifier_.deliveries().notify_aside();
+  }
+  if (!lock.open_access().engine().refused_changes().has_duty()) return;
+  auto access = committer_.await_idle(lock);
+  if (!access) return;
+  const std::set<std::string>& overtaken = access->engine().refused_changes().overtaken();
+  const std::chrono::milliseconds now = access->now().monotonic;
+  if (overtaken.empty() || now < start_over_at_) return move(std::move(*access));
+  const std::string name = *overtaken.begin();  // The drop erases it.
+  if (const auto done = start_over(std::move(*access), name); !done) {
+    start_over_at_ = now + pause;
+    log_.add(LogLevel::warning, "this device keeps a keyspace until it can set its work there aside",
+             {{"keyspace", name}, {"detail", done.error().detail}});
+  }
+}
+
+void WorkMover::move(WriteAccess access) {
+  Engine& engine = access.engine();
+  const Time now = access.now();
+  const std::optional<Error> refusal = committer_.refusal(access);
+  const auto set_aside = [&](RefusedChanges::Aside aside) -> Result<void> {
+    if (refusal) return tl::unexpected(*refusal);
+    if (aside.keys.empty()) return {};
+    Reader reader(engine, aside.keyspace);
+    SetAside item{
+        0,         aside.keyspace.name(), now.wall, Obstacle::forbidden, keys_to_json(reader, aside.keys),
+        aside.rule};
+    if (reader.error()) return tl::unexpected(*reader.error());
+    for (std::string& file : files_.unsent(item.keyspace))
+      if (item.values.find(file) != std::string::npos) item.files.push_back(std::move(file));
+    const auto id = list_.add(engine, {std::move(item), std::move(aside.work.bytes), aside.work.left},
+                              AsideList::OnFailure::undone);
+    return id ? Result<void>() : tl::unexpected(id.error());
+  };
+  const std::uint64_t news = engine.news();
+  const bool has_moved = engine.refused_changes().move_due(now, set_aside);
+  links_.wake_for_news(engine, news);
+  if (!has_moved) return;
+  save_trail(engine);
+  static_cast<void>(
+      commit(std::move(access)));  // On error, the move is undone, and the next link repeats it.
+}
+
+Result<void> WorkMover::start_over(WriteAccess access, const std::string& name) {
+  if (const auto refused = committer_.refusal(access)) return tl::unexpected(*refused);
+  auto values = read_waiting_work(access, committer_, links_, name);
+  if (!values) return tl::unexpected(values.error());
+  return aside_.drop(std::move(access), name, std::move(*values), [&](const WriteAccess& held) {
+    keyspaces_.create(held, keyspaces_.slot(name));
+    log_.add(
+        Notice{Notice::Kind::started_over, name, "a copy of this device has moved its waiting work first"});
+  });
+}
+
+Result<void> WorkMover::restore(WriteAccess access, std::uint64_t id, RestoreOptions options) {
+  if (const auto refused = committer_.refusal(access)) return tl::unexpected(*refused);
+  Engine& engine = access.engine();
+  auto entry = list_.find(engine, id);
+  if (!entry) return tl::unexpected(entry.error());
+  SetAside& item = entry->item;
+  if (auto possible = check_item(item, options); !possible) return possible;
+  KeyspaceState* const keyspace = engine.find_keyspace(item.keyspace);
+  if (keyspace == nullptr)
+    return failure(
+        Errc::no_peer,
+        fmt::format("keyspace \"{}\" isn't here: open it, and wait until it has loaded", item.keyspace));
+  if (engine.records_edits(item.keyspace))
+    return failure(Errc::unsupported,
+                   fmt::format("keyspace \"{}\" is judged now: make the edits again", item.keyspace));
+  const auto settle = [&](RefusedChanges::Rest rest) {
+    if (rest.keys.empty()) return list_.remove(engine, id);
+    item.values = with_only_keys(item.values, rest.keys);
+    return list_.replace(engine, {item, std::move(rest.bytes), entry->left});
+  };
+  auto restored =
+      engine.refused_changes().restore(*keyspace, entry->work, options.skip_forbidden, access.now(), settle);
+  return restored ? commit(std::move(access)) : restored;
+}
+
+Result<void> WorkMover::keep_unsaved(WriteAccess access, std::string_view keyspace, std::string values) {
+  if (const auto refused = committer_.refusal(access)) return tl::unexpected(*refused);
+  if (!values.starts_with('{')) return failure(Errc::invalid_argument, "the values must be a JSON object");
+  SetAside item{0,  std::string(keyspace), access.now().wall,
+                {}, std::move(values),     "a tab made the changes while the keyspace started over"};
+  const auto id = list_.add(access.engine(), {std::move(item)}, AsideList::OnFailure::undone);
+  return id ? commit(std::move(access)) : tl::unexpected(id.error());
+}
+
+Result<void> WorkMover::commit(WriteAccess access) {
+  const Committed done = committer_.commit(std::move(access), Need::alone);
+  if (done.access) notifier_.deliveries().notify_aside();
+  if (done.access && done.stored) files_.handle_dismissal(*done.access);
+  return done.stored;
+}
+
+}  // namespace syncline

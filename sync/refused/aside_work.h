@@ -1,0 +1,54 @@
+// The changes of one item of work that was set aside, and how they are restored.
+// docs/internals/refused-work.md has the bytes. Internal to sync/ and store/.
+#pragma once
+
+#include <deque>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "crdt/export.h"
+#include "sync/refused/net_effect.h"
+
+namespace syncline {
+
+// What an item keeps beside its values.
+struct PackedWork {
+  std::string bytes;  // Empty if the work can't be restored.
+  Version left;       // The last dots that may have left the device.
+};
+
+class SYNCLINE_EXPORT AsideWork {
+ public:
+  // `base` is the keyspace's version without `aside` and `kept`. The kept changes get other dots.
+  static std::string pack(const ActorTable& actors, const LocalVersion& base, const Changes& aside,
+                          const Changes& kept = {});
+  // Reads pack() for a keyspace that has these actors now. Borrows the bytes. Fails as `damaged`.
+  static Result<AsideWork> unpack(std::string_view bytes, const ActorTable& actors);
+  // Notes in packed bytes that a key is restored. `path` is the key as its leaves begin.
+  static void note_restored(std::string& bytes, std::string_view path);
+
+  // Returns the keyspace's actors, followed by those that only the work has.
+  const ActorTable& actors() const { return actors_; }
+  // Returns whether the version has all that the changes build on.
+  bool is_due(const LocalVersion& version) const;
+  // Gives `effect` what is left to restore, without the keys in `skipped`. Leaves out forbidden values that
+  // newer ones beat. `check` may be null. Fails if leaves can't be read.
+  Result<void> repeat(const OpenKeyspace& keyspace, const rules::WriteCheck* check,
+                      const std::set<std::string_view>& skipped, NetEffect& effect) const;
+
+ private:
+  class Reader;
+
+  ActorTable actors_;
+  std::deque<OwnedLogEntry> changes_;
+  std::vector<IndexedRange> needs_;
+  std::vector<IndexedRange> overwritten_;  // The dots of the changes that kept changes removed.
+  // The stamps of the values of kept changes that these changes removed, by the dot of the removing row.
+  std::set<std::pair<IndexedDot, std::uint64_t>> replaced_;
+  std::set<std::string_view> restored_;
+};
+
+}  // namespace syncline

@@ -1,0 +1,150 @@
+#include "sync/refused/net_effect.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "crdt/sequence/moved_sequences.h"
+#include "sync/state/live_views.h"
+
+namespace syncline {
+
+void NetEffect::add(const LoggedRow& row) {
+  writers_.emplace(actors_[row.dot.actor], base_[row.dot.actor]);
+  remove(row.leaf, row.removed);
+  Touched& touched = leaves_[row.leaf];
+  if (row.has_payload) touched.added.push_back(row.live());
+  if (row.totals().empty()) return;
+  if (std::exchange(touched.totals, row.totals()).empty()) touched.before = row.before.value_or("");
+  Counted& counted = counters_[touched.totals];
+  counted.has_only_additions = counted.has_only_additions && row.is_addition();
+  if (!counted.has_only_additions) return;
+  counter::Share was;
+  for (const LiveDotView& live : sorted_views(row.before.value_or(""), actors_))
+    was.see(actors_[row.dot.actor], live);
+  const counter::Totals is = *counter::from_bytes(row.payload);
+  counted.sum.plus += std::min(is.plus - was.totals.plus, ~counted.sum.plus);
+  counted.sum.minus += std::min(is.minus - was.totals.minus, ~counted.sum.minus);
+}
+
+void NetEffect::remove(std::string_view leaf, std::span<const IndexedRange> dots) {
+  std::vector<IndexedRange>& removed = leaves_[leaf].removed;
+  removed.insert(removed.end(), dots.begin(), dots.end());
+}
+
+Result<std::vector<RowView>> NetEffect::rows(const ActorId& fresh) {
+  for (auto& [leaf, touched] : leaves_) sort_and_join(touched.removed);
+  std::vector<RowView> all;
+  if (const auto written = write_sequences(fresh, all); !written) return tl::unexpected(written.error());
+  move_totals(fresh);
+  for (auto& [leaf, touched] : leaves_) write_leaf(leaf, touched, all);
+  return all;
+}
+
+// Leaves out the dots of `before` that the base lacks.
+std::string NetEffect::value_after(const Touched& touched, std::string_view before) const {
+  std::string after;
+  LeafValueWriter writer(after);
+  const auto add_live = [&](const IndexedLive& run) {
+    cut_at(touched.removed, run, [&](const IndexedLive& piece, bool is_gone) {
+      if (!is_gone) writer.add(piece);
+    });
+  };
+  for_each_live_in(before, [&](const IndexedLive& live) {
+    if (base_.contains(live.dot)) add_live(live);
+  });
+  for (const IndexedLive& run : touched.added) add_live(run);
+  return after;
+}
+
+Result<void> NetEffect::write_sequences(const ActorId& fresh, std::vector<RowView>& rows) {
+  LeafValues pages;
+  std::string_view scanned_object;
+  for (const auto& [leaf, touched] : leaves_) {
+    const std::string_view object = sequence::object_of_any_page(leaf);
+    if (object.empty() || touched.added.empty()) continue;
+    pages[std::string(leaf)];
+    if (std::exchange(scanned_object, object) == object) continue;
+    const auto read = [&](std::string_view page, std::string_view value) {
+      if (sequence::object_of_any_page(page) == object) pages[std::string(page)] = value;
+      return page.starts_with(object);
+    };
+    if (auto scanned = keyspace_.leaves().scan(object, read, object); !scanned) return scanned;
+  }
+  sequence::MovedSequences moved;
+  for (const auto& page : pages) {
+    Touched& touched = leaves_[keep(page.first)];
+    for_each_live_in(value_after(touched, page.second), [&](const IndexedLive& live) {
+      moved.see(page.first, view_of(live, actors_), !base_.contains(live.dot));
+    });
+    touched.added.clear();
+  }
+  for (const auto& [page, payload, count] : std::move(moved).writes(fresh))
+    rows.push_back({keep(page), {}, !payload.bytes.empty(), payload.stamp, keep(payload.bytes), count});
+  return {};
+}
+
+// Additions can be taken one by one. All other rows of one object come without a gap, so its first and last
+// values tell their effect.
+void NetEffect::move_totals(const ActorId& fresh) {
+  MovedTotals totals(writers_);
+  RemovedDots removed;
+  for (auto& [leaf, touched] : leaves_) {
+    if (touched.totals.empty()) continue;
+    const std::string after = value_after(touched, touched.before);
+    if (counters_[touched.totals].has_only_additions ||
+        totals.see(leaf, sorted_views(touched.before, actors_), sorted_views(after, actors_)))
+      removed[leaf] = std::exchange(touched, {}).removed;
+  }
+  const auto put = [this](std::string_view leaf, std::string_view payload) {
+    leaves_[keep(leaf)].added.push_back({{}, {0, keep(payload)}, 1});
+  };
+  for (const auto& [leaf, payload] : totals.writes(fresh))
+    payload.empty() ? remove(keep(leaf), removed[keep(leaf)]) : put(leaf, payload);
+  const std::string share = counter::share_mark + std::string(fresh.view());
+  std::string buffer;
+  for (const auto& [object, counted] : counters_)
+    if (counted.has_only_additions)
+      put(leaf_key(sequence::place_of(object), sequence::type_of(object), share),
+          counter::build_payload(buffer, counted.sum));
+}
+
+void NetEffect::write_leaf(std::string_view leaf, Touched& touched, std::vector<RowView>& rows) const {
+  // Several values are left if fronts wrote at the same time. In this order, the same one wins a tie.
+  std::map<Dot, PayloadView> puts;
+  for (const IndexedLive& live : touched.added)
+    if (!has_any_of(touched.removed, live.dot)) puts[view_of(live, actors_).dot] = live.payload;
+  std::erase_if(touched.removed,
+                [this](const IndexedRange& range) { return !base_.contains(range.first()); });
+  for (IndexedRange& range : touched.removed)
+    range.count = std::min(range.count, base_[range.actor] + 1 - range.counter);
+  std::span<const IndexedRange> removed = touched.removed;
+  if (puts.empty() && !removed.empty()) rows.push_back({leaf, removed, false, 0, {}});
+  for (const auto& [dot, put] : puts)
+    rows.push_back({leaf, std::exchange(removed, {}), true, put.stamp, put.bytes});
+}
+
+Result<void> read_leaves_for(const KeyspaceState& keyspace, std::span<const RowView> rows,
+                             LeafValues& values) {
+  for (const RowView& row : rows) {
+    const auto found = keyspace.leaves().find_for_write(row.leaf);
+    if (!found) return tl::unexpected(found.error());
+    values.emplace(row.leaf, found->value);
+  }
+  return {};
+}
+
+void write_first_change(OpenKeyspace& keyspace, std::uint32_t actor, std::uint64_t hlc,
+                        std::span<const RowView> rows, const LeafValues& values) {
+  if (rows.empty()) return;
+  std::deque<FoundLeaf> known;
+  std::vector<const FoundLeaf*> places;
+  for (const RowView& row : rows)  // In memory, apply() finds the leaves itself.
+    if (!keyspace.in_memory())
+      places.push_back(&known.emplace_back(FoundLeaf{values.find(row.leaf)->second, {}}));
+  const std::vector<IndexedDot> follows = keyspace.dependencies_of(actor);
+  const auto applied =
+      keyspace.changes.apply({actor, 1, hlc, follows, rows, need_runs(rows)}, Origin::here, places);
+  SYNCLINE_ASSERT(applied.has_value());
+}
+
+}  // namespace syncline

@@ -1,0 +1,70 @@
+// Turns some logged changes into the rows of one change by a fresh actor.
+//
+// Values keep their stamps, counters add their differences, and texts and lists repeat their insertions and
+// removals. So the result reads as if the changes had arrived late. Unlike TakingBack, this works from the
+// rows alone, whether or not the keyspace shows their effect.
+//
+// Internal to sync/.
+#pragma once
+
+#include <deque>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "crdt/moved_totals.h"
+#include "sync/refused/waiting_changes.h"
+
+namespace syncline {
+
+class NetEffect {
+ public:
+  // The rows will follow `base`, which lacks the changes. `actors` begins with those of the keyspace. The
+  // arguments, and the bytes of all rows, must outlive the object.
+  NetEffect(const KeyspaceState& keyspace, const ActorTable& actors, const LocalVersion& base)
+      : keyspace_(keyspace), actors_(actors), base_(base) {}
+  NetEffect(const NetEffect&) = delete;  // The rows point into it.
+  NetEffect& operator=(const NetEffect&) = delete;
+
+  // Takes the next row. A row with totals needs its `before`.
+  void add(const LoggedRow& row);
+  void remove(std::string_view leaf, std::span<const IndexedRange> dots);
+  // Returns the rows of `fresh`, from counter 1 on. Call it once. Fails if leaves can't be read.
+  Result<std::vector<RowView>> rows(const ActorId& fresh);
+
+ private:
+  struct Touched {
+    std::vector<IndexedRange> removed;
+    std::vector<IndexedLive> added;
+    std::string_view totals;  // See LoggedRow::totals().
+    std::string_view before;
+  };
+  struct Counted {
+    counter::Totals sum;
+    bool has_only_additions = true;
+  };
+
+  std::string value_after(const Touched& touched, std::string_view before) const;
+  Result<void> write_sequences(const ActorId& fresh, std::vector<RowView>& rows);
+  void move_totals(const ActorId& fresh);
+  void write_leaf(std::string_view leaf, Touched& touched, std::vector<RowView>& rows) const;
+  std::string_view keep(std::string_view bytes) { return kept_.emplace_back(bytes); }
+
+  const KeyspaceState& keyspace_;
+  const ActorTable& actors_;
+  const LocalVersion& base_;
+  std::map<std::string_view, Touched> leaves_;
+  std::map<std::string_view, Counted> counters_;
+  std::map<ActorId, std::uint64_t> writers_;  // With their counters in `base_`.
+  std::deque<std::string> kept_;
+};
+
+// Reads the leaves of the rows into `values`, unless it has them.
+Result<void> read_leaves_for(const KeyspaceState& keyspace, std::span<const RowView> rows,
+                             LeafValues& values);
+// Applies the rows as the first change of an own actor. `values` has their leaves, so this can't fail.
+void write_first_change(OpenKeyspace& keyspace, std::uint32_t actor, std::uint64_t hlc,
+                        std::span<const RowView> rows, const LeafValues& values);
+
+}  // namespace syncline

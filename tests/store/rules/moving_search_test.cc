@@ -1,0 +1,190 @@
+// Searches short histories of real replicas in which new rules forbid some of a device's offline calls.
+//
+// After the move, the data must read as if only the kept calls had been made. After the restore, it must read
+// as if all calls had arrived late. Each call also writes a key with its number, which shows whether it was
+// kept.
+#include "fmt/core.h"
+#include "sim/rng.h"
+#include "tests/store/rules/rules_fixture.h"
+#include "tests/support/scale.h"
+
+namespace syncline {
+namespace {
+
+struct SearchedCall {
+  const char* name;
+  void (*write)(Update& tx, int n);  // `n` is a power of two that no other call has.
+};
+
+void create_record(Update& tx, int n) {
+  tx.doc("d").erase();
+  tx.doc("d").put(fmt::format(R"({{"p":{},"l":[{{"x":0}},7,8],"t":"abc","c":0}})", n));
+  tx.doc("d").at("/t").text();
+  tx.doc("d").at("/c").counter().add(n);
+}
+
+constexpr SearchedCall device_calls[] = {
+    {"set", [](Update& tx, int n) { tx.doc("d").at("/p").set(n); }},
+    {"remove", [](Update& tx, int) { tx.doc("d").at("/p").erase(); }},
+    {"erase", [](Update& tx, int) { tx.erase("d"); }},
+    {"create", create_record},
+    {"add", [](Update& tx, int n) { tx.doc("d").at("/c").counter().add(n); }},
+    {"reset", [](Update& tx, int) { tx.doc("d").at("/c").counter().reset(); }},
+    {"type", [](Update& tx, int n) { tx.doc("d").at("/t").text().insert(1, std::to_string(n)); }},
+    {"delete", [](Update& tx, int) { tx.doc("d").at("/t").text().erase(1, 1); }},
+    {"insert", [](Update& tx, int n) { tx.doc("d").at("/l").insert(0, fmt::format(R"({{"x":{}}})", n)); }},
+    {"edit", [](Update& tx, int n) { tx.doc("d").at("/l/0/x").set(n); }},
+    {"move", [](Update& tx, int) { tx.doc("d").at("/l").move(1, 0); }},
+    {"pop", [](Update& tx, int) { tx.doc("d").at("/l/0").erase(); }},
+    {"sell", [](Update& tx, int n) { tx.counter("sold").add(-n); }},
+    {"toggle",
+     [](Update& tx, int) {
+       tx.set("s").contains(1) ? void(tx.set("s").erase(1)) : void(tx.set("s").insert(1));
+     }},
+};
+
+// The order of concurrent insertions at one place depends on ids, so the peer inserts at the ends.
+constexpr SearchedCall peer_calls[] = {
+    device_calls[0],
+    device_calls[1],
+    device_calls[2],
+    device_calls[4],
+    device_calls[5],
+    device_calls[7],
+    device_calls[11],
+    {"append", [](Update& tx, int) { tx.doc("d").at("/t").text().insert(3, "!"); }},
+    {"push", [](Update& tx, int) { tx.doc("d").at("/l").push_back("9"); }},
+    {"close", [](Update& tx, int) { tx.counter("sold").reset(); }},
+};
+
+struct OfflineHistory {
+  std::vector<SearchedCall> calls;
+  unsigned forbidden = 1;  // A bit for each call.
+  SearchedCall peer{};
+  std::size_t left = 0;  // So many calls go into a link that has died.
+
+  std::string text() const {
+    std::string all;
+    for (const SearchedCall& call : calls) all.append(call.name).append("; ");
+    return fmt::format("{}forbidden: {:b}; left: {}; peer: {}", all, forbidden, left, peer.name);
+  }
+};
+
+class OfflineWorld {
+ public:
+  // Makes the calls that have a bit in `chosen`.
+  OfflineWorld(const OfflineHistory& history, unsigned chosen) {
+    hub_.declare_hub();
+    must(device_.write_as(name_));
+    must(mine_.update([](Update& tx) {
+      create_record(tx, 1);
+      tx.counter("sold").add(1);
+      tx.set("s").insert(1);
+    }));
+    connect(false);
+    for (std::size_t at = 0; at < history.calls.size(); ++at) {
+      if (at == history.left) line_.reset();
+      clock_.advance(1s);
+      if (at == 1) must(theirs_.update([&](Update& tx) { history.peer.write(tx, 2); }));
+      clock_.advance(1s);
+      if ((chosen >> at & 1) != 0) make_call(history, at);
+    }
+    line_.reset();
+    must(mine_.update([](Update& tx) { tx.reg("good/last").set(1); }));
+  }
+
+  // Returns whether each call has succeeded and changed something.
+  bool is_possible() const { return is_possible_; }
+  Replica& device() { return device_; }
+  // Returns the data on which both replicas agree.
+  std::string connect(bool is_strict) {
+    static const auto rules = must(RulesFile::parse(
+        R"({"shop": {"keys": {"d": {"write": ["*"]}, "s*": {"write": ["*"]}, "good/*": {"write": ["*"]}}}})"));
+    AccessRules access({{"shop", Access::write}}, name_);
+    if (is_strict) access.write_terms() = WriteTerms(rules, "ada");
+    line_.emplace(device_, hub_, access).redial();
+    for (int step = 0; step < 200 && !(mine_.version() == theirs_.version() && line_->at_hub().in_sync() &&
+                                       mine_.delivery().waiting == 0);
+         ++step) {
+      line_->step(device_.now().monotonic);
+      clock_.advance(100ms);
+    }
+    EXPECT_TRUE(line_->at_hub().in_sync());
+    EXPECT_EQ(device_.metrics().divergence_detected, 0U);
+    return must(theirs_.to_json());
+  }
+  unsigned kept() {
+    unsigned bits = 0;
+    for (unsigned at = 0; at < 8; ++at)
+      if (must(theirs_.reg(fmt::format("good/{}", at)).value())) bits |= 1U << at;
+    return bits;
+  }
+
+ private:
+  void make_call(const OfflineHistory& history, std::size_t at) {
+    const Version before = mine_.version();
+    const auto written = mine_.update([&](Update& tx) {
+      history.calls[at].write(tx, 4 << at);
+      tx.reg(fmt::format("{}/{}", (history.forbidden >> at & 1) != 0 ? "bad" : "good", at)).set(1);
+    });
+    is_possible_ = is_possible_ && written && mine_.version().size() > before.size() + 1;
+  }
+
+  const ActorPrefix name_{{1, 2, 3}};
+  TestClock clock_;
+  Replica hub_ = open_replica(clock_, 10, {.host_runs = true});
+  Replica device_ = open_replica(clock_, 20, {.host_runs = true});
+  Keyspace mine_ = device_.keyspace("shop");
+  Keyspace theirs_ = hub_.keyspace("shop");
+  std::optional<HubLine> line_;
+  bool is_possible_ = true;
+};
+
+// Returns the calls that were kept.
+unsigned check_offline_history(const OfflineHistory& history) {
+  SCOPED_TRACE(history.text());
+  OfflineWorld world(history, ~0U);
+  if (!world.is_possible()) return 0;
+  const std::string moved = world.connect(true);
+  const unsigned kept = world.kept();
+  EXPECT_EQ(kept & ((1U << history.left) - 1), 0U);
+  EXPECT_EQ(moved, OfflineWorld(history, kept).connect(false));
+  EXPECT_EQ(must(world.device().set_aside()).at(0).uncertain, history.left > 0);
+  world.connect(false);
+  must(world.device().restore(1, {.even_if_uncertain = history.left > 0}));
+  EXPECT_EQ(world.connect(false), OfflineWorld(history, ~0U).connect(false));
+  return kept;
+}
+
+TEST(OwnWorkSearch, EachCallPassesAForbiddenOneOrIsRestored) {
+  std::size_t kept = 0;
+  std::size_t turn = 0;
+  for (const SearchedCall& first : device_calls)
+    for (const SearchedCall& second : device_calls)
+      for (unsigned peers = depth(1, std::size(peer_calls), std::size(peer_calls)); peers > 0; --peers)
+        kept += check_offline_history({{first, second}, 1, peer_calls[turn++ % std::size(peer_calls)]}) != 0
+                    ? 1U
+                    : 0U;
+  EXPECT_GT(kept, turn / 2);
+}
+
+TEST(OwnWorkSearch, LongerHistoriesMoveAndRestore) {
+  sim::Rng rng(67);
+  std::size_t kept = 0;
+  for (std::size_t round = 0; round < scaled(5'000) && !HasFailure(); ++round) {
+    OfflineHistory history{{},
+                           static_cast<unsigned>(rng.next() & rng.next() & 63) | 1,
+                           peer_calls[rng.below(std::size(peer_calls))],
+                           rng.one_in(4) ? 2U : 0U};
+    // Calls that stand side by side concern the same place.
+    const std::uint64_t from = rng.below(std::size(device_calls)),
+                        spread = rng.between(2, std::size(device_calls));
+    for (std::uint64_t length = rng.between(3, 6); length > 0; --length)
+      history.calls.push_back(device_calls[(from + rng.below(spread)) % std::size(device_calls)]);
+    kept += check_offline_history(history) != 0 ? 1U : 0U;
+  }
+  EXPECT_GT(kept, scaled(1'000));
+}
+
+}  // namespace
+}  // namespace syncline

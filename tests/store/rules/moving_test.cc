@@ -1,0 +1,329 @@
+// Good work passes a forbidden change, the rest can be restored, and copies of a device double nothing.
+#include <filesystem>
+
+#include "sim/disk.h"
+#include "store/file/sqlite_store.h"
+#include "store/journal.h"
+#include "tests/store/rules/rules_fixture.h"
+
+namespace syncline {
+namespace {
+
+class MovedWork : public RuledDevice {
+ protected:
+  void meet(AccessRules access) {
+    line.emplace(*device, *hub, std::move(access)).redial();
+    run(8s);
+  }
+  void go_offline() {
+    meet(may(Access::write));
+    line.reset();
+  }
+  Dot sell(std::int64_t count, const char* also = nullptr) {
+    const Version version = must(shop().update([&](Update& tx) {
+      tx.counter("free/sold").add(count);
+      if (also != nullptr) tx.reg(also).set(1);
+    }));
+    return {version.entries().front().first, version.entries().front().second};
+  }
+  std::int64_t sold() { return must(hub->keyspace("shop").counter("free/sold").total()); }
+  SetAside item() { return must(device->set_aside()).at(0); }
+  // Opens a store without giving it a name.
+  void open_file(const char* name) {
+    line.reset();
+    device.reset();
+    device = open_replica(clock, seed += 10,
+                          {.path = folder / name, .durability = Durability::relaxed, .host_runs = true});
+  }
+  void copy_file(const char* from, const char* to) {
+    line.reset();
+    device.reset();
+    std::filesystem::copy_file(folder / from, folder / to);
+  }
+  void log_in(const char* file, AccessRules access = may(Access::write)) {
+    open_file(file);
+    must(device->write_as(ada));
+    meet(std::move(access));
+  }
+};
+
+TEST_F(MovedWork, PassesAfterARestartAndIsRestoredKeyByKey) {
+  go_offline();
+  sell(1);
+  sell(2, "settings");
+  sell(4);
+  start_device();
+  meet(as("guest"));
+  EXPECT_EQ(device_says() + hub_json(), R"(synced 0{"free/sold":5})");
+  EXPECT_TRUE(item().restorable && !item().uncertain);
+  EXPECT_EQ(code_of(device->restore(1)), "denied");
+  must(device->restore(1, {.skip_forbidden = true}));
+  EXPECT_EQ(item().values, R"({"settings":1})");
+  start_device();
+  meet(as("owner"));
+  must(device->restore(1));
+  run(2s);
+  EXPECT_EQ(hub_json(), R"({"free/sold":7,"settings":1})");
+  EXPECT_EQ(code_of(device->restore(1)), "invalid_argument");
+}
+
+TEST_F(MovedWork, ACorrectionBeforeTheMoveKeepsEverything) {
+  go_offline();
+  try_put("issue/4", R"({"title":17,"tags":["a"]})");
+  meet(as("editor"));
+  EXPECT_EQ(device_says() + " " + hub_says(), "refused 1 forbidden ada/shop: forbidden");
+  EXPECT_EQ(try_put("issue/4", R"({"title":"Tea","tags":["a"]})"), "");
+  run(4s);
+  EXPECT_EQ(hub_json(), R"({"issue/4":{"tags":["a"],"title":"Tea"}})");
+  EXPECT_TRUE(must(device->set_aside()).empty());
+}
+
+TEST_F(MovedWork, ACorrectionAfterTheMoveLetsTheRestReturn) {
+  go_offline();
+  try_put("issue/4", R"({"title":17,"tags":["a"]})");
+  sell(1);
+  meet(as("editor"));
+  EXPECT_EQ(try_put("issue/4", R"({"title":"Tea"})"), "");
+  must(device->restore(1));
+  run(2s);
+  EXPECT_EQ(hub_json(), R"({"free/sold":1,"issue/4":{"tags":["a"],"title":"Tea"}})");
+}
+
+TEST_F(MovedWork, WhatMayHaveLeftIsUncertainUntilItArrives) {
+  Replica lenient = open_replica(clock, 900, {.hold = {""}});
+  line.emplace(*device, lenient, may(Access::write));
+  sell(1, "settings");
+  sell(2);
+  run(4s);
+  line.reset();
+  sell(4, "issue/4");
+  sell(8);
+  meet(as("guest"));
+  EXPECT_EQ(sold(), 8);
+  EXPECT_EQ(code_of(device->restore(1)), "aborted");
+  EXPECT_TRUE(Wire(clock, lenient, *hub).sync());
+  meet(may(Access::write));
+  EXPECT_TRUE(item().arrived && !item().uncertain);
+  must(device->restore(1));
+  run(2s);
+  EXPECT_EQ(sold(), 15);
+}
+
+TEST_F(MovedWork, AForbiddenSeedIsTakenBackWithWhatBuildsOnIt) {
+  must(shop().seed([](Update& tx) {
+    tx.reg("settings").set(1);
+    tx.doc("free/1").put(R"({"a":1})");
+  }));
+  try_put("free/1", R"({"a":2})");
+  must(shop().seed([](Update& tx) { tx.reg("free/2").set(1); }));
+  sell(1);
+  meet(as("guest"));
+  EXPECT_EQ(device_says() + hub_json(), R"(synced 0{"free/2":1,"free/sold":1})");
+  EXPECT_EQ(item().values, R"({"free/1":{"a":2},"settings":1})");
+}
+
+TEST_F(MovedWork, ManyValuesReturnFromTheHub) {
+  const auto set_all = [](int value) {
+    return [value](Update& tx) {
+      for (int i = 0; i < 300; ++i) tx.reg(std::to_string(i) + std::string(4'000, 'k')).set(value);
+    };
+  };
+  at_hub(set_all(1));
+  go_offline();
+  must(shop().update(set_all(2)));
+  sell(1);
+  meet(as("guest"));
+  EXPECT_EQ(sold(), 1);
+  EXPECT_TRUE(must(shop().to_json()) == hub_json());
+  EXPECT_EQ(device->metrics().divergence_detected, 0U);
+}
+
+TEST_F(MovedWork, StaysRefusedWhileTheListIsFull) {
+  engine.log_unsent_bytes_max = 4'000;
+  start_device();
+  for (int round = 0; round < 2; ++round) {
+    go_offline();
+    put(*device, "settings", std::string(1'500, 'x'));
+    sell(1);
+    meet(as("guest"));
+  }
+  EXPECT_EQ(device_says(), "refused 2 forbidden");
+  must(device->dismiss(1));
+  run(10s);
+  EXPECT_EQ(sold(), 2);
+}
+
+TEST_F(MovedWork, ARestoreAfterADropWaitsForTheDataAndLeavesNewerEdits) {
+  try_put("free/1", R"({"done":false,"risk":"low","who":"ada"})");
+  go_offline();
+  try_put("free/1", R"({"done":true,"risk":"low","who":"bob"})");
+  run(1s);
+  at_hub([](Update& tx) { tx.doc("free/1").merge(R"({"risk":"high","who":"eve"})"); });
+  must(device->drop_keyspace("shop"));
+  EXPECT_EQ(code_of(device->restore(1)), "no_peer");
+  start_device();
+  EXPECT_EQ(code_of(device->restore(1)), "no_peer");
+  meet(as("viewer"));
+  EXPECT_EQ(code_of(device->restore(1)), "denied");
+  meet(as("guest"));
+  must(device->restore(1));
+  run(2s);
+  EXPECT_EQ(hub_json(), R"({"free/1":{"done":true,"risk":"high","who":"eve"}})");
+}
+
+TEST_F(MovedWork, AJournalKeepsMarksItemsAndFates) {
+  auto journal = must(Journal::open({}));
+  device_options = [&journal] {
+    return ReplicaOptions{.store = journal, .engine = {.stores_pending = true}, .host_runs = true};
+  };
+  start_device();
+  go_offline();
+  const Dot forbidden = sell(1, "settings");
+  const Dot kept = sell(2);
+  meet(as("guest"));
+  go_offline();
+  sell(4, "settings");
+  const Dot held = sell(8);
+  const std::string written = journal->take_entry(true)->bytes;
+  journal = must(Journal::open(written));
+  start_device();
+  EXPECT_EQ(device->fate_of("shop", forbidden), ChangeFate::set_aside);
+  EXPECT_EQ(device->fate_of("shop", kept), ChangeFate::delivered);
+  EXPECT_EQ(device->fate_of("shop", held), ChangeFate::waiting);
+
+  journal = must(Journal::open(golden_of_rules("device-2.journal")));
+  start_device();
+  start_hub();
+  must(device->restore(1, {.skip_forbidden = true}));
+  meet(as("guest"));
+  EXPECT_EQ(sold(), 10);
+  meet(as("owner"));
+  must(device->restore(2));
+  run(2s);
+  EXPECT_EQ(sold(), 15);
+}
+
+// A disk that counts its commits, and fails those that a test chooses.
+class CountingDisk : public sim::Disk {
+ public:
+  Result<void> commit(const Record& record) override {
+    ++commits;
+    if (std::ranges::any_of(record.keyspaces, fails)) return failure(Errc::disk_full, "no room");
+    return Disk::commit(record);
+  }
+
+  int commits = 0;
+  std::function<bool(const KeyspaceRecord&)> fails = [](const KeyspaceRecord&) { return false; };
+};
+
+class MovedWorkOnDisk : public MovedWork {
+ protected:
+  MovedWorkOnDisk() {
+    device_options = [this] { return ReplicaOptions{.store = disk, .host_runs = true}; };
+    start_device();
+    go_offline();
+  }
+  std::shared_ptr<CountingDisk> disk = std::make_shared<CountingDisk>();
+};
+
+TEST_F(MovedWorkOnDisk, AConnectedEditTakesOneCommit) {
+  meet(as("guest"));
+  disk->commits = 0;
+  sell(1);
+  run(4s);
+  EXPECT_EQ(sold(), 1);
+  EXPECT_EQ(disk->commits, 1);
+}
+
+TEST_F(MovedWorkOnDisk, UnderRulesNothingLeavesBeforeItsMark) {
+  sell(1);
+  disk->fails = &KeyspaceRecord::must_sync;
+  for (int attempt = 0; attempt < 2; ++attempt) meet(as("guest"));
+  EXPECT_EQ(sold(), 0);
+  meet(may(Access::write));
+  EXPECT_EQ(sold(), 1);
+}
+
+TEST_F(MovedWorkOnDisk, AFailedMoveLeavesNoItem) {
+  sell(1, "settings");
+  sell(2);
+  disk->fails = [is_first = std::make_shared<bool>(true)](const KeyspaceRecord& part) {
+    return !part.lowered.empty() && std::exchange(*is_first, false);
+  };
+  meet(as("guest"));
+  EXPECT_TRUE(must(device->set_aside()).empty());
+  meet(as("guest"));
+  EXPECT_EQ(must(device->set_aside()).size(), 1U);
+  EXPECT_EQ(hub_json(), R"({"free/sold":2})");
+}
+
+using RestoredDevice = MovedWork;
+
+TEST_F(RestoredDevice, WritesUnderItsStoredName) {
+  copy_file("device.db", "old.db");
+  open_file("old.db");
+  EXPECT_TRUE(ada.begins(sell(10).actor));
+}
+
+TEST_F(RestoredDevice, EqualWorkOfAGuestCountsOnce) {
+  open_file("old.db");
+  sell(10);
+  must(shop().update([](Update& tx) { tx.text("note").insert(0, "tea"); }));
+  copy_file("old.db", "new.db");
+  for (const char* const file : {"old.db", "new.db"}) {
+    log_in(file);
+    sell(1);
+    run(2s);
+    EXPECT_TRUE(must(device->set_aside()).empty());
+  }
+  EXPECT_EQ(hub_json(), R"({"free/sold":12,"note":"tea"})");
+}
+
+TEST_F(RestoredDevice, UnequalWorkOfAGuestIsSetAside) {
+  open_file("old.db");
+  sell(10);
+  copy_file("old.db", "new.db");
+  open_file("new.db");
+  sell(1);
+  log_in("old.db");
+  log_in("new.db");
+  EXPECT_EQ(device_says() + must(shop().to_json()), R"(synced 0{"free/sold":10})");
+  EXPECT_EQ(item().values, R"({"free/sold":11})");
+  EXPECT_TRUE(item().uncertain);
+  EXPECT_EQ(code_of(device->restore(1, {.even_if_uncertain = true})), "unsupported");
+}
+
+TEST_F(RestoredDevice, DoesNotDeliverWhatACopyHasMoved) {
+  go_offline();
+  sell(1, "settings");
+  sell(2);
+  copy_file("device.db", "new.db");
+  log_in("device.db", as("guest"));
+  log_in("new.db", as("owner"));
+  EXPECT_EQ(device_says() + hub_json(), R"(synced 0{"free/sold":2})");
+  EXPECT_TRUE(item().uncertain);
+}
+
+TEST_F(RestoredDevice, WithoutABootIdOnlyADurableDeviceKeepsItsId) {
+  const auto launch = [this](const char* file, bool is_relaxed, bool is_hub) {
+    device.reset();
+    SqliteStoreOptions options{.path = folder / file, .relaxed = is_relaxed};
+    options.knows_start = false;
+    device = open_replica(clock, seed += 10, {.store = must(SqliteStore::open(options)), .host_runs = true});
+    if (is_hub) device->declare_hub();
+    must(device->write_as(ada));
+    return sell(1).actor;
+  };
+  const ActorId first = launch("phone.db", false, false);
+  EXPECT_EQ(launch("phone.db", false, false), first);
+  for (const std::string end : {"", "-id", "-id1", "-id2"})
+    copy_file(("phone.db" + end).c_str(), ("copy.db" + end).c_str());
+  EXPECT_NE(launch("copy.db", false, false), first);
+  const ActorId relaxed = launch("relaxed.db", true, false);
+  EXPECT_NE(launch("relaxed.db", false, false), relaxed);
+  const ActorId of_hub = launch("hub.db", false, true);
+  EXPECT_NE(launch("hub.db", false, true), of_hub);
+}
+
+}  // namespace
+}  // namespace syncline
