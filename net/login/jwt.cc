@@ -186,6 +186,8 @@ OrRefused<CheckedLogin> Jwt::check(const JwtProvider& provider, const KeySet& ke
       {std::move(*user), *expires, std::move(*grants)}, std::move(*key), std::string(claims.text())};
 }
 
+std::optional<WallTime> Jwt::expiry() const { return time_in(claims_.root().member("exp")); }
+
 Result<std::string> unchecked_user_of(std::string_view token) {
   auto user = Jwt::parse(token).and_then([](const Jwt& jwt) { return jwt.subject(); });
   if (!user) return failure(Errc::denied, user.error().detail);

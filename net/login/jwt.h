@@ -4,6 +4,7 @@
 #pragma once
 
 #include <chrono>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -32,6 +33,8 @@ class Jwt {
   bool names_issuer_of(const JwtProvider& provider) const;
   // Returns the `sub`.
   OrRefused<std::string> subject() const;
+  // Returns the `exp`.
+  std::optional<std::chrono::system_clock::time_point> expiry() const;
   // Checks the signature and the claims, for the provider whose issuer the token names. Takes keys only from
   // `keys`, never from the token.
   OrRefused<CheckedLogin> check(const JwtProvider& provider, const KeySet& keys,

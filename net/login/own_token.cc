@@ -2,6 +2,8 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
+
 #include "net/login/jwt.h"
 #include "net/names/users.h"
 #include "net/text/words.h"
@@ -31,6 +33,16 @@ Result<void> check_own_token(std::string_view token, std::string_view name) {
   return failure(Errc::invalid_argument,
                  fmt::format("the token is that of '{}', but this device is '{}': give each user a store",
                              name_of_user(*user), name));
+}
+
+// If a hub accepts a token that came after its expiry, the clock here is wrong.
+void LoginNeed::handle_token(std::string_view token, Moment now) {
+  const auto jwt = Jwt::parse(token);
+  const std::optional<Moment> expiry = jwt ? jwt->expiry() : std::nullopt;
+  renewal_ = Moment::max();
+  if (expiry > now)
+    renewal_ = *expiry - std::min<Moment::duration>((*expiry - now) / 10, std::chrono::minutes(1));
+  due_ = expiry && *expiry <= now ? now + std::chrono::seconds(5) : renewal_;
 }
 
 Result<std::string> TokenFile::poll() {

@@ -1,6 +1,7 @@
 // The token by which this device logs in as a user. It comes from a file or from Node::log_in().
 #pragma once
 
+#include <chrono>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -15,6 +16,22 @@ std::optional<std::string> login_token_in(std::string_view file_bytes);
 // Fails with `invalid_argument` if the token is malformed, or a JWT of another user than the one with this
 // name. A token that has expired passes, because only the hub's clock counts.
 Result<void> check_own_token(std::string_view token, std::string_view name);
+
+// Decides when the device of a user asks its application for a new token.
+class LoginNeed {
+ public:
+  using Moment = std::chrono::system_clock::time_point;
+
+  void handle_token(std::string_view token, Moment now);
+  void handle_refused() { due_ = Moment::min(); }
+  void handle_admitted() { due_ = renewal_; }
+  // Returns true if the token is missing, was refused, or is in the last tenth or minute of its time.
+  bool is_due(Moment now) const { return now >= due_; }
+
+ private:
+  Moment due_ = Moment::min();
+  Moment renewal_ = Moment::max();  // When a token that hubs accept is due.
+};
 
 // Notices when the application or a script puts a new token into the file.
 class TokenFile {

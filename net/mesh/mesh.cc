@@ -202,6 +202,7 @@ void Mesh::set_tls(std::shared_ptr<const TlsContext> tls) {
 
 void Mesh::log_in(const std::string& token) {
   if (!links_.log_in(token)) return;
+  reporter_.handle_token(token);
   topology_.book().retry_all(now());
   changed_ = true;
 }
@@ -478,6 +479,7 @@ void Mesh::handle_greeted(TcpLink& link) {
   if (!link.peer().address.empty()) tell_devices(link.peer().address);
   if (link.ended()) return;
   reporter_.handle_admitted(link.view());
+  reporter_.login().handle_admitted();
   roster_talk_.handle_admitted(link);
 }
 
@@ -534,6 +536,7 @@ void Mesh::handle_ended(TcpLink& link, const Error& reason) {
   const bool was_visit = visits_.handle_ended(link.peer(), now());
   if (was_visit || state_ == State::draining) return reporter_.handle_closed(link.view(), reason);
   reporter_.handle_failed(link.view(), reason);
+  if (WebTunnel::refuses_token(reason)) reporter_.login().handle_refused();
   topology_.handle_failure(link.peer(), reason, links_.peers(), now());
   // Hubs end a link for each change of its user's roles. A series of those must not lengthen the pauses.
   if (topology_.is_device() && link.peer().admitted) {

@@ -113,7 +113,18 @@ void Reporter::post() {
   for (const PeerState& event : std::exchange(events_, {})) options_.on_peer(event);
 }
 
+void Reporter::handle_token(std::string_view token) {
+  login_.handle_token(token, LoginNeed::Moment(replica_.now().wall));
+  replica_.set_needs_login(needs_login_ = false);
+}
+
+void Reporter::check_login() {
+  const bool is_due = login_.is_due(LoginNeed::Moment(replica_.now().wall));
+  if (std::exchange(needs_login_, is_due) != is_due) replica_.set_needs_login(is_due);
+}
+
 void Reporter::check_expiry(const Identity& identity) {
+  if (identity.is_user()) check_login();
   if (!identity.expires) return;
   const auto days = expiry_.check(*identity.expires, ExpiryWatch::Moment(replica_.now().wall));
   if (!days) return;

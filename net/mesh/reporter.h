@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "net/crypto/identity.h"
+#include "net/login/own_token.h"
 #include "net/mesh/board.h"
 #include "net/mesh/refusals.h"
 #include "net/mesh/tcp_link.h"
@@ -46,12 +47,16 @@ class Reporter {
   void post();
   // Reports if this node's certificate or token expires soon.
   void check_expiry(const Identity& identity);
+  // Notes a new token of this device's user.
+  void handle_token(std::string_view token);
+  LoginNeed& login() { return login_; }
   // Logs how many refusals had no line of their own since the last call.
   void sum_up_refusals();
   // Updates the Board for the last time, and ends all waits there.
   void close();
 
  private:
+  void check_login();
   void show(const LinkView& link);
   PeerRow row_of(const LinkView& link) const;
   void handle_ended(const LinkView& link, const Error& reason);
@@ -62,6 +67,8 @@ class Reporter {
   const std::shared_ptr<Board> board_;
   Refusals refusals_;
   ExpiryWatch expiry_;
+  LoginNeed login_;
+  bool needs_login_ = false;       // What the replica was told last.
   std::vector<PeerState> events_;  // Waiting for on_peer.
   Board::News news_;               // Since the last post().
   bool has_news_ = false;

@@ -16,6 +16,7 @@ namespace syncline {
 namespace {
 
 constexpr int upgrade_status = 101;
+constexpr const char* login_refusal = "the hub refused the login";
 constexpr unsigned closed_for_token = 4401;
 constexpr unsigned closed_for_rights = 4403;
 
@@ -197,8 +198,12 @@ Error WebTunnel::error_of_closing(std::string_view payload) const {
   const std::string reason = without_token(std::string(payload.substr(2)), token_);
   const bool is_refusal = code == closed_for_token || code == closed_for_rights;
   return {is_refusal ? Errc::denied : Errc::closed,
-          fmt::format("{} ({}){}{}", is_refusal ? "the hub refused the login" : "closed by the peer", code,
+          fmt::format("{} ({}){}{}", is_refusal ? login_refusal : "closed by the peer", code,
                       reason.empty() ? "" : ": ", reason)};
+}
+
+bool WebTunnel::refuses_token(const Error& error) {
+  return error.detail.starts_with(fmt::format("{} ({})", login_refusal, closed_for_token));
 }
 
 void WebTunnel::send(const std::vector<std::string>& frames) {

@@ -35,6 +35,8 @@ class WebTunnel {
   void send(const std::vector<std::string>& frames);
   // Replaces the token, and renews the login if the old one was sent.
   void log_in(std::string token);
+  // Returns whether an error of receive() says that the hub wants another token.
+  static bool refuses_token(const Error& error);
   // Says goodbye. Returns whether there is output for that.
   bool close();
   std::string take_output();
