@@ -1,6 +1,7 @@
 // The C functions for the state of delivery, and for a device's ways out.
 #include "bindings/call.h"
 #include "bindings/handles.h"
+#include "bindings/options.h"
 #include "store/delivery.h"
 
 using namespace syncline;
@@ -77,6 +78,17 @@ sl_code sl_set_aside(sl_replica* replica, sl_bytes* json) {
   return call([&] {
     sl_bytes& out = required(json, "json");
     out = copy_out(set_aside_json(take(unwrap(replica).set_aside())));
+  });
+}
+
+sl_code sl_restore(sl_replica* replica, uint64_t id, sl_text options) {
+  return call([&] {
+    RestoreOptions chosen;
+    Options given(options);
+    given.read("skip_forbidden", chosen.skip_forbidden);
+    given.read("even_if_uncertain", chosen.even_if_uncertain);
+    given.finish();
+    take(unwrap(replica).restore(id, chosen));
   });
 }
 

@@ -33,4 +33,7 @@ namespace syncline::bindings {
 inline Replica& unwrap(sl_replica* replica) { return *required(replica, "replica").replica; }
 inline Keyspace& unwrap(sl_keyspace* keyspace) { return required(keyspace, "keyspace").keyspace; }
 
+// Does what sl_write_as() says.
+Result<void> name_device(Replica& device, const std::string& cluster, const std::string& name);
+
 }  // namespace syncline::bindings

@@ -3,16 +3,16 @@
 #include "bindings/handles.h"
 #include "bindings/json.h"
 #include "bindings/options.h"
+#include "net/names/users.h"
 
 using namespace syncline;
 using namespace syncline::bindings;
 
 namespace {
 
-ReplicaOptions parse_replica_options(sl_text text) {
+ReplicaOptions parse_replica_options(Options& given) {
   ReplicaOptions options;
   std::string durability = "durable";
-  Options given(text);
   given.read("path", options.path);
   given.read("durability", durability);
   given.read("memory_bytes", options.memory_bytes);
@@ -70,6 +70,10 @@ const char* notice_name(Notice::Kind kind) {
       return "evicted";
     case Notice::Kind::started_over:
       return "started_over";
+    case Notice::Kind::work_moved:
+      return "work_moved";
+    case Notice::Kind::work_arrived:
+      return "work_arrived";
     default:
       return "other";
   }
@@ -102,12 +106,22 @@ Json status_to_json(Replica& replica) {
 sl_code sl_open(sl_text options, sl_replica** replica) {
   return call([&] {
     sl_replica*& out = required(replica, "replica");
-    ReplicaOptions parsed = parse_replica_options(options);
+    Options given(options);
+    std::string user;
+    std::string cluster = "default";
+    given.read("user", user);
+    if (!user.empty()) given.read("cluster", cluster);
+    if (!user.empty() && !is_user_id(user)) refuse("`user` must have " + std::string(user_id_rule));
+    ReplicaOptions parsed = parse_replica_options(given);
     const auto log = std::make_shared<LogWatchers>();
     parsed.log = [log](LogLevel level, std::string_view text, const LogWatchers::Fields& fields) {
       log->write(level, text, fields);
     };
     auto opened = std::make_shared<Replica>(take(Replica::open(std::move(parsed))));
+    // A full disk must not keep the user from reading.
+    if (const auto named = user.empty() ? Result<void>() : name_device(*opened, cluster, name_of_user(user));
+        !named && named.error().code != Errc::disk_full)
+      take(named);
     log->stop_keeping();
     out = new sl_replica{std::move(opened), log};
   });

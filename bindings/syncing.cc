@@ -161,13 +161,18 @@ sl_code sl_node_erase_by(sl_node* node, sl_text name, sl_text keyspace, uint64_t
   });
 }
 
+Result<void> syncline::bindings::name_device(Replica& device, const std::string& cluster,
+                                             const std::string& name) {
+  return device.bind_cluster(cluster).and_then([&] { return device.name_writer(name); }).and_then([&] {
+    return device.write_as(actors_of(cluster, name));
+  });
+}
+
 sl_code sl_write_as(sl_replica* replica, sl_text cluster, sl_text name) {
   return call([&] {
     Replica& device = unwrap(replica);
     if (view(name).empty()) refuse("`name` is empty: pass the name of the device, such as user:ada");
-    take(device.bind_cluster(view(cluster)));
-    take(device.name_writer(view(name)));
-    take(device.write_as(actors_of(std::string(view(cluster)), std::string(view(name)))));
+    take(name_device(device, std::string(view(cluster)), std::string(view(name))));
   });
 }
 

@@ -382,8 +382,12 @@ sl_code sl_only_here(sl_replica* replica, sl_text keyspace, sl_bytes* json);
 // sl_only_here(), but `json` may be null. Fails with sl_limit if the list of sl_set_aside() is full.
 sl_code sl_start_over(sl_replica* replica, sl_text keyspace, sl_bytes* json);
 // Returns a JSON array of the work that was set aside, oldest first. Each item has "id", "keyspace", "time",
-// "cause", "reason" and "values", and stays until sl_dismiss().
+// "cause", "reason", "values", "restorable", "uncertain" and "arrived". It stays until it is restored or
+// dismissed.
 sl_code sl_set_aside(sl_replica* replica, sl_bytes* json);
+// Repeats the changes of an item as if they had arrived late, and removes it. `options` is empty, or a JSON
+// object with the flags "skip_forbidden" and "even_if_uncertain". docs/delivery.md lists the errors.
+sl_code sl_restore(sl_replica* replica, uint64_t id, sl_text options);
 sl_code sl_dismiss(sl_replica* replica, uint64_t id);
 // Calls `notify` with {"set_aside":true} when sl_set_aside() may have changed.
 sl_code sl_watch_set_aside(sl_replica* replica, sl_watcher notify, void* context,

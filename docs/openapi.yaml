@@ -1171,6 +1171,32 @@ paths:
                   items: {type: array, items: {$ref: '#/components/schemas/SetAside'}}
         4XX: {$ref: '#/components/responses/Refused'}
         5XX: {$ref: '#/components/responses/Failed'}
+    post:
+      operationId: restoreSetAside
+      tags: [Sync]
+      x-needs: operating
+      summary: Repeat the changes of an item of that work, and remove it
+      parameters:
+        - name: id
+          in: query
+          required: true
+          description: Names the item.
+          schema: {type: integer, minimum: 1}
+        - name: skip_forbidden
+          in: query
+          allowEmptyValue: true
+          description: Leaves the keys that rules forbid in the item.
+          schema: {$ref: '#/components/schemas/Flag'}
+        - name: even_if_uncertain
+          in: query
+          allowEmptyValue: true
+          description: Accepts that changes which may still arrive count twice.
+          schema: {$ref: '#/components/schemas/Flag'}
+      responses:
+        '200': {$ref: '#/components/responses/Done'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        4XX: {$ref: '#/components/responses/Refused'}
+        5XX: {$ref: '#/components/responses/Failed'}
     delete:
       operationId: dismissSetAside
       tags: [Sync]
@@ -2743,6 +2769,9 @@ components:
           additionalProperties: true
           description: 'The value of each key, or `null` for a removed one.'
         files: {$ref: '#/components/schemas/Names'}
+        restorable: {type: boolean, description: Whether the item has its changes besides the values.}
+        uncertain: {type: boolean, description: Whether some changes may still take effect.}
+        arrived: {type: boolean, description: Whether the changes that had left have taken effect.}
 
     Status:
       type: object

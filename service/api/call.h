@@ -136,6 +136,7 @@ Response post_give_up(Call& call);
 Response get_delivery(Call& call);
 Response post_load(Call& call);
 Response get_set_aside(Call& call);
+Response post_set_aside(Call& call);
 Response delete_set_aside(Call& call);
 // service/rules/rules_api.cc
 Response get_may_write(Call& call);

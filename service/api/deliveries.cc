@@ -14,6 +14,26 @@ bool asks_about(const Call& call, const std::string& keyspace) {
          (keyspace.empty() || call.caller.may(Access::read, keyspace));
 }
 
+Refusal missing_item(Call& call) {
+  return not_found(fmt::format("work with the id {} that was set aside", call.count_of("id")));
+}
+
+// Returns the id in the request. Callers without limits needn't read the list, so they can dismiss a damaged
+// item.
+std::uint64_t writable_item(Call& call) {
+  const std::uint64_t id = call.count_of("id");
+  if (!call.caller.proof.rules.is_limited()) return id;
+  for (const SetAside& item : or_refuse(call.daemon.replica.set_aside()))
+    if (item.id == id && !call.caller.may(Access::write, item.keyspace)) throw missing_item(call);
+  return id;
+}
+
+Response answer_about_item(Call& call, const Result<void>& done) {
+  if (!done && done.error().code == Errc::invalid_argument) throw missing_item(call);
+  or_refuse(done);
+  return json_response(Json::object());
+}
+
 }  // namespace
 
 std::vector<Delivery> Call::deliveries() const {
@@ -62,18 +82,21 @@ Response get_set_aside(Call& call) {
   return {.body = fmt::format("{{\"items\":{}}}\n", set_aside_json(items))};
 }
 
+Response post_set_aside(Call& call) {
+  const auto flag = [&call](const char* name) {
+    if (!call.request.parameter(name).value_or("").empty())
+      throw invalid(fmt::format("the parameter {} takes no value", name));
+    return call.has(name);
+  };
+  const RestoreOptions options{flag("skip_forbidden"), flag("even_if_uncertain")};
+  const Result<void> restored = call.daemon.replica.restore(writable_item(call), options);
+  if (!restored && restored.error().code == Errc::aborted)
+    throw Refusal(409, "uncertain", restored.error().detail);
+  return answer_about_item(call, restored);
+}
+
 Response delete_set_aside(Call& call) {
-  const std::uint64_t id = call.count_of("id");
-  const auto missing = [id] { return not_found(fmt::format("work with the id {} that was set aside", id)); };
-  // Others needn't read the list, so they can dismiss a damaged item.
-  if (call.caller.proof.rules.is_limited()) {
-    for (const SetAside& item : or_refuse(call.daemon.replica.set_aside()))
-      if (item.id == id && !call.caller.may(Access::write, item.keyspace)) throw missing();
-  }
-  const Result<void> dismissed = call.daemon.replica.dismiss(id);
-  if (!dismissed && dismissed.error().code == Errc::invalid_argument) throw missing();
-  or_refuse(dismissed);
-  return json_response(Json::object());
+  return answer_about_item(call, call.daemon.replica.dismiss(writable_item(call)));
 }
 
 }  // namespace syncline::service

@@ -128,6 +128,8 @@ constexpr Route routes[] = {
     {"GET", "/v1/delivery", Needs::name, Waits::for_disk, get_delivery, "keyspace prefix"},
     {"POST", "/v1/load", Needs::operating, Waits::for_long, post_load, "keyspace timeout"},
     {"GET", "/v1/set-aside", Needs::name, Waits::for_disk, get_set_aside, "keyspace"},
+    {"POST", "/v1/set-aside", Needs::operating, Waits::for_disk, post_set_aside,
+     "id skip_forbidden even_if_uncertain"},
     {"DELETE", "/v1/set-aside", Needs::operating, Waits::for_disk, delete_set_aside, "id"},
     {"GET", "/v1/grants", Needs::name, Waits::for_disk, get_grants, "keyspace user"},
     {"PUT", "/v1/grants", Needs::name, Waits::for_long, change_grant, "keyspace user role timeout"},

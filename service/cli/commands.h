@@ -87,6 +87,7 @@ int run_give_up(const CommandLine& line);
 int run_delivery(const CommandLine& line);
 int run_load(const CommandLine& line);
 int run_set_aside(const CommandLine& line);
+int run_restore_work(const CommandLine& line);
 int run_dismiss(const CommandLine& line);
 // edits/edit_commands.cc
 int run_edits(const CommandLine& line);

@@ -56,9 +56,22 @@ int run_set_aside(const CommandLine& line) {
   const Json answer = Client(line).ask({Client::Method::get, "/v1/set-aside", query, {}, whole_key_patience});
   std::string text;
   for (const Json& item : answer.at("items"))
-    text += fmt::format("{}: {} ({})\n{}\n", item.at("id").dump(), printable(item.value("keyspace", "")),
-                        printable(item.value("reason", "")), shown_json(item.at("values")));
+    text += fmt::format("{}: {} ({}){}\n{}\n", item.at("id").dump(), printable(item.value("keyspace", "")),
+                        printable(item.value("reason", "")),
+                        !item.value("restorable", false) ? ", values only"
+                        : item.value("uncertain", false) ? ", may still arrive"
+                                                         : "",
+                        shown_json(item.at("values")));
   return show(line, answer, text.empty() ? "No work is set aside.\n" : text);
+}
+
+int run_restore_work(const CommandLine& line) {
+  Fields query{{"id", line.argument(0)}};
+  if (line.has("skip-forbidden")) query["skip_forbidden"] = "";
+  if (line.has("even-if-uncertain")) query["even_if_uncertain"] = "";
+  const Json answer =
+      Client(line).ask({Client::Method::post, "/v1/set-aside", query, {}, whole_key_patience});
+  return show(line, answer, line.has("skip-forbidden") ? "Restored what the rules allow.\n" : "Restored.\n");
 }
 
 int run_dismiss(const CommandLine& line) {

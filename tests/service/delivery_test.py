@@ -77,6 +77,7 @@ class OverTcp(Case):
         clerk.kill()
         clerk.start()
         self.assertEqual(set_aside(clerk), [(1, "read_only", {"note": "mine"})])
+        self.assertIn("may not write", syncline("--data", "clerk", "restore-work", "1").stderr)
         clerk.cli("dismiss", "1")
         clerk.cli("dismiss", "1", status=1)
         self.assertEqual(set_aside(clerk), [])

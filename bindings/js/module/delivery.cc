@@ -41,6 +41,18 @@ SYNCLINE_CALL(keeper_check_loading) int keeper_check_loading(Replica* keeper) {
 
 SYNCLINE_CALL(keeper_note_denied) void keeper_note_denied(Replica* keeper) { keeper->note_denied(); }
 
+SYNCLINE_CALL(keeper_needs_login) void keeper_needs_login(Replica* keeper, bool on) {
+  keeper->set_needs_login(on);
+}
+
+// Input: a keyspace and an actor. Returns a ChangeFate.
+SYNCLINE_CALL(keeper_fate) int keeper_fate(Replica* keeper, double counter) {
+  Input in;
+  const std::string_view keyspace = in.bytes();
+  const Dot dot{ActorId::from(in.bytes()).value_or(ActorId()), static_cast<std::uint64_t>(counter)};
+  return static_cast<int>(keeper->fate_of(keyspace, dot));
+}
+
 // Input: a keyspace.
 SYNCLINE_CALL(keeper_start_over) int keeper_start_over(Replica* keeper) {
   return status(keeper->start_over(std::string(Input().bytes())));
@@ -50,6 +62,19 @@ SYNCLINE_CALL(keeper_start_over) int keeper_start_over(Replica* keeper) {
 SYNCLINE_CALL(device_drop) int device_drop(Replica* device) {
   const std::string keyspace(Input().bytes());
   return device->find_keyspace(keyspace) ? status(device->drop_keyspace(keyspace)) : 0;
+}
+
+// Input: a keyspace. Answer: the values of the keys with unsaved changes, as JSON text.
+SYNCLINE_CALL(front_unsaved_values) void front_unsaved_values(Replica* front) {
+  const std::string values = front->only_here(std::string(Input().bytes())).value_or("{}");
+  answer().text(values);
+}
+
+// Input: a keyspace, and those values.
+SYNCLINE_CALL(keeper_keep_unsaved) int keeper_keep_unsaved(Replica* keeper) {
+  Input in;
+  const std::string keyspace(in.bytes());
+  return status(keeper->keep_unsaved(keyspace, std::string(in.bytes())));
 }
 
 // Answer: the list as JSON text.
@@ -62,6 +87,11 @@ SYNCLINE_CALL(keeper_set_aside) int keeper_set_aside(Replica* keeper) {
 // `id` must be a safe integer above 0.
 SYNCLINE_CALL(keeper_dismiss) int keeper_dismiss(Replica* keeper, double id) {
   return status(keeper->dismiss(static_cast<std::uint64_t>(id)));
+}
+
+SYNCLINE_CALL(keeper_restore)
+int keeper_restore(Replica* keeper, double id, bool skip_forbidden, bool even_if_uncertain) {
+  return status(keeper->restore(static_cast<std::uint64_t>(id), {skip_forbidden, even_if_uncertain}));
 }
 
 }  // namespace syncline::web

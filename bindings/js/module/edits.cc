@@ -41,6 +41,14 @@ SYNCLINE_CALL(edits_last) void edits_last(KeyspaceHandle* handle) {
   answer().bytes(handle->last_change().to_bytes());
 }
 
+// Returns the counter of the last change's dot. If the actor is new, negates it, and answers the actor.
+SYNCLINE_CALL(edits_last_dot) double edits_last_dot(KeyspaceHandle* handle) {
+  const auto counter = static_cast<double>(handle->last_dot().counter);
+  if (!handle->has_new_actor()) return counter;
+  answer().bytes(handle->last_dot().actor.view());
+  return -counter;
+}
+
 // Input: a keyspace. Fails if a hub lets the keeper only read there, because it lacks the option `judged`.
 SYNCLINE_CALL(keeper_check_judged) int keeper_check_judged(Replica* keeper) {
   const auto keyspace = keeper->find_keyspace(Input().bytes());

@@ -53,6 +53,14 @@ ActorPrefix prefix_of_name(std::string_view cluster, std::string_view name) {
   return prefix;
 }
 
+// Returns null for a notice that JavaScript needn't follow.
+const char* given_up_by(Notice::Kind kind) {
+  if (kind == Notice::Kind::evicted) return "evict";
+  if (kind == Notice::Kind::started_over) return "start-over";
+  if (kind == Notice::Kind::work_moved) return "move";
+  return kind == Notice::Kind::work_arrived ? "arrival" : nullptr;
+}
+
 }  // namespace
 
 // ---- the journal ----
@@ -127,8 +135,9 @@ SYNCLINE_CALL(keeper_given_up) void keeper_given_up(Replica* keeper) {
   const auto notices = keeper->notices();
   Output& out = answer().begin_array();
   for (const Notice& notice : notices) {
-    if (notice.kind != Notice::Kind::evicted && notice.kind != Notice::Kind::started_over) continue;
-    out.begin_object().text("kind").text(notice.kind == Notice::Kind::evicted ? "evict" : "start-over");
+    const char* const kind = given_up_by(notice.kind);
+    if (kind == nullptr) continue;
+    out.begin_object().text("kind").text(kind);
     out.text("keyspace").text(notice.keyspace).end();
   }
   out.end();

@@ -39,6 +39,10 @@ class KeyspaceHandle {
 
   // Returns the version of the last change that write() made in a judged keyspace.
   const Version& last_change() const { return last_change_; }
+  // Returns a dot of the last change or seed that this handle made.
+  const Dot& last_dot() const { return last_dot_; }
+  // Returns whether that dot has another actor than at the last call.
+  bool has_new_actor() { return std::exchange(told_actor_, last_dot_.actor) != last_dot_.actor; }
   // Returns a number that grows when the waiting edits or the rejections may have changed. The first call
   // begins to watch them, so it must not be inside an update.
   double edits_revision();
@@ -56,6 +60,8 @@ class KeyspaceHandle {
   Watch watch_;
   const bool is_judged_ = keyspace_.is_judged();
   Version last_change_;
+  Dot last_dot_;
+  ActorId told_actor_;
   double edits_revision_ = 0;  // It is 0 until the watch begins.
   Subscription edits_;
   Transaction* running_ = nullptr;

@@ -239,6 +239,7 @@ std::array module_methods = {
     OFFER(sl_only_here),
     OFFER(sl_start_over),
     OFFER(sl_set_aside),
+    OFFER(sl_restore),
     OFFER(sl_dismiss),
     OFFER(sl_watch_set_aside),
     OFFER(sl_my_grants),

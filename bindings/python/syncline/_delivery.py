@@ -27,15 +27,24 @@ class Delivery(NamedTuple):
     remedy: str | None
 
 
-class SetAside(NamedTuple):
-    """Work that waited when the device started over in a keyspace, or dropped it."""
-
+class _SetAsideFields(NamedTuple):
     id: int
     keyspace: str
     time: float  # Seconds since 1970.
     cause: str | None
     reason: str
     values: dict[str, Any]  # None for a key that was removed.
+
+
+class SetAside(_SetAsideFields):
+    """Work that rules forbid, or that waited when the device started over in a keyspace or dropped it.
+
+    As a tuple, it has `id`, `keyspace`, `time`, `cause`, `reason` and `values`.
+    """
+
+    restorable: bool = False  # Replica.restore() can repeat the changes.
+    uncertain: bool = False  # Some changes may still take effect by themselves.
+    arrived: bool = False  # The changes that had left the device have taken effect.
 
 
 class RefusedWork(NamedTuple):
@@ -59,7 +68,9 @@ def delivery_of(parsed: dict[str, Any]) -> Delivery:
 
 
 def set_aside_of(parsed: dict[str, Any]) -> SetAside:
-    return SetAside(*_fields(parsed, SetAside._fields))._replace(time=parsed["time"] / 1000)
+    item = SetAside(*_fields(parsed, SetAside._fields))._replace(time=parsed["time"] / 1000)
+    item.restorable, item.uncertain, item.arrived = _fields(parsed, ("restorable", "uncertain", "arrived"))
+    return item
 
 
 def refused_work_of(parsed: dict[str, Any]) -> RefusedWork:

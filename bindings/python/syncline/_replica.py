@@ -24,8 +24,8 @@ def open(
 ) -> "Replica":
     """Opens the replica in a file, or a new one in memory. Its log goes to `log`.
 
-    The options are `durability`, `memory_bytes`, `commit_window`, `hold`, `judged` and `files_*`; see
-    docs/c.md.
+    The options are `durability`, `memory_bytes`, `commit_window`, `hold`, `judged`, `user` and `files_*`;
+    see docs/c.md.
     """
     if path is not None:
         check_usable_after_fork("SQLite")
@@ -155,8 +155,13 @@ class Replica:
         return dict(decode_json(_native.sl_start_over(self._handle, keyspace)))
 
     def set_aside(self) -> list[SetAside]:
-        """Returns the work that was set aside, oldest first. Each item stays until dismiss()."""
+        """Returns the work that was set aside, oldest first. It stays until restore() or dismiss()."""
         return [set_aside_of(each) for each in decode_json(_native.sl_set_aside(self._handle))]
+
+    def restore(self, id: int, *, skip_forbidden: bool = False, even_if_uncertain: bool = False) -> None:
+        """Repeats the changes of an item as if they had arrived late, and removes the item."""
+        options = {"skip_forbidden": skip_forbidden, "even_if_uncertain": even_if_uncertain}
+        _native.sl_restore(self._handle, id, encode_options(options, ()))
 
     def dismiss(self, id: int) -> None:
         _native.sl_dismiss(self._handle, id)

@@ -86,6 +86,19 @@ class Delivery(Case):
         self.db.drop_keyspace("shop")
         self.assertEqual([item.values for item in self.db.set_aside()], [{"menu": None}])
 
+    def test_a_restore_repeats_only_the_differences(self):
+        self.attach().stop()
+        self.shop.counter("sold").add(2)
+        self.db.start_over("shop")
+        self.hub.keyspace("shop").counter("sold").add(5)
+        self.attach()
+        self.shop.wait_loaded(PATIENCE)
+        [item] = self.db.set_aside()
+        self.assertEqual((item.restorable, item.uncertain, item.arrived), (True, False, False))
+        self.db.restore(item.id)
+        eventually(lambda: self.hub.keyspace("shop")["sold"] == 7)
+        self.assertRaises(ValueError, self.db.restore, item.id)
+
     def test_a_restored_hub_adopts_a_device_and_can_erase_its_work(self):
         self.hub.backup("backup.db")
         self.hub.keyspace("shop").register("lost").set(1)

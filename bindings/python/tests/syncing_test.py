@@ -180,6 +180,16 @@ class Peers(Case):
         self.shop["a"] = 1
         eventually(lambda: self.shop.pending == 0)
 
+        named = self.open(user="ada")
+        its_shop = named.keyspace("shop")
+        early = its_shop.write(lambda tx: tx.counter("early").add())
+        its_node = named.start_node(attach="ws" + url, user="ada")
+        its_node.log_in("not-a-token")
+        eventually(lambda: its_shop.delivery.cause == "needs_login")
+        its_node.log_in(token)
+        self.shop.wait(early, timeout=PATIENCE)  # Work without a name would have got another version.
+        self.assertIsNone(its_shop.delivery.cause)
+
         for words in (["authority", "default"], ["node", "hub"]):
             subprocess.run([BUILD / "tools/syncline-keys", *words], check=True, capture_output=True)
         hub, device = self.open(), self.open()

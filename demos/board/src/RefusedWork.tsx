@@ -14,6 +14,10 @@ export function RefusedWork({ db }: { db: Database }) {
   const { run, failure } = useAction();
   const { refused } = useStatus(db);
   const items = useSetAside(db);
+  async function restore(keyspace: string, id: number, evenIfUncertain: boolean) {
+    await (await db.keyspace(keyspace)).loaded({ timeout: 10_000 });
+    await db.setAside.restore(id, { evenIfUncertain });
+  }
   return (
     <>
       {refused.map((name) => (
@@ -24,14 +28,20 @@ export function RefusedWork({ db }: { db: Database }) {
           </button>
         </div>
       ))}
-      {items.map(({ id, keyspace, reason, values }) => (
+      {items.map(({ id, keyspace, reason, values, restorable, uncertain }) => (
         <div key={id} className="notice row" role="status" data-testid="set-aside">
           <p>
             Your changes to {titleOf(keyspace)} were set aside, because {reason}.
             {Object.entries(values).map(([key, value]) => (
               <q key={key}>{describe(value)}</q>
             ))}
+            {uncertain && ' Some of them may have reached the board, so look there first.'}
           </p>
+          {restorable && (
+            <button className="button" onClick={() => run(() => restore(keyspace, id, uncertain))}>
+              Restore
+            </button>
+          )}
           <button className="button" onClick={() => run(() => db.setAside.dismiss(id))}>
             Discard
           </button>

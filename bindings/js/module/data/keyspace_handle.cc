@@ -20,6 +20,7 @@ int KeyspaceHandle::write(absl::FunctionRef<void(Transaction&)> edit) {
     edit(update.leaves());
   });
   if (written && is_judged_) last_change_ = *written;
+  last_dot_ = first;
   if (written) return written->contains(first) ? 1 : 0;
   forget_type();
   return fail(written.error());
@@ -45,6 +46,7 @@ int KeyspaceHandle::seed() {
   const Version before = keyspace_.version();
   const Result<Version> seeded = keyspace_.seed([this](Update& update) { run_apart(update); });
   if (!seeded) return fail(seeded.error());
+  for (const auto& [actor, counter] : seeded->entries()) last_dot_ = {actor, counter};
   return before.includes(*seeded) ? 0 : 1;
 }
 

@@ -186,6 +186,8 @@ export class Borrower {
       return;
     }
     if (loan.copy) this.#front.paste(loan.keyspace, loan.bytes, loan.copy);
+    const values =
+      loan.wasGivenUp && open?.progress.unsaved ? this.#front.unsavedValues(loan.keyspace) : '{}';
     const hasStartedOver = this.#front.borrow(loan.keyspace, loan.bytes);
     if (!borrowed) return;
     if (borrowed.state === 'asked') borrowed.state = 'loading';
@@ -196,6 +198,8 @@ export class Borrower {
     // The list also tells of earlier keepers.
     if (loan.wasGivenUp || this.#workspace.setAside.list().some((item) => item.keyspace === loan.keyspace)) {
       this.#workspace.handleGivenUp(loan.keyspace, 'start-over');
+      const command = { kind: 'keep-unsaved', of: loan.keyspace, values } as const;
+      if (values !== '{}') this.ask({ type: 'command', command }).catch(() => undefined); // saved() has rejected.
       return;
     }
     if (this.#wasAway && open.progress.unsaved === 0) return;

@@ -22,7 +22,7 @@ export class Commands {
     return this.#givenUp.has(keyspace);
   }
 
-  /** Finds the keyspaces that the keeper has given up by itself, because the user's role has changed. */
+  /** Finds the keyspaces that the keeper has given up by itself, because roles or rules have changed. */
   followRoles(): void {
     const all = this.#keeper.takeGivenUp();
     for (const { keyspace } of all) this.#givenUp.add(keyspace);
@@ -41,7 +41,7 @@ export class Commands {
     }
     const [oldest = token] = this.#outcomes.keys();
     if (this.#outcomes.set(token, problem).size > OUTCOMES_MAX) this.#outcomes.delete(oldest);
-    if (problem || command.kind === 'dismiss') return problem;
+    if (problem || !('keyspace' in command)) return problem;
     this.#givenUp.add(command.keyspace);
     this.#endLines();
     return undefined;

@@ -165,7 +165,7 @@ export class KeeperService {
           });
         break;
       case 'ask-hub':
-        this.#uplink.askHub(front, message.keyspace, (problem) => {
+        this.#uplink.askHub(front, message, (problem) => {
           front.post({ type: 'answer', id: message.id, problem });
         });
     }

@@ -1,5 +1,5 @@
 // What tabs and the keeper tell each other. docs/internals/tabs.md describes the conversation.
-import type { Command } from '../core/delivery.js';
+import type { Command, Dot } from '../core/delivery.js';
 import type { KeyspaceCopy } from '../core/replication.js';
 import type { FileCommand, FileUpdate } from '../files/types.js';
 import type { Identity } from '../link/options.js';
@@ -76,7 +76,7 @@ export type ToKeeper =
 
 /** A message that gets an `answer`. */
 export type Question =
-  | { type: 'ask-hub'; keyspace: string | undefined }
+  | { type: 'ask-hub'; keyspace: string | undefined; dot?: Dot | undefined }
   | { type: 'command'; command: Command }
   | { type: 'file'; command: FileCommand };
 

@@ -1,5 +1,5 @@
 // A database in one tab. It finds the keeper, replaces a silent or older one, and reports what goes wrong.
-import type { Command } from '../core/delivery.js';
+import type { Command, Dot } from '../core/delivery.js';
 import type { ReplicaRef } from '../core/replica.js';
 import type { Front } from '../core/replication.js';
 import { IndexedFiles } from '../files/indexed-store.js';
@@ -112,13 +112,13 @@ export class Tab implements Backend {
     });
   }
 
-  askHub(keyspace?: string): Promise<void> {
-    return this.#borrower.ask({ type: 'ask-hub', keyspace });
+  askHub(keyspace?: string, dot?: Dot): Promise<void> {
+    return this.#borrower.ask({ type: 'ask-hub', keyspace, dot });
   }
 
   async run(command: Command): Promise<void> {
     // A tab that answers the census has sent its changes, so the keeper sets them aside, too.
-    if (command.kind !== 'dismiss') await this.countUnsynced();
+    if ('keyspace' in command) await this.countUnsynced();
     if (this.#workspace.ending) throw this.#workspace.ending;
     await this.#borrower.ask({ type: 'command', command });
   }

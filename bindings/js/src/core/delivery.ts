@@ -16,7 +16,8 @@ export type Cause =
   | 'store_stopped'
   | 'hub_too_old'
   | 'forbidden'
-  | 'needs_judged';
+  | 'needs_judged'
+  | 'needs_login';
 
 /** How one keyspace stands with the hub. */
 export interface Delivery {
@@ -52,7 +53,7 @@ export interface Delivery {
   readonly remedy: string | null;
 }
 
-/** The work that waited in a keyspace when the device started over there, or dropped it. */
+/** Work that the rules forbid, or that waited in a keyspace when the device started over there or dropped it. */
 export interface SetAsideItem {
   readonly id: number;
   readonly keyspace: string;
@@ -65,15 +66,39 @@ export interface SetAsideItem {
   readonly values: Readonly<Record<string, unknown>>;
   /** The references of the files that no hub had, if there were any. See `SetAside.file()`. */
   readonly files?: readonly string[];
+  /** Whether restore() can repeat the changes. Otherwise there are only the values. */
+  readonly restorable: boolean;
+  /** Whether some changes may have left this device, and may still take effect by themselves. */
+  readonly uncertain: boolean;
+  /** Whether the changes that had left have taken effect. restore() skips them. */
+  readonly arrived: boolean;
+}
+
+export interface RestoreOptions {
+  /** Restores the allowed keys, and leaves the others in the item. */
+  readonly skipForbidden?: boolean;
+  /** Accepts that a change counts twice if it arrives after all. */
+  readonly evenIfUncertain?: boolean;
+}
+
+/** Names one change in a keyspace. */
+export interface Dot {
+  readonly actor: Uint8Array;
+  readonly counter: number;
 }
 
 /** A call of the application that only the keeper can carry out. */
 export type Command =
   | { readonly kind: 'start-over' | 'drop'; readonly keyspace: string }
-  | { readonly kind: 'dismiss'; readonly id: number };
+  | { readonly kind: 'keep-unsaved'; readonly of: string; readonly values: string }
+  | { readonly kind: 'dismiss'; readonly id: number }
+  | ({ readonly kind: 'restore'; readonly id: number } & RestoreOptions);
 
-/** A keyspace that the keeper has emptied or removed. It evicts one when the user has lost the role there. */
+/**
+ * A keyspace whose waiting changes the keeper has taken back. It evicts one when the user has lost the role there,
+ * and moves allowed changes past a forbidden one.
+ */
 export interface GivenUp {
-  readonly kind: 'start-over' | 'drop' | 'evict';
+  readonly kind: 'start-over' | 'drop' | 'evict' | 'move';
   readonly keyspace: string;
 }

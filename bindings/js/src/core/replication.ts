@@ -2,7 +2,7 @@
 // here has timers or does I/O. docs/internals/hubs.md explains the rules.
 import { discard } from './buffers.js';
 import type { Core } from './core.js';
-import type { Command, Delivery, GivenUp } from './delivery.js';
+import type { Command, Delivery, Dot, GivenUp } from './delivery.js';
 import { invalidArgument, SynclineError } from './errors.js';
 import { FrontLink, Link } from './link.js';
 import { closeReplica, type ReplicaRef } from './replica.js';
@@ -27,6 +27,11 @@ interface ReplicationCalls {
   keeper_check_loading(keeper: number): number;
   keeper_check_judged(keeper: number): number;
   keeper_note_denied(keeper: number): void;
+  keeper_needs_login(keeper: number, on: boolean): void;
+  keeper_fate(keeper: number, counter: number): number;
+  keeper_restore(keeper: number, id: number, skipForbidden: boolean, evenIfUncertain: boolean): number;
+  keeper_keep_unsaved(keeper: number): number;
+  front_unsaved_values(front: number): void;
   keeper_start_over(keeper: number): number;
   keeper_set_aside(keeper: number): number;
   keeper_dismiss(keeper: number, id: number): number;
@@ -54,7 +59,8 @@ const journalBytesMax = 2 ** 29;
 // A copy travels in one message, whose size browsers limit.
 const copyBytesMax = 96 << 20;
 
-// In the order of the enum in C++.
+// In the order of the enums in C++.
+const fates = ['unknown', 'waiting', 'delivered', 'set-aside'] as const;
 const onDamage = { fail: 0, dropUnfinishedEnd: 1, keepBeginning: 2 } as const;
 
 /** Where a replica records its edits, and under which name. */
@@ -286,6 +292,16 @@ export class Keeper extends Device {
     this.calls.keeper_note_denied(this.handle);
   }
 
+  setNeedsLogin(on: boolean): void {
+    this.calls.keeper_needs_login(this.handle, on);
+  }
+
+  /** Follows a change of this device, also if it has got another dot. */
+  fateOf(keyspace: string, { actor, counter }: Dot): (typeof fates)[number] {
+    this.core.input().text(keyspace).bytes(actor);
+    return fates[this.calls.keeper_fate(this.handle, counter)] ?? 'unknown';
+  }
+
   /** Returns the work that was set aside, as JSON. */
   setAside(): string {
     if (this.#setAside !== undefined) return this.#setAside;
@@ -299,6 +315,16 @@ export class Keeper extends Device {
       this.core.check(this.calls.keeper_dismiss(this.handle, command.id));
       return;
     }
+    if (command.kind === 'keep-unsaved') {
+      this.core.input().text(command.of).text(command.values);
+      this.core.check(this.calls.keeper_keep_unsaved(this.handle));
+      return;
+    }
+    if (command.kind === 'restore') {
+      const { id, skipForbidden = false, evenIfUncertain = false } = command;
+      this.core.check(this.calls.keeper_restore(this.handle, id, skipForbidden, evenIfUncertain));
+      return;
+    }
     this.#deliveries.delete(command.keyspace);
     const handle = this.about(command.keyspace);
     this.core.check(
@@ -306,17 +332,17 @@ export class Keeper extends Device {
     );
   }
 
-  /** Returns the keyspaces that new roles have made the keeper give up. Call it before each takeEntry(). */
+  /** Returns the keyspaces that new roles or rules have made the keeper give up. Call it before each takeEntry(). */
   takeGivenUp(): readonly GivenUp[] {
     this.grants();
     this.calls.keeper_given_up(this.handle);
-    const all = this.core.answer().read() as readonly GivenUp[];
+    const all = this.core.answer().read() as readonly (GivenUp | { kind: 'arrival'; keyspace: string })[];
     for (const { kind, keyspace } of all) {
       this.#setAside = undefined;
       this.#deliveries.delete(keyspace);
       this.#mustCompact ||= kind === 'evict';
     }
-    return all;
+    return all.filter((each): each is GivenUp => each.kind !== 'arrival');
   }
 
   /** Returns the user's roles as JSON. Carries out the evictions that wait, so open the files first. */
@@ -402,6 +428,12 @@ export class Front extends Device {
   /** Makes a link to the keeper, over which the unsaved changes go again. Close the former link first. */
   connect(): Link {
     return this.adopt(Link, this.calls.link_to_keeper(this.handle));
+  }
+
+  /** Returns the keys that unsaved changes have touched, with their values, as JSON. */
+  unsavedValues(keyspace: string): string {
+    this.calls.front_unsaved_values(this.about(keyspace));
+    return this.core.answer().text();
   }
 
   /** Returns how many changes the keeper hasn't acknowledged. */

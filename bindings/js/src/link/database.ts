@@ -1,4 +1,5 @@
 // The object that open() returns.
+import type { Command } from '../core/delivery.js';
 import type { Core } from '../core/core.js';
 import { invalidArgument, SynclineError } from '../core/errors.js';
 import { keepRaw } from '../core/kinds.js';
@@ -36,7 +37,7 @@ export class Database {
 
   readonly name: string;
   readonly user: string | undefined;
-  /** The work that startOver() and drop() have set aside. It stays on this device until it is dismissed. */
+  /** The work that was set aside. It stays on this device until it is restored or dismissed. */
   readonly setAside: SetAside;
   /** The roles of users in keyspaces, and invitations. */
   readonly grants: Grants;
@@ -62,7 +63,9 @@ export class Database {
     this.setAside = {
       list: () => workspace.setAside.list(),
       watch: (notify) => workspace.setAside.watch(notify),
-      dismiss: (id) => this.#dismiss(id),
+      restore: (id, { skipForbidden = false, evenIfUncertain = false } = {}) =>
+        this.#runOnItem({ kind: 'restore', id, skipForbidden, evenIfUncertain }),
+      dismiss: (id) => this.#runOnItem({ kind: 'dismiss', id }),
       file: ({ keyspace }, reference) => new Attachment(workspace.filesOf(backend), keyspace, reference),
     };
     this.grants = new Grants(workspace, login);
@@ -245,11 +248,12 @@ export class Database {
     await this.#backend.run({ kind, keyspace });
   }
 
-  async #dismiss(id: number): Promise<void> {
+  async #runOnItem(command: Extract<Command, { id: number }>): Promise<void> {
+    const { id } = command;
     if (!Number.isSafeInteger(id) || id < 1) throw invalidArgument('the id of an item', id);
     await Promise.resolve();
     this.#checkOpen();
-    await this.#backend.run({ kind: 'dismiss', id });
+    await this.#backend.run(command);
   }
 
   #isLoggedOut(): boolean {

@@ -181,6 +181,8 @@ export class HubConnection {
   }
 
   #show(state: ConnectionState, problem: Problem | null): void {
+    if (state !== this.#state && (state === 'unauthorized' || state === 'connected'))
+      this.#keeper.setNeedsLogin(state === 'unauthorized');
     this.#state = state;
     this.#problem = problem;
     this.#wake();

@@ -1,4 +1,5 @@
 // How far this tab's changes in one keyspace have come. Changes are numbered from 1 in the order of writing.
+import type { Dot } from '../core/delivery.js';
 import type { SynclineError } from '../core/errors.js';
 import { keepRaw } from '../core/kinds.js';
 import type { Change, Rejection } from '../data/index.js';
@@ -17,11 +18,13 @@ class NumberedChange implements Change {
   readonly #progress: Progress;
   readonly #number: number;
   readonly #verdict: Verdict;
+  readonly #dot: Dot | undefined;
 
-  constructor(progress: Progress, number: number, verdict: Verdict) {
+  constructor(progress: Progress, number: number, verdict: Verdict, dot?: Dot) {
     this.#progress = progress;
     this.#number = number;
     this.#verdict = verdict;
+    this.#dot = dot;
   }
 
   saved(): Promise<void> {
@@ -29,7 +32,7 @@ class NumberedChange implements Change {
   }
 
   synced(): Promise<void> {
-    return this.#progress.whenSynced(this.#number);
+    return this.#progress.whenSynced(this.#number, this.#dot);
   }
 
   judged(options: WaitOptions = {}): Promise<Rejection | null> {
@@ -38,16 +41,19 @@ class NumberedChange implements Change {
 }
 
 export class Progress {
-  readonly #askHub: () => Promise<void>;
+  readonly #askHub: (dot?: Dot) => Promise<void>;
   #written = 0;
   #saved = 0;
   #synced = 0;
+  #lastDot: Dot | undefined;
+  /** Only the keeper knows which of these changes were delivered, kept or set aside. */
+  readonly #takenBack: { after: number; last: number }[] = [];
   #waits: { number: number; done: Deferred }[] = [];
   #obstacle: SynclineError | undefined;
   readonly #losses: { after: number; last: number; error: SynclineError }[] = [];
 
-  /** `askHub` resolves when a hub has all that is saved at the time of the call. */
-  constructor(askHub: () => Promise<void>) {
+  /** `askHub` resolves when a hub has this change, or else all that is saved at the time of the call. */
+  constructor(askHub: (dot?: Dot) => Promise<void>) {
     this.#askHub = askHub;
   }
 
@@ -60,9 +66,9 @@ export class Progress {
   }
 
   /** Counts a change. An update that wrote nothing stands for the change before it, unless that was lost. */
-  noteWritten(changed: boolean, verdict: Verdict): Change {
-    if (changed) return new NumberedChange(this, ++this.#written, verdict);
-    return new NumberedChange(this, this.#lossOf(this.#written) ? 0 : this.#written, verdict);
+  noteWritten(changed: boolean, verdict: Verdict, dot?: Dot): Change {
+    if (changed) return new NumberedChange(this, ++this.#written, verdict, (this.#lastDot = dot));
+    return new NumberedChange(this, this.#lossOf(this.#written) ? 0 : this.#written, verdict, this.#lastDot);
   }
 
   /** Notes that all changes up to this one are on disk. */
@@ -81,6 +87,12 @@ export class Progress {
   /** Notes that the hub has lost changes, so that its earlier answers don't count. */
   doubtSynced(): void {
     this.#synced = 0;
+  }
+
+  /** Notes that the keeper has taken back the changes that waited. */
+  noteTakenBack(): void {
+    this.#takenBack.push({ after: this.#synced, last: this.#written });
+    this.#lastDot = undefined;
   }
 
   /** Notes that all changes are gone that haven't reached this stage. */
@@ -105,10 +117,11 @@ export class Progress {
     return done.promise;
   }
 
-  async whenSynced(number: number): Promise<void> {
+  async whenSynced(number: number, dot?: Dot): Promise<void> {
     await this.whenSaved(number);
-    if (number <= this.#synced) return;
-    await this.#askHub();
+    const wasTakenBack = this.#takenBack.some(({ after, last }) => number > after && number <= last);
+    if (number <= this.#synced && !wasTakenBack) return;
+    await this.#askHub(dot);
     const loss = this.#lossOf(number);
     if (loss) throw loss;
     this.#synced = Math.max(this.#synced, number);

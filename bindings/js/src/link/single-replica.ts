@@ -1,5 +1,5 @@
 // A database whose application edits the keeper's replica directly: in Node, and in memory.
-import type { Command, GivenUp } from '../core/delivery.js';
+import type { Command, Dot, GivenUp } from '../core/delivery.js';
 import type { ReplicaRef } from '../core/replica.js';
 import type { Keeper } from '../core/replication.js';
 import type { KeeperFiles } from '../files/keeper-files.js';
@@ -81,10 +81,10 @@ export class SingleReplica implements Backend {
     this.#gate.wake();
   }
 
-  async askHub(keyspace?: string): Promise<void> {
+  async askHub(keyspace?: string, dot?: Dot): Promise<void> {
     const done = new Deferred();
     this.#questions.add(done);
-    this.#uplink.askHub(this, keyspace, (problem) => {
+    this.#uplink.askHub(this, { keyspace, dot }, (problem) => {
       if (problem) done.reject(errorOf(problem));
       else done.resolve();
     });
@@ -93,7 +93,7 @@ export class SingleReplica implements Backend {
 
   async run(command: Command): Promise<void> {
     this.#keeper.run(command);
-    if (command.kind !== 'dismiss') this.#handleGivenUp(command);
+    if ('keyspace' in command) this.#handleGivenUp(command);
     const done = new Deferred();
     this.#questions.add(done);
     this.#commands.push(done);

@@ -1,5 +1,5 @@
 // The keeper's side towards the hub: the connection, the report of unsynced work, and waits for the hub.
-import type { Delivery } from '../core/delivery.js';
+import type { Delivery, Dot, SetAsideItem } from '../core/delivery.js';
 import type { Keeper } from '../core/replication.js';
 import type { Outbox } from './gate.js';
 import { HubConnection } from './hub-connection.js';
@@ -10,7 +10,16 @@ import type { Report, Work } from './status.js';
 /** Receives nothing if the hub has the changes, and otherwise the reason why it won't get them. */
 export type Answer = (problem: Problem | undefined) => void;
 
+/** One change, or else all that the keeper has in a keyspace, or in all of them. */
+interface Subject {
+  readonly keyspace: string | undefined;
+  readonly dot?: Dot | undefined;
+}
+
 interface Wait {
+  readonly dot: Dot | undefined;
+  /** Keeper.setAside() when the wait began, or when it was compared last. */
+  setAside: string;
   readonly asker: object;
   /** What the hub isn't known to have yet, by keyspace. */
   readonly versions: Map<string, Uint8Array>;
@@ -24,6 +33,11 @@ const REMEDY_MS = 3_000;
 function refusal({ keyspace, reason, remedy }: Delivery): Problem {
   const what = `the hub doesn't accept this user's changes to the keyspace "${keyspace}"`;
   return { code: 'denied', message: `${what}, because ${String(reason)}: ${String(remedy)}` };
+}
+
+function setAsideIn(keyspace: string): Problem {
+  const what = `waiting changes of the keyspace "${keyspace}" were given up`;
+  return { code: 'denied', message: `${what}: \`setAside\` has them, and the reason` };
 }
 
 export class Uplink {
@@ -49,8 +63,8 @@ export class Uplink {
     this.#connection.probe();
   }
 
-  /** Calls `answer` once the hub has all that the keeper has now, in one keyspace or in all. */
-  askHub(asker: object, keyspace: string | undefined, answer: Answer): void {
+  /** Calls `answer` once the hub has the subject. */
+  askHub(asker: object, { keyspace, dot }: Subject, answer: Answer): void {
     if (!this.#hasHub) {
       answer(NO_HUB);
       return;
@@ -58,6 +72,8 @@ export class Uplink {
     const names = keyspace === undefined ? this.#keeper.keyspaces() : [keyspace];
     this.#waits.add({
       asker,
+      dot,
+      setAside: this.#keeper.setAside(),
       versions: new Map(names.map((name) => [name, this.#keeper.version(name)])),
       answer,
       since: performance.now(),
@@ -90,10 +106,12 @@ export class Uplink {
   /** Adds the answers to the waits that have ended. */
   collectAnswers(outbox: Outbox, report: Report): void {
     for (const wait of this.#waits) {
-      let problem: Problem | undefined;
+      let problem = wait.dot ? undefined : this.#newlyForbidden(wait);
       for (const [keyspace, version] of wait.versions) {
         const work = report.work.find((each) => each.keyspace === keyspace);
-        if (!work?.unsynced || this.#connection.link?.peerHas(keyspace, version))
+        const fate = wait.dot && this.#keeper.fateOf(keyspace, wait.dot);
+        if (fate === 'set-aside') problem = setAsideIn(keyspace);
+        else if (fate === 'delivered' || !work?.unsynced || this.#connection.link?.peerHas(keyspace, version))
           wait.versions.delete(keyspace);
         else if (this.#isRefused(work.delivery, wait)) problem = refusal(work.delivery);
       }
@@ -101,6 +119,18 @@ export class Uplink {
       this.#waits.delete(wait);
       outbox.push(wait.answer.bind(undefined, problem));
     }
+  }
+
+  // Nothing may wait after a move, although the hub lacks what the move has set aside.
+  #newlyForbidden(wait: Wait): Problem | undefined {
+    const [before, now] = [wait.setAside, this.#keeper.setAside()];
+    if (before === now) return undefined;
+    wait.setAside = now;
+    const known = (JSON.parse(before) as SetAsideItem[]).at(-1)?.id ?? 0;
+    const item = (JSON.parse(now) as SetAsideItem[]).find(
+      ({ id, cause, keyspace }) => id > known && cause === 'forbidden' && wait.versions.has(keyspace),
+    );
+    return item && setAsideIn(item.keyspace);
   }
 
   #isRefused({ state, cause, connected }: Delivery, { since }: Wait): boolean {

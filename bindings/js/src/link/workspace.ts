@@ -1,5 +1,5 @@
 // The state that the application sees: its open keyspaces, the progress of its changes, and the status.
-import type { Command, GivenUp, SetAsideItem } from '../core/delivery.js';
+import type { Command, Dot, GivenUp, SetAsideItem } from '../core/delivery.js';
 import { SynclineError } from '../core/errors.js';
 import type { ReplicaRef } from '../core/replica.js';
 import type { FileContext } from '../files/attachment.js';
@@ -25,8 +25,8 @@ export interface Backend {
   unload?(keyspace: string): void;
   /** Saves and sends what is new, soon after the call. */
   wake(): void;
-  /** Resolves when a hub has all that is saved in the keyspace now, or in all keyspaces. */
-  askHub(keyspace?: string): Promise<void>;
+  /** Resolves when a hub has this change, or else all that is saved now in the keyspace or in all. */
+  askHub(keyspace?: string, dot?: Dot): Promise<void>;
   /** Lets the keeper run a command. Resolves when its effect is on disk, and shows in this tab. */
   run(command: Command): Promise<void>;
   /** Like run(), for a file. */
@@ -75,7 +75,9 @@ export class Workspace {
     if (this.#ending) throw this.#ending;
     const known = this.#open.get(name);
     if (known) return known.keyspace;
-    const progress = new Progress(() => (this.#ending ? Promise.reject(this.#ending) : backend.askHub(name)));
+    const progress = new Progress((dot) =>
+      this.#ending ? Promise.reject(this.#ending) : backend.askHub(name, dot),
+    );
     progress.setObstacle(this.#obstacle);
     const firstSync = new FirstSync();
     const keyspace: LinkedKeyspace = new LinkedKeyspace(backend.replica, name, {
@@ -88,7 +90,11 @@ export class Workspace {
       wrote: (changed) => {
         backend.wake();
         this.board.touch();
-        return progress.noteWritten(changed, keyspace.verdictOnLast(changed));
+        return progress.noteWritten(
+          changed,
+          keyspace.verdictOnLast(changed),
+          changed ? keyspace.lastDot() : undefined,
+        );
       },
       delivery: () => this.board.delivery(name),
       watchStatus: (notify) => this.board.watch(notify),
@@ -133,12 +139,14 @@ export class Workspace {
     for (const name of this.#open.keys()) this.#follow(name);
   }
 
-  /** Notes that the keeper has started over in a keyspace, or has dropped it. */
+  /** Notes that the keeper has taken back the waiting changes of a keyspace. */
   handleGivenUp(name: string, kind: GivenUp['kind']): void {
     const open = this.#open.get(name);
     if (!open) return;
+    open.progress.noteTakenBack();
+    if (kind === 'move') return;
     const message = `the waiting changes of the keyspace "${name}" were given up: \`setAside\` has the saved ones`;
-    open.progress.noteLost('synced', new SynclineError('denied', message));
+    open.progress.noteLost('saved', new SynclineError('denied', message));
     open.firstSync.set('awaited');
     this.board.touch();
     if (kind !== 'start-over') this.remove(name, kind === 'drop' ? 'dropped' : 'evicted');

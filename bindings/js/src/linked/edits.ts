@@ -1,4 +1,5 @@
 // Waiting edits and rejections of one keyspace. module/edits.cc has the other side.
+import type { Dot } from '../core/delivery.js';
 import type { Binding } from '../data/binding.js';
 import type { EditRow, Rejection, WaitingEdit } from '../data/types.js';
 import { Listeners } from '../link/listeners.js';
@@ -9,6 +10,7 @@ interface EditCalls {
   edits_rejected(keyspace: number): number;
   edits_revision(keyspace: number): number;
   edits_last(keyspace: number): void;
+  edits_last_dot(keyspace: number): number;
 }
 
 type Listed = 'edits_waiting' | 'edits_rejected';
@@ -27,6 +29,7 @@ export class KeyspaceEdits {
   readonly #lists = new Map<Listed, { revision: number; items: readonly unknown[] }>();
   /** The revision of which the listeners have heard. It is undefined before the first watch. */
   #told: number | undefined;
+  #actor: Uint8Array = new Uint8Array();
 
   constructor(binding: Binding) {
     this.#binding = binding;
@@ -50,6 +53,13 @@ export class KeyspaceEdits {
   lastVersion(): Uint8Array {
     this.#calls.edits_last(this.#binding.handle);
     return this.#binding.core.answer().bytes();
+  }
+
+  /** Returns a dot of that change. Unlike its version, this is cheap enough for each keystroke. */
+  lastDot(): Dot {
+    const counter = this.#calls.edits_last_dot(this.#binding.handle);
+    if (counter < 0) this.#actor = this.#binding.core.answer().bytes();
+    return { actor: this.#actor, counter: Math.abs(counter) };
   }
 
   /** Tells the listeners if a write or a link has changed a list. */

@@ -1,4 +1,4 @@
-import type { Delivery } from '../core/delivery.js';
+import type { Delivery, Dot } from '../core/delivery.js';
 import { invalidArgument, SynclineError } from '../core/errors.js';
 import type { ReplicaRef } from '../core/replica.js';
 import type { KeyspaceHost } from '../data/binding.js';
@@ -199,6 +199,11 @@ export class LinkedKeyspace<Schema = AnySchema> extends Keyspace<Schema> {
       )) as Rejection | null;
       return rejection && shownEdit(rejection);
     };
+  }
+
+  /** @internal */
+  lastDot(): Dot {
+    return this.#edits.lastDot();
   }
 
   /** Cursors, and who is here. */

@@ -218,6 +218,15 @@ const steps = {
       await until(() => statusFor(site, 'carl'), 403);
       await until(() => site.hub.command('keyspaces').includes(diary), false);
     }
+  },
+
+  async 'Bob returns, and restores his edit'(t) {
+    const laptop = await openDevice(t, sites[0], 'ada');
+    await (await openDevice(t, sites[1], 'bob')).grants.accept(await laptop.grants.invite(name, 'editor'));
+    await bob.getByRole('button', { name: 'Garden' }).waitFor();
+    await press(bob, 'Restore');
+    await until(() => titlesAtHub(sites[0].hub, name), [...cards, 'Offline idea'].toSorted());
+    await until(() => bob.getByTestId('set-aside').count(), 0);
     await browser.closeTabs();
   },
 };

@@ -197,6 +197,7 @@ test('work that a new rule forbids is refused with that rule, until the device s
   const { name, bob, adas, bobs } = await share(t, 'stricter');
   bob.setOnline(false);
   await until(() => bob.status.connection, 'offline');
+  const earlier = bobs.doc('card/0').put({ title: 'Earlier' });
   const change = bobs.text('note').assign('Hello');
   const stricter = structuredClone(rules);
   stricter['team/{owner}/*'].keys.note.write = [];
@@ -208,6 +209,7 @@ test('work that a new rule forbids is refused with that rule, until the device s
   await assert.rejects(change.synced(), { code: 'denied', message: /rule "note"/ });
   assert.deepEqual([bobs.delivery.state, bobs.delivery.cause], ['refused', 'forbidden']);
   await bob.startOver(name);
+  await earlier.synced();
   assert.deepEqual(bob.setAside.list()[0].values, { note: 'Hello' });
   await bobs.doc('card/2').put({ title: 'Allowed' }).synced();
 });

@@ -90,6 +90,7 @@ test('an expired token costs no offline work, even across a restart', async (t) 
   });
   await until(() => db.status.connection, 'unauthorized');
   assert.match(db.status.error.message, /expired/);
+  assert.deepEqual([shop.delivery.state, shop.delivery.cause], ['offline', 'needs_login']);
   const waiting = assert.rejects(shop.counter('n').add(1).synced(), { code: 'closed' });
   await db.close();
   await waiting;
