@@ -19,6 +19,7 @@
 #include "net/tls/web_tls.h"
 #include "net/web/fetch_schedule.h"
 #include "net/web/http_answer.h"
+#include "net/login/own_token.h"
 #include "tests/net/certificates.h"
 #include "tests/net/fixture.h"
 #include "tests/net/token_issuer.h"
@@ -409,6 +410,20 @@ TEST(HubUrls, HaveOneSpellingAndKeepSecretsOutOfErrors) {
   }
   EXPECT_EQ(websocket_accept_of("dGhlIHNhbXBsZSBub25jZQ=="),
             "s3pPLMBiTxaQ9kYGzzhZRbK+xOo=");  // RFC 6455, 1.3.
+}
+
+TEST(LoginNeed, ComesBeforeTheExpiryAndEndsIfAHubTakesTheToken) {
+  const auto at = [](int seconds) { return LoginNeed::Moment(std::chrono::seconds(seconds)); };
+  const char* const until_3600 = "eyJhbGciOiJFZERTQSJ9.eyJleHAiOjM2MDB9.AAAA";
+  LoginNeed need;
+  EXPECT_TRUE(need.is_due(at(0)));
+  for (const auto& [given, due] : {std::pair(0, 3'540), std::pair(3'500, 3'590), std::pair(4'000, 4'005)}) {
+    need.handle_token(until_3600, at(given));
+    EXPECT_FALSE(need.is_due(at(due - 1)));
+    EXPECT_TRUE(need.is_due(at(due)));
+  }
+  need.handle_admitted();  // So this clock is wrong.
+  EXPECT_FALSE(need.is_due(at(5'000)));
 }
 
 }  // namespace
