@@ -64,7 +64,7 @@ struct Delivery {
   std::optional<Access> access;          // What a hub said last. Empty until one has.
   std::optional<PassProgress> progress;  // The state that is arriving from a hub.
   // Own changes that no hub is known to have, including those that a hub had and lost. Changes that the log
-  // lacks count as one for each writer.
+  // dropped before they were counted are estimated.
   std::uint64_t waiting = 0;
   std::optional<Obstacle> obstacle;  // It stays while the device is offline.
   std::string rule{};  // With `forbidden`, a sentence that names the key, the place and the rule.
