@@ -109,7 +109,8 @@ export class SingleReplica implements Backend {
   }
 
   setOnline(online: boolean): void {
-    // The caller may be inside update() or a watcher, where the link must not be closed.
+    // Changes count as sent while there is a link, so it ends at once. Inside update(), it must not be closed.
+    if (!online && !this.replica.core.isUpdating) this.#uplink.setOnline(false);
     queueMicrotask(() => {
       if (this.#stopped) return;
       this.#uplink.setOnline(online);

@@ -182,7 +182,6 @@ test('the link stays open, however often the role changes', async (t) => {
 test('a demoted member starts over, and can neither write nor attach', async (t) => {
   const { name, ada, bob, bobs } = await share(t, 'demotion');
   bob.setOnline(false);
-  await until(() => bob.status.connection, 'offline');
   const change = bobs.doc('card/1').merge({ title: 'Mine' });
   await ada.grants.set(name, 'bob', 'viewer');
   bob.setOnline(true);
@@ -196,7 +195,6 @@ test('a demoted member starts over, and can neither write nor attach', async (t)
 test('work that a new rule forbids is refused with that rule, until the device starts over', async (t) => {
   const { name, bob, adas, bobs } = await share(t, 'stricter');
   bob.setOnline(false);
-  await until(() => bob.status.connection, 'offline');
   const earlier = bobs.doc('card/0').put({ title: 'Earlier' });
   const change = bobs.text('note').assign('Hello');
   const stricter = structuredClone(rules);
