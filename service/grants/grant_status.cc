@@ -9,9 +9,10 @@ namespace syncline::service {
 namespace {
 
 // Counts the hubs that this one has met, and itself.
-std::size_t count_known_hubs(const Replica& replica) {
-  std::set<std::string> stores = {replica.member_id()};
-  for (const NodeAddress& each : replica.addresses()) stores.insert(each.store);
+std::size_t count_known_hubs(const Daemon& daemon) {
+  std::set<std::string> stores = {daemon.replica.member_id()};
+  for (const NodeAddress& each : daemon.replica.addresses())
+    if (each.address != daemon.node->address()) stores.insert(each.store);
   return stores.size();
 }
 
@@ -73,8 +74,7 @@ void diagnose_grants(const Daemon& daemon, const std::vector<VoterReport>& voter
          "This new or restored hub hasn't caught up with the grants, so users get no keyspace with roles",
          fmt::format("Connect it to a majority of the voters of {}.", report.keyspace)});
   for (const VoterReport& each : voters)
-    if (each.keyspace() == report.keyspace)
-      diagnose_grant_voters(each, count_known_hubs(daemon.replica), found);
+    if (each.keyspace() == report.keyspace) diagnose_grant_voters(each, count_known_hubs(daemon), found);
   if (report.drop_error)
     found.push_back({LogLevel::warning,
                      "This hub still has a deleted keyspace: " + std::string(name(report.drop_error->code)),

@@ -41,7 +41,7 @@ std::string advice_for_refusal(Obstacle obstacle, Reading reading) {
                  "judged.") +
              start_over;
     case Obstacle::needs_login:
-      return "Put a new token into the file that the device's --token names.";
+      return "Put a new token into the file that the device's --token-file names.";
     case Obstacle::no_access:
       return grant + drop;
     case Obstacle::not_held:
