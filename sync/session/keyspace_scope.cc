@@ -1,7 +1,7 @@
 #include "sync/session/keyspace_scope.h"
 
-#include <utility>
 #include <algorithm>
+#include <utility>
 
 #include "sync/grants/peer_roles.h"
 #include "sync/names/names.h"
