@@ -2,9 +2,17 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <utility>
 
 namespace syncline {
+namespace {
+
+std::string device_key(const LinkPeer& peer) {
+  return store_of(*peer.node) + (peer.proof ? peer.proof->name : "");
+}
+
+}  // namespace
 
 Reporter::Reporter(Replica& replica, const NodeOptions& options, const Topology& topology,
                    std::shared_ptr<Board> board)
@@ -32,7 +40,27 @@ void Reporter::show(const LinkView& link) {
 void Reporter::handle_admitted(const LinkView& link) {
   log(LogLevel::info, "peer connected", link.peer.shown());
   show(link);
+  if (link.peer.is_device()) add_device(link.peer);
   if (options_.on_peer) events_.push_back(current(row_of(link)));
+}
+
+// A device may be back before its old link has ended. The probe ends that link soon if it is dead. Meanwhile,
+// only the newest link of a run shows. Another run may be on a copy of the store.
+void Reporter::add_device(const LinkPeer& peer) {
+  std::vector<DeviceLink>& links = devices_[device_key(peer)];
+  if (!links.empty()) links.back().row->link->probe(begin_probe());
+  for (const DeviceLink& older : links)
+    if (older.node == peer.node) news_.links[older.number] = nullptr;
+  links.push_back({peer.link, *peer.node, news_.links[peer.link]});
+}
+
+void Reporter::remove_device(const LinkPeer& peer) {
+  std::vector<DeviceLink>& links = devices_[device_key(peer)];
+  std::erase_if(links, [&](const DeviceLink& each) { return each.number == peer.link; });
+  const auto newest = std::find_if(links.rbegin(), links.rend(),
+                                   [&](const DeviceLink& each) { return each.node == peer.node; });
+  if (newest != links.rend()) news_.links[newest->number] = newest->row;
+  if (links.empty()) devices_.erase(device_key(peer));
 }
 
 void Reporter::handle_closed(const LinkView& link, const Error& reason) {
@@ -72,6 +100,7 @@ void Reporter::handle_adopted(const LinkPeer& peer, const PeerAdopted& adopted) 
 void Reporter::handle_ended(const LinkView& link, const Error& reason) {
   const SessionMetrics traffic = link.replication ? link.replication->metrics() : SessionMetrics();
   news_.links[link.peer.link] = nullptr;
+  if (link.peer.admitted) remove_device(link.peer);
   news_.closed += traffic;
   has_news_ = true;
   if (!options_.on_peer || !link.peer.admitted) return;
@@ -140,6 +169,7 @@ void Reporter::sum_up_refusals() {
 }
 
 void Reporter::close() {
+  devices_.clear();
   news_.unlinked.emplace();
   news_.addresses = topology_.book().metrics();
   board_->close();

@@ -4,6 +4,8 @@
 // Use this class on the loop's thread only.
 #pragma once
 
+#include <cstdint>
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -56,6 +58,14 @@ class Reporter {
   void close();
 
  private:
+  struct DeviceLink {
+    std::uint64_t number = 0;
+    NodeId node{};
+    std::shared_ptr<const PeerRow> row;
+  };
+
+  void add_device(const LinkPeer& peer);
+  void remove_device(const LinkPeer& peer);
   void check_login();
   void show(const LinkView& link);
   PeerRow row_of(const LinkView& link) const;
@@ -65,6 +75,7 @@ class Reporter {
   const NodeOptions& options_;
   const Topology& topology_;
   const std::shared_ptr<Board> board_;
+  std::map<std::string, std::vector<DeviceLink>> devices_;  // By store and name; the newest link is last.
   Refusals refusals_;
   ExpiryWatch expiry_;
   LoginNeed login_;

@@ -357,15 +357,16 @@ std::vector<PeerState> Topology::unlinked(const LinkPeers& links) const {
     if ((entry.self && !entry.is_displaced()) || entry.is_apart || is_linked(address, entry, links) ||
         is_former(entry, links))
       continue;
-    states.push_back({.address = address,
-                      .state = blocked_.contains(address) ? PeerState::State::blocked
-                               : entry.dialling           ? PeerState::State::dialling
-                                                          : PeerState::State::waiting,
-                      .outbound = true,
-                      .last_error = entry.self
-                                        ? "this node now has that address: join the peer at its new one"
-                                        : entry.last_error,
-                      .prefixes = entry.prefixes ? HeldPrefixes(entry.prefixes->all()) : std::nullopt});
+    states.push_back(
+        {.address = address,
+         .state = blocked_.contains(address) ? PeerState::State::blocked
+                  : entry.dialling           ? PeerState::State::dialling
+                                             : PeerState::State::waiting,
+         .outbound = true,
+         .last_error = entry.self
+                           ? "this node now has that address: join the peer at its new one, or forget it"
+                           : entry.last_error,
+         .prefixes = entry.prefixes ? HeldPrefixes(entry.prefixes->all()) : std::nullopt});
     if (entry.node) states.back().store = store_of(*entry.node);
   }
   return states;

@@ -2,6 +2,7 @@
 #include <future>
 
 #include "tests/net/fixture.h"
+#include "tests/net/raw_peer.h"
 
 namespace syncline::test {
 namespace {
@@ -69,6 +70,23 @@ TEST_F(QuietDevice, DialsBesideItsLinkAfterAChangeOfNetworkAndKeepsOne) {
   EXPECT_TRUE(eventually([&] { return device.node->peers().size() == 1 && hub.connected() == 1; }));
   const Version written = hub.put("k", "v");
   EXPECT_TRUE(eventually([&] { return device.has(written); }));
+}
+
+TEST_F(QuietDevice, CountsOnceWhileItsOldLinkLingers) {
+  const std::string hello = *device.replica.connect({.cluster = "test", .attached = true}, nullptr)->send();
+  const auto has_logged = [&](const char* text, std::size_t times) {
+    const bool has_come = eventually([&] { return hub.log.count(LogLevel::info, text) == times; });
+    const FrozenNode after_its_report(*hub.node);
+    return has_come;
+  };
+  RawPeer older(hub.node->port());
+  RawPeer newer(hub.node->port());
+  ASSERT_TRUE(older.send(hello) && has_logged("peer connected", 1));
+  ASSERT_TRUE(newer.send(hello) && has_logged("peer connected", 2));
+  EXPECT_EQ(hub.connected(), 1U);
+  newer.reset();
+  ASSERT_TRUE(has_logged("peer lost", 1));
+  EXPECT_EQ(hub.connected(), 1U);
 }
 
 TEST_F(QuietDevice, TakesATickOfAMinute) {
