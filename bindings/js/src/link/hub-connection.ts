@@ -88,6 +88,11 @@ export class HubConnection {
     if (this.#link !== link) return;
     const judge = (): void => {
       if (link.probe(number) || this.#heardAt > askedAt + PROBE_MS / 4) return;
+      // If this thread stood still, the answer may wait unread.
+      if (performance.now() > askedAt + PROBE_MS * 1.25) {
+        this.probe();
+        return;
+      }
       this.#failures = 0;
       const message = "the hub didn't answer after sleep or a change of network";
       this.#handleEnd({ kind: 'unreachable', problem: { code: 'network', message } });

@@ -2,7 +2,8 @@
 
 export const SILENT_SECONDS_MAX = 20;
 const LOOK_MS = { busy: 1_000, quiet: 5_000 };
-const SLEEP_MS = 2 * LOOK_MS.quiet;
+// A look that comes so much too late follows a sleep.
+const SLEEP_MS = 2_500;
 
 // Node has no such events.
 const events = globalThis as Partial<EventTarget>;
@@ -48,7 +49,7 @@ export class SilenceWatch {
   }
 
   #look(): void {
-    const hasSlept = Date.now() - this.#lookedAt > SLEEP_MS;
+    const hasSlept = Date.now() - this.#lookedAt > this.#interval + SLEEP_MS;
     this.#lookedAt = Date.now();
     if (this.#isQuiet) this.#lookEvery(LOOK_MS.quiet);
     else if (++this.#seconds >= SILENT_SECONDS_MAX) this.#handleSilence();
