@@ -51,6 +51,8 @@ Result<bool> ReferenceWalk::step(Engine& engine, std::string_view keyspace, std:
     return true;
   });
   if (!scanned) return tl::unexpected(scanned.error());
+  if (!next && engine.is_unsound(*state))
+    return failure(Errc::damaged, "the data doesn't match its digest, so references to files may be missing");
   if (next) from_ = *next;
   return next.has_value();
 }

@@ -43,6 +43,8 @@ class HiddenSweep {
   static constexpr std::size_t slice_leaves_max = 4'096;
 
   Result<std::vector<std::string>> find(const Engine& engine, const KeyspaceState& keyspace) {
+    // A document that has lost its first leaf looks erased, and removing the others would spread the loss.
+    if (engine.is_unsound(keyspace)) return failure(Errc::damaged, "the data doesn't match its digest");
     const std::size_t leaves_max = std::min(slice_leaves_max, engine.options().change_rows_max);
     std::vector<std::string> leaves;
     std::size_t seen = 0;

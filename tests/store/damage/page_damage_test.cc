@@ -105,6 +105,20 @@ TEST_F(DamagedHub, AScrubFindsAMissingRowOnAWholePage_R_AE_1) {
   expect_repair_by_device(hub);
 }
 
+TEST_F(DamagedHub, WhileItIsUnsoundNothingIsTakenForGarbage_R_AE_1) {
+  {
+    Replica hub = open_records();
+    must(hub.keyspace("shop").update([](Update& tx) { tx.doc("a").put(R"({"field":1})"); }));
+    meet(hub, device);
+    whole = shown(hub);
+  }
+  alter("DELETE FROM leaves WHERE leaf = (SELECT min(leaf) FROM leaves)");
+  Replica hub = open_records();
+  EXPECT_THAT(must(hub.checked_backup(folder / "copy.db")).unsound, ::testing::ElementsAre("shop"));
+  EXPECT_EQ(code_of(hub.files().referenced()), "damaged");
+  expect_repair_by_device(hub);
+}
+
 TEST_F(DamagedHub, OnlyADeviceThatMayWriteRepairsIt_R_DUR_6) {
   spoil("note of 70.");
   Replica hub = open_records();
