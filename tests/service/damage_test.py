@@ -50,6 +50,16 @@ class OnlyHub(DamageRound):
         self.hub.start()
         self.check_tables()
 
+    def test_a_damaged_list_of_files_is_made_again(self) -> None:
+        ledger = Path("hub/replica.db-files/files.db")
+        self.hub.stop()
+        overwrite(ledger, 4096, b"garbage")
+        self.hub.start()
+        self.end_with_audit()
+        overwrite(ledger, 0, b"garbage")
+        self.attach_again()
+        self.end_with_audit()
+
     def test_a_backup_names_a_damaged_key_until_it_is_given_up(self) -> None:
         self.hub.cli("purge")
         self.hub.stop()

@@ -28,6 +28,13 @@ Result<Connection> open_ledger(const std::string& folder) {
         "idle_ms INTEGER, touched_ms INTEGER, PRIMARY KEY(keyspace, hash, size)) WITHOUT ROWID; "
         "PRAGMA user_version = 1; COMMIT");
   }
+  if (done)
+    done = db->execute(
+        "SELECT keyspace, hash, size, type, bytes, copies, safe, pinned, on_hub, dropped, idle_ms, "
+        "touched_ms "
+        "FROM files LIMIT 0");
+  // Only a changed schema makes these statements wrong.
+  if (!done && sqlite3_errcode(db->get()) == SQLITE_ERROR) done.error().code = Errc::damaged;
   if (!done) return tl::unexpected(done.error());
   return db;
 }
@@ -64,6 +71,32 @@ Result<void> read_ledger(const std::string& folder, std::vector<FileRecord>& rec
   });
 }
 
+// Closing the connection rolls a failed transaction back.
+Result<void> write_ledger(const std::string& folder, const std::map<FileId, FileRecord>& records) {
+  Result<Connection> db = open_ledger(folder);
+  if (!db) return tl::unexpected(db.error());
+  Result<Statement> put = db->prepare("REPLACE INTO files VALUES(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)");
+  Result<Statement> erase = db->prepare("DELETE FROM files WHERE keyspace = ? AND hash = ? AND size = ?");
+  if (!put || !erase) return tl::unexpected(put ? erase.error() : put.error());
+  if (auto begun = db->execute("BEGIN"); !begun) return begun;
+  const auto number = [](auto value) { return static_cast<std::int64_t>(value); };
+  for (const auto& [file, each] : records) {
+    const std::string_view keyspace = file.keyspace;
+    const std::string_view hash(reinterpret_cast<const char*>(file.hash.data()), file.hash.size());
+    Statement& change = each.is_void()
+                            ? erase->bind(keyspace, hash, number(file.size))
+                            : put->bind(keyspace, hash, number(file.size), SqlText{each.type},
+                                        number(each.bytes), number(each.copies), number(each.is_safe),
+                                        number(each.is_pinned), number(each.is_on_hub),
+                                        number(each.is_dropped       ? 1
+                                               : each.was_referenced ? 2
+                                                                     : 0),
+                                        number(each.idle.count()), number(each.touched.count()));
+    if (auto changed = change.run(); !changed) return changed;
+  }
+  return db->execute("COMMIT");
+}
+
 }  // namespace
 
 Result<std::vector<FileRecord>> FileLedger::load(const std::string& folder) {
@@ -78,32 +111,11 @@ void FileLedger::add(std::vector<FileRecord> records) {
   for (FileRecord& record : records) std::swap(unsaved_[record.file], record);
 }
 
-// Closing the connection rolls a failed transaction back.
 Result<void> FileLedger::save(const std::string& folder) {
-  Result<Connection> db = open_ledger(folder);
-  if (!db) return tl::unexpected(db.error());
-  Result<Statement> put = db->prepare("REPLACE INTO files VALUES(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)");
-  Result<Statement> erase = db->prepare("DELETE FROM files WHERE keyspace = ? AND hash = ? AND size = ?");
-  if (!put || !erase) return tl::unexpected(put ? erase.error() : put.error());
-  if (auto begun = db->execute("BEGIN"); !begun) return begun;
-  const auto number = [](auto value) { return static_cast<std::int64_t>(value); };
-  for (const auto& [file, each] : unsaved_) {
-    const std::string_view keyspace = file.keyspace;
-    const std::string_view hash(reinterpret_cast<const char*>(file.hash.data()), file.hash.size());
-    Statement& change = each.is_void()
-                            ? erase->bind(keyspace, hash, number(file.size))
-                            : put->bind(keyspace, hash, number(file.size), SqlText{each.type},
-                                        number(each.bytes), number(each.copies), number(each.is_safe),
-                                        number(each.is_pinned), number(each.is_on_hub),
-                                        number(each.is_dropped       ? 1
-                                               : each.was_referenced ? 2
-                                                                     : 0),
-                                        number(each.idle.count()), number(each.touched.count()));
-    if (auto changed = change.run(); !changed) return changed;
-  }
-  Result<void> committed = db->execute("COMMIT");
-  if (committed) unsaved_.clear();
-  return committed;
+  Result<void> saved = write_ledger(folder, unsaved_);
+  if (saved) unsaved_.clear();
+  if (!saved && saved.error().code == Errc::damaged) static_cast<void>(os::remove_file(folder + ledger_name));
+  return saved;
 }
 
 }  // namespace syncline

@@ -32,7 +32,13 @@ Result<void> FileWorkers::load(Millis scrub_period) {
   Result<std::vector<FileRecord>> records;
   if (folder_.exists()) records = FileLedger::load(folder_.root());
   if (!records && records.error().code == Errc::unsupported) return tl::unexpected(records.error());
-  if (!records) report(records.error());  // The data must stay usable without its files.
+  if (!records && records.error().code == Errc::damaged) {
+    log_.write_now(LogLevel::warning,
+                   "the list of attached files was damaged, and is made again without its pins",
+                   {{"detail", records.error().detail}});
+  } else if (!records) {
+    report(records.error());  // The data must stay usable without its files.
+  }
   {
     auto lock = gate_.lock();
     connector_.open(lock.open_access(), records ? std::move(*records) : std::vector<FileRecord>());
