@@ -31,7 +31,7 @@ std::set<std::string> local_addresses() {
 
 bool NetworkWatch::look() {
   const Milliseconds now = os::boot_time();
-  const bool has_slept = now - std::exchange(looked_at_, now).value_or(now) > 2 * interval;
+  const bool has_slept = now - std::exchange(looked_at_, now).value_or(now) > interval + interval / 2;
   if (listed_at_ && now - *listed_at_ < interval / 2) return has_slept;
   const bool is_first = !std::exchange(listed_at_, now);
   const std::set<std::string> before = std::exchange(addresses_, local_addresses());
