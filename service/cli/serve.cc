@@ -44,6 +44,13 @@ void allow_many_files() {
   ::setrlimit(RLIMIT_NOFILE, &limit);
 }
 
+// Returns whether the folder should have a store, but opening it would make a new one.
+bool has_lost_store(const std::string& path) {
+  std::error_code error;
+  const auto size = std::filesystem::file_size(path, error);
+  return error ? std::filesystem::exists(path + "-id", error) : size == 0;
+}
+
 Replica open_replica(const CommandLine& line, const DaemonLog& log) {
   ReplicaOptions options = replica_options_of(line);
   options.log = log;
@@ -56,12 +63,22 @@ Replica open_replica(const CommandLine& line, const DaemonLog& log) {
                                                                        folder, error.message())});
   }
   if (line.command().run == run_serve) options.files = prepare_file_options(line);
+  const bool is_emptied = has_lost_store(options.path);
   auto opened = Replica::open(std::move(options));
   if (!opened && opened.error().code == Errc::damaged)
     opened.error().detail += "; restore a backup, or start with an empty data folder if peers have the data";
   Replica replica = or_refuse(std::move(opened));
   // Only this opening can tell, and the start may still fail.
-  if (replica.health().is_from_backup) RestoreNote(folder).write(RestoreNote::Subject::data);
+  const RestoreNote note(folder);
+  if (is_emptied || replica.health().is_from_backup) {
+    note.write(RestoreNote::Subject::data);
+    note.remove(RestoreNote::Subject::emptied);
+  }
+  if (is_emptied) {
+    note.write(RestoreNote::Subject::emptied);
+    log(LogLevel::warning,
+        "the store of this data folder was missing or empty, so the daemon begins without data");
+  }
   return replica;
 }
 

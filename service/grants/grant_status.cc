@@ -33,6 +33,22 @@ void diagnose_grant_voters(const VoterReport& report, std::size_t hubs, std::vec
   }
 }
 
+// A hub tells a device of each removal. So a role that ends without one was undone, or the policy overrules
+// it.
+void diagnose_ignored_roles(Replica& replica, std::vector<Finding>& found) {
+  for (const Grant& each : Grants(replica).mine()) {
+    const auto keyspace = replica.find_keyspace(each.keyspace);
+    if (!keyspace || keyspace->delivery().obstacle != Obstacle::no_access) continue;
+    found.push_back(
+        {LogLevel::warning,
+         fmt::format("The hub doesn't honour this user's role in \"{}\", so this copy can't be compared",
+                     each.keyspace),
+         "If the hub was restored, this may be the last copy: give the role again. Otherwise check the hub's "
+         "policy."});
+    return;
+  }
+}
+
 }  // namespace
 
 Json grants_status(const Call& call) {
@@ -60,7 +76,7 @@ void diagnose_grants(const Daemon& daemon, const std::vector<VoterReport>& voter
     break;
   }
   const auto hub = daemon.grants();
-  if (!hub) return;
+  if (!hub) return diagnose_ignored_roles(daemon.replica, found);
   const GrantReport report = hub->report();
   const bool has_users = daemon.gate.takes_logins();
   if (has_users && report.state == GrantReport::State::unfounded)

@@ -7,6 +7,7 @@
 #include "fmt/core.h"
 #include "net/grants/grant_service.h"
 #include "service/api/daemon.h"
+#include "service/restore/restore_report.h"
 #include "store/keyspaces/keyspace_admin.h"
 
 namespace syncline::service {
@@ -16,7 +17,10 @@ using namespace std::chrono_literals;
 std::chrono::milliseconds Prober::now() const { return daemon_.replica.now().monotonic; }
 
 void Prober::tick() {
-  if (now() >= peers_due_) probe_peers();
+  if (now() >= peers_due_) {
+    probe_peers();
+    note_devices_with_more(daemon_);
+  }
   const auto probe_others = [this] {
     probe_store();
     probe_files();

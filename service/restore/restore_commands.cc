@@ -21,7 +21,8 @@ std::string first_rows_text(const Table& table, const Json& total) {
 }
 
 std::string devices_with_more_text(const Json& answer) {
-  if (answer.at("devices").empty()) return "No device that has connected so far has more than this hub.\n";
+  if (answer.at("devices").empty())
+    return "No device that has connected so far has more than this hub in the keyspaces that it may use.\n";
   Table table = {{"DEVICE", "STORE", "KEYSPACE", "LINK", "ACCESS"}};
   for (const Json& row : answer.at("devices"))
     table.push_back({row.at("device"), row.at("store"), row.at("keyspace"),
@@ -34,8 +35,9 @@ std::string devices_with_more_text(const Json& answer) {
 std::string undone_grants_text(const Json& grants) {
   const Json& last = grants.at("last_change");
   std::string text = fmt::format(
-      "Removals, deletions and other changes of grants{} may be undone.\n"
-      "Repeat them first. The hubs have logged each as \"a grant has changed\".\n",
+      "New roles, removals and deletions{} may be undone.\n"
+      "Repeat all of them in their order, before you adopt. A deletion alone may take another user's work.\n"
+      "The hubs have logged each as \"a grant has changed\".\n",
       last == 0 ? "" : " after " + utc_text(last));
   if (grants.at("roles").empty()) return text;
   Table table = {{"KEYSPACE", "USER", "ROLE"}};

@@ -1,6 +1,6 @@
 // Remembers that a hub was restored, until its operator has finished the procedure.
 //
-// The note consists of empty files in the data folder, so it survives restarts, and no backup has it.
+// The note consists of files in the data folder, so it survives restarts, and no backup has it.
 #pragma once
 
 #include <chrono>
@@ -8,6 +8,7 @@
 #include <filesystem>
 #include <fstream>
 #include <optional>
+#include <sstream>
 #include <string>
 #include <utility>
 
@@ -15,13 +16,29 @@ namespace syncline::service {
 
 class RestoreNote {
  public:
-  // What may be older than it was. Grants aren't, if their voters have brought them up to date.
-  enum class Subject { data, grants };
+  enum class Subject {
+    data,     // It may be older than it was.
+    grants,   // They may be, too, because no voter has brought them up to date.
+    emptied,  // The folder's store was missing or had no bytes.
+    devices,  // Its text lists the copies on devices that have more.
+  };
 
   // Without a folder, nothing is noted.
   explicit RestoreNote(std::string folder) : folder_(std::move(folder)) {}
 
   void write(Subject subject) const { std::ofstream(path_of(subject)).flush(); }
+  // Returns an empty text if there is no such note.
+  std::string text_of(Subject subject) const {
+    std::ostringstream text;
+    text << std::ifstream(path_of(subject)).rdbuf();
+    return text.str();
+  }
+  // On error, the former text stays.
+  void set_text(Subject subject, const std::string& text) const {
+    const std::string path = path_of(subject);
+    if (!path.empty() && (std::ofstream(path + ".new") << text).flush())
+      static_cast<void>(std::rename((path + ".new").c_str(), path.c_str()));
+  }
   // Returns when the note was written, on the wall clock.
   std::optional<std::chrono::milliseconds> time_of(Subject subject) const {
     std::error_code error;
@@ -37,7 +54,8 @@ class RestoreNote {
 
  private:
   std::string path_of(Subject subject) const {
-    return folder_.empty() ? "" : folder_ + (subject == Subject::data ? "/restored" : "/restored-grants");
+    constexpr const char* names[] = {"/restored", "/restored-grants", "/restored-empty", "/restored-devices"};
+    return folder_.empty() ? "" : folder_ + names[static_cast<int>(subject)];
   }
 
   std::string folder_;

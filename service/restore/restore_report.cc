@@ -1,7 +1,10 @@
 #include "service/restore/restore_report.h"
 
 #include <algorithm>
+#include <map>
+#include <mutex>
 #include <set>
+#include <span>
 #include <string>
 #include <utility>
 
@@ -18,18 +21,78 @@ using Restored = RestoreNote::Subject;
 
 constexpr std::size_t restore_rows_max = 10'000;
 
-// Returns the copies of devices that need an adoption.
-std::vector<Stall> copies_with_more(const Call& call) {
-  std::vector<Stall> all = call.daemon.prober.stalls();
-  for (const RefusedWork& each : call.daemon.replica.refused_work())
+using DeviceCopies = std::map<std::pair<std::string, std::string>, Stall>;  // By store and keyspace.
+
+std::mutex noting_devices;  // Guards the note about devices.
+
+DeviceCopies copies_seen_with_more(Daemon& daemon) {
+  std::vector<Stall> all = daemon.prober.stalls();
+  for (const RefusedWork& each : daemon.replica.refused_work())
     if (each.obstacle == Obstacle::hub_lost_data || each.obstacle == Obstacle::log_lost)
       all.push_back({each.device, store_of(each.node), each.keyspace, PeerGap::Kind::ahead});
-  std::set<std::pair<std::string, std::string>> seen;
-  std::erase_if(all, [&](const Stall& each) {
-    return each.kind != PeerGap::Kind::ahead || is_reserved(each.keyspace) ||
-           !call.caller.may(Access::read, each.keyspace) || !seen.emplace(each.store, each.keyspace).second;
+  DeviceCopies copies;
+  for (const Stall& each : all)
+    if (each.kind == PeerGap::Kind::ahead && !is_reserved(each.keyspace))
+      copies.try_emplace({each.store, each.keyspace}, each);
+  return copies;
+}
+
+// Each row of the note has the run that saw the copy, the device, its store, the keyspace and the access.
+DeviceCopies copies_of_other_runs(const std::string& text, const std::string& run) {
+  DeviceCopies copies;
+  for (const Json& row : Json::parse(text, nullptr, false)) {
+    const auto is_text = [](const Json& cell) { return cell.is_string(); };
+    if (!row.is_array() || row.size() != 5 || !std::all_of(row.begin(), row.end(), is_text) || row[0] == run)
+      continue;
+    const auto cell = [&](std::size_t place) { return name_of(row[place].get<std::string>()).value_or(""); };
+    copies[{cell(2), cell(3)}] = {cell(1), cell(2),           cell(3), PeerGap::Kind::ahead,
+                                  {},      cell(4) == "read", false};
+  }
+  return copies;
+}
+
+// Removes the copies whose devices have shown that they have nothing more.
+void remove_settled(Replica& replica, DeviceCopies& copies) {
+  if (copies.empty()) return;
+  KeyspaceAdmin(replica).for_each_session([&](const Session& session) {
+    const std::string store = store_of(session.peer_node());
+    for (auto each = copies.lower_bound({store, ""}); each != copies.end() && each->second.store == store;) {
+      Stall& row = each->second;
+      row.is_linked = row.peer == session.peer_name();
+      const std::optional<PeerCopy> copy = session.peer_copy(row.keyspace);
+      const bool is_settled = copy ? copy->equal : session.in_sync() && !session.peer_lists(row.keyspace);
+      each = row.is_linked && is_settled ? copies.erase(each) : std::next(each);
+    }
   });
-  return all;
+}
+
+// Returns the copies that need an adoption, with those of earlier runs. Brings the note up to date.
+DeviceCopies review_copies(Daemon& daemon) {
+  static const std::string run = std::to_string(daemon.replica.now().wall.count());
+  const std::lock_guard lock(noting_devices);
+  const RestoreNote note(daemon.options.folder);
+  DeviceCopies copies = copies_seen_with_more(daemon);
+  if (!note.time_of(Restored::data) && !note.time_of(Restored::grants)) return copies;
+  const std::string text = note.text_of(Restored::devices);
+  DeviceCopies earlier = copies_of_other_runs(text, run);
+  std::erase_if(earlier, [&](const auto& each) { return copies.contains(each.first); });
+  remove_settled(daemon.replica, earlier);
+  copies.insert(earlier.begin(), earlier.end());
+  Json rows = Json::array();
+  for (const auto& [key, each] : copies) {
+    if (rows.size() == restore_rows_max) break;
+    rows.push_back(Json::array({earlier.contains(key) ? "" : run, member_name(each.peer), each.store,
+                                member_name(each.keyspace), each.only_reads ? "read" : "write"}));
+  }
+  if (const std::string next = rows.dump(); next != text) note.set_text(Restored::devices, next);
+  return copies;
+}
+
+std::vector<Stall> copies_with_more(const Call& call) {
+  std::vector<Stall> shown;
+  for (const auto& [_, each] : review_copies(call.daemon))
+    if (call.caller.may(Access::read, each.keyspace)) shown.push_back(each);
+  return shown;
 }
 
 // Lists the roles that no change has confirmed since `restored`. Each of them may have been taken away.
@@ -91,11 +154,20 @@ void notice_restore(Daemon& daemon) {
       daemon.waiting_workers.run([&daemon] { static_cast<void>(daemon.replica.files().search()); }));
 }
 
+void note_devices_with_more(Daemon& daemon) {
+  const RestoreNote note(daemon.options.folder);
+  if (note.time_of(Restored::data) || note.time_of(Restored::grants)) review_copies(daemon);
+}
+
 void diagnose_restore(const Call& call, std::vector<Finding>& found) {
   constexpr const char* advice =
       "To see what is left to do, run: syncline restored. Finish with: syncline restored --done";
   const RestoreNote note(call.daemon.options.folder);
-  if (note.time_of(Restored::grants)) {
+  if (note.time_of(Restored::emptied)) {
+    found.push_back({LogLevel::warning,
+                     "The store of this data folder was missing or empty, so the daemon began without data",
+                     "Restore a backup, unless peers have the data. Finish with: syncline restored --done"});
+  } else if (note.time_of(Restored::grants)) {
     found.push_back(
         {LogLevel::warning,
          "The grants were restored from an older copy, so removed users may have their roles again", advice});
@@ -137,8 +209,10 @@ Response delete_restored(Call& call) {
   // Without its vote, the hub would take itself for restored at its next start.
   if (const auto hub = daemon.grants(); hub && note.time_of(Restored::grants))
     or_refuse(hub->check_deciding(call.wait_of("timeout")));
-  if (!note.remove(Restored::data) || !note.remove(Restored::grants))
-    throw Refusal(Errc::storage, "the note of the restore can't be removed: check the data folder");
+  const std::lock_guard lock(noting_devices);
+  for (const Restored subject : {Restored::data, Restored::grants, Restored::emptied, Restored::devices})
+    if (!note.remove(subject))
+      throw Refusal(Errc::storage, "the note of the restore can't be removed: check the data folder");
   daemon.prober.forget_unlinked();
   daemon.replica.log(LogLevel::info, "the restore is finished");
   return json_response(Json::object());

@@ -9,6 +9,8 @@ namespace syncline::service {
 
 // Notes and logs a restore. Call it once, when the daemon's grants run.
 void notice_restore(Daemon& daemon);
+// During a restore, notes which devices have more, so that a restart forgets none. Call it every few seconds.
+void note_devices_with_more(Daemon& daemon);
 void diagnose_restore(const Call& call, std::vector<Finding>& found);
 
 Response get_restored(Call& call);

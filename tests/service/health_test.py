@@ -8,7 +8,7 @@ from pathlib import Path
 from attached import keep, post
 from audit import AuditFailure, attempt, audit, start_over
 from grants_test import GRANTS, PLANS, Hub, findings, has, with_disk_that_fills
-from harness import Case, Daemon, eventually, syncline
+from harness import ROOT, Case, Daemon, eventually, syncline
 from secured_cluster import SecuredCase, answer_of, await_keys
 
 
@@ -54,6 +54,9 @@ class Restores(SecuredCase):
         eventually(lambda: cause_in(ada, "a/1") == cause_in(ada, "news") == ("unavailable", "hub_lost_data"))
         bob.stop()
         eventually(lambda: "bob is offline" in doctor(hub))
+        hub.kill()
+        hub.start()
+        self.assertEqual(with_more(), set(homes))
 
         hub.cli("adopt", "*", "b/*")
         bob.start()
@@ -93,6 +96,18 @@ class Grants(Case):
         self.assertEqual([row["user"] for row in answer_of(hub, "restored")["grants"]["roles"]], ["carl"])
         self.assertIn("removed users", str(audit([hub])))
         self.assertIn("\nsyncline_healthy 1", hub.ask("GET", "/metrics").body)
+
+    def test_a_device_reports_a_role_that_a_restore_has_undone(self) -> None:
+        hub = Hub(self, "hub")
+        hub.write("ada")
+        hub.cli("backup", "backup.db")
+        hub.cli("grant", PLANS, "bob", "editor")
+        bob = hub.device("bob", PLANS)
+        bob.cli("put", PLANS, "k", "1")
+        bob.cli("status", "--wait-equal", "50s")
+        hub.restore()
+        grant_again = {"give the role again": lambda *_: hub.cli("grant", PLANS, "bob", "editor")}
+        audit([hub, bob], {PLANS: {"k": 1}}, remedies=grant_again)
 
     def test_a_copy_of_the_whole_folder_counts_as_a_restore(self) -> None:
         hub = Hub(self, "hub")
@@ -181,6 +196,21 @@ class Reports(Case):
         Daemon(self, "full", "--join", old.address, "--files-free-mib", "1000000")
         eventually(lambda: "a hub still lacks 1 file" in answer_of(old, "status")["summary"])
         old.cli("status", "--wait-equal", "200ms", status=1)
+
+    def test_a_folder_that_has_lost_its_store_is_reported(self) -> None:
+        hub = Daemon(self, "hub")
+        for lose in (Path("hub/replica.db").unlink, lambda: Path("hub/replica.db").write_bytes(b"")):
+            hub.cli("put", "shop", "k", "1")
+            hub.stop()
+            lose()
+            hub.start()
+            self.assertTrue(audit([hub], {"shop": {"k": 1}}, lost="missing or empty"))
+
+    def test_the_golden_note_about_devices_is_read(self) -> None:
+        Path("hub").mkdir()
+        Path("hub/restored").touch()
+        shutil.copy(ROOT / "tests/service/golden/restored_devices_1.json", "hub/restored-devices")
+        self.assertRegex(Daemon(self, "hub").cli("restored", status=1), r"user:bob +\w+ +shop +offline +read")
 
     def test_the_audit_finds_planted_faults(self) -> None:
         a, b = Daemon(self, "a"), Daemon(self, "b")
