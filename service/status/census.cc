@@ -150,11 +150,12 @@ std::size_t Census::count_keys(const Keyspace& keyspace) {
   seen.keys = 0;
   std::optional<std::string> last;
   // If the disk fails, the count is too low, and the findings say why.
-  static_cast<void>(keyspace.for_each_key({}, [&](std::string_view key, Type) {
+  const auto walked = keyspace.for_each_key({}, [&](std::string_view key, Type) {
     if (key != last) ++seen.keys;
     last = key;
     return seen.keys < keys_counted_max;
-  }));
+  });
+  if (!walked) seen.counted = {};  // A repair doesn't change the digests.
   return seen.keys;
 }
 

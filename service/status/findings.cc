@@ -139,7 +139,7 @@ Finding explain(const Notice& notice) {
     case divergence_detected:
     case repair_kept:
       return finding(LogLevel::error, "Two replicas differed and needed a repair",
-                     "Check the disks and the memory of both machines.");
+                     "Check the disks and the memory of both machines. This report ends after an hour.");
     case dot_reused:
     case amnesia:
     case store_copied:
@@ -149,8 +149,11 @@ Finding explain(const Notice& notice) {
       return finding(LogLevel::warning, "A writer's clock is far ahead of the clock here",
                      "Set the clocks, for example by NTP.");
     case commit_failed:
-    case leaf_lost:
-      return finding(LogLevel::error, "The disk failed", "Check its free room and its health.");
+      return finding(LogLevel::error, "The disk failed",
+                     "Check its free room and its health. This report ends after an hour.");
+    case leaf_lost:  // While the damage lasts, diagnose_damage() reports it.
+      return finding(LogLevel::info, "Stored data was damaged",
+                     "Check the disk. syncline scrub shows whether the data is repaired.");
     case delivery_lost:
       return finding(LogLevel::error, "The hubs have refused changes for too long",
                      "Check the policy of the hubs.");

@@ -2,7 +2,9 @@
 #include <utility>
 
 #include "store/calls/replica_state.h"
+#include "store/file/sqlite_store.h"
 #include "store/replica.h"
+#include "sync/names/holding.h"
 
 namespace syncline {
 namespace {
@@ -17,6 +19,15 @@ Received received_by(const WriteAccess& access) {
   const EngineMetrics& metrics = access.engine().metrics();
   return {metrics.changes_remote, metrics.passes_merged};
 }
+
+#ifndef SYNCLINE_WITHOUT_FILES
+// A store whose file is gone or beyond repair answers like one that drops all keyspaces, until it is closed.
+void disown_if_lost(SqliteStore& store, Engine& engine) {
+  if (store.check_files() && (store.counts().damaged_pages == 0 || store.needs_rebuild())) return;
+  for (const std::string& name : engine.keyspace_names())
+    if (!engine.holding().is_dropping(name)) engine.holding().begin_dropping(name);
+}
+#endif
 
 }  // namespace
 
@@ -127,6 +138,9 @@ Result<bool> Replica::Link::Impl::receive(std::string_view bytes, bool may_put_o
                                    .has_failed = !handled,
                                    .is_asked = link->session && link->session->must_answer(),
                                    .may_put_off = may_put_off};
+#ifndef SYNCLINE_WITHOUT_FILES
+  if (arrival.is_asked && turn->file.store()) disown_if_lost(*turn->file.store(), access.engine());
+#endif
   if (arrival.has_changes || arrival.has_pass) turn->notifier.of_app().note_change();
   // Commits everything that arrived at once. If the session reported an error, this still happens. An error
   // of the store comes first, because it can end all sessions.
@@ -169,6 +183,7 @@ std::optional<std::string> Replica::Link::send() {
 void Replica::Link::run() {
   LinkState& link = *impl_->link;
   CallTurn turn(impl_->state, &link);
+  if (turn.is_open()) turn->mover.tend(turn.lock());  // First, because a move may give the session work.
   if (turn.is_open() && link.session && !link.error) {
     WriteAccess access = turn.open_access();
     const std::uint64_t news_before = access.engine().news();
@@ -187,7 +202,6 @@ void Replica::Link::run() {
         turn->notifier.waits().note_news();
     }
     turn->evictions.tend(turn.lock());
-    turn->mover.tend(turn.lock());
   }
   turn.finish();
 }

@@ -20,7 +20,11 @@ bool StatusSender::send(Time now) {
   acks_.resume([this](std::uint32_t actor) { return has_all_of(actor); });
   Status status;
   status.keyspace = keyspace_.terms.mine;
-  if (doubts_.cover(keyspace_.state.name()) || link_.admission.holding().is_dropping(keyspace_.state.name()))
+  // No peer may give up its copy because of a damaged one.
+  const bool is_damaged =
+      !keyspace_.state.leaves().lost().empty() || keyspace_.state.leaf_digests().is_distrusted();
+  if (is_damaged || doubts_.cover(keyspace_.state.name()) ||
+      link_.admission.holding().is_dropping(keyspace_.state.name()))
     status.answer_in_doubt = link_.questions.take_answer_in_doubt(keyspace_.terms.number);
   status.answer = link_.questions.take_answer(keyspace_.terms.number);
   if (status.answer != 0 || status.answer_in_doubt != 0) request(Reason::tell);

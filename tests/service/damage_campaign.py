@@ -28,7 +28,8 @@ class Campaign(DamageRound):
         self.prepare(has_peer, seed=self.id())
         if state != "running":
             self.hub.stop() if state == "closed" else self.hub.kill()
-        path = self.random.choice(sorted(each for each in Path("hub").glob(FILES[kind]) if each.stat().st_size))
+        paths = sorted(each for each in Path("hub").glob(FILES[kind]) if each.stat().st_size)
+        path = self.random.choice(paths)
         content = path.read_bytes()
         used = [at for at, byte in enumerate(content) if byte] or [0]
         at = self.random.choice(used) // size * size

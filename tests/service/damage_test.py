@@ -5,7 +5,7 @@ import unittest
 from pathlib import Path
 
 from damage_rounds import LOST_COMMITS, DamageRound, overwrite
-from harness import eventually
+from harness import eventually, syncline
 
 STORE, LOG = Path("hub/replica.db"), Path("hub/replica.db-wal")
 
@@ -71,6 +71,29 @@ class OnlyHub(DamageRound):
         self.assertIn("quarantine", " ".join(self.end_with_audit()))
         self.assertEqual(self.written.keys() - self.hub.keys().keys(), {"card/5"})
         self.hub.cli("backup", "whole.db")
+
+
+class TwoHubs(DamageRound):
+    def setUp(self) -> None:
+        super().setUp()
+        self.prepare(has_peer=True)
+        self.hub.cli("purge")
+
+    def test_a_hub_without_its_database_confirms_no_drop(self) -> None:
+        STORE.unlink()
+        self.peers[0].cli("drop", "shop", "--really", "shop", status=1)
+        self.assertEqual(self.peers[0].keys().keys(), self.written.keys())
+
+    def test_a_repair_ends_the_alarm_and_corrects_the_count(self) -> None:
+        for daemon in self.hub, *self.peers:
+            daemon.stop()
+        overwrite(STORE, STORE.read_bytes().index(b"title 5."), b"garbage")
+        self.hub.start()
+        self.hub.cli("scrub", status=1)
+        self.assertNotRegex(self.hub.cli("keyspaces"), r"\s81\s")
+        self.peers[0].start()
+        eventually(lambda: syncline("--data", "hub", "doctor").returncode == 0)
+        self.assertRegex(self.hub.cli("keyspaces"), r"\s81\s")
 
 
 if __name__ == "__main__":
