@@ -99,6 +99,7 @@ Result<std::unique_ptr<Service>> Service::start(Replica& replica, ServiceOptions
   if (const auto used = daemon.use_roles(); !used) return tl::unexpected(used.error());
   if (daemon.grants()) static_cast<void>(daemon.waiting_workers.run([&daemon] { daemon.log_lost_roles(); }));
   notice_restore(daemon);
+  daemon.look_for_lost_files();
   daemon.bridges.start(daemon.replica, *daemon.node, daemon.options.bridges,
                        !daemon.options.node.join.empty());
 

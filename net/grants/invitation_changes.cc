@@ -136,7 +136,7 @@ bool GrantChange::make_room_to_invite(std::string_view kind, std::string_view na
 void GrantChange::end_invitation(std::string_view hash) {
   const std::string key = key_of(invitations, hash), keyspace = text_in(tx_.map(key).find("keyspace"));
   tx_.map(key_of(invitations_to, keyspace)).erase(hash);
-  if (tx_.map(key_of(invitations_to, keyspace)).size() == 0) tx_.erase(key_of(last_invitation, keyspace));
+  if (tx_.map(key_of(invitations_to, keyspace)).empty()) tx_.erase(key_of(last_invitation, keyspace));
   tx_.map(key_of(invitations_by, text_in(tx_.map(key).find("maker")))).erase(hash);
   for (const char* const field : {"keyspace", "role", "maker", "serial"}) tx_.map(key).erase(field);
 }

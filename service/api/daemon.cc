@@ -21,6 +21,14 @@ bool begins_to_join(const Replica& replica, const ServiceOptions& options) {
   return true;
 }
 
+// This file outlasts the folder of the attached files. Daemons without it needn't search for references.
+std::string files_mark(const ServiceOptions& options) { return options.folder + "/has-files"; }
+
+void note_use_of_files(const Replica& replica, const ServiceOptions& options) {
+  if (options.folder.empty() || std::ifstream(files_mark(options)).is_open()) return;
+  if (!replica.files().reports().empty()) std::ofstream(files_mark(options)).flush();
+}
+
 bool only_gate_takes_tokens(const ServiceOptions& options) {
   const Security& security = options.node.security;
   return (!security.tokens.empty() || security.takes_logins()) && security.certificate.empty() &&
@@ -48,10 +56,17 @@ void Daemon::tick() {
   const EngineMetrics counts = replica.metrics();
   trends.add(replica.now().monotonic, counts.changes_local + counts.changes_remote, census.lag());
   catalog.tick();
+  note_use_of_files(replica, options);
   static_cast<void>(check_ready());  // Notes the first sync, even if no caller asks.
   // If all workers are busy, the next tick tries again.
   if (const auto now = replica.now().monotonic; leases.has_expired(now))
     static_cast<void>(waiting_workers.run([this, now] { leases.take_expired(now); }));
+}
+
+void Daemon::look_for_lost_files() {
+  if (options.folder.empty() || !std::ifstream(files_mark(options)).is_open()) return;
+  if (replica.files().reports().empty())
+    static_cast<void>(waiting_workers.run([this] { static_cast<void>(replica.files().search()); }));
 }
 
 void Daemon::take_notices() {

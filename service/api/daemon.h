@@ -39,6 +39,8 @@ struct Daemon {
   // Returns a warning for each role in use that the file of the rules lacks now. Fails if that file is wrong.
   Result<std::vector<std::string>> lost_roles() const;
   void log_lost_roles() const;
+  // Begins a search for references if an earlier run had attached files, and this one knows of none.
+  void look_for_lost_files();
   // Returns the options for `node`. Without a certificate, the node takes no tokens, and only the gate does.
   NodeOptions node_options() const;
   // Returns what is suspicious about the policy, the tokens, the keys and the certificates in use.

@@ -139,9 +139,19 @@ Refusal last_copy_refusal(const Dropping& dropping) {
                                 : "wait for syncline status --wait-equal")};
 }
 
+// The other hub hashes each attached file before it confirms, perhaps from a bucket.
+milliseconds patience_to_drop(const Replica& replica, const std::vector<std::string>& names) {
+  constexpr std::uint64_t file_ms = 100, bytes_per_ms = 5'000;
+  std::uint64_t total = names.size();
+  for (const std::string& name : names)
+    for (const AttachmentStatus& each : replica.files().list(name))
+      if (each.is_readable) total += file_ms + each.file.size / bytes_per_ms;
+  return drop_patience + milliseconds(static_cast<std::int64_t>(total));
+}
+
 void drop_spare_copies(const Call& call, const std::vector<std::string>& names) {
   const Result<void> dropped =
-      KeyspaceAdmin(call.daemon.replica).drop_copies(names, drop_patience + milliseconds(std::ssize(names)));
+      KeyspaceAdmin(call.daemon.replica).drop_copies(names, patience_to_drop(call.daemon.replica, names));
   if (!dropped) {
     const Error& error = dropped.error();
     if (error.code == Errc::aborted) throw Refusal(409, "changed", error.detail);

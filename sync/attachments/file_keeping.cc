@@ -189,13 +189,7 @@ void FileExchange::note_use(const FileId& file) {
 void FileExchange::Impl::end_eviction(Entry& entry, bool is_on_hubs) {
   const std::string& keyspace = entry.file().keyspace;
   const bool is_unused = !entry.is_referenced() && shelf(keyspace).searched_at;
-  if (is_on_hubs || is_unused) {
-    if (!surroundings_.has_waiting_work(keyspace)) remove(entry);
-    return;
-  }
-  for (Talk& each : entry.talks) each.heard = {};
-  entry.record.is_safe = false;
-  save(entry);
+  if ((is_on_hubs || is_unused) && !surroundings_.has_waiting_work(keyspace)) remove(entry);
 }
 
 void FileExchange::pin(const FileId& file, bool is_pinned, Time now) {

@@ -149,10 +149,11 @@ void FileExchange::Impl::settle(Entry& entry) {
   }
   settle_talks(entry, wants && entry.pulled_from == 0 && entry.landings == 0);
   const bool is_served = entry.is_here() && !record.is_dropped;
-  const bool offers =
-      is_served && (!record.is_safe || home.leavers > 0) && (record.is_on_hub || !entry.is_erased);
+  // An offer makes the hub check its copy. A question doesn't, but brings no erased file back.
+  const bool needs_proof = home.leavers > 0 || (entry.is_leaving && entry.is_referenced());
+  const bool offers = is_served && (!record.is_safe || needs_proof) && (record.is_on_hub || !entry.is_erased);
   to_offer_.set(entry, offers);
-  to_ask_hubs_.set(entry, wants || entry.is_leaving);
+  to_ask_hubs_.set(entry, wants || (entry.is_leaving && !offers));
   // A reader's question alone must not reach the writers.
   const bool seeks = entry.quest == Entry::Quest::writers_too && role_ == Role::hub &&
                      (entry.is_referenced() || entry.is_damaged());

@@ -113,6 +113,10 @@ AttachmentReport FileExchange::report(std::string_view keyspace) const {
   const bool is_hub = impl_->role_ == Role::hub;
   const bool has_other_hubs = is_hub && !impl_->surroundings_.is_only_hub(keyspace);
   for (const Impl::Entry* const entry : impl_->entries_of(keyspace)) {
+    if (entry->is_damaged() && entry->is_erased) {  // No value needs it, so it is only garbage.
+      ++report.unreferenced;
+      continue;
+    }
     const std::uint64_t size = entry->file().size;
     if (entry->is_here()) ++report.files, report.bytes += size;
     if (entry->is_unsent()) ++report.unsent, report.unsent_bytes += size;

@@ -186,7 +186,7 @@ std::optional<FileMessage> FileExchange::Impl::next_question(Channel& channel) {
   }
   while (channel.peer.is_hub && channel.peer.takes_uploads && channel.offers.has_next()) {
     const Entry& entry = channel.offers.next();
-    if (entry.is_confirmed_by(channel.id) ||
+    if ((entry.is_confirmed_by(channel.id) && !entry.is_leaving) ||
         surroundings_.right_of(channel.id, entry.file().keyspace) == FileRight::none)
       continue;
     channel.offers.note_asked(entry.file());
@@ -218,9 +218,10 @@ void FileExchange::Impl::stir_waiting(bool forgets_obstacles) {
 void FileExchange::Impl::handle_offer(Channel& channel, const FileId& file, FileRight right) {
   if (channel.peer.is_hub && role_ != Role::hub) return channel.refuse(file, FileObstacle::no_hub);
   if (right != FileRight::write) {
-    const Entry* const known = find(file);
-    if (known != nullptr && channel.may_see(*known)) return handle_question(channel, file);
-    return channel.refuse(file, FileObstacle::no_access);
+    Entry* const known = find(file);
+    if (known == nullptr || !channel.may_see(*known)) return channel.refuse(file, FileObstacle::no_access);
+    if (known->check == Entry::Check::due) begin_check(*known);
+    return handle_question(channel, file);
   }
   if (!channel.peer.is_hub && channel.talks.size() >= 2 * Channel::device_talks_max)
     return channel.refuse(file, FileObstacle::busy);
@@ -231,8 +232,8 @@ void FileExchange::Impl::handle_offer(Channel& channel, const FileId& file, File
   if (!entry.is_here()) return;
   if (!channel.peer.is_hub) entry.record.was_referenced = false;  // Its new reference may follow.
   restart_idle_time(entry);
-  // The device may evict its copy after the answer, so this one must be sound.
-  if (!entry.is_proven() || (!channel.peer.is_hub && entry.check == Entry::Check::due)) begin_check(entry);
+  // The peer may delete its copy after the answer, so this one must be sound.
+  if (!entry.is_proven() || channel.peer.is_hub || entry.check == Entry::Check::due) begin_check(entry);
 }
 
 void FileExchange::Impl::handle_question(Channel& channel, const FileId& file) {

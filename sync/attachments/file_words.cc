@@ -19,7 +19,7 @@ constexpr std::array<FileObstacleWords, 11> file_obstacle_words{{
     {"disk_full", Errc::disk_full, "the disk that shall take the file is too full: make room there"},
     {"too_large", Errc::too_large, "the file exceeds the limit for one file: shrink it, or raise the limit"},
     {"keyspace_quota", Errc::limit,
-     "the keyspace's files would exceed their quota: remove some and purge the hub, or raise the quota"},
+     "the keyspace's files would exceed their quota: erase the references to some, or raise the quota"},
     {"daily_quota", Errc::limit, "this name has used up its daily quota for files: wait, or raise the quota"},
     {"storage", Errc::storage, "the storage for files fails or can't be reached: see the log of its replica"},
     {"no_access", Errc::denied, "this device lacks the access to the file's keyspace: ask for it"},

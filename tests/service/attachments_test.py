@@ -156,6 +156,10 @@ class Http(Case):
         self.assertEqual(json.loads(hub.cli("scrub", "--json", status=1))["files_damaged"], 3)
         self.assertIn("damaged or lost 3 files", findings(hub))
         self.assertEqual(get(hub, keep(hub, b"tea", "note")).body, b"tea")
+        for key in "photo", "video":
+            hub.ask("DELETE", "/v1/documents", keyspace="shop", key=key)
+        eventually(lambda: "files" not in findings(hub))
+        hub.cli("scrub")
 
 
 class Commands(Case):
@@ -208,6 +212,24 @@ class Commands(Case):
         self.assertIn("0, and 1 file", syncline("--data", "a", "drop", "archive").stdout)
         self.assertIn("Kept 2 files", hub.cli("purge", status=1))
 
+    def test_neither_a_drop_nor_a_cache_relies_on_a_copy_that_is_gone(self) -> None:
+        a = Daemon(self, "a")
+        ada = Daemon(self, "ada", "--attach", a.address, "--files-cache-mib", "0")
+        tea = keep(ada, b"tea", "tea")
+        await_state(ada, tea, "here")
+        files_in("a/replica.db-files")[0].write_bytes(b"sea")
+        keep(ada, b"jam", "jam")
+        await_state(ada, tea, "elsewhere")
+        ada.stop()
+        self.assertEqual(get(a, tea).body, b"tea")
+        b = Daemon(self, "b", "--join", a.address)
+        await_state(b, tea, "here")
+        a.cli("status", "--wait-equal", "50s")
+        for path in files_in("b/replica.db-files"):
+            path.unlink()
+        a.cli("drop", "shop", "--really", "shop")
+        self.assertEqual(get(b, tea).body, b"tea")
+
     def test_both_doctors_name_a_quota_and_its_option(self) -> None:
         hub = Daemon(self, "hub", "--files-keyspace-mib", "1")
         ada = Daemon(self, "ada", "--attach", hub.address)
@@ -229,7 +251,8 @@ class Backups(Case):
         post(hub, b"without a reference")
         self.assertIn("omits 2 files: add --files", syncline("--data", "a", "backup", "0.db").stderr)
         self.assertEqual(self.back_up(hub, "1.db"), [1, 0, 0])
-        files_in("saved/files")[0].write_bytes(b"truncated")
+        files_in("saved/files")[0].write_bytes(PHOTO[::-1])
+        hub.cli("backup", "2.db", "--files", "a/replica.db-files", status=2)
         empty = keep(hub, b"", keyspace="other")
         self.assertEqual(self.back_up(hub, "2.db"), [2, 0, 0])
         hub.update({"document": "lies", "put": [reference_of(b"none"), photo.replace(str(len(PHOTO)), "1")]})
@@ -253,6 +276,15 @@ class Backups(Case):
         os.mkdir("b")
         shutil.copy("1.db", "b/replica.db")
         self.assertEqual(json.loads(Daemon(self, "b").cli("scrub", "--json", status=1))["files_missing"], 3)
+
+    def test_a_hub_that_starts_without_its_folder_misses_its_files(self) -> None:
+        hub = Daemon(self, "a")
+        keep(hub, b"tea")
+        eventually(Path("a/has-files").exists)
+        hub.stop()
+        shutil.rmtree("a/replica.db-files")
+        hub.start()
+        eventually(lambda: "No connected peer has 1 file" in findings(hub))
 
     def test_deletion_pauses_until_the_caller_leaves(self) -> None:
         hub = Daemon(self, "a")

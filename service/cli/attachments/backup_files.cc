@@ -4,11 +4,14 @@
 
 #include <exception>
 #include <filesystem>
+#include <fstream>
 
 #include "service/cli/attachments/file_client.h"
+#include "service/cli/commands.h"
 #include "service/cli/new_file.h"
 #include "service/cli/pages.h"
 #include "store/file/backup_reader.h"
+#include "sync/attachments/sha256.h"
 #include "sync/delivery/delivery_tracker.h"
 
 namespace syncline::service {
@@ -33,10 +36,32 @@ void make_lasting_folder(const std::filesystem::path& folder) {
                                            std::generic_category().message(cause)));
 }
 
+bool is_intact_copy(const std::filesystem::path& path, const FileId& file) {
+  std::error_code error;
+  if (std::filesystem::file_size(path, error) != file.size) return false;
+  const auto hash = Sha256::begin();
+  std::string block(std::size_t{1} << 16, '\0');
+  for (std::ifstream copy(path, std::ios::binary); copy;) {
+    copy.read(block.data(), std::ssize(block));
+    hash->add({block.data(), static_cast<std::size_t>(copy.gcount())});
+  }
+  return hash->finish() == file.hash;
+}
+
+// A folder outside the default place names itself in its file `owner`.
+bool is_folder_in_use(const CommandLine& line, const std::filesystem::path& folder) {
+  std::string named;
+  std::getline(std::ifstream(folder / "owner"), named);
+  std::error_code error;
+  return std::filesystem::equivalent(folder, named, error) ||
+         std::filesystem::equivalent(folder, line.option("data", default_folder) + "/replica.db-files",
+                                     error);
+}
+
 // Returns false if the folder has the file already.
 bool add_to_backup(FileClient& client, const FileId& file, const std::filesystem::path& path) {
   std::error_code error;
-  if (std::filesystem::file_size(path, error) == file.size) return false;
+  if (is_intact_copy(path, file)) return false;
   // Any writer can claim a wrong size. Once the daemon has confirmed this one, a copy with another is
   // damaged.
   client.fetch(file, backup_fetch_patience);
@@ -103,6 +128,8 @@ BackedUpFiles add_referenced_files(const CommandLine& line, const std::filesyste
 BackedUpFiles back_up_with_files(const CommandLine& line, absl::FunctionRef<void()> copy_store) {
   if (line.option("files").empty()) throw invalid("--files needs the name of a folder");
   const std::filesystem::path folder = std::filesystem::absolute(line.option("files"));
+  if (is_folder_in_use(line, folder))
+    throw invalid(folder.string() + " is where a daemon keeps its files: name another folder for --files");
   BackedUpFiles counts;
   Client(line).while_open({Client::Method::post, "/v1/files/pause-deletion"}, [&] {
     make_lasting_folder(folder);

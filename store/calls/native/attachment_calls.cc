@@ -18,7 +18,8 @@ Error file_wait_error(const AttachmentStatus& status) {
   if (status.state == AttachmentState::refused || status.obstacle == FileObstacle::older_hub)
     return file_error(status.obstacle);
   if (status.state == AttachmentState::missing)
-    return {Errc::timeout, "no connected hub has the file yet: wait until its writer has uploaded it"};
+    return {Errc::timeout,
+            "no connected hub has the file: it was erased, or its writer has yet to upload it"};
   return {Errc::timeout, file_error(status.obstacle).detail};
 }
 
