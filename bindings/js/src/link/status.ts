@@ -135,7 +135,8 @@ export class StatusBoard {
     const connected = next.connected && this.#report.connection !== 'offline';
     let { state, progress }: Delivery = next;
     if (waiting > 0 && state === 'synced') state = 'sending';
-    if (waiting > 0 && state === 'unavailable') state = next.cause === 'store_stopped' ? 'sending' : 'refused';
+    if (waiting > 0 && state === 'unavailable')
+      state = next.cause === 'store_stopped' ? 'sending' : 'refused';
     if (!connected && !next.cause) state = 'offline';
     const former = this.#deliveries.get(keyspace);
     if (progress)
