@@ -373,7 +373,7 @@ bool KeyspaceSession::is_at_rest() const {
 }
 
 KeyspaceSession::Millis KeyspaceSession::due() const {
-  if (judge_.can_release(gives_pass())) return link_.began;
+  if (judge_.can_release(gives_pass()) && !is_apart()) return link_.began;
   // A peer that isn't believed may see more once the wait for other hubs is over.
   const Millis shown =
       keyspace_.believes() ? Agenda::never : keyspace_.state.safe.due().value_or(Agenda::never);
