@@ -31,4 +31,14 @@ inline ActorId derived_actor(const ActorPrefix& name, const ActorId& former) {
   return id;
 }
 
+// Returns the id under which work of `former` is restored. It keeps the name and two random bytes of `drawn`,
+// because each restore is another change. A copy that still has the work can recognise it by the rest.
+inline ActorId restoring_actor(const ActorId& drawn, ActorId former) {
+  constexpr std::size_t random_bytes = derived_actor_mark.size();
+  for (std::size_t at = 0; at < random_bytes; ++at) former.bytes[at] ^= drawn.bytes[sizeof(ActorPrefix) + at];
+  ActorId id = derived_actor({}, former);
+  std::copy_n(drawn.bytes.begin(), sizeof(ActorPrefix) + random_bytes, id.bytes.begin());
+  return id;
+}
+
 }  // namespace syncline

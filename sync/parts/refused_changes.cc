@@ -6,6 +6,7 @@
 
 #include "fmt/core.h"
 #include "sync/keyspace/taking_back.h"
+#include "sync/names/derived_id.h"
 #include "sync/refused/change_trail.h"
 #include "sync/refused/refused_move.h"
 #include "sync/rules/write_check.h"
@@ -54,6 +55,15 @@ Result<void> check_restorable(const OpenKeyspace& keyspace, const AsideWork& wor
             "keyspace \"{}\" lacks data on which the work builds: load it from a hub that has this data",
             keyspace.name()));
   return {};
+}
+
+ActorId draw_restoring_actor(IdSource& ids, const std::optional<ActorPrefix>& name, const AsideWork& work,
+                             const OpenKeyspace& keyspace) {
+  const ActorId drawn = ids.draw_writer(name);
+  const auto former = name ? work.first_writer(*name, keyspace.version()) : std::nullopt;
+  const ActorId id = former ? restoring_actor(drawn, *former) : drawn;
+  // If an earlier restore has taken the id, copies recognise that one.
+  return work.actors().find(id) < work.actors().size() ? drawn : id;
 }
 
 }  // namespace
@@ -157,7 +167,7 @@ Result<void> RefusedChanges::restore(KeyspaceState& state, std::string_view byte
   if (!work) return tl::unexpected(work.error());
   if (auto possible = check_restorable(keyspace, *work); !possible) return possible;
   const rules::WriteCheck* const check = write_rules_.check_for(keyspace);
-  const ActorId fresh = ids_.draw_writer(names_.for_new_actors());
+  const ActorId fresh = draw_restoring_actor(ids_, names_.for_new_actors(), *work, keyspace);
   const auto rows_of = [&](NetEffect& effect, const std::set<std::string_view>& skipped) {
     return work->repeat(keyspace, check, skipped, effect).and_then([&] { return effect.rows(fresh); });
   };

@@ -144,6 +144,14 @@ bool AsideWork::is_due(const LocalVersion& version) const {
                              [&](const IndexedRange& need) { return version.contains(need.first()); });
 }
 
+std::optional<ActorId> AsideWork::first_writer(const ActorPrefix& name, const LocalVersion& version) const {
+  for (const OwnedLogEntry& change : changes_) {
+    const LogEntry entry = change.get();
+    if (name.begins(actors_[entry.actor]) && version[entry.actor] < entry.first) return actors_[entry.actor];
+  }
+  return std::nullopt;
+}
+
 Result<void> AsideWork::repeat(const OpenKeyspace& keyspace, const rules::WriteCheck* check,
                                const std::set<std::string_view>& skipped, NetEffect& effect) const {
   Result<void> done;

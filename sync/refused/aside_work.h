@@ -3,6 +3,7 @@
 #pragma once
 
 #include <deque>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -10,6 +11,7 @@
 #include <vector>
 
 #include "crdt/export.h"
+#include "sync/access_rules.h"
 #include "sync/refused/net_effect.h"
 
 namespace syncline {
@@ -34,6 +36,8 @@ class SYNCLINE_EXPORT AsideWork {
   const ActorTable& actors() const { return actors_; }
   // Returns whether the version has all that the changes build on.
   bool is_due(const LocalVersion& version) const;
+  // Returns the actor of the first change under this name that the version lacks.
+  std::optional<ActorId> first_writer(const ActorPrefix& name, const LocalVersion& version) const;
   // Gives `effect` what is left to restore, without the keys in `skipped`. Leaves out forbidden values that
   // newer ones beat. `check` may be null. Fails if leaves can't be read.
   Result<void> repeat(const OpenKeyspace& keyspace, const rules::WriteCheck* check,

@@ -4,10 +4,22 @@
 #include <utility>
 
 #include "sync/link/rules_exchange.h"
+#include "sync/names/derived_id.h"
 #include "sync/names/name_quotas.h"
 #include "sync/rules/write_check.h"
 
 namespace syncline {
+namespace {
+
+bool has_restored(const Version& version, const ActorId& former) {
+  const ActorPrefix name = prefix_of(former);
+  return std::ranges::any_of(version.entries(), [&](const auto& entry) {
+    const auto& [actor, counter] = entry;
+    return name.begins(actor) && restoring_actor(actor, former) == actor;
+  });
+}
+
+}  // namespace
 
 // ---- judging ----
 
@@ -37,7 +49,11 @@ void OwnWorkJudge::look_for_copies() {
   const Version theirs = peer_.version_with_ids();
   for (const OwnWork::Unsent& mine : state.own_work.unsent()) {
     const ActorId& actor = state.actors()[mine.actor];
-    if (theirs.counter(derived_actor(prefix_of(actor), actor)) > 0) own_.note_overtaken(state);
+    const ActorId moved = derived_actor(prefix_of(actor), actor);
+    const bool is_lacking = theirs.counter(actor) < mine.last;
+    if (theirs.counter(moved) > 0 ||
+        (is_lacking && (has_restored(theirs, actor) || has_restored(theirs, moved))))
+      own_.note_overtaken(state);
   }
 }
 

@@ -304,6 +304,21 @@ TEST_F(RestoredDevice, DoesNotDeliverWhatACopyHasMoved) {
   EXPECT_TRUE(item().uncertain);
 }
 
+TEST_F(RestoredDevice, DoesNotDeliverWhatACopyHasRestored) {
+  go_offline();
+  sell(5);
+  copy_file("device.db", "new.db");
+  open_file("device.db");
+  must(device->start_over("shop"));
+  log_in("device.db");
+  must(device->restore(item().id));
+  run(2s);
+  EXPECT_EQ(hub_json(), R"({"free/sold":5})");
+  log_in("new.db");
+  EXPECT_EQ(device_says() + hub_json(), R"(synced 0{"free/sold":5})");
+  EXPECT_FALSE(item().restorable);
+}
+
 TEST_F(RestoredDevice, WithoutABootIdOnlyADurableDeviceKeepsItsId) {
   const auto launch = [this](const char* file, bool is_relaxed, bool is_hub) {
     device.reset();
