@@ -182,10 +182,27 @@ class RunningGrants final : public GrantService, public std::enable_shared_from_
     }));
   }
 
+  // A recovery undoes the deletions that only lost voters knew. This hub has declined those keyspaces before.
+  void fetch_undeleted(const Keyspace& former, const RulesFile& rules) {
+    const std::vector<std::string> held = replica_->held_prefixes();
+    for (const std::string& name : replica_->offered()) {
+      const auto is_deleted_in = [&](const Keyspace& grants) {
+        std::uint64_t serial = 0;
+        return !grants.read([&](Reader& reader) {
+          serial = GrantReader<Reader>(reader, rules).deleted_at(name);
+        }) || serial != 0;
+      };
+      const auto covers = [&](const std::string& prefix) { return name.starts_with(prefix); };
+      if (std::ranges::any_of(held, covers) && is_deleted_in(former) && !is_deleted_in(in_use()))
+        static_cast<void>(replica_->keyspace(name));
+    }
+  }
+
   void follow_generations() {
     std::unique_lock lock(using_);
     const std::string newest = newest_generation(*replica_, options_.keyspace);
     if (newest == freshness_.keyspace() || is_stopped_) return;
+    const Keyspace former = in_use();
     freshness_.move_to(newest);
     follow_footing();
     watch_keyspace();
@@ -193,6 +210,7 @@ class RunningGrants final : public GrantService, public std::enable_shared_from_
     const std::shared_ptr<const RoleSetting> setting = cache_.setting();
     use(setting->rules, setting->roles_only);
     lock.unlock();
+    fetch_undeleted(former, *setting->rules);
     replica_->log(LogLevel::warning, "the grants were recovered, and are now in " + newest);
   }
 

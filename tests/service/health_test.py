@@ -148,6 +148,21 @@ class Grants(Case):
         b.cli("voters", GRANTS + "~2", *voters, "--timeout", "50s")
         audit([a, b, c])
 
+    def test_a_returning_voter_fetches_a_keyspace_whose_deletion_was_undone(self) -> None:
+        a = Hub(self, "a")
+        a.write("ada")
+        a.cli("grant", PLANS, "bob", "editor")
+        b = Hub(self, "b", "--join", a.address)
+        eventually(lambda: b.write("bob") == 200)
+        b.stop()
+        a.cli("delete-keyspace", PLANS, "--really", PLANS)
+        a.kill()
+        b.start()
+        b.cli("recover-grants", "--really", "grants")
+        b.cli("put", PLANS, "k", "1")
+        a.start()
+        audit([a, b], {PLANS: {"k": 1}}, tolerated="one voter")
+
 
 class Reports(Case):
     def test_each_report_shows_refused_work_with_advice_for_its_reader(self) -> None:
