@@ -133,7 +133,7 @@ class Devices {
 
 [[noreturn]] void serve_commands(const std::string& hub) {
   Devices devices(hub);
-  for (std::string line;; std::cout << "done" << std::endl) {
+  for (std::string line;; std::cout << "done\n" << std::flush) {
     pollfd input{0, POLLIN, 0};
     devices.run_until([&] { return ::poll(&input, 1, 0) > 0; });
     if (!std::getline(std::cin, line)) std::_Exit(0);
