@@ -43,6 +43,7 @@ class MovedWork : public RuledDevice {
   void log_in(const char* file, AccessRules access = may(Access::write)) {
     open_file(file);
     must(device->write_as(ada));
+    shop();  // A store doesn't keep an empty keyspace that has never loaded.
     meet(std::move(access));
   }
 };
@@ -171,6 +172,25 @@ TEST_F(MovedWork, ARestoreAfterADropWaitsForTheDataAndLeavesNewerEdits) {
   EXPECT_EQ(hub_json(), R"({"free/1":{"done":true,"risk":"high","who":"eve"}})");
 }
 
+TEST_F(MovedWork, TypedTextReturnsAfterItsPlaceWasCollected) {
+  must(hub->add_member(hub->member_id()));
+  for (int i = 0; i < 20; ++i) at_hub([](Update& tx) { tx.text("free/note").insert(0, "xx"); });
+  at_hub([](Update& tx) { tx.text("free/note").insert(40, "end"); });
+  go_offline();
+  must(shop().update([](Update& tx) {
+    tx.text("free/note").insert(21, "!");
+    tx.reg("settings").set(1);
+  }));
+  sell(1);
+  meet(as("guest"));
+  at_hub([](Update& tx) { tx.text("free/note").erase(0, 40); });
+  run(30s);
+  EXPECT_LT(must(shop().describe("free/note")).size(), 10U);
+  must(device->restore(1, {.skip_forbidden = true}));
+  run(2s);
+  EXPECT_THAT(must(hub->keyspace("shop").text("free/note").str()), testing::AnyOf("!end", "end!"));
+}
+
 TEST_F(MovedWork, AJournalKeepsMarksItemsAndFates) {
   auto journal = must(Journal::open({}));
   device_options = [&journal] {
@@ -193,6 +213,9 @@ TEST_F(MovedWork, AJournalKeepsMarksItemsAndFates) {
 
   journal = must(Journal::open(golden_of_rules("device-2.journal")));
   start_device();
+  const ActorId writer{{1, 2, 3, 0, 0, 0, 0, 0, 0, 0, 0xc7, 0xd7, 0x80, 0x12, 0xff, 0x30}};
+  EXPECT_EQ(device->fate_of("shop", {writer, 1}), ChangeFate::set_aside);
+  EXPECT_EQ(device->fate_of("shop", {writer, 3}), ChangeFate::delivered);
   start_hub();
   must(device->restore(1, {.skip_forbidden = true}));
   meet(as("guest"));
