@@ -224,5 +224,15 @@ TEST(GrantBytes, RequestsAndAnswersAreTheGoldenOnes) {
   EXPECT_EQ(read_grant_answer(golden_grants("error.bin")).error().code, Errc::denied);
 }
 
+TEST(GrantBytes, InvitationsAreListedAndRevokedWithTheGoldenOnes) {
+  const std::string revoke = golden_grants("revoke.bin");
+  EXPECT_EQ(request_bytes({.kind = GrantRequest::Kind::revoke, .keyspace = "shop", .code = "c0de", .id = 9}),
+            revoke);
+  EXPECT_EQ(request_bytes(must(read_grant_request(revoke))), revoke);
+  const std::string open = golden_grants("invitations.bin");
+  EXPECT_EQ(answer_bytes(GrantAnswer{.invitations = {{"c0de", "viewer", "ada", 1s}}}), open);
+  EXPECT_EQ(answer_bytes(read_grant_answer(open)), open);
+}
+
 }  // namespace
 }  // namespace syncline

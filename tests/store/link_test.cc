@@ -1,7 +1,11 @@
 #include <atomic>
+#include <fstream>
 #include <future>
+#include <map>
+#include <sstream>
 #include <thread>
 
+#include "sync/session.h"
 #include "tests/store/harness.h"
 
 namespace syncline {
@@ -473,6 +477,29 @@ TEST_F(LinkTest, LinksMayOutliveAndOutnumber) {
   { const Replica closes(std::move(ada)); }
   links.clear();
   ada = open_replica(clock, 9);
+}
+
+TEST(QuietLink, ProbesAndChosenKeyspacesAreTheGoldenFrames) {
+  Engine device({.entropy = {1, 2, 3, 4}}), hub({.entropy = {5, 6, 7, 8}});
+  ASSERT_TRUE(device.open_keyspace("shop") && hub.open_keyspace("shop"));
+  SessionOptions options{.node = {1}, .attached = true};
+  options.idle_interval = 50s;
+  options.keyspaces = {"later", "shop"};
+  Session up(device, options, {}), down(hub, {.node = {2}}, {});
+  up.probe(7);
+  std::map<int, std::string> first_frames;  // Of the device, by type.
+  for (int turn = 0; turn < 8; ++turn) {
+    while (const auto frame = up.poll_frame({})) {
+      first_frames.emplace(frame->at(3), *frame);
+      must(down.handle_frame({}, *frame));
+    }
+    while (const auto frame = down.poll_frame({})) must(up.handle_frame({}, *frame));
+  }
+  std::ostringstream golden;
+  golden << std::ifstream(SYNCLINE_GOLDEN_JOURNAL "/../golden_link/chosen_and_probe.bin", std::ios::binary)
+                .rdbuf();
+  EXPECT_EQ(first_frames[FeatureMessage::chosen] + first_frames[FeatureMessage::pace], golden.str());
+  EXPECT_EQ(up.confirmed_probe(), 7U);
 }
 
 }  // namespace
