@@ -37,10 +37,14 @@ std::string some_grant_message(sim::Rng& rng) {
   std::string body(1, static_cast<char>(kind));
   Grant grant{"project/ada/1", rng.below(2) == 0 ? "" : "owner", static_cast<Access>(rng.below(3)),
               rng.below(999)};
+  const auto call = GrantRequest::Kind{
+      static_cast<std::uint8_t>(rng.between(1, static_cast<std::uint64_t>(GrantRequest::Kind::revoke)))};
   if (kind == GrantMessage::request)
-    return body + request_bytes({GrantRequest::Kind::set, grant.keyspace, "bob", grant.role});
+    return body + request_bytes({call, grant.keyspace, "bob", grant.role, "c0de"});
   if (kind == GrantMessage::answer)
-    return body + answer_bytes(GrantAnswer{{grant}, {{"ada", "owner"}}, {"code"}, {{"a"}, {"b"}, {"c"}}});
+    return body +
+           answer_bytes(GrantAnswer{
+               {grant}, {{"ada", "owner"}}, {"code"}, {{"a"}, {"b"}, {"c"}}, {{"id", "owner", "ada"}}});
   if (kind == GrantMessage::user) {
     put_grant_text(body, "ada");
     grant.keyspace = "project/{owner}/*";
