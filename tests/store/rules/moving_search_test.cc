@@ -3,6 +3,10 @@
 // After the move, the data must read as if only the kept calls had been made. After the restore, it must read
 // as if all calls had arrived late. Each call also writes a key with its number, which shows whether it was
 // kept.
+#include "crdt/flag.h"
+#include "crdt/histogram.h"
+#include "crdt/mv_register.h"
+#include "crdt/or_map.h"
 #include "fmt/core.h"
 #include "sim/rng.h"
 #include "tests/store/rules/rules_fixture.h"
@@ -57,11 +61,37 @@ constexpr SearchedCall peer_calls[] = {
     {"close", [](Update& tx, int) { tx.counter("sold").reset(); }},
 };
 
+// The other types. Calls that stand side by side concern the same key.
+constexpr SearchedCall typed_calls[] = {
+    {"offer", [](Update& tx, int n) { tx.at<MvRegister<Value>>("size").set(n); }},
+    {"withdraw", [](Update& tx, int) { tx.erase("size"); }},
+    {"enable", [](Update& tx, int) { tx.at<EwFlag>("shown").enable(); }},
+    {"disable", [](Update& tx, int) { tx.at<EwFlag>("shown").disable(); }},
+    {"stock", [](Update& tx, int n) { tx.map("stock").set("tea", n); }},
+    {"clear", [](Update& tx, int) { tx.map("stock").clear(); }},
+    {"measure", [](Update& tx, int n) { tx.at<Histogram>("speed").add(n); }},
+    {"forget", [](Update& tx, int) { tx.erase("speed"); }},
+    {"nest", [](Update& tx, int n) { tx.at<OrMap>("shelf").at<PnCounter>("tea").add(n); }},
+    {"empty", [](Update& tx, int) { tx.erase("shelf"); }},
+    {"close", [](Update& tx, int) { tx.erase("steps"); }},
+    {"tick", [](Update& tx, int n) { tx.list("steps").edit<PnCounter>(0).add(n); }},
+    {"drop", [](Update& tx, int) { tx.list("steps").erase(0); }},
+    {"plan", [](Update& tx, int n) { tx.list("steps").insert<PnCounter>(0).add(n); }},
+    {"swap", [](Update& tx, int) { tx.list("steps").move(1, 0); }},
+};
+constexpr std::size_t typed_peer_calls = 13;  // The peer places no element.
+
+void create_other_types(Update& tx) {
+  for (const char* const name : {"offer", "enable", "stock", "measure", "nest", "plan", "plan"})
+    std::ranges::find(typed_calls, std::string_view(name), &SearchedCall::name)->write(tx, 1);
+}
+
 struct OfflineHistory {
   std::vector<SearchedCall> calls;
   unsigned forbidden = 1;  // A bit for each call.
   SearchedCall peer{};
   std::size_t left = 0;  // So many calls go into a link that has died.
+  bool has_other_types = false;
 
   std::string text() const {
     std::string all;
@@ -76,10 +106,11 @@ class OfflineWorld {
   OfflineWorld(const OfflineHistory& history, unsigned chosen) {
     hub_.declare_hub();
     must(device_.write_as(name_));
-    must(mine_.update([](Update& tx) {
+    must(mine_.update([&](Update& tx) {
       create_record(tx, 1);
       tx.counter("sold").add(1);
       tx.set("s").insert(1);
+      if (history.has_other_types) create_other_types(tx);
     }));
     connect(false);
     for (std::size_t at = 0; at < history.calls.size(); ++at) {
@@ -184,6 +215,21 @@ TEST(OwnWorkSearch, LongerHistoriesMoveAndRestore) {
     kept += check_offline_history(history) != 0 ? 1U : 0U;
   }
   EXPECT_GT(kept, scaled(1'000));
+}
+
+TEST(OwnWorkSearch, OtherTypesMoveAndRestore) {
+  sim::Rng rng(68);
+  std::size_t kept = 0;
+  for (std::size_t round = 0; round < scaled(2'000) && !HasFailure(); ++round) {
+    const std::uint64_t from = rng.below(std::size(typed_calls) - 1), spread = rng.between(2, 4);
+    const auto nearby = [&](std::size_t count) { return typed_calls[(from + rng.below(spread)) % count]; };
+    OfflineHistory history{
+        {}, static_cast<unsigned>(rng.next() & rng.next() & 15) | 1, nearby(typed_peer_calls), 0, true};
+    for (std::uint64_t length = rng.between(2, 4); length > 0; --length)
+      history.calls.push_back(nearby(std::size(typed_calls)));
+    kept += check_offline_history(history) != 0 ? 1U : 0U;
+  }
+  EXPECT_GT(kept, scaled(200));
 }
 
 }  // namespace
