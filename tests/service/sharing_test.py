@@ -42,7 +42,8 @@ class Stranger:
         ]
         method, path, body, query = pick(calls)
         answer = self.hub.ask(method, "/v1/" + path, body, token=self.token, keyspace=keyspace, **query)
-        assert answer.status < 500 and (answer.status != 200 or keyspace in self.own), (path, answer)
+        is_allowed = keyspace in self.own or query == {"user": "zed", "role": "none"}  # Anyone may leave.
+        assert answer.status < 500 and (answer.status != 200 or is_allowed), (path, answer)
         self.codes.append(answer.body.get("code", "none"))
         self.successes += answer.status == 200
 
@@ -74,6 +75,13 @@ class Bystander(Case):
                 )
                 self.assertEqual(view(), before, key)
             self.assertGreater(zed.successes, 0)
+        self.assertEqual(hub.grant("zed", "bob", "owner", "project/zed/last"), 200)
+        for name in answer_of(hub, "delete-user", "zed", status=1)["needs_owner"]:
+            self.assertEqual(hub.ask("PUT", "/v1/grants", keyspace=name, user="bob", role="none").status, 200)
+        self.assertIn("project/zed/last", answer_of(hub, "delete-user", "zed", "--really", "zed")["left"])
+        keep(bob, b"last", "last", keyspace=PLANS)
+        self.assertTrue(any("last" in str(event) for event in stream))
+        self.assertEqual(view(), before)
         self.assertIn(NOTES, answer_of(hub, "delete-user", "bob", "--really", "bob")["deleted"])
 
     def test_roles_and_their_rules_change_on_an_open_link(self):
