@@ -113,7 +113,11 @@ const calls = {
   },
   'presence.set': (s) => shop.presence.set(s.value),
   presence: () => shop.presence.others.map(({ value }) => value),
-  start_over: (s) => db.startOver(s.keyspace).then(() => db.setAside.list().at(-1).values),
+  async start_over(s) {
+    const before = db.setAside.list().length;
+    await db.startOver(s.keyspace);
+    return db.setAside.list()[before]?.values ?? {};
+  },
   'grants.set': (s) => db.grants.set(s.keyspace, s.user, s.role),
   'grants.invite': (s) => db.grants.invite(s.keyspace, s.role),
   'grants.accept': async (s) => (await db.grants.accept(s.code)).role,
