@@ -419,7 +419,6 @@ syncline_library(store UMBRELLA
   PRIVATE_LINKS
     syncline_dep::fmt
     syncline_dep::sqlite
-    syncline_dep::xxhash
     syncline_dep::zstd
     $<$<PLATFORM_ID:Windows>:bcrypt>
     # Header-only and used only inside, so users of the installed library don't need it.
