@@ -2235,7 +2235,7 @@ components:
         application/json:
           schema: {$ref: '#/components/schemas/Error'}
     GrantConflict:
-      description: The change isn't possible (`aborted` or `limit`), and trying again doesn't help.
+      description: The change isn't possible (`aborted` or `limit`) until you remove the cause in `detail`.
       content:
         application/json:
           schema: {$ref: '#/components/schemas/Error'}

@@ -55,8 +55,9 @@ class SYNCLINE_EXPORT Attachment {
   // keep a file that has no reference. Fails with `storage` or `disk_full`.
   Result<void> pin(bool is_pinned = true) const;
   // Deletes the bytes on this device, and ends a pin and a download. Fails with `no_peer` until two hubs, or
-  // the only one, have stored the file, and while the hubs refuse work in its keyspace. An erased file can
-  // always go, and so can a refused one without a reference. Fails with `denied` on a hub.
+  // the only one, have stored the file. Also fails so while changes in its keyspace are refused, wait offline
+  // or were lost by the hubs. An erased file can always go, and so can a refused one without a reference.
+  // Fails with `denied` on a hub.
   Result<void> evict() const;
 
  private:

@@ -166,9 +166,16 @@ void GrantChange::delete_keyspace(std::string_view keyspace) {
 
 void GrantChange::shut_out(std::string_view user) {
   steps_.push_back({"delete user", {}, std::string(user)});
+  if (book_.is_deletion_held(user)) tx_.erase(key_of(held_deletions, user));
   if (book_.user_deleted_at(user) == 0)
     tx_.reg(key_of(deleted_users, user)).set(std::max<std::uint64_t>(now_, 1));
   for (const auto& [hash, deadline] : book_.deadlines(invitations_by, user)) end_invitation(hash);
+}
+
+void GrantChange::only_shut_out(std::string_view user) {
+  if (book_.user_deleted_at(user) != 0) return;  // Keyspaces that went with the user must not come back.
+  shut_out(user);
+  tx_.reg(key_of(held_deletions, user)).set(true);
 }
 
 Legacy GrantChange::release(std::string_view keyspace, std::string_view user, Authors authors) {

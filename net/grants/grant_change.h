@@ -61,6 +61,8 @@ class SYNCLINE_EXPORT GrantChange {
   // The steps of deleting a user. They check no right.
   void spare(std::string_view keyspace) { note_shared(keyspace); }
   void shut_out(std::string_view user);
+  // Like shut_out(), but the user's keyspaces stay until that is called.
+  void only_shut_out(std::string_view user);
   Legacy release(std::string_view keyspace, std::string_view user, Authors authors);
 
   // Returns the caller's entry, if the change was about it.

@@ -22,6 +22,7 @@ inline constexpr std::string_view by_keyspace = "keyspace/";
 inline constexpr std::string_view by_creator = "created/";
 inline constexpr std::string_view deleted_keyspaces = "deleted/";
 inline constexpr std::string_view deleted_users = "shut/";
+inline constexpr std::string_view held_deletions = "held/";
 inline constexpr std::string_view invitations = "invitation/";
 inline constexpr std::string_view invitations_to = "invited-to/";
 inline constexpr std::string_view invitations_by = "invited-by/";
@@ -117,7 +118,12 @@ class GrantReader {
       return serial;
     const std::string creator = creator_of(rules_, keyspace);
     const std::uint64_t serial = creator.empty() ? 0 : user_deleted_at(creator);
-    return serial != 0 && !source_.map(key_of(by_creator, creator)).find(keyspace) ? serial : 0;
+    if (serial == 0 || is_deletion_held(creator)) return 0;
+    return source_.map(key_of(by_creator, creator)).find(keyspace) ? 0 : serial;
+  }
+  // Returns whether the user is shut out, but keeps all keyspaces until the deletion is repeated.
+  bool is_deletion_held(std::string_view user) const {
+    return source_.reg(key_of(held_deletions, user)).value().has_value();
   }
 
   bool is_managing(std::string_view keyspace, std::string_view role) const {

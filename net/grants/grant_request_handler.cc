@@ -8,6 +8,7 @@
 #include "net/crypto/tokens.h"
 #include "net/names/users.h"
 #include "net/system/system.h"
+#include "store/keyspaces/keyspace_admin.h"
 #include "sync/names/seed_id.h"
 
 namespace syncline::granting {
@@ -74,7 +75,7 @@ Result<GrantAnswer> GrantRequestHandler::answer(const GrantRequest& request) {
     case RequestKind::members:
       return members(request.keyspace);
     case RequestKind::delete_keyspace:
-      return agree([&](GrantChange& change) { change.delete_keyspace(request.keyspace); });
+      return delete_keyspace(request.keyspace);
     case RequestKind::delete_user:
       return delete_user(request.user);
     case RequestKind::preview_user:
@@ -278,7 +279,21 @@ Result<GrantAnswer> GrantRequestHandler::preview(const std::string& user) const 
   return found;
 }
 
+// On a hub that has lost changes, a user's right to manage may be outdated.
+Result<GrantAnswer> GrantRequestHandler::delete_keyspace(const std::string& keyspace) {
+  if (!asker_.is_operator && !KeyspaceAdmin(office_.replica).check_may_delete())
+    return failure(Errc::aborted,
+                   "the hub is recovering lost data, and deletes no keyspace: try again later");
+  return agree([&](GrantChange& change) { change.delete_keyspace(keyspace); });
+}
+
 Result<GrantAnswer> GrantRequestHandler::delete_user(const std::string& user) {
+  // A hub that has lost changes doesn't know all who share a keyspace, and their copies may be the last ones.
+  if (const auto allowed = KeyspaceAdmin(office_.replica).check_may_delete(); !allowed) {
+    if (auto shut = agree([&](GrantChange& change) { change.only_shut_out(user); }); !shut) return shut;
+    return failure(Errc::aborted, "the user is shut out, but no keyspace was deleted, because " +
+                                      allowed.error().detail + ". Then repeat this request");
+  }
   const auto preview_after = [&](absl::FunctionRef<void(GrantChange&)> change) {
     Result<GrantAnswer> agreed = agree(change);
     return agreed ? preview(user) : agreed;

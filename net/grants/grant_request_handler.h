@@ -44,6 +44,7 @@ class GrantRequestHandler {
   Result<GrantAnswer> members(const std::string& keyspace) const;
   Result<GrantAnswer> roles(const std::string& user) const;
   Result<GrantAnswer> preview(const std::string& user) const;
+  Result<GrantAnswer> delete_keyspace(const std::string& keyspace);
   Result<GrantAnswer> delete_user(const std::string& user);
   // Returns the keyspaces of a creator that this hub has under these prefixes, or that were shared.
   Result<std::set<std::string>> created_by(const std::string& user,

@@ -130,7 +130,9 @@ class RunningGrants final : public GrantService, public std::enable_shared_from_
                       .answer(request);
     if (request.only_reads()) return result;
     ++(result ? changes_ : refusals_);
-    if (result) apply_at_once(request, asker.user);
+    // A deletion of a user that fails may have shut that user out.
+    if (result || (is_operator && request.kind == GrantRequest::Kind::delete_user))
+      apply_at_once(request, asker.user);
     return result;
   }
 
@@ -231,10 +233,11 @@ class RunningGrants final : public GrantService, public std::enable_shared_from_
     if (deletes) renew_all();
     for (const Event& event : batch.events) {
       const std::string name = event.key.substr(event.key.find('/') + 1);
-      if (event.key.starts_with(by_user) || event.key.starts_with(deleted_users)) renew(name);
+      const bool deletes_user = event.key.starts_with(deleted_users) || event.key.starts_with(held_deletions);
+      if (event.key.starts_with(by_user) || deletes_user) renew(name);
       if (event.key.starts_with(deleted_keyspaces)) follow_deletion(name);
-      if (event.key.starts_with(deleted_users)) copies_.suspect_all();
-      deletes = deletes || event.key.starts_with(deleted_keyspaces) || event.key.starts_with(deleted_users);
+      if (deletes_user) copies_.suspect_all();
+      deletes = deletes || event.key.starts_with(deleted_keyspaces) || deletes_user;
     }
     if (deletes) chores_.ring();
   }

@@ -6,6 +6,7 @@
 
 #include "net/crypto/identity.h"
 #include "service/api/call.h"
+#include "service/restore/restore_report.h"
 #include "store/keyspaces/keyspace_admin.h"
 #include "sync/transaction/erasing.h"
 
@@ -335,6 +336,7 @@ Response post_give_up(Call& call) {
   if (call.has("commits")) {
     const bool is_real = !call.has("dry_run");
     if (is_real) or_refuse(replica.give_up_lost_commits());
+    if (is_real) review_deletions(call.daemon);
     if (is_real && health.has_lost_commits) log_removal(call, "gave up lost commits", {});
     return json_response({{"done", is_real}, {"lost_commits", health.has_lost_commits}});
   }

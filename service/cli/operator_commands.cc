@@ -139,8 +139,9 @@ int run_purge(const CommandLine& line) {
   if (answer.contains("files_deleted") && !line.has("json"))
     fmt::print("Deleted {} without a reference.\n", file_count_text(answer["files_deleted"]));
   if (files_kept > 0 && !line.has("json"))
-    fmt::print("Kept {} without a reference: purge again in an hour, while no backup or sync runs.\n",
-               file_count_text(files_kept));
+    fmt::print(
+        "Kept {} without a reference: purge again in an hour, while no backup, sync or restore runs.\n",
+        file_count_text(files_kept));
   if (answer.contains("hidden_kept")) {
     show(line, answer,
          fmt::format("Purged this store, except for {} edits inside erased documents or elements, where it "

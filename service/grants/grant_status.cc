@@ -3,6 +3,7 @@
 #include <set>
 #include <string>
 
+#include "net/grants/grant_reader.h"
 #include "net/grants/grant_service.h"
 
 namespace syncline::service {
@@ -49,6 +50,17 @@ void diagnose_ignored_roles(Replica& replica, std::vector<Finding>& found) {
   }
 }
 
+void diagnose_held_deletions(const Keyspace& grants, std::vector<Finding>& found) {
+  // On error, the check of the data reports the damage.
+  static_cast<void>(grants.for_each_key(granting::held_deletions, [&](std::string_view key, Type) {
+    found.push_back({LogLevel::warning,
+                     fmt::format("The user '{}' is shut out, but a restore has kept that user's keyspaces",
+                                 key.substr(granting::held_deletions.size())),
+                     "Finish the restore, and then repeat: syncline delete-user USER"});
+    return false;
+  }));
+}
+
 }  // namespace
 
 Json grants_status(const Call& call) {
@@ -91,6 +103,8 @@ void diagnose_grants(const Daemon& daemon, const std::vector<VoterReport>& voter
          fmt::format("Connect it to a majority of the voters of {}.", report.keyspace)});
   for (const VoterReport& each : voters)
     if (each.keyspace() == report.keyspace) diagnose_grant_voters(each, count_known_hubs(daemon), found);
+  if (const auto grants = daemon.replica.find_keyspace(report.keyspace))
+    diagnose_held_deletions(*grants, found);
   if (report.drop_error)
     found.push_back({LogLevel::warning,
                      "This hub still has a deleted keyspace: " + std::string(name(report.drop_error->code)),

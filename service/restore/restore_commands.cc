@@ -36,7 +36,7 @@ std::string undone_grants_text(const Json& grants) {
   const Json& last = grants.at("last_change");
   std::string text = fmt::format(
       "New roles, removals and deletions{} may be undone.\n"
-      "Repeat all of them in their order, before you adopt. A deletion alone may take another user's work.\n"
+      "Repeat all of them before you adopt. Until the restore is finished, delete-user only shuts out.\n"
       "The hubs have logged each as \"a grant has changed\".\n",
       last == 0 ? "" : " after " + utc_text(last));
   if (grants.at("roles").empty()) return text;

@@ -23,7 +23,8 @@ constexpr std::size_t restore_rows_max = 10'000;
 
 using DeviceCopies = std::map<std::pair<std::string, std::string>, Stall>;  // By store and keyspace.
 
-std::mutex noting_devices;  // Guards the note about devices.
+std::mutex noting_devices;       // Guards the note about devices.
+std::mutex reviewing_deletions;  // Keeps an older verdict from reaching the replica last.
 
 DeviceCopies copies_seen_with_more(Daemon& daemon) {
   std::vector<Stall> all = daemon.prober.stalls();
@@ -135,6 +136,20 @@ void check_has_newest(Replica& replica, const std::string& keyspace) {
 
 }  // namespace
 
+void review_deletions(Daemon& daemon) {
+  if (!daemon.options.node.attach.empty()) return;
+  const std::lock_guard lock(reviewing_deletions);
+  const RestoreNote note(daemon.options.folder);
+  std::string reason;
+  if (note.time_of(Restored::data) || note.time_of(Restored::grants)) {
+    reason =
+        "this hub's restore is unfinished: see syncline restored, and end it with syncline restored --done";
+  } else if (daemon.replica.health().has_lost_commits) {
+    reason = "this hub has lost commits: let its peers connect, and run syncline give-up --commits";
+  }
+  KeyspaceAdmin(daemon.replica).hold_deletions(std::move(reason));
+}
+
 void notice_restore(Daemon& daemon) {
   const RestoreNote note(daemon.options.folder);
   if (!daemon.options.node.attach.empty()) {
@@ -148,6 +163,7 @@ void notice_restore(Daemon& daemon) {
     if (may_be_old && !note.time_of(Restored::grants)) note.write(Restored::grants);
   }
   if (!note.time_of(Restored::data) && !note.time_of(Restored::grants)) return;
+  review_deletions(daemon);
   daemon.replica.log(LogLevel::warning, "this hub was restored: run syncline restored");
   // A hub without any of its files doesn't know that it had some. On error, the check of the data says why.
   static_cast<void>(
@@ -172,7 +188,8 @@ void diagnose_restore(const Call& call, std::vector<Finding>& found) {
         {LogLevel::warning,
          "The grants were restored from an older copy, so removed users may have their roles again", advice});
   } else if (note.time_of(Restored::data)) {
-    found.push_back({LogLevel::info, "This hub was restored from a backup", advice});
+    found.push_back(
+        {LogLevel::info, "This hub was restored from a backup, and holds deletions back", advice});
   } else {
     return;
   }
@@ -213,6 +230,7 @@ Response delete_restored(Call& call) {
   for (const Restored subject : {Restored::data, Restored::grants, Restored::emptied, Restored::devices})
     if (!note.remove(subject))
       throw Refusal(Errc::storage, "the note of the restore can't be removed: check the data folder");
+  review_deletions(daemon);
   daemon.prober.forget_unlinked();
   daemon.replica.log(LogLevel::info, "the restore is finished");
   return json_response(Json::object());
@@ -229,6 +247,7 @@ Response post_recover_grants(Call& call) {
   check_has_newest(call.daemon.replica, before.keyspace);
   if (is_real) {
     RestoreNote(call.daemon.options.folder).write(Restored::grants);
+    review_deletions(call.daemon);
     or_refuse(hub->recover(timeout));
   }
   return json_response({{"done", is_real}, {"keyspace", hub->report().keyspace}});

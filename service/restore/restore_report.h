@@ -7,6 +7,8 @@
 
 namespace syncline::service {
 
+// Holds deletions back while a restore is unfinished, or commits are lost. Call it whenever that changes.
+void review_deletions(Daemon& daemon);
 // Notes and logs a restore. Call it once, when the daemon's grants run.
 void notice_restore(Daemon& daemon);
 // During a restore, notes which devices have more, so that a restart forgets none. Call it every few seconds.

@@ -47,8 +47,11 @@ class FileConnector::Open final : public FileSurroundings {
   bool has_waiting_work(std::string_view keyspace) const override {
     return delivery_of(keyspace).state != Delivery::State::synced;
   }
+  // In each case, the hubs may lack the reference to a file, and take that file for garbage.
   bool has_refused_work(std::string_view keyspace) const override {
-    return delivery_of(keyspace).state == Delivery::State::refused;
+    const Delivery delivery = delivery_of(keyspace);
+    return delivery.state == Delivery::State::refused || delivery.obstacle == Obstacle::hub_lost_data ||
+           (delivery.waiting > 0 && !delivery.connected);
   }
 
  private:
@@ -209,6 +212,7 @@ Result<bool> FileConnector::collect(const WriteAccess& access, const std::string
 }
 
 bool FileConnector::may_lack_references(const WriteAccess& access, std::string_view keyspace) const {
+  if (awaits_references_) return true;
   Engine& engine = access.engine();
   // Only a member ever ends its doubts.
   if (MemberWatch members;

@@ -91,6 +91,8 @@ class FileConnector {
   std::uint64_t collected() const { return collected_; }
   void pause_deletion(bool begins) { begins ? ++pauses_ : --pauses_; }
   bool is_deletion_paused() const { return pauses_ > 0; }
+  // Keeps files without a reference while peers may bring lost references back.
+  void await_references(bool awaits) { awaits_references_ = awaits; }
 
   // ---- drops ----
   // Returns the references of the files that wait for a hub.
@@ -123,6 +125,7 @@ class FileConnector {
   std::unique_ptr<FileDriver> driver_;
   std::unique_ptr<Open> open_;
   std::size_t pauses_ = 0;
+  bool awaits_references_ = false;
   std::uint64_t collected_ = 0;
 };
 

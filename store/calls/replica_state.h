@@ -77,6 +77,7 @@ struct ReplicaState final : private CommitListener, public std::enable_shared_fr
   CloseWatch before_close{log};
   std::weak_ptr<GrantAuthority> grant_authority;  // Empty unless this is a hub with grants.
   NamedLinks named_links;
+  std::string deletion_hold;  // See KeyspaceAdmin::hold_deletions().
 
  private:
   std::function<Time()> guard_clock(std::function<Time()> clock);

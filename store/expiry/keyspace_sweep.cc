@@ -142,7 +142,9 @@ Result<void> KeyspaceSweep::walk(const SweepRound& round, const ExpiryRule& rule
 // Reads the marks and deadlines again in the change that erases, because a renewal may have come meanwhile.
 Result<void> KeyspaceSweep::erase(const SweepRound& round, const ExpiryRule& rule,
                                   const std::vector<std::string>& keys) {
-  if (!keys.empty() && std::ranges::count(round.replica.health().unsound, report_.keyspace) > 0)
+  if (keys.empty()) return {};
+  if (auto allowed = KeyspaceAdmin(round.replica).check_may_delete(); !allowed) return allowed;
+  if (std::ranges::count(round.replica.health().unsound, report_.keyspace) > 0)
     return failure(Errc::damaged, "the data doesn't match its digest, so renewals may be missing");
   for (auto key = keys.begin(); key != keys.end();) {
     std::uint64_t erased = 0;

@@ -73,6 +73,12 @@ class SYNCLINE_EXPORT KeyspaceAdmin {
   void for_each_session(absl::FunctionRef<void(const Session&)> visit) const;
   // Like Replica::check_writable(), but first waits for the commit that is running.
   Result<void> await_disk() const;
+  // Holds back the deletions that trust this replica's state: of files without a reference, of expired keys,
+  // and of users' keyspaces. Use it while peers may bring back changes that it has lost. `reason` also names
+  // the way out, and an empty one ends the hold. It isn't stored.
+  void hold_deletions(std::string reason) const;
+  // Fails with `aborted` and that reason during a hold.
+  Result<void> check_may_delete() const;
 
  private:
   detail::ReplicaHandle state_;

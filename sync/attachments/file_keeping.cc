@@ -210,7 +210,8 @@ Result<void> FileExchange::evict(const FileId& file, Time now) {
   const bool is_unused = !entry->is_referenced() && self.shelf(file.keyspace).searched_at;
   const bool is_given_up = entry->is_erased || (is_unused && attaching::is_refusal(entry->obstacle));
   if (entry->is_here() && !is_unused && self.surroundings_.has_refused_work(file.keyspace))
-    return failure(Errc::no_peer, "refused work may need the file: deliver that work, or set it aside");
+    return failure(Errc::no_peer,
+                   "changes that no hub has may need the file: deliver them, or set them aside");
   if ((entry->is_here() && !entry->record.is_safe && !is_given_up) || entry->landings > 0)
     return failure(Errc::no_peer,
                    "the file can't be evicted until two hubs, or the only one, have stored it");

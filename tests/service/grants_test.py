@@ -279,6 +279,12 @@ class OneHub(Case):
         ]
         self.assertEqual(answers, ["viewer", None, "editor"])
 
+    def test_the_golden_held_deletion_still_counts(self) -> None:
+        hub = self.hub_with_golden("grants_3.json")
+        hub.cli("grant", PLANS, "bob", "owner")
+        self.assertEqual([hub.write("ada"), hub.write("bob")], [403, 200])
+        self.assertIn("'ada' is shut out", findings(hub))
+
     def test_the_golden_entries_still_count(self) -> None:
         hub = self.hub_with_golden("grants_1.json")
         self.assertEqual([hub.write("bob"), hub.write("eve", "shop")], [200, 403])

@@ -1,7 +1,9 @@
 """All reports show one result, a restore is one procedure, and the audit finds what they miss."""
 
+import contextlib
 import json
 import shutil
+import sqlite3
 import unittest
 from pathlib import Path
 
@@ -162,6 +164,81 @@ class Grants(Case):
         b.cli("put", PLANS, "k", "1")
         a.start()
         audit([a, b], {PLANS: {"k": 1}}, tolerated="one voter")
+
+
+class LastCopies(Case):
+    def test_a_repeated_deletion_of_a_user_takes_nothing_from_a_later_owner(self) -> None:
+        later, private = "project/ada/later", "project/ada/private"
+        hub = Hub(self, "hub")
+        self.assertEqual([hub.write("ada"), hub.write("ada", private)], [200, 200])
+        hub.cli("backup", "backup.db")
+        hub.write("ada", later)
+        for name in PLANS, later:
+            hub.cli("grant", name, "bob", "owner")
+        bob = hub.device("bob", PLANS, later)
+        for name in PLANS, later:
+            bob.cli("put", name, "k", "1")
+        bob.cli("status", "--wait-equal", "50s")
+        hub.cli("delete-user", "ada", "--really", "ada")
+        hub.restore()
+
+        self.assertRefused(hub.call("ada", "DELETE", "grants/keyspace", keyspace=PLANS), 409, "aborted")
+        refusal = answer_of(hub, "delete-user", "ada", "--really", "ada")
+        self.assertIn("no keyspace was deleted", refusal["detail"])
+        self.assertEqual(hub.write("ada"), 403)
+        hub.kill()
+        hub.start()
+        self.assertTrue(has(hub, PLANS) and has(hub, private))
+        for name in PLANS, later:
+            hub.cli("grant", name, "bob", "owner")
+        repeat = {"repeat: syncline delete-user": attempt("delete-user", "ada", "--really", "ada")}
+        audit([hub, bob], {PLANS: {"k": 1}, later: {"k": 1}}, remedies=repeat)
+        self.assertFalse(has(hub, private))
+
+    def test_a_restored_hub_keeps_files_and_sessions_whose_newer_changes_it_lost(self) -> None:
+        hub = Daemon(self, "hub")
+        hub.keep_ports()
+        hub.update(*({"document": f"session/{user}", "put": {"user": user, "until": 1}} for user in "ab"))
+        hub.cli("backup", "backup.db")
+        renewed = {"user": "a", "until": 9_000_000_000}
+        hub.update({"document": "session/a", "put": renewed})
+        photo = keep(hub, b"a photo")
+        device = Daemon(self, "device", "--attach", hub.address)
+        device.cli("load", "shop", "--timeout", "50s")
+        device.stop()
+        hub.stop()
+        shutil.copy("backup.db", "hub/replica.db")
+        with contextlib.closing(sqlite3.connect("hub/replica.db-files/files.db")) as records, records:
+            records.execute("UPDATE files SET touched_ms = 1")
+
+        Path("rules.json").write_text('{"shop": {"expire": {"session/*": {"at": "/until"}}}}')
+        hub.options = ("--rules", "rules.json")
+        hub.start()
+        self.assertEqual(answer_of(hub, "purge")["files_kept"], 1)
+        eventually(lambda: "but not erased" in findings(hub))
+        device.start()
+        eventually(lambda: hub.value("session/a") == renewed)
+        audit([hub, device], {"shop": {"session/a": renewed}}, {"shop": {photo: b"a photo"}})
+        self.assertIsNone(device.value("session/b"))
+
+    def test_a_device_evicts_no_file_whose_reference_its_hub_may_lack(self) -> None:
+        hub = Hub(self, "hub")
+        hub.write("ada")
+        hub.cli("grant", PLANS, "bob", "editor")
+        hub.cli("backup", "backup.db")
+        photo = keep(hub, b"a photo", keyspace=PLANS)
+        bob = hub.device("bob", PLANS)
+        bob.cli("file", "fetch", PLANS, photo, "photo", "--timeout", "50s")
+        hub.restore()
+        eventually(lambda: cause_in(bob, PLANS) == ("unavailable", "hub_lost_data"))
+        self.assertIn("may need the file", syncline("--data", "bob", "file", "evict", PLANS, photo).stderr)
+        audit([hub, bob], files={PLANS: {photo: b"a photo"}})
+        hub.stop()
+        bob.cli("put", PLANS, "copy", json.dumps(photo))
+        eventually(lambda: cause_in(bob, PLANS) == ("offline", None))
+        self.assertIn("may need the file", syncline("--data", "bob", "file", "evict", PLANS, photo).stderr)
+        hub.start()
+        eventually(lambda: syncline("--data", "bob", "file", "evict", PLANS, photo).returncode == 0)
 
 
 class Reports(Case):
