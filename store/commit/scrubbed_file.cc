@@ -40,8 +40,10 @@ FileHealth ScrubbedFile::health() const {
 void ScrubbedFile::schedule(std::chrono::milliseconds now) {
   if (!may_have_file || !store_ || period_.count() == 0) return;
   const auto slices = static_cast<std::int64_t>(store_->health().pages / slice_pages + 1);
-  due_ =
-      now + std::max(unchecked_.empty() ? period_ / slices : std::min(period_, digest_rest), slice_rest_min);
+  std::chrono::milliseconds rest = unchecked_.empty() ? period_ / slices : std::min(period_, digest_rest);
+  // Otherwise a small store that is opened anew each day would never be checked.
+  if (!due_) rest = std::min<std::chrono::milliseconds>(rest, std::chrono::hours(1));
+  due_ = now + std::max(rest, slice_rest_min);
 }
 
 bool ScrubbedFile::hurry(std::chrono::milliseconds now) {

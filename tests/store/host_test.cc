@@ -44,6 +44,16 @@ TEST(HostRuns, TheFileIsCheckedWithinThePeriod) {
   EXPECT_EQ(replica.health().scrubs, 1U);
 }
 
+TEST(HostRuns, AFileThatIsNeverOpenForAWholePeriodIsCheckedToo) {
+  TestClock clock;
+  const Folder folder;
+  Replica replica = open_replica(clock, 1, {.path = folder / "shop.db", .host_runs = true});
+  must(replica.keyspace("shop").update([](auto& tx) { tx.set("cart").insert("milk"); }));
+  clock.advance(1h);
+  replica.run();
+  EXPECT_EQ(replica.health().scrubs, 1U);
+}
+
 TEST(HostRuns, AReplicaWithItsOwnThreadAsksForNothing) {
   TestClock clock;
   const Folder folder;

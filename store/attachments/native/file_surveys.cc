@@ -46,7 +46,8 @@ Result<void> FileWorkers::load(Millis scrub_period) {
   if (const Result<void> surveyed = survey(false); !surveyed) report(surveyed.error());
   return with([this](FileExchange&, const WriteAccess& access) {
     sweep_at_ = access.now().monotonic + std::chrono::hours(1);
-    if (scrub_period_.count() > 0) survey_at_ = access.now().monotonic + scrub_period_;
+    // A replica may never run for a whole period.
+    if (scrub_period_.count() > 0) survey_at_ = std::min(access.now().monotonic + scrub_period_, sweep_at_);
     if (folder_.has_storage()) survey_at_ = {};
     return Result<void>();
   });

@@ -144,6 +144,16 @@ TEST_F(StoredFiles, TheRegularScrubFindsDamagedAndLostFiles) {
   EXPECT_EQ(replica->files().surveyed_at(), now);
 }
 
+TEST_F(StoredFiles, TheFirstRegularScrubComesAnHourAfterTheStart) {
+  attach("tea");
+  scrub_period = 24h;
+  reopen();
+  std::ofstream(path_of("tea")) << "sea";
+  now += 1h;
+  run();
+  EXPECT_EQ(replica->files().reports().at(0).damaged, 1U);
+}
+
 TEST_F(StoredFiles, AFileIsErasedWithItsLastReferenceAndCanBeEvictedThen) {
   const std::string reference = attach("tea");
   ASSERT_TRUE(shop().update([&](Update& tx) { tx.reg("a").set(reference), tx.reg("b").set(reference); }));
