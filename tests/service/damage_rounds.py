@@ -40,8 +40,9 @@ class DamageRound(Case):
         self.hub.start()
         for first in range(60, 80, 2):
             self.write(self.cards(first, first + 2))
-        for peer in self.peers:
-            peer.cli("status", "--wait-equal", "50s")
+        if has_peer:  # Only the writer knows at once what its peer lacks.
+            for daemon in self.hub, *self.peers:
+                daemon.cli("status", "--wait-equal", "50s")
 
     def cards(self, first: int, end: int) -> dict[str, Any]:
         def card(number: int) -> dict[str, Any]:
