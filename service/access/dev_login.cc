@@ -14,6 +14,20 @@ namespace {
 
 constexpr std::chrono::hours dev_login_lifetime{24};
 
+std::string_view host_of(std::string_view origin) {
+  const std::size_t scheme_end = origin.find("://");
+  if (scheme_end == std::string_view::npos) return {};
+  const std::string_view host = origin.substr(scheme_end + 3);
+  const std::size_t last = host.find_last_not_of("0123456789");
+  return last != std::string_view::npos && host[last] == ':' ? host.substr(0, last) : host;
+}
+
+// App shells serve their pages themselves, as capacitor://localhost or http://tauri.localhost.
+bool is_origin_of_app_shell(std::string_view origin) {
+  const std::string_view host = host_of(origin);
+  return host == "localhost" || host.ends_with(".localhost");
+}
+
 Result<void> check_dev_options(const ServiceOptions& options) {
   const auto wrong = [](const std::string& why) {
     return failure(Errc::invalid_argument, "--dev lets each caller log in as any user, so it " + why);
@@ -28,7 +42,8 @@ Result<void> check_dev_options(const ServiceOptions& options) {
   if (options.behind_proxy) return wrong("stays on loopback: leave out --behind-proxy");
   if (!node.attach.empty()) return wrong("must be a hub: leave out --attach");
   for (const std::string& origin : options.origins)
-    if (!is_local_origin(origin)) return wrong(fmt::format("allows only local pages: leave out {}", origin));
+    if (!is_local_origin(origin) && !is_origin_of_app_shell(origin))
+      return wrong(fmt::format("allows only local pages: leave out {}", origin));
   if (node.security.enabled() || node.security.takes_logins() || !node.security.tokens.empty() ||
       !options.logins.providers.empty() || !options.certificate.empty())
     return wrong("takes no secret, certificate, tokens or JWTs: leave out these, or --dev");
@@ -61,9 +76,7 @@ std::string dev_token_of(const std::string& user) {
 
 bool is_local_origin(std::string_view origin) {
   if (!origin.starts_with("http://") && !origin.starts_with("https://")) return false;
-  std::string_view host = origin.substr(origin.find('/') + 2);
-  if (const std::size_t last = host.find_last_not_of("0123456789"); last != host.npos && host[last] == ':')
-    host = host.substr(0, last);
+  const std::string_view host = host_of(origin);
   return host == "localhost" || host == "127.0.0.1" || host == "[::1]";
 }
 

@@ -107,12 +107,14 @@ void Gate::check_origin(const Request& request) const {
   if (origin.empty() || origin == (needs_tokens() ? "https://" : "http://") + host || lists_origin(origin))
     return;
   if (is_plain_ && origin == "http://" + host) return;
-  throw Refusal(Errc::denied, fmt::format("pages of {} may not call this daemon: {}", origin,
-                                          is_dev_ ? "--dev allows only localhost" : "see --allow-origin"));
+  throw Refusal(Errc::denied,
+                fmt::format("pages of {} may not call this daemon: {}", origin,
+                            is_dev_ ? "--dev allows only localhost, and app shells in --allow-origin"
+                                    : "see --allow-origin"));
 }
 
 bool Gate::lists_origin(std::string_view origin) const {
-  if (is_dev_) return is_local_origin(origin);
+  if (is_dev_ && is_local_origin(origin)) return true;
   return std::find(origins_.begin(), origins_.end(), origin) != origins_.end();
 }
 

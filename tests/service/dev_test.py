@@ -52,6 +52,15 @@ class Dev(Case):
             self.assertEqual((answer.status, answer.headers["Access-Control-Allow-Origin"]), (403, None))
         self.assertEqual(Page(hub, foreign[1]).log_in(token_of(hub, "ada")), 4403)
 
+    def test_listed_app_shells_may_call(self) -> None:
+        shells = ["capacitor://localhost", "http://tauri.localhost"]
+        hub = Daemon(self, "hub", "--dev", "--allow-origin", ",".join(shells))
+        statuses = {
+            origin: hub.ask("GET", "/v1/dev/token", headers={"Origin": origin}, user="ada").status
+            for origin in [*shells, "http://localhost:5173", "tauri://localhost"]
+        }
+        self.assertEqual(list(statuses.values()), [200, 200, 200, 403], statuses)
+
     def test_options_that_reach_beyond_this_machine_are_refused(self) -> None:
         Path("hub.toml").write_text("dev = true")
         self.assertEqual(syncline("config", "check", "hub.toml").returncode, 0)
@@ -63,6 +72,7 @@ class Dev(Case):
             "--attach wss://hub.example",
             "--behind-proxy",
             "--allow-origin https://app.example",
+            "--allow-origin capacitor://localhost.example",
             "--secret secret",
             "--jwt-keys keys --jwt-issuer a --jwt-audience b",
         ]:
