@@ -26,7 +26,7 @@ struct SqliteStoreOptions {
   std::size_t page_cache_bytes = std::size_t{80} << 20;  // SQLite's cache of pages.
   std::size_t leaf_cache_bytes = std::size_t{96} << 20;  // The cache of leaves above it; see LeafCache.
   bool relaxed = false;                                  // Commits don't wait for the disk.
-  int checkpoint_pages = 4'096;  // The write-ahead log is merged into the file when it has this many pages.
+  int checkpoint_pages = 4'096;  // The write-ahead log is merged into the file at this size, or earlier.
   std::string vfs;               // The SQLite VFS to use; empty for the system's.
   // Without side files, the store never writes under its old ids again; see Continuation.
   bool side_files = true;

@@ -421,10 +421,12 @@ void SqliteStore::note_drop(const KeyspaceRecord& part) {
 
 // While the log's file grows, each commit also waits for the file system's journal. After a merge, commits
 // overwrite the file instead. Votes change the same few pages again and again, so an early merge costs
-// little.
+// little. So does that of a small database, whose log would otherwise be most of its files.
 bool SqliteStore::is_merge_due() const {
-  const int pages = database_->log_pages();
-  return pages > 0 && pages >= database_->options().checkpoint_pages / (has_voted_ ? 8 : 1);
+  const std::int64_t pages = database_->log_pages();
+  const std::int64_t most = database_->options().checkpoint_pages;
+  const std::int64_t size = database_->files().database_bytes() / std::int64_t{file_page_bytes};
+  return pages > 0 && pages >= (has_voted_ ? most / 8 : std::clamp(4 * size, most / 4, most));
 }
 
 void SqliteStore::merge_log_if_due() {

@@ -49,6 +49,18 @@ TEST_F(LongLifeTest, TheWriteAheadLogIsFoldedInWhileTheStoreIsOpen) {
   EXPECT_LT(std::filesystem::file_size(path + "-wal"), 1'000'000U);
 }
 
+TEST_F(LongLifeTest, ASmallStoreHasAShortWriteAheadLog) {
+  TestClock clock;
+  Replica replica = open_replica(clock, 1, {.path = path, .durability = Durability::relaxed});
+  Keyspace shop = replica.keyspace("shop");
+  for (int i = 0; i < 2'000; ++i) {
+    must(shop.update([i](Update& tx) { tx.reg("r").set(i); }));
+    must(shop.flush());
+  }
+  EXPECT_THAT(std::filesystem::file_size(path + "-wal"),
+              ::testing::AllOf(::testing::Gt(4'000'000U), ::testing::Lt(5'000'000U)));
+}
+
 TEST_F(LongLifeTest, TheWholeFileIsCheckedAgainAndAgain) {
   const auto store = open({});
   commit_tokens(*store, 1'000);
