@@ -65,8 +65,8 @@ struct Daemon {
   Journals journals;
   Census census;
   FirstSync first_sync;
-  Marks marks;
-  Marks marks_of_users;  // Apart, so that users can't displace the marks of operators.
+  Marks marks{Marks::Asks::all_peers};
+  Marks marks_of_users{Marks::Asks::hubs};  // Apart, so that users can't displace the marks of operators.
   Trends trends;
   RecentNotices notices;
   LentLeases leases;

@@ -102,8 +102,10 @@ Json status_at(Client& client, const CommandLine& line, std::string& mark) {
   return client.ask({Client::Method::get, "/v1/status", with_options({}, line, {"prefix"})});
 }
 
-// Says what a successful wait leaves open, such as refused work.
-std::string mark_text(const Json& status) {
+// Says what a wait leaves open, such as refused work.
+std::string mark_text(const Json& status, bool has_succeeded) {
+  if (!has_succeeded)
+    return status.at("equal") ? "That is from the last comparison: a peer hasn't answered in time.\n" : "";
   std::string text;
   if (!status.at("equal"))
     text = "All that existed when this command began has arrived, unless a hub refuses it.\n";
@@ -122,18 +124,20 @@ int run_status(const CommandLine& line) {
   std::random_device random;
   std::string mark = line.has("wait-equal") ? fmt::format("{:08x}{:08x}", random(), random()) : "";
   bool is_reached = false;
-  auto until =
-      std::chrono::steady_clock::now() + parse_duration("--wait-equal", line.option("wait-equal", "0s"));
+  const auto patience = parse_duration("--wait-equal", line.option("wait-equal", "0s"));
+  auto until = std::chrono::steady_clock::now() + patience;
   for (milliseconds pause{10};; pause = std::min(2 * pause, milliseconds(250))) {
     const Json status = status_at(client, line, mark);
     const auto now = std::chrono::steady_clock::now();
-    const bool is_equal = status.at("equal");
     is_reached = is_reached || status.value("mark_reached", false);
+    // Until the mark, `equal` may be older than a write that a peer has taken.
+    const bool is_equal = status.at("equal") && (is_reached || mark.empty() || patience.count() == 0);
     if (is_reached) until = std::min(until, now + last_tick);
     if (is_equal || now >= until) {
-      const std::string remark = line.has("wait-equal") && (is_reached || is_equal) ? mark_text(status) : "";
+      const bool has_succeeded = is_equal || is_reached;
+      const std::string remark = line.has("wait-equal") ? mark_text(status, has_succeeded) : "";
       show(line, status, line.has("json") ? "" : status_text(line, status) + remark);
-      return is_equal || is_reached ? done : answer_is_no;
+      return has_succeeded ? done : answer_is_no;
     }
     std::this_thread::sleep_for(pause);
   }

@@ -45,6 +45,16 @@ std::vector<std::string> keyspaces_to_mark(const Replica& replica) {
 
 }  // namespace
 
+LinkProbe::LinkProbe(const Replica& replica, const PeerRow& peer, std::uint64_t number)
+    : number_(number), since_(replica.now().monotonic), frames_(peer.link->metrics().frames_in) {}
+
+bool LinkProbe::is_answered(const Replica& replica, const PeerRow& peer) const {
+  constexpr std::chrono::seconds time_to_compare{1};
+  if (peer.link->probe(number_) >= number_) return true;
+  return replica.now().monotonic >= since_ + time_to_compare &&
+         peer.link->metrics().frames_in >= frames_ + frames_of_a_live_hub;
+}
+
 LinkMark::LinkMark(Replica& replica, const PeerRow& peer, const std::vector<std::string>& keyspaces,
                    bool is_device)
     : is_own_hub_(is_device && !leads_to_device(peer)),
@@ -126,6 +136,11 @@ Marks::Mark& Marks::find(const std::string& id) {
   return marks_.back().second;
 }
 
+bool Marks::has_heard(Mark& mark, std::uint64_t number, const PeerRow& peer, const Replica& replica) const {
+  if (mark.links.contains(number) || (asks_ == Asks::hubs && leads_to_device(peer))) return true;
+  return mark.probes.try_emplace(number, replica, peer, mark.probe).first->second.is_answered(replica, peer);
+}
+
 bool Marks::is_reached(const std::string& id, Replica& replica, const Node& node, const Shows& shows) {
   Board::Rows links = Entrance::of(node).board->links();
   std::erase_if(links,
@@ -134,6 +149,7 @@ bool Marks::is_reached(const std::string& id, Replica& replica, const Node& node
   Mark& mark = find(id);
   // Devices come and go all the time, so only those count that were there at first.
   if (!mark.stores) {
+    mark.probe = Entrance::of(node).board->begin_probe();
     mark.stores.emplace();
     for (const auto& [_, peer] : links) mark.stores->insert(peer->state.store);
   }
@@ -141,9 +157,12 @@ bool Marks::is_reached(const std::string& id, Replica& replica, const Node& node
     return leads_to_device(*each.second) && !mark.stores->contains(each.second->state.store);
   });
   std::erase_if(mark.links, [&](const auto& each) { return !links.contains(each.first); });
-  // A peer's first list opens its keyspaces here, so their names are read only after it.
-  bool is_reached =
-      std::erase_if(links, [](const auto& each) { return each.second->link->lists_revision() == 0; }) == 0;
+  std::erase_if(mark.probes, [&](const auto& each) { return !links.contains(each.first); });
+  // A peer's lists open its keyspaces here, so their names are read only after its answer.
+  const auto is_unknown = [&](const auto& each) {
+    return each.second->link->lists_revision() == 0 || !has_heard(mark, each.first, *each.second, replica);
+  };
+  bool is_reached = std::erase_if(links, is_unknown) == 0;
   std::vector<std::string> names = keyspaces_to_mark(replica);
   std::erase_if(names, std::not_fn(shows));
 

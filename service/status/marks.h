@@ -19,6 +19,21 @@
 
 namespace syncline::service {
 
+// Asks a peer for its present state. The last comparison may be older than a write that the peer has taken.
+class LinkProbe {
+ public:
+  LinkProbe(const Replica& replica, const PeerRow& peer, std::uint64_t number);
+
+  // Returns whether the peer was found equal since, or has gone on talking for long enough to say what
+  // differs.
+  bool is_answered(const Replica& replica, const PeerRow& peer) const;
+
+ private:
+  std::uint64_t number_;
+  std::chrono::milliseconds since_;
+  std::uint64_t frames_;  // How many the peer had sent at `since_`.
+};
+
 // The mark of one link.
 class LinkMark {
  public:
@@ -61,18 +76,28 @@ class Marks {
   // A further mark displaces the one that was asked about longest ago. That one then begins again.
   static constexpr std::size_t count_max = 32;
 
+  // Says which peers must answer after a mark was set. A user's marks must not wake the devices of others.
+  enum class Asks { all_peers, hubs };
+
+  explicit Marks(Asks asks) : asks_(asks) {}
+
   // Returns whether all connected peers have reached the mark in the keyspaces that `shows` accepts. The
   // first call with an id sets the mark.
   bool is_reached(const std::string& id, Replica& replica, const Node& node, const Shows& shows);
 
  private:
   struct Mark {
+    std::uint64_t probe = 0;
+    std::map<std::uint64_t, LinkProbe> probes;    // By the numbers of their links.
     std::optional<std::set<std::string>> stores;  // Of the peers at the first call.
     std::map<std::uint64_t, LinkMark> links;      // By their numbers.
   };
 
   Mark& find(const std::string& id);
+  // Returns whether this replica knows what the peer had when the mark was set.
+  bool has_heard(Mark& mark, std::uint64_t number, const PeerRow& peer, const Replica& replica) const;
 
+  const Asks asks_;
   std::mutex mutex_;
   std::deque<std::pair<std::string, Mark>> marks_;  // The one that was asked about last is at the end.
 };

@@ -1,5 +1,6 @@
 """What a hub lets its peers do, and how operators see them."""
 
+import os
 import re
 import shutil
 import signal
@@ -87,6 +88,16 @@ class Devices(SecuredCase):
         self.ada.process.send_signal(signal.SIGCONT)
         self.office.cli("status", "--wait-equal", "50s")
         self.assertIn("second", stored(self.ada))
+
+    def test_a_wait_needs_an_answer_that_came_after_its_start(self) -> None:
+        self.office.cli("status", "--wait-equal", "50s")
+        eventually(lambda: syncline("--data", self.office.folder, "status").returncode == 0)
+        self.ada.process.send_signal(signal.SIGSTOP)
+        self.addCleanup(self.ada.process.send_signal, signal.SIGCONT)
+        os.waitpid(self.ada.process.pid, os.WUNTRACED)
+        self.assertIn("hasn't answered", self.office.cli("status", "--wait-equal", "300ms", status=1))
+        self.ada.process.send_signal(signal.SIGCONT)
+        self.office.cli("status", "--wait-equal", "50s")
 
 
 class LimitedHubs(SecuredCase):
