@@ -61,6 +61,9 @@ Result<void> PaceExchange::handle(std::string_view body, Time now) {
   handle_other(false);
   if (*kind == static_cast<std::uint64_t>(Kind::probe)) {
     owed_answer_ = *number;
+    // The statuses go out before the answer. Without them, the peer could take a stale keyspace for equal.
+    shared_.look_for_changes();
+    if (shared_.is_ticking() && hash != shared_.hash()) shared_.compare(hash, now);
   } else if (*kind == static_cast<std::uint64_t>(Kind::answer)) {
     if (*number > probes_.wanted) return failure(Errc::malformed, "an answer without a question");
     const bool is_first = *number > probes_.answered;

@@ -164,6 +164,31 @@ TEST(QuietLink, NoShortScheduleLeavesALinkBehind) {
   }
 }
 
+// The low bits of a schedule say which end sends in each turn. The high ones say when the hub writes.
+TEST(QuietLink, NoShortScheduleConfirmsAProbeBeforeTheHubsDataHasCome) {
+  constexpr unsigned turns = 5;
+  for (unsigned schedule = 0; schedule < 4U << turns && !HasFailure(); ++schedule) {
+    const Folder folder;
+    Fleet fleet(
+        {.path = folder / "hub.db", .durability = Durability::relaxed, .commit_window = 1s, .hold = {""}});
+    Replica& device = fleet.add("old", {.hold = {"new"}});
+    Fleet::Line& line = fleet.connect(device);
+    fleet.run(2s);
+    fleet.hub().keyspace("new");
+    for (unsigned turn = 0; turn < turns; ++turn) {
+      if (turn == schedule >> turns) set(fleet.hub(), "new", "k");
+      fleet.serve(line, (schedule >> turn & 1) != 0 ? line.hub : line.device);
+    }
+    must(fleet.hub().keyspace("new").flush());
+    set(device, "old", "k");
+    line.device.link->probe(1);
+    const auto is_confirmed = [&] { return line.device.link->probe(1) == 1 && line.device.link->in_sync(); };
+    for (int round = 0; round < 100 && !is_confirmed(); ++round)
+      if (!fleet.serve(line, line.device) && !fleet.serve(line, line.hub)) fleet.pass(50ms);
+    EXPECT_TRUE(is_confirmed() && is_equal(device, fleet.hub(), "new")) << schedule;
+  }
+}
+
 // Devices that list all, choose by a filter, or choose by opening, under random work.
 class RandomFleet {
  public:
