@@ -5,6 +5,7 @@
 // Internal to store/.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -40,6 +41,10 @@ class ProvenState {
   }
   // Returns whether the last run has confirmed a commit that the store lacks. Call it after load().
   bool is_set_back() { return knows_start_ && proof_->proves_other_than(heads_.value()); }
+  // Returns when it has confirmed that commit, by the clock of the files. Call it only if is_set_back().
+  std::chrono::milliseconds confirmed_at() const {
+    return std::chrono::floor<std::chrono::milliseconds>(proof_->confirmed_at());
+  }
   // Like the result of load(), but an image of the whole disk may pass, too.
   bool is_proven_by_files() const { return is_proven_by_files_; }
   // Returns whether the witness shows that the store has all its votes. Call it after load().

@@ -149,7 +149,12 @@ Result<void> SqliteDatabase::begin_reading() {
 }
 
 Result<void> SqliteDatabase::end_reading() {
-  return sqlite3_get_autocommit(connection_.get()) != 0 ? Result<void>() : commit();
+  if (sqlite3_get_autocommit(connection_.get()) != 0) return {};
+  const bool has_written = is_writing();
+  auto done = commit();
+  if (done || has_written) return done;
+  // SQLite refuses to commit a transaction in which a read has met damage. That read has failed already.
+  return sqlite3_get_autocommit(connection_.get()) != 0 ? Result<void>() : connection_.execute("ROLLBACK");
 }
 
 Result<void> SqliteDatabase::begin_writing() {

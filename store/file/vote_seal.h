@@ -56,6 +56,7 @@ class VoteSealer {
  public:
   // Without this call, the store has no seal that holds, and gets none.
   void use(std::optional<SealedFiles> found, std::optional<std::uint64_t> start);
+  const std::optional<SealedFiles>& found() const { return found_; }
   // Reads the seal of the last run. Returns whether it holds.
   Result<bool> load(SqliteDatabase& database);
   // Writes no seal in this run, because the store has ids that it couldn't forget.

@@ -3,6 +3,7 @@
 import json
 import unittest
 from pathlib import Path
+from unittest import mock
 
 from damage_rounds import LOST_COMMITS, DamageRound, overwrite
 from harness import eventually, syncline
@@ -20,6 +21,28 @@ class OnlyHub(DamageRound):
         overwrite(LOG, 32 + 20 * 4120, bytes(512))
         self.hub.start()
         self.assertIn(LOST_COMMITS, " ".join(self.end_with_audit()))
+
+    def test_an_emptied_log_is_reported(self) -> None:
+        self.hub.kill()
+        LOG.write_bytes(b"")
+        self.hub.start()
+        self.assertIn(LOST_COMMITS, " ".join(self.end_with_audit()))
+
+    def test_a_deleted_log_is_reported(self) -> None:
+        self.hub.kill()
+        LOG.unlink()
+        self.hub.start()
+        self.assertIn(LOST_COMMITS, " ".join(self.end_with_audit()))
+
+    def test_a_lost_page_that_a_read_finds_first_stops_no_write(self) -> None:
+        self.hub.cli("purge")
+        self.hub.stop()
+        overwrite(STORE, STORE.read_bytes().index(b"title 5.") // 4096 * 4096, bytes(4096))
+        with mock.patch.object(self.hub, "options", ()):  # Without tables, the search for files reads first.
+            self.hub.start()
+        self.hub.cli("scrub", status=1)
+        self.hub.update({"counter": "n", "add": 1}, keyspace="other")
+        self.assertEqual(self.hub.value("card/70"), self.written["card/70"])
 
     def test_a_page_whose_last_write_was_lost_is_reported(self) -> None:
         self.hub.cli("purge")

@@ -26,10 +26,15 @@ Result<void> SqliteStore::load_damage() {
   });
 }
 
-// The log alone can't tell a damaged last commit from a torn one. Without a log, the file may be a backup.
+// The log alone can't tell a damaged last commit from a torn one. Without a log, the file may be a backup,
+// but then it was put there after the last commit.
 bool SqliteStore::finds_lost_commits() {
   const LogGuard::Found log = database_->files().log().found();
-  return log == LogGuard::Found::with_loss || (log != LogGuard::Found::empty && proven_.is_set_back());
+  if (log == LogGuard::Found::with_loss) return true;
+  if (!proven_.is_set_back()) return false;
+  const std::optional<SealedFiles>& found = seal_.found();
+  return log != LogGuard::Found::empty ||
+         (found && !is_from_backup_ && (found->has_log || found->changed < proven_.confirmed_at()));
 }
 
 // The seal goes in the same commit, so that no later run can keep the votes.
