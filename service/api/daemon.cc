@@ -191,6 +191,7 @@ void Daemon::stop() {
   leases.abandon();
   bridges.stop();
   if (node) node->stop();
+  note_use_of_files(replica, options);
 }
 
 }  // namespace syncline::service

@@ -2,6 +2,7 @@
 #include <absl/strings/match.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdio>
 
 #include "service/attachments/file_words.h"
@@ -59,8 +60,21 @@ int run_join(const CommandLine& line) {
 }
 
 int run_forget(const CommandLine& line) {
-  return show(line, Client(line).ask(
-                        {Client::Method::remove, "/v1/join", {{"address", with_port(line.argument(0))}}}));
+  Client client(line);
+  const std::string address = with_port(line.argument(0));
+  const Json peers = client.ask({Client::Method::get, "/v1/status"}).value("peers", Json::array());
+  const Json answer = client.ask({Client::Method::remove, "/v1/join", {{"address", address}}});
+  const auto peer =
+      std::ranges::find_if(peers, [&](const Json& each) { return each.at("address") == address; });
+  if (peer == peers.end()) {
+    tell(fmt::format("note: syncline status lists no peer at {}, so check the address", printable(address)));
+  } else if (peer->at("state") != "away") {
+    tell(
+        fmt::format("note: {} is still connected. Stop it now, because its loss is no longer reported. If it "
+                    "stays connected, the hubs remember it again",
+                    printable(address)));
+  }
+  return show(line, answer);
 }
 
 int run_members(const CommandLine& line) {

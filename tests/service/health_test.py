@@ -298,6 +298,21 @@ class Reports(Case):
             hub.start()
             self.assertTrue(audit([hub], {"shop": {"k": 1}}, lost="missing or empty"))
 
+    def test_forget_says_that_its_address_is_connected_or_unknown(self) -> None:
+        a, b = self.pair()
+        self.assertIn("lists no peer at 127.0.0.1:1,", syncline("--data", "a", "forget", "127.0.0.1:1").stderr)
+        self.assertIn("still connected", syncline("--data", a.folder, "forget", b.address).stderr)
+
+    def test_files_that_are_lost_right_after_the_first_one_are_reported(self) -> None:
+        hub = Daemon(self, "hub")
+        reference = hub.ask("POST", "/v1/files", b"photo", keyspace="shop").body["file"]
+        hub.update({"document": "card", "put": {"photo": reference}})
+        hub.stop()
+        shutil.rmtree("hub/replica.db-files")
+        hub.start()
+        eventually(lambda: syncline("--data", "hub", "doctor").returncode == 1)
+        self.assertIn("file", doctor(hub))
+
     def test_the_golden_note_about_devices_is_read(self) -> None:
         Path("hub").mkdir()
         Path("hub/restored").touch()
