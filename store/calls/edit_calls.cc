@@ -8,10 +8,28 @@
 #include "store/edits/edit_reading.h"
 #include "store/edits/judge_access.h"
 #include "store/reading/leaf_group.h"
+#include "sync/delivery/delivery_tracker.h"
 #include "sync/parts/judged_keyspaces.h"
 
 namespace syncline {
 namespace {
+
+#ifndef SYNCLINE_WITHOUT_FILES
+// Waiting work moves to each new name, so one user's work would be published as another's.
+Result<void> note_user(Engine& engine, std::string_view name) {
+  constexpr std::string_view user_fact = "user";
+  const std::string_view former = engine.told().find(user_fact);
+  const bool is_user = name.starts_with("user:");
+  if (is_user && !former.empty() && former != name && engine.delivery_desk().has_waiting())
+    return failure(
+        Errc::denied,
+        fmt::format("this store has changes of {} that no hub has, so it can't write as {}: give each "
+                    "user a store, or first deliver or drop these changes",
+                    former, name));
+  engine.told().set(user_fact, is_user ? name : std::string_view());
+  return {};
+}
+#endif
 
 tl::unexpected<Error> not_judged(std::string_view keyspace) {
   return failure(
@@ -105,6 +123,10 @@ Result<void> Replica::name_writer(std::string_view name) {
   CallTurn turn(state_);
   const auto access = turn.access();
   if (!access) return turn.fail(access.error());
+#ifndef SYNCLINE_WITHOUT_FILES
+  if (turn->file.store() != nullptr)
+    if (auto noted = note_user(access->engine(), name); !noted) return turn.fail(noted.error());
+#endif
   access->engine().edit_desk().name_writer(name);
   turn->evictions.save(*access);  // The next commit stores the name.
   return turn.finish(Result<void>());
