@@ -100,7 +100,10 @@ bool FileExchange::handle_message(FileLinkId link, const FileMessage& message, T
     channel->questions.note_answered(message.file);
     self.to_wake_.insert(link);
     if (message.kind != Kind::lacking) channel->offers.note_answered(message.file);
-    if (message.kind != Kind::stored && right != FileRight::none) self.handle_denial(*channel, message);
+    // A peer that has dropped the keyspace has no rights, but its file must not hold up the others.
+    const Impl::Entry* const entry = self.find(message.file);
+    const bool counts = right != FileRight::none || (entry != nullptr && entry->pulled_from == link);
+    if (message.kind != Kind::stored && counts) self.handle_denial(*channel, message);
     if (message.kind == Kind::stored && right == FileRight::write) self.handle_stored(*channel, message);
   } else if (right == FileRight::none) {
     channel->refuse(message.file, FileObstacle::no_hub);

@@ -45,6 +45,7 @@ class SetAside(_SetAsideFields):
     restorable: bool = False  # Replica.restore() can repeat the changes.
     uncertain: bool = False  # Some changes may still take effect by themselves.
     arrived: bool = False  # The changes that had left the device have taken effect.
+    files: tuple[str, ...] = ()  # The references of the files that no hub had; see Replica.set_aside_file().
 
 
 class RefusedWork(NamedTuple):
@@ -70,6 +71,7 @@ def delivery_of(parsed: dict[str, Any]) -> Delivery:
 def set_aside_of(parsed: dict[str, Any]) -> SetAside:
     item = SetAside(*_fields(parsed, SetAside._fields))._replace(time=parsed["time"] / 1000)
     item.restorable, item.uncertain, item.arrived = _fields(parsed, ("restorable", "uncertain", "arrived"))
+    item.files = tuple(parsed.get("files", ()))
     return item
 
 

@@ -2,6 +2,7 @@
 
 import asyncio
 import io
+import os
 import threading
 import zipfile
 from pathlib import Path
@@ -42,7 +43,19 @@ class Files(Case):
         node.stop()
         self.shop["note"] = reference
         self.db.drop_keyspace("shop")
-        self.assertEqual(self.db.set_aside_file(self.db.set_aside()[0], reference), b"tea")
+        [item] = self.db.set_aside()
+        self.assertEqual((item.files, self.db.set_aside_file(item, reference)), ((reference,), b"tea"))
+
+    def test_the_uploads_of_dropped_keyspaces_hold_up_no_other(self):
+        device = self.open("device.db")
+        days = [device.keyspace(f"day/{number}") for number in range(5)]
+        for day in days:
+            day["photo"] = day.attach(os.urandom(3_000_000))
+        device.start_node(attach=self.daemon().split()[-1]).wait_synced(PATIENCE)
+        for day in days[:-1]:
+            device.drop_keyspace(day.name)
+        days[-1].uploaded(PATIENCE)
+        self.assertEqual(days[-1].file(days[-1]["photo"]).status.state, "here")
 
     def test_mistakes_leave_no_file(self):
         for wrong in "photo.png", io.StringIO("tea"), io.StringIO(), None:
