@@ -15,7 +15,8 @@ import type { Backend, Workspace } from './workspace.js';
 export interface LogoutOptions {
   /**
    * Is called if logging out would discard work. Return true to go on. If work was set aside, `setAside` counts
-   * those items. If no hub has some files, `files` counts those. `unsynced` includes both.
+   * those items. If no hub has some files, `files` counts those. `unsynced` includes both, and one for each
+   * keyspace in which the hub has lost only changes of others.
    */
   confirm?:
     | ((work: { unsynced: number; setAside?: number; files?: number }) => boolean | Promise<boolean>)
@@ -180,7 +181,7 @@ export class Database {
   /**
    * Resolves when a hub has this tab's changes, and all that were saved on this device before. Waits for as
    * long as the device is offline. Rejects like saved(), with `denied` while the hub refuses some of these changes,
-   * and with `no_peer` without a hub. Doesn't wait for work that was set aside.
+   * and with `no_peer` without a hub. Also rejects with `denied` if such changes are set aside during the wait.
    */
   async synced(): Promise<void> {
     await this.saved();
@@ -214,9 +215,14 @@ export class Database {
     const waiting = await this.#backend.countUnsynced();
     const setAside = this.setAside.list().length;
     const files = this.status.unsentFiles;
-    const unsynced = waiting + setAside + files;
-    const advice =
-      setAside > 0 ? 'dismiss what was set aside' : `wait for synced()${files > 0 ? ' and uploaded()' : ''}`;
+    // This device may have the last copy of what others wrote.
+    const lost = this.status.deliveries.filter(
+      (each) => each.cause === 'hub_lost_data' && !each.waiting,
+    ).length;
+    const unsynced = waiting + setAside + files + lost;
+    let advice = `wait for synced()${files > 0 ? ' and uploaded()' : ''}`;
+    if (lost > 0) advice = "ask the hub's operator to adopt this device";
+    if (setAside > 0) advice = 'dismiss what was set aside';
     if (unsynced > 0) {
       if (!confirm)
         throw new SynclineError(

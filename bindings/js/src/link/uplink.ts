@@ -37,7 +37,10 @@ function refusal({ keyspace, reason, remedy }: Delivery): Problem {
 
 function setAsideIn(keyspace: string): Problem {
   const what = `waiting changes of the keyspace "${keyspace}" were given up`;
-  return { code: 'denied', message: `${what}: \`setAside\` has them, and the reason` };
+  return {
+    code: 'denied',
+    message: `${what}: \`setAside\` has them, and says why and whether they may have arrived`,
+  };
 }
 
 export class Uplink {
@@ -106,7 +109,7 @@ export class Uplink {
   /** Adds the answers to the waits that have ended. */
   collectAnswers(outbox: Outbox, report: Report): void {
     for (const wait of this.#waits) {
-      let problem = wait.dot ? undefined : this.#newlyForbidden(wait);
+      let problem = wait.dot ? undefined : this.#newlySetAside(wait);
       for (const [keyspace, version] of wait.versions) {
         const work = report.work.find((each) => each.keyspace === keyspace);
         const fate = wait.dot && this.#keeper.fateOf(keyspace, wait.dot);
@@ -121,14 +124,14 @@ export class Uplink {
     }
   }
 
-  // Nothing may wait after a move, although the hub lacks what the move has set aside.
-  #newlyForbidden(wait: Wait): Problem | undefined {
+  // Work that was set aside no longer waits, although the hub lacks it.
+  #newlySetAside(wait: Wait): Problem | undefined {
     const [before, now] = [wait.setAside, this.#keeper.setAside()];
     if (before === now) return undefined;
     wait.setAside = now;
     const known = (JSON.parse(before) as SetAsideItem[]).at(-1)?.id ?? 0;
     const item = (JSON.parse(now) as SetAsideItem[]).find(
-      ({ id, cause, keyspace }) => id > known && cause === 'forbidden' && wait.versions.has(keyspace),
+      ({ id, arrived, keyspace }) => id > known && !arrived && wait.versions.has(keyspace),
     );
     return item && setAsideIn(item.keyspace);
   }

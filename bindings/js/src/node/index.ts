@@ -18,6 +18,9 @@ import { loadJournalFile } from './file-format.js';
 
 export * from '../link/public.js';
 
+// A dead link never answers its closing, and would keep the process running for half a minute.
+const SOCKET_OPTIONS: WebSocket.ClientOptions & { closeTimeout: number } = { closeTimeout: 1_000 };
+
 let compiled: WebAssembly.Module | undefined;
 
 async function loadModule(url: string | URL | undefined): Promise<WebAssembly.Module> {
@@ -39,7 +42,7 @@ export async function open(name: string, options: OpenOptions = {}): Promise<Dat
   const access = {
     identity,
     fetchToken: tokenFetcher(options),
-    dial: (url: string, protocol: string) => new WebSocket(url, protocol) as Socket,
+    dial: (url: string, protocol: string) => new WebSocket(url, protocol, SOCKET_OPTIONS) as Socket,
   };
   const core = await instantiate(await loadModule(options.wasmUrl));
   const journal = options.storage === 'memory' ? undefined : await FileJournal.open(folder);

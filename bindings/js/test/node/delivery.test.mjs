@@ -4,6 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
 
 import { open } from '../../dist/node/index.js';
 import { scratchFolder } from '../browser/harness/programs.mjs';
@@ -150,3 +151,27 @@ test('work that a hub has lost and cannot take again is unsynced', async (t) => 
   await Promise.all([db, change].map((each) => assert.rejects(each.synced(), /adopt/)));
   await assert.rejects(db.logout(), { code: 'unsynced' });
 });
+
+test('a reader keeps the last copy of what a hub has lost, unless its user confirms', async (t) => {
+  const [other, written] = await connect(t, 'bob', 'last');
+  await written.counter('n').add(1).synced();
+  await other.close();
+  const [db, shop] = await connect(t, 'ada', 'last');
+  await shop.loaded();
+  await site.hub.wipe();
+  await until(() => brief(shop), ['unavailable', 0, 'hub_lost_data']);
+  await assert.rejects(db.logout(), { code: 'unsynced', message: /adopt/ });
+  assert.equal(await db.logout({ confirm: ({ unsynced }) => unsynced === 1 }), true);
+});
+
+for (const end of ['startOver', 'drop'])
+  test(`db.synced() rejects if ${end}() sets its changes aside`, async (t) => {
+    const [db, shop] = await connect(t, 'ada', `waited-${end}`, { online: false });
+    await shop.counter('n').add(1).saved();
+    const waited = assert.rejects(db.synced(), { code: 'denied', message: /setAside/ });
+    await setImmediate();
+    await db[end](shop.name);
+    db.setOnline(true);
+    await waited;
+    await db.synced();
+  });
