@@ -36,9 +36,10 @@ Result<void> check_item(const SetAside& item, RestoreOptions options) {
         Errc::unsupported,
         fmt::format("item {} has only values: compare them with the present data, and dismiss it", item.id));
   if (item.uncertain && !options.even_if_uncertain)
-    return failure(Errc::aborted, fmt::format("changes of item {} may still arrive, and would count twice: "
-                                              "wait, or restore it even if uncertain",
-                                              item.id));
+    return failure(Errc::aborted,
+                   fmt::format("changes of item {} may still arrive, and would count twice: "
+                               "wait until each hub has synced, and then restore it even if uncertain",
+                               item.id));
   return {};
 }
 
