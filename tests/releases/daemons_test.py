@@ -100,6 +100,27 @@ class RealDaemons(Case):
             hub.start()
             eventually(lambda: [each.value("n") for each in hubs] == [3 * step] * 3)
 
+    def test_an_older_device_syncs_with_todays_hub(self):
+        hub = Daemon(self, "hub")
+        hub.keep_ports()
+        with earlier():
+            has_websockets = "wss://" in syncline("serve", "--help").stdout
+        doors = [hub.address] + [f"ws://127.0.0.1:{hub.port}"] * has_websockets
+        hub.update(*ALL_TYPES)
+        devices = [self.old(f"old{n}", "--attach", door, "--keyspaces", "shop") for n, door in enumerate(doors)]
+        devices.append(Daemon(self, "new", "--attach", hub.address, "--keyspaces", "shop"))
+        everyone = [hub, *devices]
+        for each in everyone:
+            each.update({"counter": "n", "add": 1})
+        eventually(lambda: all(each.value("n") == len(everyone) for each in everyone))
+        hub.stop()
+        for each in devices:
+            each.update({"counter": "n", "add": 10})
+        hub.start()
+        eventually(lambda: all(each.value("n") == len(everyone) + 10 * len(devices) for each in everyone))
+        for each in devices:
+            self.assertEqual(each.keys(types=""), hub.keys(types=""))
+
     def test_first_edits_pass_through_an_older_hub(self):
         hub = self.old("hub")
         hub.keep_ports()
