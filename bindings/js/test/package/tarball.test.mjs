@@ -1,7 +1,7 @@
 // Installs the packed package as a user does: outside the checkout, and without any configuration.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { before, test } from 'node:test';
 import { fileURLToPath, pathToFileURL } from 'node:url';
@@ -26,6 +26,21 @@ before(() => {
 test('the package has its licences, and no sources or tests', () => {
   const files = readdirSync(join(app, 'node_modules/syncline')).sort();
   assert.deepEqual(files, ['LICENSE', 'README.md', 'THIRD-PARTY.txt', 'dist', 'package.json']);
+});
+
+test('each entry is in the package, and Yjs is installed only on request', () => {
+  const installed = join(app, 'node_modules');
+  const { exports, typesVersions } = JSON.parse(readFileSync(join(installed, 'syncline/package.json')));
+  const files = JSON.stringify([exports, typesVersions]).match(/dist\/[^"]+/g);
+  assert.ok(files.includes('dist/yjs/react.d.ts'));
+  assert.deepEqual(
+    files.filter((file) => !existsSync(join(installed, 'syncline', file))),
+    [],
+  );
+  assert.deepEqual(
+    ['yjs', 'y-protocols'].filter((name) => existsSync(join(installed, name))),
+    [],
+  );
 });
 
 test('a Node script keeps its data from one run to the next', () => {

@@ -23,6 +23,8 @@ import {
   useWaitingEdits,
 } from '../../dist/react/index.js';
 import { openTables } from '../../dist/sql/index.js';
+import { restored, stored } from '../../dist/yjs/index.js';
+import { useSharedDoc } from '../../dist/yjs/react.js';
 import { startSite } from '../browser/harness/site.mjs';
 import { until } from '../browser/harness/until.mjs';
 import { openShop } from '../support/database.mjs';
@@ -326,4 +328,34 @@ test('useFile gives a URL, frees it, and takes any reference', async (t) => {
   }
   await assert.rejects(fetch(url));
   await seen.unmount();
+});
+
+test('useSharedDoc follows its key and its Y.Doc, and leaves nothing behind', async (t) => {
+  const { shop } = await openShop(t);
+  const errors = [];
+  const hook = ([key, round]) =>
+    useSharedDoc(shop, key, { onError: ({ code }) => errors.push([round, code]) });
+  const seen = await render(hook, ['body/1', 1]);
+  assert.equal(seen.value.state, 'absent');
+  await write(() => shop.update((tx) => ['body/1', 'body/2'].forEach((key) => tx.doc(key).put(stored()))));
+  const [first, renders] = [seen.value, seen.renders];
+  assert.equal(first.state, 'editable');
+  await write(() => first.doc.getText().insert(0, 'tea'));
+  assert.deepEqual([restored(shop.get('body/1')).getText().toString(), seen.renders], ['tea', renders]);
+
+  await seen.pass(['body/1', 2]);
+  await write(() => shop.doc('body/1').at('/title').set('no part'));
+  assert.equal(seen.value, first);
+  assert.deepEqual(errors, [[2, 'malformed']]);
+  await write(() => shop.doc('body/1').put(stored()));
+  assert.deepEqual([first.doc.isDestroyed, seen.value.doc.getText().length], [true, 0]);
+
+  const second = seen.value;
+  await seen.pass(['body/2', 3]);
+  const { doc, awareness } = seen.value;
+  awareness.setLocalStateField('user', { name: 'Ada' });
+  assert.deepEqual([second.doc.isDestroyed, shop.presence.value.yjs.key], [true, 'body/2']);
+  await seen.unmount();
+  assert.deepEqual([doc.isDestroyed, shop.presence.value], [true, undefined]);
+  assert.equal(renderToString(createElement(() => String(hook(['body/1'])))), 'undefined');
 });

@@ -1,0 +1,126 @@
+// The stored format of a Y.Doc: one document, whose members are updates of Yjs. docs/internals/yjs.md describes it.
+import * as Y from 'yjs';
+import { invalidArgument, SynclineError } from '../core/errors.js';
+import { hasTag } from '../core/kinds.js';
+import { messageOf } from '../link/problem.js';
+
+/** The value of a key that holds a Y.Doc. */
+export type StoredDoc = Readonly<Record<string, string>>;
+
+const LETTERS = { snapshot: 's', pack: 'p', edit: 'e' } as const;
+export type PartKind = keyof typeof LETTERS;
+/** In this order, Yjs seldom has to put an update off. */
+const KINDS: readonly PartKind[] = ['snapshot', 'pack', 'edit'];
+const NAME = /^.[\w-]{12}$/;
+const ARGUMENTS_MAX = 8192;
+
+/** One member of the document. Its value never changes. */
+export interface Part {
+  readonly name: string;
+  readonly kind: PartKind;
+  /** The update in base64. It has Yjs's first encoding, because a few bytes of the second can fill any memory. */
+  readonly text: string;
+}
+
+function toBase64(bytes: Uint8Array): string {
+  let binary = '';
+  for (let at = 0; at < bytes.length; at += ARGUMENTS_MAX)
+    binary += String.fromCharCode(...bytes.subarray(at, at + ARGUMENTS_MAX));
+  return btoa(binary);
+}
+
+export function bytesOf({ text }: Part): Uint8Array {
+  const binary = atob(text);
+  const bytes = new Uint8Array(binary.length);
+  for (let at = 0; at < bytes.length; ++at) bytes[at] = binary.charCodeAt(at);
+  return bytes;
+}
+
+export function newPart(kind: PartKind, update: Uint8Array): Part {
+  const id = toBase64(crypto.getRandomValues(new Uint8Array(9)));
+  return { name: LETTERS[kind] + id.replaceAll('+', '-').replaceAll('/', '_'), kind, text: toBase64(update) };
+}
+
+function malformed(name: string, place: string, cause: unknown): SynclineError {
+  const what = `the member ${JSON.stringify(name.slice(0, 40))} of ${place} is no update of Yjs`;
+  return new SynclineError('malformed', `${what} (${messageOf(cause)}): correct it or erase it`, { cause });
+}
+
+/**
+ * Returns the member as a part, or else an error that names it and `place`. Decodes the whole update, because Yjs
+ * would apply the first half of a truncated one.
+ */
+export function parsePart(name: string, text: unknown, place: string): Part | SynclineError {
+  try {
+    const kind = KINDS.find((each) => name.startsWith(LETTERS[each]));
+    if (!kind || !NAME.test(name)) throw new Error('this release knows no such name');
+    if (typeof text !== 'string') throw new Error("it isn't a string");
+    const part = { name, kind, text };
+    Y.decodeUpdate(bytesOf(part));
+    return part;
+  } catch (thrown) {
+    return malformed(name, place, thrown);
+  }
+}
+
+export function inOrder(parts: Iterable<Part>): Part[] {
+  return [...parts].sort((a, b) => KINDS.indexOf(a.kind) - KINDS.indexOf(b.kind));
+}
+
+/** Returns a new Y.Doc with the parts. Calls `refuse` for each one that Yjs can't apply, and leaves all of it out. */
+export function docOf(
+  parts: Iterable<Part>,
+  place: string,
+  refuse: (error: SynclineError, part: Part) => void,
+): Y.Doc {
+  const usable = new Set(inOrder(parts));
+  const fill = (doc: Y.Doc) => {
+    for (const part of usable) {
+      try {
+        Y.applyUpdate(doc, bytesOf(part));
+      } catch (thrown) {
+        usable.delete(part);
+        refuse(malformed(part.name, place, thrown), part);
+        return false;
+      }
+    }
+    return true;
+  };
+  for (;;) {
+    const doc = new Y.Doc();
+    if (fill(doc)) return doc;
+  }
+}
+
+export function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
+  return hasTag(value, 'Object');
+}
+
+/**
+ * Returns the value that creates a shared Y.Doc with this content, or an empty one. Write it once, together with its
+ * record: `tx.doc('body/7').put(stored())`.
+ */
+export function stored(doc: Y.Doc = new Y.Doc()): StoredDoc {
+  if (!(doc instanceof Y.Doc)) throw invalidArgument('a Y.Doc', doc);
+  const { name, text } = newPart('snapshot', Y.encodeStateAsUpdate(doc));
+  return { [name]: text };
+}
+
+/**
+ * Returns a new Y.Doc with the content of a stored value, also of one that was exported or set aside. Its edits go
+ * nowhere. Throws `malformed` for a member that is no update of Yjs. With `onError`, reports such a member, and skips it.
+ */
+export function restored(value: unknown, onError?: (error: SynclineError) => void): Y.Doc {
+  if (!isObject(value) || value instanceof Y.Doc) throw invalidArgument('the stored value of a Y.Doc', value);
+  const refuse = (error: SynclineError) => {
+    if (!onError) throw error;
+    onError(error);
+  };
+  const parts = [];
+  for (const [name, text] of Object.entries(value)) {
+    const part = parsePart(name, text, 'the value');
+    if (part instanceof SynclineError) refuse(part);
+    else parts.push(part);
+  }
+  return docOf(parts, 'the value', refuse);
+}

@@ -1,0 +1,117 @@
+// syncline/yjs with the real daemon: rules, refused work, and presence.
+import assert from 'node:assert/strict';
+import { after, before, test } from 'node:test';
+
+import { stored } from '../../dist/yjs/index.js';
+import { startSite } from '../browser/harness/site.mjs';
+import { until } from '../browser/harness/until.mjs';
+import { loaded, openDevice } from '../support/sharing.mjs';
+import { kindsOf, openEditor, textOf } from './editor.mjs';
+
+const roles = { owner: 'manage', editor: 'write', viewer: 'read' };
+const rulesWith = (keys) => ({
+  'team/{owner}/*': { roles, keys: { body: { write: ['*'] }, title: { write: ['*'] }, ...keys } },
+});
+const partsOfAtMost = (maxLength) => ({
+  body: { write: ['*'], schema: { type: 'object', additionalProperties: { type: 'string', maxLength } } },
+});
+
+let site;
+let teams = 0;
+before(async () => (site = await startSite({ policy: '', rules: rulesWith() })));
+after(() => site?.stop());
+
+function setRules(keys) {
+  site.hub.setRules(rulesWith(keys));
+  site.hub.command('reload');
+}
+
+/** Returns the editors of Ada, who owns a new keyspace, and of Bob. */
+async function newTeam(t, { role = 'editor', keys, options } = {}) {
+  setRules(keys);
+  const name = `team/ada/${++teams}`;
+  const join = async (user) => {
+    const db = await openDevice(t, site, user, { storage: 'memory' });
+    const keyspace = await loaded(db, name);
+    if (user === 'ada') await keyspace.doc('body').put(stored()).synced();
+    return { db, keyspace, ...openEditor(t, keyspace, 'body', options) };
+  };
+  const ada = await join('ada');
+  await ada.db.grants.set(name, 'bob', role);
+  return { name, ada, bob: await join('bob') };
+}
+
+test("a viewer's edits go nowhere, and don't hold up those after a promotion", async (t) => {
+  const limits = { editsMax: 5, editsSizeMax: 2000, snapshotSizeMin: 100 };
+  const { name, ada, bob } = await newTeam(t, { role: 'viewer', options: { limits } });
+  bob.shared.doc.getText('other').insert(0, 'stray');
+  for (const letter of 'one letter at a time') ada.type(letter);
+  await until(bob.read, 'one letter at a time');
+  assert.deepEqual([bob.shared.state, bob.states, bob.db.status.unsynced], ['read_only', [], 0]);
+  await ada.db.grants.set(name, 'bob', 'editor');
+  await until(() => bob.states, ['editable']);
+  bob.type('!');
+  await until(ada.read, 'one letter at a time!');
+  assert.deepEqual([bob.shared.doc.getText('other').length, bob.errors], [0, []]);
+});
+
+test('edits pass a forbidden change of another key', async (t) => {
+  const { ada, bob } = await newTeam(t);
+  bob.db.setOnline(false);
+  bob.type('one ');
+  bob.keyspace.register('title').set('Plan');
+  bob.type('two ');
+  setRules({ title: { write: ['owner'] } });
+  bob.db.setOnline(true);
+  await until(() => bob.db.setAside.list().map(({ values }) => values), [{ title: 'Plan' }]);
+  await until(bob.read, 'one two ');
+  bob.type('three');
+  await until(ada.read, 'one two three');
+});
+
+test('a forbidden edit hides those that build on it, until it is restored', async (t) => {
+  const { ada, bob } = await newTeam(t);
+  const long = 'long '.repeat(30);
+  bob.db.setOnline(false);
+  for (const words of ['one ', long, 'two ']) bob.type(words);
+  setRules(partsOfAtMost(100));
+  bob.db.setOnline(true);
+  const [item] = await until(bob.db.setAside.list, ({ length }) => length === 1);
+  assert.equal(textOf(item.values.body), `one ${long}two `);
+  await until(bob.read, 'one ');
+  bob.shared.doc.getText().insert(0, 'zero ');
+  await until(ada.read, 'zero one ');
+  setRules({ title: { write: ['owner'] } });
+  await until(() => bob.keyspace.mayWrite('title'), false);
+  await bob.db.setAside.restore(item.id);
+  for (const { read } of [ada, bob]) await until(read, `zero one ${long}two `);
+});
+
+test('if a snapshot is refused, the edits stay and become packs', async (t) => {
+  const limits = { editsMax: 5, editsSizeMax: 2000, snapshotSizeMin: 1000 };
+  const { ada, bob } = await newTeam(t, { keys: partsOfAtMost(200), options: { limits } });
+  for (let count = 0; count < 50; ++count) bob.type('ten signs ');
+  assert.deepEqual(await bob.takeCodes(), ['denied']);
+  await until(ada.read, 'ten signs '.repeat(50));
+  assert.deepEqual([kindsOf(ada.keyspace.get('body')), bob.states], [`${'p'.repeat(10)}s`, []]);
+});
+
+test('awareness shows the proven name, and skips presence that is no caret here', async (t) => {
+  const { ada, bob } = await newTeam(t);
+  const others = () => [...ada.shared.awareness.getStates()].filter(([id]) => id !== ada.shared.doc.clientID);
+  for (const yjs of [
+    7,
+    { key: 'elsewhere', client: 1, state: {} },
+    { key: 'body', client: '1', state: {} },
+    { key: 'body', client: 1, state: 'text' },
+    { key: 'body', client: ada.shared.doc.clientID, state: { at: 9 } },
+  ]) {
+    bob.keyspace.presence.set({ yjs });
+    await until(() => ada.keyspace.presence.others[0]?.value, { yjs });
+    assert.deepEqual([others(), ada.shared.awareness.getLocalState()], [[], {}]);
+  }
+  bob.shared.awareness.setLocalState({ at: 1, provenName: 'user:ada' });
+  await until(others, [[bob.shared.doc.clientID, { at: 1, provenName: 'user:bob' }]]);
+  bob.shared.destroy();
+  await until(others, []);
+});
