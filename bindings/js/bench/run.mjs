@@ -1,6 +1,7 @@
 // node bench/run.mjs [--rounds N] [--only PATTERN] [--trace FILE]: compares the package with Yjs and Loro in one
 // page of Chromium. Counts the processor time of the page's thread, and takes the best round of each library.
 // The case `records` is a large database. It takes [--records COUNT] and [--csv FILE].
+// The case `provider` counts the bytes of a Y.Doc's first sync.
 // Ends with the status 1 if a figure misses its limit.
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
@@ -9,6 +10,7 @@ import { build, preview } from 'vite';
 
 import { launch } from '../test/browser/harness/chromium.mjs';
 import { scratchFolder } from '../test/browser/harness/programs.mjs';
+import { compareFirstSync } from './provider.mjs';
 import { compareRecords } from './records/compare.mjs';
 import { judge, printRow } from './report.mjs';
 import { downloadBytes, downloadBytesMax } from './size.mjs';
@@ -57,6 +59,7 @@ async function measure(page, session, name) {
   return times;
 }
 
+const typing = options.trace ? recordedTyping(options.trace) : madeUpTyping(100_000);
 const server = await serve();
 const browser = await launch({ args: ['--js-flags=--expose-gc'] });
 try {
@@ -64,7 +67,7 @@ try {
   const session = await page.context().newCDPSession(page);
   await session.send('Performance.enable', { timeDomain: 'threadTicks' });
   await page.waitForFunction(() => window.bench);
-  const keystrokes = JSON.stringify(options.trace ? recordedTyping(options.trace) : madeUpTyping(100_000));
+  const keystrokes = JSON.stringify(typing);
   const cases = await page.evaluate((json) => window.bench.begin(JSON.parse(json)), keystrokes);
 
   printRow('thousands a second', [...libraries, 'to Yjs', 'to Loro']);
@@ -80,6 +83,8 @@ try {
 
 if ('records'.match(options.only))
   await compareRecords({ count: Number(options.records), file: options.csv, rounds: Number(options.rounds) });
+
+if ('provider'.match(options.only)) await compareFirstSync(typing.slice(0, 30_000));
 
 const { module, scripts, total } = await downloadBytes();
 printRow('kB with brotli', ['module', 'scripts', 'total']);
