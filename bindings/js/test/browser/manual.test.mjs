@@ -28,6 +28,35 @@ const endings = {
     renderToStaticMarkup(<Boards />); // → '<p>' + name + ': owner</p>'
     renderToStaticMarkup(<Photo reference={reference} />); // → '<progress value="10" max="10"></progress>'
     renderToStaticMarkup(<EditButton id="comment/bob/1" />); // → ''`,
+  'docs/rich-text.md': `
+    import { createRoot } from 'react-dom/client';
+    const root = document.body.appendChild(document.createElement('div'));
+    createRoot(root).render(<Body id="body/7" />);
+    while (!root.textContent) await new Promise(requestAnimationFrame);
+    root.querySelector('.tiptap p')?.textContent; // → 'Red wild tulips'`,
+  'docs/frameworks.md': `
+    import { createApp, h, nextTick, ref } from 'vue';
+    const [id, root] = [ref('order/7'), document.createElement('div')];
+    const app = createApp({
+      setup() {
+        const order = useValue<Order>(shop, id);
+        return () => h('p', order.value?.status);
+      },
+    });
+    app.mount(root);
+    const statuses: unknown[] = [];
+    const unsubscribe = valueOf<Order>(shop, 'order/7').subscribe((order) => statuses.push(order?.status));
+    root.textContent; // → 'open'
+    shop.doc('order/7').mergeExisting({ status: 'paid' });
+    await nextTick().then(() => root.textContent); // → 'paid'
+    id.value = 'order/8';
+    await nextTick().then(() => root.textContent); // → ''
+    shop.doc('order/8').put({ status: 'new', total: 1 });
+    await nextTick().then(() => root.textContent); // → 'new'
+    app.unmount();
+    unsubscribe();
+    shop.erase('order/7');
+    statuses; // → ['open', 'paid']`,
 };
 
 function programOf(file) {
@@ -43,7 +72,7 @@ function newProject() {
   const root = scratchFolder();
   mkdirSync(join(root, 'node_modules'));
   symlinkSync(library, join(root, 'node_modules/syncline'));
-  for (const name of ['react', 'react-dom', '@types', '@codemirror'])
+  for (const name of 'react react-dom @types @codemirror @tiptap yjs vue svelte kysely'.split(' '))
     symlinkSync(join(library, 'node_modules', name), join(root, 'node_modules', name));
   const pages = Object.keys(endings).map((file, number) => {
     writeFileSync(join(root, `${number}.tsx`), programOf(file));

@@ -1,14 +1,17 @@
 // The connection to the real daemon. Browsers use the same code in their worker.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { copyFileSync, mkdirSync } from 'node:fs';
+import { copyFileSync, mkdirSync, readFileSync } from 'node:fs';
 import { connect as dial, createServer } from 'node:net';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 
+import WebSocket from 'ws';
+
 import { folderOf } from '../../dist/node/file-journal.js';
 import { open } from '../../dist/node/index.js';
-import { scratchFolder } from '../browser/harness/programs.mjs';
+import { startHub } from '../browser/harness/hub.mjs';
+import { checkout, scratchFolder } from '../browser/harness/programs.mjs';
 import { startSite } from '../browser/harness/site.mjs';
 import { until } from '../browser/harness/until.mjs';
 import { checkGolden } from '../golden/content.mjs';
@@ -184,4 +187,33 @@ test('the golden file of format 1 opens whole, and its offline work reaches the 
   const [db, golden] = await connect(t, 'golden', 'golden', { directory });
   await db.synced();
   await checkGolden(golden.toJson(), site.hub);
+});
+
+test("the manual's flag admits the origins of Capacitor, and no others", async (t) => {
+  const manual = readFileSync(join(checkout, 'docs/frameworks.md'), 'utf8');
+  const hub = await startHub({ more: /^--allow-origin .*/m.exec(manual)[0].split(' ') });
+  t.after(() => hub.stop());
+  async function answersTo(origin) {
+    const socket = new WebSocket(`ws://${hub.address}/v1/peer`, 'syncline', { origin });
+    socket.on('open', () => socket.send(JSON.stringify({ token: hub.token('ada') })));
+    const login = await Promise.race([
+      once(socket, 'message').then(([answer]) => JSON.parse(answer).name),
+      once(socket, 'close').then(([code]) => code),
+    ]);
+    socket.terminate();
+    const url = `http://${hub.address}/v1/keyspaces`;
+    const asked = {
+      origin,
+      'access-control-request-method': 'GET',
+      'access-control-request-headers': 'authorization',
+    };
+    const answers = [
+      await fetch(url, { method: 'OPTIONS', headers: asked }),
+      await fetch(url, { headers: { origin, authorization: `Bearer ${hub.token('ada')}` } }),
+    ];
+    return [login, ...answers.map(({ ok, headers }) => ok && headers.get('access-control-allow-origin'))];
+  }
+  for (const origin of ['capacitor://localhost', 'https://localhost'])
+    assert.deepEqual(await answersTo(origin), ['user:ada', origin, origin]);
+  assert.deepEqual(await answersTo('capacitor://other'), [4403, false, false]);
 });
