@@ -121,6 +121,30 @@ class RealDaemons(Case):
         for each in devices:
             self.assertEqual(each.keys(types=""), hub.keys(types=""))
 
+    def test_empty_defaults_merge_beside_a_peer_of_0_4(self):
+        with earlier():
+            if "0.4.0" not in syncline("--version").stdout.split():
+                self.skipTest("only release 0.4 merges first edits")
+        hub = self.old("hub")
+        hub.keep_ports()
+        a, b = (Daemon(self, name, "--attach", hub.address, "--keyspaces", "shop") for name in "ab")
+        old = self.old("old", "--attach", hub.address, "--keyspaces", "shop")
+        hub.update({"document": "reused", "put": {"items": ["erased"]}})
+        hub.update({"erase": "reused"})
+        hub.update({"document": "card", "put": {"title": "Tea"}})
+        eventually(lambda: all(each.value("card") for each in (a, b, old)))
+        hub.stop()
+        for device in a, b:
+            device.update({"document": "card", "pointer": "/items", "put": []})
+            device.update({"document": "reused", "put": {"items": []}})
+        for device, keys in (a, ["card", "reused"]), (b, ["card", "reused"]), (old, ["card"]):
+            for key in keys:
+                device.update({"document": key, "pointer": "/items", "insert": {"value": 1}})
+        with earlier():
+            hub.start()
+        merged = [{"title": "Tea", "items": [1, 1, 1]}, {"items": [1, 1]}]
+        eventually(lambda: all([each.value("card"), each.value("reused")] == merged for each in (a, b, old, hub)))
+
     def test_first_edits_pass_through_an_older_hub(self):
         hub = self.old("hub")
         hub.keep_ports()
