@@ -204,7 +204,14 @@ void SharedKeyspaces::schedule(KeyspaceSession& each) {
   const bool was_equal = each.is_equal();
   each.refresh();
   if (each.is_equal() != was_equal) was_equal ? ++unequal_ : --unequal_;
-  if (!was_equal && unequal_ == 0) ++times_equal_;
+  // A keyspace stays equal until it changes here, even if the peer has said that it has more.
+  const auto is_behind = [this](std::uint32_t number) {
+    const Slot& slot = slots_[number];
+    if (slot.session == nullptr) return false;
+    const std::optional<DigestPair>& theirs = slot.session->peer().digests();
+    return theirs && *theirs != slot.keyspace->persisted_digests();
+  };
+  if (!was_equal && unequal_ == 0 && std::ranges::none_of(restless_, is_behind)) ++times_equal_;
   if (each.is_at_rest()) {
     restless_.erase(each.number());
   } else {

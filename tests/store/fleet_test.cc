@@ -164,28 +164,39 @@ TEST(QuietLink, NoShortScheduleLeavesALinkBehind) {
   }
 }
 
-// The low bits of a schedule say which end sends in each turn. The high ones say when the hub writes.
+// Gives the hub a value by a pass, which it doesn't push to its devices.
+void pass_to_hub(Fleet& fleet, const std::string& keyspace) {
+  Replica& other = fleet.add(keyspace);
+  set(other, keyspace, "k");
+  must(other.purge());
+  const auto there = other.connect({}, nullptr);
+  const auto here = fleet.hub().connect({}, nullptr);
+  for (int round = 0; round < 20 && !is_equal(other, fleet.hub(), keyspace); ++round, fleet.pass(50ms)) {
+    here->run();
+    while (const auto frame = there->send()) must(here->receive(*frame));
+    while (const auto frame = here->send()) must(there->receive(*frame));
+  }
+  ASSERT_TRUE(is_equal(other, fleet.hub(), keyspace));
+}
+
+// The low bits of a schedule say which end sends in each turn. The high ones say when the device writes.
 TEST(QuietLink, NoShortScheduleConfirmsAProbeBeforeTheHubsDataHasCome) {
   constexpr unsigned turns = 5;
-  for (unsigned schedule = 0; schedule < 4U << turns && !HasFailure(); ++schedule) {
-    const Folder folder;
-    Fleet fleet(
-        {.path = folder / "hub.db", .durability = Durability::relaxed, .commit_window = 1s, .hold = {""}});
-    Replica& device = fleet.add("old", {.hold = {"new"}});
+  for (unsigned schedule = 0; schedule < turns << turns && !HasFailure(); ++schedule) {
+    Fleet fleet;
+    Replica& device = fleet.add("own");
+    device.keyspace("news");
     Fleet::Line& line = fleet.connect(device);
     fleet.run(2s);
-    fleet.hub().keyspace("new");
-    for (unsigned turn = 0; turn < turns; ++turn) {
-      if (turn == schedule >> turns) set(fleet.hub(), "new", "k");
-      fleet.serve(line, (schedule >> turn & 1) != 0 ? line.hub : line.device);
-    }
-    must(fleet.hub().keyspace("new").flush());
-    set(device, "old", "k");
-    line.device.link->probe(1);
+    pass_to_hub(fleet, "news");
     const auto is_confirmed = [&] { return line.device.link->probe(1) == 1 && line.device.link->in_sync(); };
-    for (int round = 0; round < 100 && !is_confirmed(); ++round)
-      if (!fleet.serve(line, line.device) && !fleet.serve(line, line.hub)) fleet.pass(50ms);
-    EXPECT_TRUE(is_confirmed() && is_equal(device, fleet.hub(), "new")) << schedule;
+    for (unsigned turn = 0; turn < 100 && !is_confirmed(); ++turn) {
+      if (turn == schedule >> turns) set(device, "own", "k");
+      const bool is_hubs_turn = ((turn < turns ? schedule >> turn : turn) & 1) != 0;
+      if (!fleet.serve(line, is_hubs_turn ? line.hub : line.device) && turn >= turns) fleet.pass(20ms);
+    }
+    EXPECT_TRUE(is_confirmed()) << schedule;
+    EXPECT_TRUE(is_equal(device, fleet.hub(), "news")) << schedule;
   }
 }
 
