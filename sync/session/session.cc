@@ -198,8 +198,9 @@ bool Session::peer_lists(std::string_view keyspace) const {
 
 std::uint64_t Session::lists_revision() const {
   if (!established() || !impl_->shared.is_ticking()) return 0;
-  // A drop takes one off the size.
-  return impl_->link.keyspaces.size() + 2 * impl_->parts.sessions.drops() + impl_->announcer.lists_heard();
+  // A drop takes one off the size. A keyspace is shared only after it was opened, when this side lists it.
+  return impl_->link.keyspaces.size() + 2 * impl_->parts.sessions.drops() + impl_->announcer.lists_heard() +
+         shared_count();
 }
 
 bool Session::is_to_hub() const { return established() && impl_->link.peer.is_hub(); }
