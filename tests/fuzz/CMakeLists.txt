@@ -19,6 +19,8 @@ syncline_private_flags(syncline_fuzz_libfuzzer)
 if(SYNCLINE_FUZZ)
   foreach(helper IN ITEMS syncline_test_messages syncline_fuzz_frames syncline_fuzz_libfuzzer)
     target_compile_options(${helper} PRIVATE -fno-sanitize-coverage=inline-8bit-counters,pc-table -fno-sanitize=fuzzer-no-link)
+    # The shared headers are compiled with other options.
+    set_target_properties(${helper} PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)
   endforeach()
 endif()
 
@@ -33,6 +35,7 @@ function(syncline_fuzz name)
     add_executable(${name}_fuzz ${arg_SOURCES})
     target_include_directories(${name}_fuzz PRIVATE "${PROJECT_SOURCE_DIR}")
     target_link_libraries(${name}_fuzz PRIVATE syncline_fuzz_libfuzzer ${arg_LINKS})
+    target_compile_definitions(${name}_fuzz PRIVATE SYNCLINE_NO_MISUSE_WARNINGS)  # As in the tests.
     target_link_options(${name}_fuzz PRIVATE -fsanitize=fuzzer)
     syncline_private_flags(${name}_fuzz)
     add_dependencies(fuzz_programs ${name}_fuzz)
