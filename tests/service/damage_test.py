@@ -42,7 +42,7 @@ class OnlyHub(DamageRound):
             self.hub.start()
         self.hub.cli("scrub", status=1)
         self.hub.update({"counter": "n", "add": 1}, keyspace="other")
-        self.assertEqual(self.hub.value("card/70"), self.written["card/70"])
+        self.assertEqual(self.hub.value("card/0"), self.written["card/0"])
 
     def test_a_page_whose_last_write_was_lost_is_reported(self) -> None:
         self.hub.cli("purge")

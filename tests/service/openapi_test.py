@@ -257,17 +257,16 @@ class Answers(Case):
         self.call(hub, "GET /v1/peers", keyspace="shop")
         self.call(device, "GET /v1/delivery")
         self.call(device, "DELETE /v1/join", address=hub.address)
-        hub.stop()
-        device.update({"put": "unsent", "value": 1})
-        self.call(device, "POST /v1/start-over", keyspace="shop", really="shop")
-        [item] = self.call(device, "GET /v1/set-aside")["items"]
-        self.call(device, "DELETE /v1/set-aside", id=item["id"])
-        device.update({"put": "wanted", "value": 1})
-        self.call(device, "POST /v1/start-over", keyspace="shop", really="shop")
-        hub.start()
-        self.call(device, "POST /v1/join", address=hub.address)
-        self.call(device, "POST /v1/load", keyspace="shop", timeout="1m")
-        self.call(device, "POST /v1/set-aside", id=item["id"] + 1, skip_forbidden="", even_if_uncertain="")
+        for key in "unwanted", "wanted":
+            hub.stop()
+            device.update({"put": key, "value": 1})
+            self.call(device, "POST /v1/start-over", keyspace="shop", really="shop")
+            hub.start()
+            self.call(device, "POST /v1/join", address=hub.address)
+            self.call(device, "POST /v1/load", keyspace="shop", timeout="1m")
+        unwanted, wanted = self.call(device, "GET /v1/set-aside")["items"]
+        self.call(device, "DELETE /v1/set-aside", id=unwanted["id"])
+        self.call(device, "POST /v1/set-aside", id=wanted["id"], skip_forbidden="", even_if_uncertain="")
 
     def try_second_hub(self, hub, second):
         self.call(second, "POST /v1/voters", keyspace="agreed/jobs", found="")
