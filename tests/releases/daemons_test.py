@@ -107,7 +107,7 @@ class RealDaemons(Case):
             has_websockets = "wss://" in syncline("serve", "--help").stdout
         doors = [hub.address] + [f"ws://127.0.0.1:{hub.port}"] * has_websockets
         hub.update(*ALL_TYPES)
-        devices = [self.old(f"old{n}", "--attach", door, "--keyspaces", "shop") for n, door in enumerate(doors)]
+        devices = [self.old(f"old{n}", "--attach", to, "--keyspaces", "shop") for n, to in enumerate(doors)]
         devices.append(Daemon(self, "new", "--attach", hub.address, "--keyspaces", "shop"))
         everyone = [hub, *devices]
         for each in everyone:
@@ -143,7 +143,8 @@ class RealDaemons(Case):
         with earlier():
             hub.start()
         merged = [{"title": "Tea", "items": [1, 1, 1]}, {"items": [1, 1]}]
-        eventually(lambda: all([each.value("card"), each.value("reused")] == merged for each in (a, b, old, hub)))
+        for each in a, b, old, hub:
+            eventually(lambda each=each: [each.value("card"), each.value("reused")] == merged)
 
     def test_first_edits_pass_through_an_older_hub(self):
         hub = self.old("hub")

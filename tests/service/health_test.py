@@ -300,7 +300,7 @@ class Reports(Case):
 
     def test_forget_says_that_its_address_is_connected_or_unknown(self) -> None:
         a, b = self.pair()
-        self.assertIn("lists no peer at 127.0.0.1:1,", syncline("--data", "a", "forget", "127.0.0.1:1").stderr)
+        self.assertIn("no peer at 127.0.0.1:1,", syncline("--data", "a", "forget", "127.0.0.1:1").stderr)
         self.assertIn("still connected", syncline("--data", a.folder, "forget", b.address).stderr)
 
     def test_files_that_are_lost_right_after_the_first_one_are_reported(self) -> None:

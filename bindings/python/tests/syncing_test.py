@@ -190,17 +190,6 @@ class Peers(Case):
         self.shop.wait(early, timeout=PATIENCE)  # Work without a name would have got another version.
         self.assertIsNone(its_shop.delivery.cause)
 
-    def test_the_waiting_work_of_one_user_never_moves_to_another(self):
-        hub = "ws" + re.search(r"http(://\S+)", self.daemon("--dev"))[1]
-        with syncline.open("shared.db", user="ada") as db:
-            db.keyspace("shop")["note"] = "private"
-        self.assertRaisesRegex(syncline.DeniedError, "changes of user:ada", syncline.open, "shared.db", user="bob")
-        with syncline.open("shared.db") as db:
-            self.assertRaisesRegex(syncline.DeniedError, "user:bob", db.start_node, attach=hub, user="bob")
-            self.assertEqual(db.keyspace("shop")["note"], "private")
-            db.drop_keyspace("shop")
-        self.assertEqual(self.open("shared.db", user="bob").keyspaces(), [])
-
         for words in (["authority", "default"], ["node", "hub"]):
             subprocess.run([BUILD / "tools/syncline-keys", *words], check=True, capture_output=True)
         hub, device = self.open(), self.open()
@@ -214,6 +203,18 @@ class Peers(Case):
         at_hub, node = hub.keyspace("shop"), hub.start_node(listen="127.0.0.1:0", **files, **logins)
         device.start_node(attach=node.address, user="ada", authority="authority.pem").log_in(token)
         at_hub.wait(device.keyspace("shop").write(lambda tx: tx.counter("n").add()), timeout=PATIENCE)
+
+    def test_the_waiting_work_of_one_user_never_moves_to_another(self):
+        hub = "ws" + re.search(r"http(://\S+)", self.daemon("--dev"))[1]
+        with syncline.open("shared.db", user="ada") as db:
+            db.keyspace("shop")["note"] = "private"
+        with self.assertRaisesRegex(syncline.DeniedError, "changes of user:ada"):
+            syncline.open("shared.db", user="bob")
+        with syncline.open("shared.db") as db:
+            self.assertRaisesRegex(syncline.DeniedError, "user:bob", db.start_node, attach=hub, user="bob")
+            self.assertEqual(db.keyspace("shop")["note"], "private")
+            db.drop_keyspace("shop")
+        self.assertEqual(self.open("shared.db", user="bob").keyspaces(), [])
 
     def test_the_log_reaches_a_logger(self):
         with self.assertLogs("replica", "DEBUG") as logged:
