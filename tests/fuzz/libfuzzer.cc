@@ -37,7 +37,7 @@ extern "C" const char* __asan_default_options() { return "malloc_context_size=2:
 // decoder never reads that record, and the sanitizers walk the stack by themselves.
 extern "C" int backtrace(void** /*frames*/, int /*frames_max*/) { return 0; }
 
-extern "C" int LLVMFuzzerInitialize(const int* argc, char*** argv) {
+extern "C" int LLVMFuzzerInitialize(int* argc, char*** argv) {
   GTEST_FLAG_SET(throw_on_failure, true);  // So that a failed expectation ends the process.
   for (const std::string_view argument : std::vector<std::string_view>(*argv, *argv + *argc)) {
     if (!argument.starts_with(option)) continue;
@@ -46,7 +46,15 @@ extern "C" int LLVMFuzzerInitialize(const int* argc, char*** argv) {
     });
     if (found != targets().end()) chosen = &*found;
   }
-  if (chosen != nullptr) return 0;
+  if (chosen != nullptr) {
+    // Otherwise libFuzzer cuts each input at 4 KiB. A later option of the caller still wins.
+    static std::string limit = "-max_len=" + std::to_string(chosen->bytes_max);
+    static std::vector<char*> arguments(*argv, *argv + *argc + 1);
+    arguments.insert(arguments.begin() + 1, limit.data());
+    ++*argc;
+    *argv = arguments.data();
+    return 0;
+  }
   for (const Target& target : targets()) std::printf("%s%s\n", option.data(), target.name.c_str());
   std::exit(1);
 }
