@@ -44,7 +44,8 @@ void diagnose_damage(const FileHealth& health, std::vector<Finding>& findings) {
                 : "Connect a hub or device that has it. If none does, run: syncline give-up KEYSPACE");
   };
   if (health.has_lost_commits)
-    add("The write-ahead log was damaged, and acknowledged commits are lost",
+    add("The write-ahead log was damaged or deleted, or an older file was put back: acknowledged commits "
+        "are lost",
         "Check the disk. Peers bring back what they had received. Then end this report: syncline give-up "
         "--commits");
   if (health.damaged_pages > 0)

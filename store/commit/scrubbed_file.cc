@@ -181,10 +181,10 @@ void ScrubbedFile::report_damage(Engine& engine, ReplicaLog& log) {
   report(&FileHealth::rebuilds, LogLevel::warning,
          "the store had damaged pages, and was written anew: check the disk");
   if (now.has_lost_commits && !reported_.has_lost_commits)
-    log.add(
-        LogLevel::error,
-        "the write-ahead log was damaged, and acknowledged commits are lost: only peers can bring them back",
-        {});
+    log.add(LogLevel::error,
+            "the write-ahead log was damaged or deleted, or an older file was put back: acknowledged commits "
+            "are lost, and only peers can bring them back",
+            {});
   report(&FileHealth::scrubs, LogLevel::debug, "the whole store was checked");
   reported_ = now;
 }

@@ -82,8 +82,12 @@ class Continuation {
   bool is_proven(std::uint64_t state);
   // Returns whether the note is the last run's, and proves another state than this one.
   bool proves_other_than(std::uint64_t state) { return !is_proven(state) && is_proven(note_.state); }
-  // Returns when the last run confirmed a state for the last time. Call it after proves_other_than().
-  std::chrono::nanoseconds confirmed_at() const { return std::chrono::nanoseconds(note_.stamp.changed); }
+  // Returns whether the note was written after `time` by the clock of the files, and names another state than
+  // this one. A restart of the machine may leave an old note, but no later one. Call it after is_proven().
+  bool names_later_state(std::uint64_t state, std::chrono::milliseconds time) const {
+    const std::chrono::nanoseconds noted(note_.stamp.changed);
+    return !noted_state(state) && std::chrono::floor<std::chrono::milliseconds>(noted) > time;
+  }
   // Returns the newest state that the last run confirmed, if its note fits a store in `state`. Call it after
   // is_proven() and before begin(). Without a proof, the note may be an old one.
   std::optional<std::uint64_t> noted_state(std::uint64_t state) const {

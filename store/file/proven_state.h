@@ -41,9 +41,9 @@ class ProvenState {
   }
   // Returns whether the last run has confirmed a commit that the store lacks. Call it after load().
   bool is_set_back() { return knows_start_ && proof_->proves_other_than(heads_.value()); }
-  // Returns when it has confirmed that commit, by the clock of the files. Call it only if is_set_back().
-  std::chrono::milliseconds confirmed_at() const {
-    return std::chrono::floor<std::chrono::milliseconds>(proof_->confirmed_at());
+  // Like is_set_back(), also after a restart of the machine, but only for commits after `time`.
+  bool lacks_commit_after(std::chrono::milliseconds time) const {
+    return proof_ && proof_->names_later_state(heads_.value(), time);
   }
   // Like the result of load(), but an image of the whole disk may pass, too.
   bool is_proven_by_files() const { return is_proven_by_files_; }

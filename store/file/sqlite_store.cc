@@ -475,7 +475,11 @@ Result<void> SqliteStore::check_files() {
   if (has_lost_files_) return tl::unexpected(failure_);
   const bool has_database = !database_name_.is_lost();
   const os::OwnedName::State log = log_name_.state();
-  if (has_database && log == os::OwnedName::State::kept) return {};
+  if (has_database && log == os::OwnedName::State::kept) {
+    if (!database_->options().vfs.empty() || !database_->files().log().is_beside_backup()) return {};
+    stop({Errc::storage, "a backup was copied over " + database_->path()});
+    return tl::unexpected(failure_);
+  }
   // The log is still open, so a merge saves its commits. Another log in its place would damage the result.
   const bool is_saved =
       has_database && log == os::OwnedName::State::removed && state_ != State::stopped && make_room();

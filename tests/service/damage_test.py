@@ -29,16 +29,7 @@ class OnlyHub(DamageRound):
         self.assertIn(LOST_COMMITS, " ".join(self.end_with_audit()))
 
     def test_a_deleted_log_is_reported(self) -> None:
-        # Only the times of files tell this from a restore, in whole milliseconds.
-        def changed(ending: str) -> int:
-            return Path(f"{STORE}{ending}").stat().st_ctime_ns // 1_000_000
-
         self.hub.kill()
-        while min(changed("-id1"), changed("-id2")) <= changed(""):
-            self.hub.start()
-            for first in range(60, 80, 2):
-                self.write(self.cards(first, first + 2))
-            self.hub.kill()
         LOG.unlink()
         self.hub.start()
         self.assertIn(LOST_COMMITS, " ".join(self.end_with_audit()))

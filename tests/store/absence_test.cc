@@ -104,6 +104,9 @@ TEST_P(Absence, EndsWithNothingLostAndNothingResurrected_R_GC_1_R_ID_3_R_ID_4) {
     EXPECT_EQ(bob.keyspace("shop").digests(), ada.keyspace("shop").digests());
   }
   EXPECT_EQ(must(ada.members()).size(), strikes_off ? 1U : 2U);
+  const auto lost = std::erase_if(
+      errors, [](const std::string& each) { return each.find("commits are lost") != each.npos; });
+  EXPECT_EQ(lost, how == Back::from_an_older_snapshot ? 1U : 0U);
   EXPECT_EQ(errors, std::vector<std::string>());  // For example, no dot was used twice.
 }
 

@@ -1,5 +1,6 @@
 #include "store/file/damage/log_guard.h"
 
+#include <array>
 #include <utility>
 
 namespace syncline {
@@ -18,6 +19,10 @@ int LogGuard::open(sqlite3_file* log, sqlite3_file* database, bool syncs_commits
   database_ = database;
   sqlite3_int64 bytes = 0;
   if (const int code = log->pMethods->xFileSize(log, &bytes); code != SQLITE_OK || bytes == 0) return code;
+  if (is_beside_backup()) {  // SQLite would mix the pages of two databases.
+    found_ = Found::foreign;
+    return SQLITE_CANTOPEN;
+  }
   auto checked = check(bytes, syncs_commits);
   if (!checked) return SQLITE_IOERR_READ;
   frames_ = LogFrames(std::move(checked->pages));
@@ -29,6 +34,15 @@ int LogGuard::open(sqlite3_file* log, sqlite3_file* database, bool syncs_commits
     if (const int code = database->pMethods->xSync(database, SQLITE_SYNC_FULL); code != SQLITE_OK)
       return code;
   return log->pMethods->xSync(log, SQLITE_SYNC_FULL);
+}
+
+// A backup has the versions 1 in its header. SQLite stores the versions 2 before it first writes to a log.
+bool LogGuard::is_beside_backup() const {
+  constexpr sqlite3_int64 versions_at = 18;
+  std::array<char, 2> versions{};
+  return database_ != nullptr &&
+         database_->pMethods->xRead(database_, versions.data(), 2, versions_at) == SQLITE_OK &&
+         versions == std::array<char, 2>{1, 1};
 }
 
 bool LogGuard::is_whole() const {

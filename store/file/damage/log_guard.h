@@ -17,13 +17,15 @@ namespace syncline {
 
 class LogGuard {
  public:
-  // What the log was like when it was opened.
-  enum class Found { empty, whole, mended, with_loss };
+  // What the log was like when it was opened. A foreign one has stayed beside a backup, and isn't opened.
+  enum class Found { empty, whole, mended, with_loss, foreign };
 
   // Checks the log before SQLite reads it. Also syncs it, because a killed process may have left a commit
   // that isn't on disk yet.
   int open(sqlite3_file* log, sqlite3_file* database, bool syncs_commits);
   Found found() const { return found_; }
+  // Returns whether the file beside the open log is a backup, to which its pages don't belong.
+  bool is_beside_backup() const;
   // Reads the log again, and returns whether all its commits are whole. No sync or merge may be running.
   bool is_whole() const;
 

@@ -26,15 +26,21 @@ Result<void> SqliteStore::load_damage() {
   });
 }
 
-// The log alone can't tell a damaged last commit from a torn one. Without a log, the file may be a backup,
-// but then it was put there after the last commit.
+// The log alone can't tell a damaged last commit from a torn one, and a deleted log tells nothing. A backup
+// also lacks commits, but has a report of its own.
 bool SqliteStore::finds_lost_commits() {
   const LogGuard::Found log = database_->files().log().found();
   if (log == LogGuard::Found::with_loss) return true;
-  if (!proven_.is_set_back()) return false;
   const std::optional<SealedFiles>& found = seal_.found();
-  return log != LogGuard::Found::empty ||
-         (found && !is_from_backup_ && (found->has_log || found->changed < proven_.confirmed_at()));
+  const bool is_own_file = found && !is_from_backup_;
+  const bool is_set_back = proven_.is_set_back();
+  if (is_set_back && log != LogGuard::Found::empty) return true;
+  if (!is_own_file) return false;
+  // An emptied database starts a new store, like a deleted one.
+  if (is_set_back && (found->has_log || !numbers_.keyspaces.empty())) return true;
+  // A power failure may take the log of a store whose commits don't wait for the disk.
+  return !found->has_log && (is_set_back || !database_->options().relaxed) &&
+         proven_.lacks_commit_after(found->changed);
 }
 
 // The seal goes in the same commit, so that no later run can keep the votes.

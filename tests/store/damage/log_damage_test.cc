@@ -1,6 +1,9 @@
 // Damage in the write-ahead log is mended or reported.
 #include <filesystem>
 
+#include "store/file/continuation.h"
+#include "store/system/files.h"
+#include "tests/store/child.h"
 #include "tests/store/damage/damage_fixture.h"
 #include "tests/store/faulty_disk.h"
 #include "tests/support/random.h"
@@ -41,6 +44,45 @@ class DamagedLog : public DamagedFiles {
   std::string whole, database, frames;
   std::optional<ActorId> actor;
 };
+
+// The note in `-id` outlasts the restart of the machine.
+class RebootedStore : public DamagedFiles {
+ protected:
+  ContinuationNote note() { return ContinuationNote::from_text(read(path + "-id")).value(); }
+  // The clock of the files moves in steps of some milliseconds.
+  void write_until_the_note_is_newer(Replica& replica) {
+    for (int i = 0; std::chrono::nanoseconds(note().stamp.changed) <= os::facts_of(path)->changed + 1ms; ++i)
+      put(replica, "key", std::to_string(i));
+  }
+  void reboot_with(ContinuationNote found) const {
+    ++found.start;
+    overwrite(path + "-id", 0, found.to_line());
+  }
+};
+
+TEST_F(RebootedStore, ReportsADeletedLog_R_DUR_6) {
+  Child([this](int) -> int {
+    Replica replica = open_records();
+    write_until_the_note_is_newer(replica);
+    put(replica, "last", "value");
+    ::_exit(0);
+  }).wait();
+  reboot_with(note());
+  ASSERT_TRUE(std::filesystem::remove(path + "-wal"));
+  EXPECT_TRUE(open_records().health().has_lost_commits);
+}
+
+TEST_F(RebootedStore, ReportsNothingIfItWasClosedAndItsNoteIsOld_R_DUR_6) {
+  ContinuationNote old;
+  {
+    Replica replica = open_records();
+    write_until_the_note_is_newer(replica);
+    old = note();
+    put(replica, "last", "value");
+  }
+  reboot_with(old);
+  EXPECT_FALSE(open_records().health().has_lost_commits);
+}
 
 TEST_F(DamagedLog, OneWrongByteInAHeaderOrAnOldPageCostsNothing_R_DUR_6) {
   Random random(1);
@@ -94,6 +136,38 @@ TEST_F(DamagedLog, AfterAKillEvenTheLossOfTheLastCommitIsReported_R_DUR_6) {
   EXPECT_TRUE(replica.health().has_lost_commits);
   put(replica, "new", "value");
   EXPECT_NE(replica.keyspace("shop").actor(), actor);
+}
+
+TEST_F(DamagedLog, ADeletedOneIsReportedHoweverNewTheDatabaseIs_R_DUR_6) {
+  std::filesystem::remove(log);
+  EXPECT_TRUE(open_records().health().has_lost_commits);
+}
+
+TEST_F(DamagedLog, IsNotAppliedToABackupThatReplacedItsDatabase_R_DUR_6) {
+  must(open_records().backup(path + ".backup"));
+  database = read(path + ".backup");
+  put_files_back();
+  const auto refused = Replica::open({.path = path});
+  ASSERT_FALSE(refused);
+  EXPECT_THAT(refused.error().detail, ::testing::HasSubstr("move that log away"));
+  EXPECT_TRUE(read(path) == database && read(log) == frames);
+  std::filesystem::remove(log);
+  expect_whole();
+}
+
+TEST_F(DamagedLog, IsNotMergedIntoABackupThatWasCopiedOverTheOpenStore_R_DUR_6) {
+  {
+    Replica replica = open_records();
+    must(replica.backup(path + ".backup"));
+    put(replica, "later", "lost");
+    database = read(path + ".backup");
+    std::ofstream(path, std::ios::binary) << database;
+    EXPECT_EQ(code_of(replica.scrub()), "storage");
+    EXPECT_FALSE(replica.keyspace("shop").update([](Update& tx) { tx.reg("refused").set(1); }));
+  }
+  EXPECT_TRUE(read(path) == database);
+  std::filesystem::remove(log);
+  expect_whole();
 }
 
 TEST_F(DamagedLog, ALogThatWasMergedSetsNoPageBack_R_DUR_6) {
