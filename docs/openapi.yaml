@@ -1630,6 +1630,16 @@ paths:
                             user: {type: string}
                             role: {type: string}
                       roles_total: {type: integer}
+                      invitations:
+                        type: array
+                        description: These are open, but may have been used or revoked.
+                        items:
+                          type: object
+                          properties:
+                            keyspace: {type: string}
+                            id: {type: string}
+                            role: {type: string}
+                      invitations_total: {type: integer}
         4XX: {$ref: '#/components/responses/Refused'}
         5XX: {$ref: '#/components/responses/Failed'}
     delete:

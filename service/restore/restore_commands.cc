@@ -36,10 +36,10 @@ std::string undone_grants_text(const Json& grants) {
   const Json& last = grants.at("last_change");
   std::string text = fmt::format(
       "New roles, removals and deletions{} may be undone.\n"
-      "Repeat new roles before you adopt. A removal deletes the copies on that user's devices, also what\n"
-      "this hub has lost, so adopt those devices first if you need it.\n"
-      "Until the restore is finished, delete-user only shuts out.\n"
-      "The hubs have logged each as \"a grant has changed\".\n",
+      "Repeat new roles before you adopt. After a removal, the user's devices only set aside what this\n"
+      "hub has lost, so adopt them first if the hub needs it.\n"
+      "Until the restore is finished, delete-user shuts its user out, but deletes no keyspace.\n"
+      "The hubs have logged each change as \"a grant has changed\".\n",
       last == 0 ? "" : " after " + utc_text(last));
   if (grants.at("roles").empty()) return text;
   Table table = {{"KEYSPACE", "USER", "ROLE"}};
@@ -47,6 +47,16 @@ std::string undone_grants_text(const Json& grants) {
     table.push_back({row.at("keyspace"), row.at("user"), row.at("role")});
   return text + "Besides those of creators, these roles come from the older copy:\n" +
          first_rows_text(table, grants.at("roles_total"));
+}
+
+std::string old_invitations_text(const Json& grants) {
+  if (grants.value("invitations_total", 0) == 0) return "";
+  Table table = {{"KEYSPACE", "INVITATION", "ROLE"}};
+  for (const Json& row : grants.at("invitations"))
+    table.push_back({row.at("keyspace"), row.at("id"), row.at("role")});
+  return "These invitations are open in the older copy, but may have been used or revoked since:\n" +
+         first_rows_text(table, grants.at("invitations_total")) +
+         "End them with: syncline uninvite KEYSPACE INVITATION\n";
 }
 
 std::string other_holds_text(const Json& answer) {
@@ -72,7 +82,8 @@ int run_restored(const CommandLine& line) {
   const bool is_open = answer.at("restored");
   std::string text = is_open ? "This hub was restored at " + utc_text(answer.at("time")) + ".\n\n"
                              : "This daemon knows of no unfinished restore.\n";
-  if (answer.contains("grants")) text += undone_grants_text(answer["grants"]) + "\n";
+  if (answer.contains("grants"))
+    text += undone_grants_text(answer["grants"]) + old_invitations_text(answer["grants"]) + "\n";
   text += other_holds_text(answer) + devices_with_more_text(answer);
   show(line, answer,
        is_open ? text + "\nThen check syncline doctor, and finish with: syncline restored --done\n" : text);

@@ -122,6 +122,30 @@ Json old_roles_to_json(const Keyspace& grants, milliseconds restored) {
   return {{"last_change", newest}, {"roles", std::move(roles)}, {"roles_total", total}};
 }
 
+// Lists the open invitations from before `restored`. Each of them may have been used or revoked.
+Json old_invitations_to_json(const Keyspace& grants, milliseconds restored, milliseconds now) {
+  std::vector<std::string> keys;
+  or_refuse(grants.for_each_key(granting::invitations, [&](std::string_view key, Type) {
+    keys.emplace_back(key);
+    return true;
+  }));
+  Json rows = Json::array();
+  std::size_t total = 0;
+  for (const std::string& key : keys) {
+    const auto field = [&](std::string_view name) { return or_refuse(grants.map(key).find(name)); };
+    const std::string hash = key.substr(granting::invitations.size());
+    const std::string keyspace = granting::text_in(field("keyspace"));
+    const auto deadline =
+        or_refuse(grants.map(granting::key_of(granting::invitations_to, keyspace)).find(hash));
+    if (std::cmp_less(granting::number_in(field("serial")), restored.count()) &&
+        std::cmp_greater(granting::number_in(deadline), now.count()) && ++total <= restore_rows_max)
+      rows.push_back({{"keyspace", keyspace},
+                      {"id", hash.substr(0, granting::invitation_id_digits)},
+                      {"role", granting::text_in(field("role"))}});
+  }
+  return {{"invitations", std::move(rows)}, {"invitations_total", total}};
+}
+
 std::vector<std::string> other_hubs_with_holds(Replica& replica) {
   std::vector<std::string> stores;
   // On error, the check of the data says why.
@@ -233,8 +257,11 @@ Response get_restored(Call& call) {
   const auto of_grants = note.time_of(Restored::grants);
   if (const auto time = of_grants ? of_grants : note.time_of(Restored::data))
     answer.update({{"restored", true}, {"time", time->count()}});
-  if (const auto hub = call.daemon.grants(); hub && of_grants)
-    answer["grants"] = old_roles_to_json(call.daemon.replica.keyspace(hub->report().keyspace), *of_grants);
+  if (const auto hub = call.daemon.grants(); hub && of_grants) {
+    const Keyspace grants = call.daemon.replica.keyspace(hub->report().keyspace);
+    answer["grants"] = old_roles_to_json(grants, *of_grants);
+    answer["grants"].update(old_invitations_to_json(grants, *of_grants, call.daemon.replica.now().wall));
+  }
   return json_response(answer);
 }
 

@@ -99,6 +99,18 @@ class Grants(Case):
         self.assertIn("removed users", str(audit([hub])))
         self.assertIn("\nsyncline_healthy 1", hub.ask("GET", "/metrics").body)
 
+    def test_a_restored_hub_names_the_invitations_that_are_open_again(self) -> None:
+        hub = Hub(self, "hub")
+        code = answer_of(hub, "invite", PLANS, "editor")["code"]
+        hub.cli("backup", "backup.db")
+        hub.cli("uninvite", PLANS, code)
+        hub.restore()
+        hub.cli("invite", PLANS, "viewer")
+        [old] = answer_of(hub, "restored")["grants"]["invitations"]
+        self.assertRegex(hub.cli("restored", status=1), f"{PLANS} +{old['id']} +editor")
+        hub.cli("uninvite", PLANS, old["id"])
+        self.assertNotIn("uninvite", hub.cli("restored", status=1))
+
     def test_a_device_reports_a_role_that_a_restore_has_undone(self) -> None:
         hub = Hub(self, "hub")
         hub.write("ada")
