@@ -29,7 +29,8 @@ std::string advice_for_refusal(Obstacle obstacle, Reading reading) {
   const std::string start_over = set_aside("start over in the keyspace", "start-over");
   const std::string drop = set_aside("drop the keyspace", "drop");
   const std::string grant =
-      "Give the device write access in the hub's policy, and run there: syncline reload.";
+      "Give its user a role that may write, with syncline grant. Or give the device write access in the "
+      "hub's policy, and run there: syncline reload.";
   switch (obstacle) {
     case Obstacle::read_only:
       return grant + start_over;

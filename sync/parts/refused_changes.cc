@@ -53,7 +53,8 @@ Result<void> check_restorable(const OpenKeyspace& keyspace, const AsideWork& wor
     return failure(
         Errc::no_peer,
         fmt::format(
-            "keyspace \"{}\" lacks data on which the work builds: load it from a hub that has this data",
+            "keyspace \"{}\" lacks data on which the work builds: load it from a hub that has this data, or "
+            "write the item's values yourself if the hubs have lost it",
             keyspace.name()));
   return {};
 }
