@@ -59,6 +59,7 @@ syncline_library(sync
     attachments/file_exchange.h
     attachments/file_job.h
     attachments/file_keeping.cc
+    attachments/file_marks.cc
     attachments/file_line.h
     attachments/file_pace.h
     attachments/file_pull.h
@@ -289,6 +290,8 @@ syncline_library(sync
     session/features.cc
     session/file_messages.cc
     session/gaps.cc
+    session/copy_check.cc
+    session/copy_check.h
     session/grant_exchange.cc
     session/grant_exchange.h
     session/role_changes.cc

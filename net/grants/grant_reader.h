@@ -121,6 +121,9 @@ class GrantReader {
     if (serial == 0 || is_deletion_held(creator)) return 0;
     return source_.map(key_of(by_creator, creator)).find(keyspace) ? 0 : serial;
   }
+  bool went_with_creator(std::string_view keyspace) const {
+    return deleted_at(keyspace) != 0 && !source_.reg(key_of(deleted_keyspaces, keyspace)).value();
+  }
   // Returns whether the user is shut out, but keeps all keyspaces until the deletion is repeated.
   bool is_deletion_held(std::string_view user) const {
     return source_.reg(key_of(held_deletions, user)).value().has_value();

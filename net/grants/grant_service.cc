@@ -38,6 +38,12 @@ class StoredGrants final : public GrantSource {
     const std::uint64_t serial = GrantReader<Reader>(reader, *setting_->rules).deleted_at(keyspace);
     return reader.error() ? 0 : serial;
   }
+  bool went_with_other(Engine& engine, std::string_view keyspace, std::string_view user) const override {
+    const KeyspaceState* const grants = engine.find_keyspace(setting_->keyspace);
+    if (grants == nullptr || creator_of(*setting_->rules, keyspace) == user) return false;
+    Reader reader(engine, *grants);
+    return GrantReader<Reader>(reader, *setting_->rules).went_with_creator(keyspace);
+  }
 
  private:
   const std::shared_ptr<const RoleSetting> setting_;

@@ -9,6 +9,7 @@
 #include "store/quorum/member_watch.h"
 #include "sync/attachments/references.h"
 #include "sync/delivery/delivery_tracker.h"
+#include "sync/parts/known_grants.h"
 
 namespace syncline {
 
@@ -22,7 +23,12 @@ class FileConnector::Open final : public FileSurroundings {
         exchange_(connector.limits_, *this, std::move(records), now_),
         search_(exchange_, [&connector] {
           if (connector.driver_) connector.driver_->wake();
-        }) {}
+        }) {
+    engine_.grants().use_files(&exchange_);
+  }
+  ~Open() { engine_.grants().use_files(nullptr); }
+  Open(const Open&) = delete;
+  Open& operator=(const Open&) = delete;
 
   FileRight right_of(FileLinkId link, std::string_view keyspace) const override {
     const auto found = links_.find(link);

@@ -125,6 +125,15 @@ class SYNCLINE_EXPORT FileExchange {
   // Returns whether a file of the keyspace is here, and no other hub is known to have it.
   bool has_last_copy(std::string_view keyspace) const;
 
+  // ---- before an eviction; a mark is the beginning of a file's hash ----
+  static constexpr std::size_t mark_bytes = 8;
+  // Returns the marks of the files that are here, and that a hub has confirmed.
+  std::string confirmed_marks(std::string_view keyspace) const;
+  // On a hub: returns those of the marks whose files aren't here, and may be in use.
+  std::string missing_among(std::string_view keyspace, std::string_view marks) const;
+  // Makes the files with these marks unsent.
+  void withdraw_receipts(std::string_view keyspace, std::string_view marks);
+
  private:
   class Impl;
   std::unique_ptr<Impl> impl_;

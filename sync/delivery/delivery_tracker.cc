@@ -204,6 +204,28 @@ void DeliveryTracker::note_at_hub(OpenKeyspace& keyspace, const LocalVersion& hu
   if (facts.set_obstacle(std::nullopt) || facts.waiting().empty()) keyspace.delivery.note_changed();
 }
 
+Version DeliveryTracker::unconfirmed(const OpenKeyspace& keyspace) const {
+  Version version = delivered(keyspace);
+  const std::optional<LocalVersion> shown = view_of_all(keyspace).has;
+  const auto is_shown = [&](const Version::Entry& last) {
+    return shown && shown->contains({keyspace.actors().find(last.first), last.second});
+  };
+  return std::ranges::all_of(version.entries(), is_shown) ? Version() : version;
+}
+
+void DeliveryTracker::note_lost(OpenKeyspace& keyspace, const Version& asked, const Version& has) {
+  LocalVersion hub;
+  for (const auto& [actor, counter] : delivered(keyspace).entries()) {
+    const bool is_lost = has.counter(actor) < asked.counter(actor);
+    hub.raise(keyspace.actors().find(actor), is_lost ? std::min(counter, has.counter(actor)) : counter);
+  }
+  DeliveryFacts& facts = keyspace.delivery;
+  facts.raise(hub);
+  facts.lower(hub);
+  facts.note_loss();
+  facts.note_changed();
+}
+
 void DeliveryTracker::review(OpenKeyspace& keyspace) {
   DeliveryFacts& facts = keyspace.delivery;
   const HubView view = view_of_all(keyspace);

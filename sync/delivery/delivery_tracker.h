@@ -114,6 +114,10 @@ class SYNCLINE_EXPORT DeliveryTracker {
   void note_first_sync(OpenKeyspace& keyspace);
   // Notes that a hub of this device has this version on disk.
   void note_at_hub(OpenKeyspace& keyspace, const LocalVersion& hub);
+  // Returns delivered(), or nothing if the linked hubs have shown that they have all of it.
+  Version unconfirmed(const OpenKeyspace& keyspace) const;
+  // Notes that a hub was asked for one version, and has only the other.
+  void note_lost(OpenKeyspace& keyspace, const Version& asked, const Version& has);
   // Brings the keyspace's facts up to date with all links.
   void review(OpenKeyspace& keyspace);
   // Returns whether a hub that is no reserve shares the keyspace, and isn't known to refuse its changes.

@@ -10,7 +10,14 @@
 namespace syncline {
 
 // The numbers are part of the protocol.
-enum class Feature : std::uint8_t { grants = 1, rules = 2, files = 3, judged = 4, rereads = 5 };
+enum class Feature : std::uint8_t {
+  grants = 1,
+  rules = 2,
+  files = 3,
+  judged = 4,
+  rereads = 5,
+  copy_checks = 6,
+};
 
 class FeatureList {
  public:

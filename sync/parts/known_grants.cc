@@ -95,6 +95,11 @@ void KnownGrants::handle_user(std::string_view bytes) {
   }
 }
 
+bool KnownGrants::may_cost_copy(const Grant& grant) const {
+  const std::uint64_t known = entry(grant.keyspace).value_or(Grant()).serial;
+  return grant.evicts() ? grant.serial >= known : grant.access == Access::read && grant.serial > known;
+}
+
 // An equal serial replaces the entry, because its access also follows the policy.
 bool KnownGrants::handle_entry(const Grant& grant, bool has_keyspace) {
   const std::optional<Grant> known = entry(grant.keyspace);

@@ -24,6 +24,7 @@
 namespace syncline {
 
 class Engine;
+class FileExchange;
 
 // A hub's copy of the grants. It only reads the engine.
 class GrantSource {
@@ -33,6 +34,9 @@ class GrantSource {
   virtual bool is_secret(std::string_view keyspace) const = 0;
   // Returns the serial of the keyspace's deletion, or 0.
   virtual std::uint64_t deleted_at(Engine& engine, std::string_view keyspace) const = 0;
+  // Returns whether the keyspace counts as deleted only because another user, its creator, is deleted. The
+  // grants then know of no role that this user has ever had there.
+  virtual bool went_with_other(Engine& engine, std::string_view keyspace, std::string_view user) const = 0;
 };
 
 // A request of a device to its hub. Only store/grants/ reads the bytes.
@@ -57,6 +61,9 @@ class SYNCLINE_EXPORT KnownGrants {
   std::optional<Error> refusal(Engine& engine, std::string_view keyspace) const;
   // Grows when mine() or entries() may have changed, and when a hub has got a call.
   std::uint64_t revision() const { return revision_; }
+  // The attached files, which an eviction takes, too. Null while the replica has none.
+  void use_files(FileExchange* files) { files_ = files; }
+  FileExchange* files() const { return files_; }
 
   // ---- on a device ----
   std::string user() const;
@@ -66,6 +73,8 @@ class SYNCLINE_EXPORT KnownGrants {
   std::vector<Grant> mine(const Engine& engine) const;
   // Takes GrantMessage::user without its first byte. Forgets the entries of another user.
   void handle_user(std::string_view bytes);
+  // Returns whether handle_entry() would make the device evict, or perhaps start over.
+  bool may_cost_copy(const Grant& grant) const;
   // Keeps the entry, unless there is one with a greater serial. Returns whether its own is greater.
   bool handle_entry(const Grant& grant, bool has_keyspace);
   void note_opened_or_dropped(std::string_view keyspace);
@@ -95,6 +104,7 @@ class SYNCLINE_EXPORT KnownGrants {
   std::uint64_t revision_ = 0;
   std::set<std::string> duties_;
   std::shared_ptr<const GrantSource> source_;
+  FileExchange* files_ = nullptr;
   std::list<std::weak_ptr<GrantCall>> calls_;
 };
 

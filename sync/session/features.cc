@@ -48,6 +48,7 @@ Result<void> take_chosen(KeyspaceScope& scope, std::string_view body) {
 FeatureList Session::Impl::served_features() const {
   FeatureList served;
   if (parts.grants.source() != nullptr) served.add(Feature::grants);
+  if (link.peer.is_attached() && link.peer.rules().roles()) served.add(Feature::copy_checks);
   if (link.peer.rules().write_terms().file()) served.add(Feature::rules);
   if (link.options.files) served.add(Feature::files);
   if (!link.edits.prefixes().empty()) served.add(Feature::judged);

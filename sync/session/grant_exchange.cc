@@ -85,8 +85,17 @@ Result<void> GrantExchange::handle(std::string_view body, Time now) {
                                                    .arrived = now});
     grants_.add_call(heard_);
   }
+#ifndef SYNCLINE_WITHOUT_FILES  // A browser is no hub.
+  if (kind == GrantMessage::check && link_.peer.is_attached()) {
+    if (!checked_.empty()) return failure(Errc::limit, "grants: too much at once");
+    auto answer = answer_copy_check(link_, engine_, body);
+    if (!answer) return tl::unexpected(answer.error());
+    checked_ = std::move(*answer);
+  }
+#endif
   if (!is_device()) return {};  // Only its hubs may make a replica give up data.
   if (kind == GrantMessage::entries) return take_entries(ByteReader(body));
+  if (kind == GrantMessage::checked) return take_checked(body);
   if (kind == GrantMessage::user) {
     if (body.size() > RulesFile::bytes_max) return failure(Errc::limit, "grants: too many patterns");
     grants_.handle_user(body);
@@ -101,16 +110,35 @@ Result<void> GrantExchange::take_entries(ByteReader in) {
   while (in.left() > 0) {
     const std::optional<Grant> grant = take_grant(in);
     if (!grant || !may_have_rules(grant->keyspace)) return failure(Errc::malformed, "grants: a wrong entry");
-    OpenKeyspace* const keyspace = link_.keyspaces.find(grant->keyspace);
-    const bool is_newer = grants_.handle_entry(*grant, keyspace != nullptr);
-    // The hub's list may come much later, or lack the keyspace.
-    if (is_newer && keyspace != nullptr && grant->access > Access::none)
-      own_.note_access(*keyspace, grant->access);
+    copies_.release(grant->keyspace);
+    if (!grants_.may_cost_copy(*grant) || !copies_.hold(*grant)) follow(*grant);
   }
   return {};
 }
 
+Result<void> GrantExchange::take_checked(std::string_view answer) {
+  const auto checked = copies_.take_answer(answer);
+  if (!checked) return tl::unexpected(checked.error());
+  for (const auto& [entry, has_loss] : *checked) {
+    follow(entry);
+    // A reader keeps its copy, so that the hub can still adopt it.
+    if (has_loss && grants_.was_demoted(entry.keyspace)) grants_.end_duty(entry.keyspace);
+  }
+  return {};
+}
+
+void GrantExchange::follow(const Grant& entry) {
+  OpenKeyspace* const keyspace = link_.keyspaces.find(entry.keyspace);
+  const bool is_newer = grants_.handle_entry(entry, keyspace != nullptr);
+  // The hub's list may come much later, or lack the keyspace.
+  if (is_newer && keyspace != nullptr && entry.access > Access::none)
+    own_.note_access(*keyspace, entry.access);
+}
+
 bool GrantExchange::send() {
+  say(GrantMessage::checked, std::exchange(checked_, {}));
+  say(GrantMessage::check, copies_.take_question());
+  if (link_.outbox.frames() > 0) return true;
   if (heard_ && !heard_->answer.empty()) {
     say(GrantMessage::answer, std::exchange(heard_, nullptr)->answer);
     return link_.outbox.frames() > 0;

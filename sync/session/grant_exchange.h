@@ -12,13 +12,15 @@
 #include "sync/link/link_context.h"
 #include "sync/parts/known_grants.h"
 #include "sync/parts/own_actors.h"
+#include "sync/session/copy_check.h"
 
 namespace syncline {
 
 class GrantExchange {
  public:
-  GrantExchange(LinkContext& link, Engine& engine, KnownGrants& grants, OwnActors& own)
-      : link_(link), engine_(engine), grants_(grants), own_(own) {}
+  GrantExchange(LinkContext& link, Engine& engine, KnownGrants& grants, OwnActors& own,
+                DeliveryTracker& delivery)
+      : link_(link), engine_(engine), grants_(grants), own_(own), copies_(link, grants, delivery) {}
 
   // Sends the peer's entries. Call it before the first list of keyspaces.
   void begin();
@@ -42,11 +44,15 @@ class GrantExchange {
   // Sends nothing without bytes.
   void say(GrantMessage kind, std::string_view bytes);
   Result<void> take_entries(ByteReader in);
+  Result<void> take_checked(std::string_view answer);
+  void follow(const Grant& entry);
 
   LinkContext& link_;
   Engine& engine_;
   KnownGrants& grants_;
   OwnActors& own_;
+  CopyCheck copies_;
+  std::string checked_;                            // The answer to the peer's check, until it is sent.
   std::shared_ptr<GrantCall> heard_;               // The peer's request.
   std::optional<std::weak_ptr<GrantCall>> asked_;  // This device's request. Its caller may have given up.
 };

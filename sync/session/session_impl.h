@@ -109,7 +109,7 @@ struct Session::Impl final : KeyspaceUser {
   EngineParts& parts = EngineParts::of(engine);
   LinkContext link;
   Decoder decoder;
-  GrantExchange grants{link, engine, parts.grants, parts.own};
+  GrantExchange grants{link, engine, parts.grants, parts.own, parts.delivery};
   SharedKeyspaces shared{link, parts};
   KeyspaceAnnouncer announcer{link, shared, grants, engine, parts.grants};
   PaceExchange pace{link, shared};

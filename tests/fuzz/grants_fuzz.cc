@@ -5,7 +5,9 @@
 #include <string_view>
 
 #include "store/grants/grant_request.h"
+#include "store/store.h"
 #include "sync/grants/grant_bytes.h"
+#include "sync/grants/peer_roles.h"
 #include "sync/parts/known_grants.h"
 #include "sync/session.h"
 #include "tests/fuzz/target.h"
@@ -53,8 +55,83 @@ std::string some_grant_message(sim::Rng& rng) {
   return body;
 }
 
+// A device has a change of its hub. Its user is removed, and its check is on the way.
+class OpenCheck {
+ public:
+  OpenCheck() {
+    hub_.declare_hub();
+    EXPECT_TRUE(hub_.keyspace("shop").update([](Update& tx) { tx.reg("tea").set(1); }));
+    device_.keyspace("shop");
+    connect({"shop", "viewer", Access::read, 1});
+    while (carry(*up_, *down_) + carry(*down_, *up_) > 0) {
+    }
+    connect({.keyspace = "shop", .serial = 2});
+    carry(*up_, *down_);
+    carry(*down_, *up_);
+    while (up_->send()) {
+    }
+  }
+
+  Version version() { return hub_.keyspace("shop").version(); }
+  // Gives both ends a message. Returns whether they took it.
+  bool take(const std::string& body) {
+    bool is_taken = true;
+    for (Replica::Link* const end : {up_.get(), down_.get()}) {
+      for (const std::string& frame : Encoder().encode_feature({FeatureMessage::grants, body}))
+        is_taken = is_taken && end->receive(frame);
+      end->run();
+    }
+    return is_taken;
+  }
+  bool has_evicted() const { return device_.keyspaces().empty(); }
+
+ private:
+  static Replica open(std::uint64_t seed) {
+    return Replica::open({.engine = {.entropy = {seed, 2, 3, 4}}, .host_runs = true}).value();
+  }
+  static int carry(Replica::Link& from, Replica::Link& to) {
+    int frames = 0;
+    for (from.run(); const auto frame = from.send(); ++frames) EXPECT_TRUE(to.receive(*frame));
+    return frames;
+  }
+  void connect(Grant entry) {
+    AccessRules rules({}, ActorPrefix{{1}});
+    rules.set_roles(std::make_shared<PeerRoles>("ada", std::vector{std::move(entry)}));
+    up_ = device_.connect({.attached = true}, nullptr);
+    down_ = hub_.connect({}, nullptr);
+    down_->limit_peer(std::move(rules));
+  }
+
+  Replica hub_ = open(1);
+  Replica device_ = open(2);
+  std::unique_ptr<Replica::Link> up_, down_;
+};
+
+// The first byte chooses between a check and its answer.
+bool read_copy_check(std::string_view input) {
+  if (input.size() < 2) return false;
+  const GrantMessage kind = input.front() % 2 == 0 ? GrantMessage::check : GrantMessage::checked;
+  OpenCheck check;
+  EXPECT_FALSE(check.has_evicted());
+  const bool is_taken = check.take(std::string(1, static_cast<char>(kind)).append(input.substr(1)));
+  if (is_taken) {
+    EXPECT_EQ(check.has_evicted(), kind == GrantMessage::checked);
+  }
+  return is_taken;
+}
+
+std::string some_copy_check(sim::Rng& rng) {
+  const bool is_check = rng.below(2) == 0;
+  std::string body(1, is_check ? '\0' : '\1');
+  if (is_check) put_grant_text(body, rng.below(2) == 0 ? "shop" : "other");
+  put_grant_text(body, (rng.below(2) == 0 ? OpenCheck().version() : Version()).to_bytes());
+  put_grant_text(body, std::string(8 * rng.below(3), 'f'));
+  return body;
+}
+
 const AddTargets grants_added(
-    {{.name = "grant_messages", .run = read_grant_message, .seed = some_grant_message}});
+    {{.name = "grant_messages", .run = read_grant_message, .seed = some_grant_message},
+     {.name = "copy_check", .run = read_copy_check, .seed = some_copy_check}});
 
 }  // namespace
 }  // namespace syncline::fuzz

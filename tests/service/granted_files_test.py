@@ -1,5 +1,6 @@
 """Attached files of devices that lose their role, or whose hub is too old."""
 
+import json
 import os
 import unittest
 from typing import Any
@@ -42,6 +43,51 @@ class LostRoles(Case):
         self.assertEqual(hub.call("ada", "DELETE", "grants/keyspace", keyspace=PLANS).status, 200)
         await_files(hub, 0)
         await_files(device, 0)
+
+
+class EvictionsAfterARestore(Case):
+    """Bob's device is away from the hub's restore until its eviction."""
+
+    def setUp(self) -> None:
+        super().setUp()
+        self.hub = Hub(self, "hub")
+
+    def share_with_bob(self) -> Daemon:
+        self.hub.write("ada")
+        self.hub.cli("grant", PLANS, "bob", "editor")
+        return self.hub.device("bob", PLANS)
+
+    def test_a_removal_sets_aside_the_changes_and_files_that_the_hub_has_lost(self) -> None:
+        bob = self.share_with_bob()
+        file = post(bob, PHOTO, PLANS).body["file"]
+        bob.cli("put", PLANS, "photo", json.dumps(file))
+        await_files(self.hub, 1)
+        bob.cli("status", "--wait-equal", "50s")
+        self.hub.cli("backup", "backup.db")
+        self.hub.cli("put", PLANS, "later", "1")
+        bob.cli("status", "--wait-equal", "50s")
+        bob.stop()
+        self.hub.restore()
+        self.hub.cli("grant", PLANS, "bob", "none")
+        self.hub.cli("restored", "--done")
+        bob.start()
+        item = await_item(bob)
+        self.assertEqual((item["values"], item["files"]), ({"later": 1}, [file]))
+        self.assertTrue(get(bob, file, keyspace=PLANS).body == PHOTO)
+
+    def test_a_deleted_user_takes_along_no_keyspace_whose_sharing_the_hub_has_lost(self) -> None:
+        self.hub.cli("backup", "backup.db")
+        bob, ada = self.share_with_bob(), self.hub.device("ada", PLANS)
+        for device in bob, ada:
+            device.stop()
+        self.hub.restore()
+        self.hub.cli("restored", "--done")
+        self.hub.cli("delete-user", "ada", "--really", "ada")
+        for device in bob, ada:
+            device.start()
+            eventually(lambda: PLANS not in device.cli("keyspaces"))
+        self.assertEqual(await_item(bob)["values"], {"by": "ada"})
+        self.assertEqual(answer_of(ada, "set-aside")["items"], [])
 
 
 @unittest.skipUnless("SYNCLINE_EARLIER" in os.environ, "SYNCLINE_EARLIER names no older daemon")

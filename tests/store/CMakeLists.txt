@@ -88,6 +88,7 @@ syncline_test(delivery_test
     delivery_test.cc
     first_connection_test.cc
     harness.h
+    copy_check_test.cc
     eviction_test.cc
     lost_changes_test.cc
     set_aside_test.cc
