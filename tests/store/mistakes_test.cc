@@ -203,9 +203,10 @@ TEST_F(Mistakes, AWorldTakesOddOptionsOrNamesThem) {
       {.replicas = 1, .faults = sim::Faults().set(sim::Fault::flap, 1).set(sim::Fault::pause, 2)});
   EXPECT_TRUE(alone.play(20, nullptr) && alone.heal()) << alone.describe();
   EXPECT_EQ(alone.replica(1), nullptr);
-  for (const sim::WorldOptions& options :
-       {sim::WorldOptions{.replicas = 0},
-        sim::WorldOptions{.link = {.narrow = sim::NarrowLink{.packet_bytes = 0}}}}) {
+  sim::WorldOptions nobody, no_packets;
+  nobody.replicas = 0;
+  no_packets.link.narrow = sim::NarrowLink{.packet_bytes = 0};
+  for (const sim::WorldOptions& options : {nobody, no_packets}) {
     sim::World world(options);
     EXPECT_FALSE(world.heal());
     EXPECT_THAT(world.describe(), HasSubstr("must be above 0"));
