@@ -1,6 +1,7 @@
 #include "store/file/checked_files.h"
 
 #include <algorithm>
+#include <array>
 #include <cstddef>
 #include <cstring>
 #include <span>
@@ -40,7 +41,8 @@ struct CheckedFilesCalls {
 
   // SQLite also reads and writes parts of pages, such as the head of the first one.
   static bool is_page(const Handle& handle, int size, sqlite3_int64 offset) {
-    return handle.has_pages && size >= 512 && (size & (size - 1)) == 0 && offset % size == 0;
+    return handle.has_pages && std::cmp_greater_equal(size, file_page_bytes) && (size & (size - 1)) == 0 &&
+           offset % size == 0;
   }
   static bool is_own_log(sqlite3_file* file) { return below(file) == io_of(file).log(); }
 
@@ -166,6 +168,16 @@ struct CheckedFilesCalls {
     return below(file)->pMethods->xClose(below(file));
   }
   static int read(sqlite3_file* file, void* out, int size, sqlite3_int64 offset) {
+    constexpr auto page_bytes = static_cast<int>(file_page_bytes);
+    if (!handle_of(file).has_pages || size >= page_bytes || offset == 0 || offset % page_bytes != 0)
+      return read_checked(file, out, size, offset);
+    // Since 3.45, SQLite reads only the used part of a large row's further pages.
+    std::array<char, file_page_bytes> page{};
+    const int code = read_checked(file, page.data(), page_bytes, offset);
+    std::copy_n(page.begin(), size, static_cast<char*>(out));
+    return code;
+  }
+  static int read_checked(sqlite3_file* file, void* out, int size, sqlite3_int64 offset) {
     Handle& handle = handle_of(file);
     int code = handle.gathered != nullptr ? handle.gathered->flush_for_read(offset, size) : SQLITE_OK;
     if (code == SQLITE_OK) code = io_of(file).read(below(file), out, size, offset);

@@ -84,6 +84,28 @@ TEST_F(RebootedStore, ReportsNothingIfItWasClosedAndItsNoteIsOld_R_DUR_6) {
   EXPECT_FALSE(open_records().health().has_lost_commits);
 }
 
+// SQLite reads large rows like this since 3.45.
+TEST_F(DamagedFiles, APartOfAPageIsCheckedWithTheWholePage_R_DUR_6) {
+  {
+    Replica replica = open_records();
+    put(replica, "large", std::string(9'000, 'x'));
+  }
+  const std::string whole = read(path);
+  const std::size_t page = whole.find(std::string(4'000, 'x')) / file_page_bytes * file_page_bytes;
+  flip(path, page + 100, 1);
+  CheckedFiles files({});
+  const auto connection = Connection::open(path, files.vfs());
+  ASSERT_TRUE(connection);
+  sqlite3_file* file = nullptr;
+  sqlite3_file_control(connection->get(), "main", SQLITE_FCNTL_FILE_POINTER, static_cast<void*>(&file));
+  for (const int size : {1'000, 512, 1'024, 2'048}) {
+    std::string part(static_cast<std::size_t>(size), '\0');
+    ASSERT_EQ(file->pMethods->xRead(file, part.data(), size, static_cast<sqlite3_int64>(page)), SQLITE_OK);
+    EXPECT_TRUE(part == whole.substr(page, part.size())) << size;
+  }
+  EXPECT_EQ(files.damaged_pages(), 0U);
+}
+
 TEST_F(DamagedLog, OneWrongByteInAHeaderOrAnOldPageCostsNothing_R_DUR_6) {
   Random random(1);
   for (const std::size_t from : {std::size_t{0}, frame(21), frames.find("value-5-")}) {
