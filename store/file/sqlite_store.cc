@@ -127,7 +127,7 @@ Result<void> SqliteStore::take_up_writers(Head& head, std::vector<WrittenHead> w
       std::any_of(head.keyspaces.begin(), head.keyspaces.end(), is_own_list<KeyspaceHead>);
   head.notices_copies = true;
   const bool is_proven = proven_.load();
-  const bool has_lost = finds_lost_commits();
+  const bool has_lost = finds_lost_commits(was_opened);
   if (has_lost) loss_ = Loss::found;
   if (auto saved = save_loss(); !saved && saved.error().code != Errc::disk_full) return saved;
   if (!is_proven || has_lost) {

@@ -166,7 +166,7 @@ class SqliteStore final : public RecordStore {
   enum class Loss { none, found, saved };
 
   Result<void> load_damage();
-  bool finds_lost_commits();
+  bool finds_lost_commits(bool was_opened);
   Result<void> save_loss();
   Result<void> empty_log();
   Result<void> scrub_log();

@@ -28,7 +28,7 @@ Result<void> SqliteStore::load_damage() {
 
 // The log alone can't tell a damaged last commit from a torn one, and a deleted log tells nothing. A backup
 // also lacks commits, but has a report of its own.
-bool SqliteStore::finds_lost_commits() {
+bool SqliteStore::finds_lost_commits(bool was_opened) {
   const LogGuard::Found log = database_->files().log().found();
   if (log == LogGuard::Found::with_loss) return true;
   const std::optional<SealedFiles>& found = seal_.found();
@@ -37,7 +37,7 @@ bool SqliteStore::finds_lost_commits() {
   if (is_set_back && log != LogGuard::Found::empty) return true;
   if (!is_own_file) return false;
   // An emptied database starts a new store, like a deleted one.
-  if (is_set_back && (found->has_log || !numbers_.keyspaces.empty())) return true;
+  if (is_set_back && (found->has_log || was_opened)) return true;
   // A power failure may take the log of a store whose commits don't wait for the disk.
   return !found->has_log && (is_set_back || !database_->options().relaxed) &&
          proven_.lacks_commit_after(found->changed);
