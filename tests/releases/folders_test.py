@@ -71,6 +71,8 @@ class Configuration(Case):
         ):
             with self.subTest(name):
                 done = syncline("config", "check", shutil.copy(RELEASE / name, "."), "--data", "a", *more)
+                if "built without the bridge" in done.stderr:
+                    self.skipTest("the bridge to PostgreSQL wasn't built")
                 self.assertEqual(done.returncode, 0, done)
 
 
