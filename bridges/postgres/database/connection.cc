@@ -139,6 +139,11 @@ void Connection::finish_connecting() {
     std::string_view why = PQerrorMessage(connection);
     const bool is_refused =
         why.find(":  28") != std::string_view::npos || PQconnectionNeedsPassword(connection) != 0;
+    // Each address of the name has an entry. One at which nothing listens says least.
+    for (std::size_t next = why.find("\nconnection to server");
+         next != std::string_view::npos && why.find("Connection refused") < next;
+         next = why.find("\nconnection to server"))
+      why.remove_prefix(next + 1);
     why = why.substr(0, why.find('\n'));
     if (const std::size_t begin = why.find("failed: "); begin != std::string_view::npos)
       why.remove_prefix(begin + 8);
