@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "crdt/bytes.h"
 #include "sync/state/digest.h"
 
 namespace syncline {
@@ -18,10 +17,9 @@ std::uint64_t checksum(const Words& words) {
   return hash_bytes({reinterpret_cast<const char*>(words.data()), sizeof words}, 1);
 }
 
-void put_word(ByteWriter& line, std::uint64_t word, char end) {
+void put_word(char* out, std::uint64_t word) {
   static constexpr char digits[] = "0123456789abcdef";
-  for (int shift = 60; shift >= 0; shift -= 4) line.byte(digits[(word >> shift) & 15]);
-  line.byte(end);
+  for (std::size_t i = word_digits; i-- > 0; word >>= 4) out[i] = digits[word & 15];
 }
 
 std::optional<std::uint64_t> get_word(std::string_view digits) {
@@ -50,10 +48,10 @@ std::string ContinuationNote::to_line() const {
                     stamp.inode,
                     static_cast<std::uint64_t>(stamp.changed),
                     static_cast<std::uint64_t>(stamp.touched)};
-  std::string line;
-  ByteWriter out(line, line_bytes);
-  for (const std::uint64_t word : words) put_word(out, word, ' ');
-  put_word(out, checksum(words), '\n');
+  std::string line(line_bytes, ' ');
+  for (std::size_t i = 0; i < note_words; ++i)
+    put_word(&line[i * (word_digits + 1)], i < words.size() ? words[i] : checksum(words));
+  line.back() = '\n';
   return line;
 }
 
