@@ -212,6 +212,9 @@ syncline_library(store UMBRELLA
     file/damage/log_frames.h
     file/damage/log_guard.cc
     file/damage/log_guard.h
+    file/damage/log_mark.h
+    file/damage/overwrite_check.cc
+    file/damage/overwrite_check.h
     file/damage/page_sum.cc
     file/damage/page_sum.h
     file/damage/salvage.cc
@@ -385,6 +388,7 @@ syncline_library(store UMBRELLA
     system/file_lock.cc
     system/file_lock.h
     system/files.h
+    system/folder_changes.h
     system/forks.cc
     system/forks.h
     system/machine.h

@@ -45,6 +45,7 @@ struct CheckedFilesCalls {
            offset % size == 0;
   }
   static bool is_own_log(sqlite3_file* file) { return below(file) == io_of(file).log(); }
+  static bool is_own_database(sqlite3_file* file) { return below(file) == io_of(file).database(); }
 
   // `offset` is the page's place in the database, even if it comes from the log.
   static void check_page(Handle& handle, char* bytes, std::size_t size, sqlite3_int64 offset) {
@@ -95,7 +96,7 @@ struct CheckedFilesCalls {
   // A checkpoint writes the page that it has just read, and that page keeps the checksum from its commit.
   static bool comes_from_log(sqlite3_file* file, sqlite3_int64 offset) {
     const auto logged = std::exchange(handle_of(file).owner->last_logged_, std::nullopt);
-    return logged && logged->offset == offset && below(file) == io_of(file).database();
+    return logged && logged->offset == offset && is_own_database(file);
   }
 
   // The header of a commit's last frame says how many pages the database has then:
@@ -193,8 +194,11 @@ struct CheckedFilesCalls {
     if (handle.is_log && !secure_room(*handle.owner, static_cast<const unsigned char*>(data), size, offset))
       return SQLITE_FULL;
     std::string_view bytes(static_cast<const char*>(data), static_cast<std::size_t>(size));
-    if (is_own_log(file))
+    if (is_own_log(file)) {
       if (const int code = handle.owner->log_.before_write(bytes, offset); code != SQLITE_OK) return code;
+      handle.owner->overwrites_.note_log_write(bytes, offset);
+    }
+    if (is_own_database(file)) handle.owner->overwrites_.note_database_write(offset);
     if (handle.gathered != nullptr) return handle.gathered->add(bytes, offset);
     if (io_of(file).is_merging(below(file))) return io_of(file).copy_later(data, offset);
     if (is_page(handle, size, offset) && !comes_from_log(file, offset)) {
@@ -211,6 +215,7 @@ struct CheckedFilesCalls {
     return code != SQLITE_OK ? code : io_of(file).truncate(below(file), size);
   }
   static int sync(sqlite3_file* file, int flags) {
+    if (is_own_database(file)) handle_of(file).owner->overwrites_.note_database_sync();
     const int code = flush(file);
     return code != SQLITE_OK ? code : io_of(file).sync(below(file), flags);
   }

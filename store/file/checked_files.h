@@ -25,6 +25,7 @@
 #include <vector>
 
 #include "store/file/damage/log_guard.h"
+#include "store/file/damage/overwrite_check.h"
 #include "store/file/deferred_io.h"
 #include "store/file/file_room.h"
 #include "store/system/file_lock.h"
@@ -62,6 +63,7 @@ class CheckedFiles {
   const std::string& vfs() const { return name_; }
   DeferredIo& deferred() { return deferred_; }
   LogGuard& log() { return log_; }
+  OverwriteCheck& overwrites() { return overwrites_; }
   // Returns how many pages failed their checksum and have unknown content.
   std::uint64_t damaged_pages() const { return damaged_pages_; }
   // Returns how many pages had one wrong byte and were repaired.
@@ -110,6 +112,7 @@ class CheckedFiles {
   LogGuard log_;
   std::optional<LogFrames::Page> last_logged_;  // The page that was last read from the log.
   DeferredIo deferred_;
+  OverwriteCheck overwrites_{deferred_, log_.frames()};
   std::string page_;  // Buffer for a page with its checksum.
   std::uint64_t damaged_pages_ = 0;
   std::uint64_t mended_pages_ = 0;

@@ -134,11 +134,13 @@ Result<void> write_page_checksums(sqlite3_file* file, std::span<const std::int64
 }  // namespace
 
 // The mark changes in many bytes, so that the change never passes for one wrong byte.
+std::int64_t next_log_mark(std::int64_t mark) { return signed_of(record_hash("log", mark)); }
+
 Result<void> mark_log(Connection& connection) {
   return connection.integer("SELECT value FROM meta WHERE name = 'log'").and_then([&](std::int64_t mark) {
     return connection.execute(
         fmt::format("INSERT OR REPLACE INTO meta VALUES ('log', {}); DELETE FROM meta WHERE name = 'closed'",
-                    signed_of(record_hash("log", mark))));
+                    next_log_mark(mark)));
   });
 }
 

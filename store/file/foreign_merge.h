@@ -13,8 +13,14 @@
 
 namespace syncline {
 
+// Only the header and the pointer map come before this page. In an old file that can't shrink, it is the root
+// of `keyspaces`.
+inline constexpr std::uint32_t root_page_of_meta = 3;
+
 // Changes the mark, in the running transaction.
 Result<void> mark_log(Connection& connection);
+// Returns the mark that follows this one. A new store has the mark 0.
+std::int64_t next_log_mark(std::int64_t mark);
 // Stores a checksum of `meta`, whose rows have none. It lasts until the next mark_log().
 Result<void> mark_closed(Connection& connection);
 

@@ -101,11 +101,10 @@ Result<std::unique_ptr<SqliteDatabase>> SqliteDatabase::connect(const SqliteStor
   if (files->log().found() != LogGuard::Found::empty)
     sqlite3_db_config(connection->get(), SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, nullptr);
   if (files->log().found() == LogGuard::Found::foreign)
-    return failure(
-        Errc::storage,
-        fmt::format("{0} is a backup, but {0}-wal belongs to the store that was there before: move "
-                    "that log away, or put the backup into an empty folder",
-                    options.path));
+    return failure(Errc::storage,
+                   fmt::format("{0}-wal doesn't belong to {0}, because one of them is a backup or an earlier "
+                               "copy: move that log away, or put the copy into an empty folder",
+                               options.path));
   if (!done) return tl::unexpected(done.error());
   return std::unique_ptr<SqliteDatabase>(
       new SqliteDatabase(options, std::move(files), std::move(*connection)));

@@ -1,6 +1,7 @@
 #include "store/file/sqlite_store.h"
 
 #include <algorithm>
+#include <chrono>
 #include <set>
 #include <utility>
 
@@ -45,9 +46,10 @@ Result<std::unique_ptr<SqliteStore>> SqliteStore::open(SqliteStoreOptions option
   if (!options.side_files) return store;
   if (options.vfs.empty()) {
     const std::string path = store->database_->path();
-    const auto folder = std::make_shared<os::Folder>(os::Folder::around(path));
-    store->database_name_ = {folder, os::name_in_folder(path)};
-    store->log_name_ = {folder, os::name_in_folder(path) + "-wal"};
+    store->folder_ = std::make_shared<os::Folder>(os::Folder::around(path));
+    store->database_name_ = {store->folder_, os::name_in_folder(path)};
+    store->log_name_ = {store->folder_, os::name_in_folder(path) + "-wal"};
+    store->database_->files().overwrites().begin();
   }
   for (const char* const end :
        {"-compact", "-compact-journal"})  // Purges of earlier versions may leave these.
@@ -367,7 +369,7 @@ Result<void> SqliteStore::finish(const Record& record, Result<void> synced) {
 }
 
 Result<void> SqliteStore::put_record(const Record& record, Sync sync) {
-  if (state_ == State::stopped || !check_files()) return tl::unexpected(failure_);
+  if (state_ == State::stopped || !check_files_for_commit()) return tl::unexpected(failure_);
   const auto write = [&] { return write_within_room(record); };
   const bool votes =
       std::any_of(record.keyspaces.begin(), record.keyspaces.end(),
@@ -430,11 +432,12 @@ bool SqliteStore::is_merge_due() const {
 }
 
 void SqliteStore::merge_log_if_due() {
-  if (is_merge_due()) finish_merge(database_->merge_log(SQLITE_CHECKPOINT_PASSIVE));
+  if (is_merge_due() && check_files()) finish_merge(database_->merge_log(SQLITE_CHECKPOINT_PASSIVE));
 }
 
 bool SqliteStore::begin_merge() {
-  if (state_ != State::writing || !is_merge_due() || !database_->finish_deferred()) return false;
+  if (state_ != State::writing || !is_merge_due() || !check_files() || !database_->finish_deferred())
+    return false;
   if (const auto begun = database_->begin_merge(); !begun) {
     finish_merge(begun);
     return false;
@@ -463,7 +466,7 @@ bool SqliteStore::ready() {
 // After a failure, it is unknown how much of the write-ahead log is on disk. It has everything that was
 // acknowledged. The next opening finds out about the rest.
 void SqliteStore::stop(const Error& error) {
-  if (has_lost_files_) return;
+  if (files_ != Files::owned) return;
   state_ = State::stopped;
   failure_ = {error.code, "the store has stopped, open it again: " + error.detail};
   database_->keep_log();
@@ -471,26 +474,48 @@ void SqliteStore::stop(const Error& error) {
   static_cast<void>(proven_.give_up());
 }
 
-Result<void> SqliteStore::check_files() {
-  if (has_lost_files_) return tl::unexpected(failure_);
+Result<void> SqliteStore::check_names() {
+  if (files_ != Files::owned) return tl::unexpected(failure_);
   const bool has_database = !database_name_.is_lost();
   const os::OwnedName::State log = log_name_.state();
-  if (has_database && log == os::OwnedName::State::kept) {
-    if (!database_->options().vfs.empty() || !database_->files().log().is_beside_backup()) return {};
-    stop({Errc::storage, "a backup was copied over " + database_->path()});
-    return tl::unexpected(failure_);
-  }
+  if (has_database && log == os::OwnedName::State::kept) return {};
   // The log is still open, so a merge saves its commits. Another log in its place would damage the result.
   const bool is_saved =
       has_database && log == os::OwnedName::State::removed && state_ != State::stopped && make_room();
-  has_lost_files_ = true;
-  state_ = State::stopped;
-  failure_ = {Errc::storage, database_->path() + (has_database ? "-wal" : "") +
-                                 " was removed or replaced while it was open: " +
-                                 (is_saved ? "no data is lost, open the store again"
-                                           : "make a backup before you close the store, and restore that")};
-  database_->keep_log();
+  lose_files(Files::gone, database_->path() + (has_database ? "-wal" : "") +
+                              " was removed or replaced while it was open: " +
+                              (is_saved ? "no data is lost, open the store again"
+                                        : "make a backup before you close the store, and restore that"));
   return tl::unexpected(failure_);
+}
+
+Result<void> SqliteStore::check_files() {
+  if (auto named = check_names(); !named) return named;
+  const OverwriteCheck::Found found = database_->files().overwrites().run();
+  if (found == OverwriteCheck::Found::nothing) return {};
+  const bool is_database = found == OverwriteCheck::Found::database;
+  lose_files(Files::overwritten, database_->path() + (is_database ? "" : "-wal") +
+                                     " was overwritten while it was open, so reads and exports may mix two "
+                                     "states: try a backup before you close the "
+                                     "store, and restore that or the copy into an empty folder");
+  return tl::unexpected(failure_);
+}
+
+// check_files() takes a twentieth of a small commit on a fast disk.
+Result<void> SqliteStore::check_files_for_commit() {
+  if (!folder_) return {};
+  const auto now = std::chrono::steady_clock::now();
+  if (database_->files().overwrites().is_due(now)) return check_files();
+  const bool may_be_lost = database_name_.is_watched() && folder_changes_.are_possible(folder_->facts(), now);
+  return may_be_lost ? check_names() : Result<void>();
+}
+
+// Unlike stop(), this leaves the side files alone. They show the next opening which commits it lacks.
+void SqliteStore::lose_files(Files how, std::string detail) {
+  files_ = how;
+  state_ = State::stopped;
+  failure_ = {Errc::storage, std::move(detail)};
+  database_->keep_log();
 }
 
 // ---- reading ----

@@ -31,6 +31,7 @@
 #include "store/file/vote_seal.h"
 #include "store/file_health.h"
 #include "store/record_store.h"
+#include "store/system/folder_changes.h"
 #include "store/system/owned_name.h"
 
 namespace syncline {
@@ -59,9 +60,11 @@ class SqliteStore final : public RecordStore {
   std::string step_back(std::string_view keyspace, std::string_view end, std::size_t count) override;
   PassStaging* staging() override { return &staging_; }
 
-  // Fails with `storage` and stops the store if its database or its log was removed or replaced. Each
-  // transaction begins with this check.
+  // Fails with `storage` and stops the store if its database or its log was removed, replaced or overwritten.
+  // Each transaction begins with this check, but a burst of commits shares the part for overwritten files.
   Result<void> check_files();
+  // Returns whether reads may mix this store's pages with those of a copy.
+  bool is_overwritten() { return !check_files() && files_ == Files::overwritten; }
   // Frees the caches of leaves and of pages.
   void trim_memory() {
     leaves_.trim_memory();
@@ -155,6 +158,9 @@ class SqliteStore final : public RecordStore {
 
   explicit SqliteStore(std::unique_ptr<SqliteDatabase> database);
 
+  // owned -> gone, or overwritten. The names beside the database may then belong to another store.
+  enum class Files { owned, gone, overwritten };
+
   enum class Sync { now, later };
   enum class Owed { nothing, commit, merge };  // What sync() has to finish.
 
@@ -170,6 +176,7 @@ class SqliteStore final : public RecordStore {
   Result<void> save_loss();
   Result<void> empty_log();
   Result<void> scrub_log();
+  void forget_cached_pages();
 
   Result<void> write_within_room(const Record& record);
   Result<void> put_with_reserve(const Record& record, absl::FunctionRef<Result<void>()> attempt);
@@ -193,6 +200,9 @@ class SqliteStore final : public RecordStore {
   void merge_log_if_due();
   Result<void> begin_seal();
   void stop(const Error& error);
+  Result<void> check_names();
+  Result<void> check_files_for_commit();
+  void lose_files(Files how, std::string detail);
   Result<void> load_head(Head& head);
   Result<void> take_up_writers(Head& head, std::vector<WrittenHead> written, bool was_opened);
   Result<void> finish_opening();
@@ -214,9 +224,11 @@ class SqliteStore final : public RecordStore {
   Upkeep upkeep_{*database_, leaves_.damage()};
   VoteSealer seal_;
   DiskReserve reserve_{*database_};
+  std::shared_ptr<const os::Folder> folder_;  // Null unless the files are real ones.
+  os::FolderChanges folder_changes_;
   os::OwnedName database_name_;
   os::OwnedName log_name_;
-  bool has_lost_files_ = false;  // The names beside the database may belong to another store now.
+  Files files_ = Files::owned;
   Loss loss_ = Loss::none;
   std::set<std::string> unsound_;
   std::uint64_t rebuilds_ = 0;

@@ -106,6 +106,7 @@ class Folder {
   static Folder around(const std::string& path);
 
   OrError<std::vector<std::string>> names() const;
+  std::optional<FileFacts> facts() const { return error_ ? std::nullopt : folder_.facts(); }
   std::optional<FileFacts> facts_of(const std::string& name, Links links) const;
   // Returns which file has this name. An absolute name needs no open folder. Always fails on Windows, where
   // an open database can't lose its name.

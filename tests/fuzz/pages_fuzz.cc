@@ -14,8 +14,13 @@ bool read_write_ahead_log(std::string_view input) {
   const auto read = [&](std::span<char> out, std::int64_t at) {
     return input.copy(out.data(), out.size(), static_cast<std::size_t>(at)) == out.size();
   };
-  const auto read_nothing = [](std::span<char>, std::int64_t) { return false; };
-  const CheckedLog checked = check_log(read, std::ssize(input), read_nothing, true).value();
+  // Each page of the database is the input's last one, where no sum keeps the fuzzer from changing it.
+  const auto read_database = [&](std::span<char> out, std::int64_t at) {
+    const bool is_read = read(out, std::ssize(input) - std::ssize(out));
+    store_page_sum(out, page_sum({out.data(), out.size()}, at));
+    return is_read;
+  };
+  const CheckedLog checked = check_log(read, std::ssize(input), read_database, true).value();
   if (checked.pages.empty()) return false;
   std::string log(input);
   apply_patches(checked.patches, log, 0);
@@ -34,7 +39,9 @@ std::string some_write_ahead_log(sim::Rng& rng) {
   log += sum.to_bytes();
   for (int frames = 0; frames < 4; ++frames) {
     const std::string numbers{0, 0, 0, static_cast<char>(rng.between(1, 3)), 0, 0, 0, 3};
-    const std::string page(file_page_bytes, static_cast<char>(rng.below(14)));
+    std::string page(file_page_bytes, static_cast<char>(rng.below(14)));
+    const std::string_view with_mark("\x0a\0\0\0\x01\0\0\0\0\x0a\x0e\x03\x13\x06log", 17);
+    if (rng.below(2) == 0) with_mark.copy(page.data(), with_mark.size());
     sum = sum.after(numbers).after(page);
     log.append(numbers).append("the salt").append(sum.to_bytes()).append(page);
   }

@@ -34,6 +34,19 @@ class OnlyHub(DamageRound):
         self.hub.start()
         self.assertIn(LOST_COMMITS, " ".join(self.end_with_audit()))
 
+    def test_a_copy_over_the_running_store_is_reported_and_no_restart_hides_it(self) -> None:
+        earlier = STORE.read_bytes()
+        self.hub.cli("purge")
+        self.write(self.cards(80, 82))
+        STORE.write_bytes(earlier)
+        self.assertIn("replica.db was overwritten", self.hub.cli("doctor", status=1))
+        self.hub.kill()
+        refusal = syncline("serve", "--data", "hub", "--http", "127.0.0.1:0", "--listen", "127.0.0.1:0")
+        self.assertIn("move that log away", refusal.stderr)
+        LOG.unlink()
+        self.hub.start()
+        self.assertIn(LOST_COMMITS, " ".join(self.end_with_audit()))
+
     def test_a_lost_page_that_a_read_finds_first_stops_no_write(self) -> None:
         self.hub.cli("purge")
         self.hub.stop()

@@ -135,6 +135,25 @@ TEST_P(LostFiles, ALinkAndAnotherWorkingFolderDoNoHarm) {
   must(first->keyspace("shop").attach("photo", "image/png"));
 }
 
+TEST_P(LostFiles, TheFirstWriteAfterARemovalFailsInABurstToo) {
+  for (int i = 0; i < 2'000; ++i) must(insert(*first, i));
+  std::filesystem::remove(path);
+  EXPECT_EQ(code_of(insert(*first, -1)), "storage");
+}
+
+TEST(FolderChanges, AreRuledOutOnlyAfterALookBehindTheStepOfTheClock) {
+  os::FolderChanges changes;
+  const auto are_possible = [&](std::chrono::nanoseconds changed, std::chrono::milliseconds now) {
+    return changes.are_possible(os::FileFacts{.changed = changed},
+                                std::chrono::steady_clock::time_point(now));
+  };
+  for (const auto now : {0ms, 1ms, 9ms, 100ms}) EXPECT_TRUE(are_possible(7ns, now));
+  EXPECT_FALSE(are_possible(7ns, 101ms));
+  for (const auto now : {102ms, 103ms}) EXPECT_TRUE(are_possible(8ns, now));
+  for (const auto now : {200ms, 300ms, 400ms}) EXPECT_TRUE(are_possible(2s, now));
+  EXPECT_TRUE(changes.are_possible(std::nullopt, {}));
+}
+
 using ForkedStore = FileTest;
 
 TEST_F(ForkedStore, AChildIsRefusedWhileItsParentHasTheStore) {

@@ -1,4 +1,5 @@
 // Copies a replica while it is in use.
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <type_traits>
@@ -30,13 +31,33 @@ Result<bool> copy_step(WriteAccess access, Committer& committer, const ScrubbedF
   return done.stored ? more : tl::unexpected(done.stored.error());
 }
 
+// Only the cache has the right pages of an overwritten file. A page that has left the cache never returns, so
+// data that fits its digests now was right when the backup read it.
+Result<void> check_unmixed(Engine& engine) {
+  for (const std::string& name : engine.keyspace_names()) {
+    KeyspaceState& keyspace = *engine.find_keyspace(name);
+    engine.restart_scrub(keyspace);
+    if (!engine.scrub(keyspace, SIZE_MAX) || engine.is_unsound(keyspace) ||
+        !engine.lost_leaves(keyspace).empty())
+      return failure(
+          Errc::damaged,
+          "no backup was made, because keyspace \"" + name +
+              "\" was lost when the store's file was overwritten: restore an earlier copy, or rely on peers");
+  }
+  return {};
+}
+
 // This backup reads the engine, which must have nothing that waits for a commit.
-Result<bool> copy_step(WriteAccess access, Committer& committer, const ScrubbedFile&, RecordBackup& backup) {
+Result<bool> copy_step(WriteAccess access, Committer& committer, const ScrubbedFile& file,
+                       RecordBackup& backup) {
   Committed shared = committer.commit(std::move(access), Need::durable);
   if (!shared.access) return tl::unexpected(shared.access.error());
   if (!shared.stored) return tl::unexpected(shared.stored.error());
   const Committed rest = committer.commit(std::move(*shared.access), Need::exclusive);
-  return rest.stored ? backup.step(*rest.access) : tl::unexpected(rest.stored.error());
+  if (!rest.stored) return tl::unexpected(rest.stored.error());
+  Result<bool> more = backup.step(*rest.access);
+  if (more == true || !file.store() || !file.store()->is_overwritten()) return more;
+  return check_unmixed(rest.access->engine()).and_then([&] { return more; });
 }
 
 struct MadeBackup {
@@ -88,11 +109,13 @@ Result<MadeBackup> make_backup(const detail::ReplicaHandle& state, const std::st
     state->log.write_now(LogLevel::warning, "the backup may have edits inside erased documents or elements",
                          {{"detail", swept.error().detail}});
   bool in_file = false;
+  bool may_be_mixed = false;
   std::size_t attached = 0;
   {
     const auto lock = state->gate.lock();
     // After a failed sync, the file's pages have a commit that was undone.
     in_file = state->file.store() != nullptr && !state->file.store()->hides_commit();
+    may_be_mixed = state->file.store() != nullptr && state->file.store()->is_overwritten();
     // A caller that pauses the deletion copies the files itself.
     if (state->files.exchange() != nullptr && !state->files.is_deletion_paused())
       attached = state->files.exchange()->stored().size();
@@ -109,7 +132,7 @@ Result<MadeBackup> make_backup(const detail::ReplicaHandle& state, const std::st
   const auto run = [&](const auto& begin) {
     return back_up(turns_of(state), state->committer, state->file, state->log, begin);
   };
-  Result<MadeBackup> done = in_file ? run(of_file) : run(of_records);
+  Result<MadeBackup> done = in_file && !may_be_mixed ? run(of_file) : run(of_records);
   if (done && !done->damage.empty())
     state->log.write_now(LogLevel::error, "the backup has damaged data",
                          {{"values", std::to_string(done->damage.quarantined.size())},

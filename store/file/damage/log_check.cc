@@ -9,6 +9,7 @@
 
 #include "store/file/checked_files.h"
 #include "store/file/damage/frame_sum.h"
+#include "store/file/damage/log_mark.h"
 #include "store/file/leaves/leaf_page.h"
 
 namespace syncline {
@@ -92,7 +93,8 @@ class LogCheck {
     if (kept < finished && is_merged(is_whole_header(header)))
       return CheckedLog{.patches = {{0, std::string(4, '\0')}}};
     CheckedLog checked{.patches = {patches_.begin(), patches_.lower_bound(LogFrames::offset_of(kept))},
-                       .drops_commits = kept < finished};
+                       .drops_commits = kept < finished,
+                       .is_foreign = is_foreign(kept)};
     for (std::size_t i = 0; i < kept; ++i)
       checked.pages.push_back({offset_of_page(frames_[i].page), frames_[i].page_sum});
     return checked;
@@ -222,6 +224,40 @@ class LogCheck {
         return false;
     }
     return true;
+  }
+
+  // The database has the `meta` with which the log began, or one from the log if a merge was cut off.
+  bool is_foreign(std::size_t kept) {
+    const std::optional<LogMark> first = first_mark(kept);
+    std::string page(file_page_bytes, '\0');
+    if (!first) return false;
+    if (!read_whole_page(root_page_of_meta, page)) return is_never_merged() && first->skips_from(LogMark());
+    const std::optional<LogMark> stored = LogMark::on(page);
+    const auto has_page = [&](const FoundFrame& frame) { return frame.page_sum == stored_page_sum(page); };
+    if (!stored || first->follows(*stored) || std::any_of(frames_.begin(), frames_.end(), has_page))
+      return false;
+    return first->skips_from(*stored) || first->is_before(*stored);
+  }
+
+  std::optional<LogMark> first_mark(std::size_t kept) {
+    for (std::size_t i = 0; i < kept && frames_[i].state == State::whole; ++i) {
+      if (frames_[i].page != root_page_of_meta) continue;
+      std::string frame = read_frame(i);
+      apply_patches(patches_, frame, LogFrames::offset_of(i));
+      return LogMark::on(std::string_view(frame).substr(page_in_frame));
+    }
+    return std::nullopt;
+  }
+
+  bool read_whole_page(std::uint32_t number, std::string& page) {
+    return database_(page, offset_of_page(number)) && CheckedFiles::is_whole(page, offset_of_page(number));
+  }
+
+  // Until its first merge, a database has only its first page.
+  bool is_never_merged() {
+    constexpr std::size_t pages_in_header = 28;
+    std::string page(file_page_bytes, '\0');
+    return read_whole_page(1, page) && number32(page, pages_in_header) == 1;
   }
 
   ReadFileAt log_, database_;

@@ -24,6 +24,7 @@ struct CheckedLog {
   std::vector<LogFrames::Page> pages;  // Of the commits that SQLite finds with the patches.
   LogPatches patches;
   bool drops_commits = false;  // Whole commits lie behind a bad frame, and the database lacks them.
+  bool is_foreign = false;     // The database or the log is an earlier copy, so they would mix two states.
 };
 
 // Fills the bytes from this offset of a file on. Returns false if it can't.

@@ -19,12 +19,12 @@ int LogGuard::open(sqlite3_file* log, sqlite3_file* database, bool syncs_commits
   database_ = database;
   sqlite3_int64 bytes = 0;
   if (const int code = log->pMethods->xFileSize(log, &bytes); code != SQLITE_OK || bytes == 0) return code;
-  if (is_beside_backup()) {  // SQLite would mix the pages of two databases.
+  auto checked = check(bytes, syncs_commits);
+  if (!checked) return SQLITE_IOERR_READ;
+  if (checked->is_foreign || is_beside_backup()) {  // SQLite would mix the pages of two databases.
     found_ = Found::foreign;
     return SQLITE_CANTOPEN;
   }
-  auto checked = check(bytes, syncs_commits);
-  if (!checked) return SQLITE_IOERR_READ;
   frames_ = LogFrames(std::move(checked->pages));
   patches_ = std::move(checked->patches);
   has_dropped_commits_ = checked->drops_commits;

@@ -17,15 +17,13 @@ namespace syncline {
 
 class LogGuard {
  public:
-  // What the log was like when it was opened. A foreign one has stayed beside a backup, and isn't opened.
+  // What the log was like when it was opened. A foreign one doesn't fit the database, and isn't opened.
   enum class Found { empty, whole, mended, with_loss, foreign };
 
   // Checks the log before SQLite reads it. Also syncs it, because a killed process may have left a commit
   // that isn't on disk yet.
   int open(sqlite3_file* log, sqlite3_file* database, bool syncs_commits);
   Found found() const { return found_; }
-  // Returns whether the file beside the open log is a backup, to which its pages don't belong.
-  bool is_beside_backup() const;
   // Reads the log again, and returns whether all its commits are whole. No sync or merge may be running.
   bool is_whole() const;
 
@@ -38,6 +36,8 @@ class LogGuard {
   const LogFrames& frames() const { return frames_; }
 
  private:
+  // Returns whether the file beside the open log is a backup, to which its pages don't belong.
+  bool is_beside_backup() const;
   std::optional<CheckedLog> check(std::int64_t bytes, bool syncs_commits) const;
 
   sqlite3_file* log_ = nullptr;

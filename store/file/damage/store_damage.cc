@@ -160,15 +160,21 @@ Result<bool> SqliteStore::scrub(std::size_t pages) {
     const auto count =
         database_->page_count();  // The check of a page may merge the log, and so shrink the file.
     if (!count) return tl::unexpected(count.error());
+    if (scrub_.last() >= *count) forget_cached_pages();  // The digests are compared next.
     if (pages == 0 || scrub_.last() >= *count) return rebuild() || !scrub_.finish_round(*count);
     if (auto done = scrub_page(); !done && done.error().code != Errc::damaged)
       return tl::unexpected(done.error());
   }
 }
 
-Result<void> SqliteStore::reread_structure() {
+// A right page in the cache would hide an outdated one in the file.
+void SqliteStore::forget_cached_pages() {
   leaves_.forget_searches();
   sqlite3_db_release_memory(database_->connection().get());
+}
+
+Result<void> SqliteStore::reread_structure() {
+  forget_cached_pages();
   // Each page is checked as it is read, so the rows of the answers don't matter.
   Result<void> read = database_->connection().execute(
       "PRAGMA quick_check(sqlite_schema); PRAGMA quick_check(meta); PRAGMA quick_check(keyspaces);"
@@ -197,7 +203,7 @@ FileHealth SqliteStore::health() const {
   health.quarantined = quarantined();
   health.unsound.assign(unsound_.begin(), unsound_.end());
   health.is_from_backup = is_from_backup_;
-  health.is_removed = has_lost_files_ || database_name_.is_lost() || log_name_.is_lost();
+  health.is_removed = files_ != Files::owned || database_name_.is_lost() || log_name_.is_lost();
   return health;
 }
 
