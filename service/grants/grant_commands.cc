@@ -1,17 +1,41 @@
 // The commands for roles, invitations and deletions.
 #include <fmt/chrono.h>
 
+#include <algorithm>
+#include <cstdio>
+#include <exception>
 #include <string>
 
 #include "service/cli/output.h"
 
 namespace syncline::service {
+namespace {
+
+// Returns whether the keyspace's members are known, and the user isn't among them.
+bool is_known_outsider(const CommandLine& line, const std::string& keyspace, const std::string& user) {
+  try {
+    const Json members =
+        Client(line).ask({Client::Method::get, "/v1/grants", {{"keyspace", keyspace}}}).at("members");
+    return std::none_of(members.begin(), members.end(),
+                        [&](const Json& row) { return row.at("user") == user; });
+  } catch (const std::exception&) {
+    return false;  // The change of the role reports its own errors.
+  }
+}
+
+}  // namespace
 
 int run_grant(const CommandLine& line) {
+  const bool removes_nobody =
+      line.argument(2) == "none" && is_known_outsider(line, line.argument(0), line.argument(1));
   const Fields query = {
       {"keyspace", line.argument(0)}, {"user", line.argument(1)}, {"role", line.argument(2)}};
   const Json answer =
       Client(line).ask({Client::Method::put, "/v1/grants", with_options(query, line, {"timeout"})});
+  if (removes_nobody)
+    fmt::print(stderr,
+               "warning: {} had no role there before. Check the name with: syncline grants KEYSPACE\n",
+               printable(line.argument(1)));
   const std::string role = answer.at("role").is_null() ? "no role" : "the role " + line.argument(2);
   return show(line, answer,
               printable(fmt::format("{} has {} in {}.", line.argument(1), role, line.argument(0))) + "\n");

@@ -145,6 +145,12 @@ class OneHub(Case):
             self.assertEqual(page.log_in(token_of(hub, user))["name"], "user:" + user)
         self.assertTrue(any("later" in str(event) for event in streams["ada"]))
 
+    def test_a_removal_warns_of_a_name_without_a_role(self) -> None:
+        Hub(self, "hub").grant("ada", "bob", "viewer")
+        for name in "user:bob", "Bob", "bob":
+            done = syncline("--data", "hub", "grant", PLANS, name, "none")
+            self.assertEqual((done.returncode, "had no role" in done.stderr), (0, name != "bob"), name)
+
     def test_a_reload_changes_what_a_role_allows(self) -> None:
         hub = Hub(self, "hub")
         hub.grant("ada", "bob", "viewer")
