@@ -5,6 +5,7 @@
 #include <fstream>
 
 #include "net/admission/entrance.h"
+#include "service/restore/restore_report.h"
 
 namespace syncline::service {
 namespace {
@@ -70,7 +71,10 @@ void Daemon::look_for_lost_files() {
 }
 
 void Daemon::take_notices() {
-  for (Notice& notice : replica.notices()) notices.add({replica.now().wall, std::move(notice)});
+  for (Notice& notice : replica.notices()) {
+    notice_forked_grants(*this, notice);
+    notices.add({replica.now().wall, std::move(notice)});
+  }
 }
 
 Result<void> Daemon::check_ready() {

@@ -2,6 +2,7 @@
 #include <fmt/chrono.h>
 
 #include <cstdint>
+#include <cstdio>
 #include <ctime>
 #include <string>
 
@@ -69,16 +70,26 @@ std::string other_holds_text(const Json& answer) {
   return text;
 }
 
+Json ask_about_restore(const CommandLine& line) {
+  return Client(line).ask({Client::Method::get, "/v1/restored", {}, {}, whole_key_patience});
+}
+
+int finish_restore(const CommandLine& line) {
+  const Json before = ask_about_restore(line);
+  const Json ended = Client(line).ask({Client::Method::remove, "/v1/restored"});
+  if (!before.at("devices").empty())
+    fmt::print(stderr, "warning: {}From now on, the hub names them only after they connect.\n",
+               devices_with_more_text(before));
+  const std::string others = other_holds_text(ask_about_restore(line));
+  return show(line, ended,
+              others.empty() ? "The restore is finished.\n" : "This hub holds nothing back.\n" + others);
+}
+
 }  // namespace
 
 int run_restored(const CommandLine& line) {
-  const Json ended = line.has("done") ? Client(line).ask({Client::Method::remove, "/v1/restored"}) : Json();
-  const Json answer = Client(line).ask({Client::Method::get, "/v1/restored", {}, {}, whole_key_patience});
-  if (line.has("done")) {
-    const std::string others = other_holds_text(answer);
-    return show(line, ended,
-                others.empty() ? "The restore is finished.\n" : "This hub holds nothing back.\n" + others);
-  }
+  if (line.has("done")) return finish_restore(line);
+  const Json answer = ask_about_restore(line);
   const bool is_open = answer.at("restored");
   std::string text = is_open ? "This hub was restored at " + utc_text(answer.at("time")) + ".\n\n"
                              : "This daemon knows of no unfinished restore.\n";

@@ -204,6 +204,15 @@ void notice_restore(Daemon& daemon) {
       daemon.waiting_workers.run([&daemon] { static_cast<void>(daemon.replica.files().search()); }));
 }
 
+void notice_forked_grants(Daemon& daemon, const Notice& notice) {
+  if (notice.kind != Notice::Kind::dot_reused && notice.kind != Notice::Kind::divergence_detected) return;
+  const auto hub = daemon.grants();
+  if (!hub || notice.keyspace != hub->report().keyspace) return;
+  RestoreNote(daemon.options.folder).write(Restored::grants);
+  daemon.replica.log(LogLevel::error,
+                     "two hubs had different grants, so removals may be undone: run syncline restored");
+}
+
 void note_devices_with_more(Daemon& daemon) {
   const RestoreNote note(daemon.options.folder);
   if (note.time_of(Restored::data) || note.time_of(Restored::grants)) review_copies(daemon);

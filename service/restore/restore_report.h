@@ -12,6 +12,9 @@ namespace syncline::service {
 void review_deletions(Daemon& daemon);
 // Notes and logs a restore. Call it once, when the daemon's grants run.
 void notice_restore(Daemon& daemon);
+// Begins a restore if the notice shows that two histories of the grants have met. That happens when a lone
+// hub was restored, and a hub returns that its backup didn't know.
+void notice_forked_grants(Daemon& daemon, const Notice& notice);
 // During a restore, notes which devices have more, so that a restart forgets none. Call it every few seconds.
 void note_devices_with_more(Daemon& daemon);
 void diagnose_restore(const Call& call, std::vector<Finding>& found);

@@ -67,6 +67,21 @@ class Restores(SecuredCase):
         remedies = {'This device has changes in "news"': start_over}
         self.assertTrue(audit([hub, ada, bob], written, remedies=remedies))
 
+    def test_the_end_of_a_restore_names_the_devices_that_still_have_more(self) -> None:
+        self.set_policy("ada news read\n")
+        hub = self.hub("hub")
+        hub.cli("put", "news", "old", "1")
+        hub.cli("backup", "backup.db")
+        hub.cli("put", "news", "lost", "1")
+        ada = self.device("ada", hub)
+        await_keys(ada, "lost", keyspace="news")
+        restore(hub)
+        eventually(lambda: answer_of(hub, "restored")["devices"])
+        ada.stop()
+        ended = syncline("--data", "hub", "restored", "--done")
+        self.assertEqual(ended.returncode, 0)
+        self.assertRegex(ended.stderr, "(?s)warning: These devices.*ada .* news")
+
     def test_a_device_brings_back_a_lost_change_of_the_members(self) -> None:
         hub = self.hub("hub")
         store = answer_of(hub, "members")["self"]
@@ -133,6 +148,26 @@ class Grants(Case):
         copy.stop()
         copy.start()
         copy.cli("doctor")
+
+    def test_a_hub_that_returns_with_other_grants_reopens_the_restore(self) -> None:
+        hub = Hub(self, "hub")
+        hub.write("ada")
+        hub.cli("grant", PLANS, "bob", "viewer")
+        hub.cli("backup", "backup.db")
+        late = Hub(self, "late", "--join", hub.address)
+        for user in "carl", "dora", "eve", "bob":
+            hub.cli("grant", PLANS, user, "editor")
+        eventually(lambda: late.write("bob") == 200)
+        late.stop()
+        hub.restore()
+        hub.cli("grant", PLANS, "bob", "none")
+        hub.cli("restored", "--done")
+        late.start()
+        eventually(lambda: "removed users may have their roles again" in doctor(hub))
+        eventually(lambda: "bob" in [row["user"] for row in answer_of(hub, "restored")["grants"]["roles"]])
+        eventually(lambda: answer_of(hub, "recover-grants", "--really", "grants").get("done"))
+        hub.cli("grant", PLANS, "bob", "none")
+        eventually(lambda: hub.write("bob") == late.write("bob") == 403)
 
     def test_one_command_recovers_grants_whose_only_voter_is_lost(self) -> None:
         a = Hub(self, "a")
