@@ -309,6 +309,7 @@ void insert_element(Sink& sink, const Spot& array, std::size_t position, const J
   const Form form = creator.element_form(json);
   const sequence::ElementDot dot = position_for(fresh_number(sink, json.text()), form, json.text());
   sequence::Editor<Sink> list(sink, Place::at(content), Type::list);
+  if (!list.has(position, 0)) return;
   if (dot.kind == sequence::ElementDot::Kind::object) list.add_presence(dot.id);
   list.place(position, dot);
   creator.fill_element(dot.id, form, json);
@@ -317,6 +318,7 @@ void insert_element(Sink& sink, const Spot& array, std::size_t position, const J
 void erase_element(Sink& sink, const Spot& array, std::size_t position) {
   const std::string content = array.content();
   sequence::Editor<Sink> list(sink, Place::at(content), Type::list);
+  if (!list.has(position, 1)) return;  // After a failed read, the array may seem shorter than before.
   const sequence::ElementDot& dot = list.index().element_at(position);
   const Spot element = array.element(sink, dot);
   list.take_out(dot.id, true);
@@ -328,6 +330,7 @@ void move_element(Sink& sink, const Spot& array, std::size_t from, std::size_t t
   if (from == to) return;
   const std::string content = array.content();
   sequence::Editor<Sink> list(sink, Place::at(content), Type::list);
+  if (!list.has(std::max(from, to), 1)) return;
   sequence::ElementDot dot = list.index().element_at(from);
   if (dot.kind == sequence::ElementDot::Kind::value) {
     if (const Spot element = array.element(sink, dot); element.form() == Form::value)

@@ -127,7 +127,7 @@ void Editor::move(Steps steps, std::size_t from, std::size_t to) {
   const Reach reached = reach(sink_, document_, steps);
   if (reached.spot.form() == Form::array) return move_element(sink_, reached.spot, from, to);
   const auto value = tree_of(json(steps));
-  if (!value || from == to) return;
+  if (!value || from == to || failed()) return;
   std::vector<std::string> element(steps.begin(), steps.end());
   element.push_back(std::to_string(from));
   erase(element);

@@ -41,7 +41,7 @@ syncline_test(sim_test SOURCES sim_test.cc LINKS syncline_simulator TIMEOUT 900 
 syncline_test(sim_devices_test SOURCES devices_test.cc LINKS syncline_simulator TIMEOUT 900 DEEP)
 syncline_test(sim_rights_test SOURCES agreed_rights_test.cc LINKS syncline::net syncline::sim TIMEOUT 900 DEEP)
 syncline_test(sim_parts_test
-  SOURCES machine_test.cc obstacles_test.cc snapshots_test.cc
+  SOURCES failed_reads_test.cc machine_test.cc obstacles_test.cc snapshots_test.cc
   LINKS syncline_simulator)
 # Browsers, whose tabs are fronts of a keeper.
 syncline_test(sim_tabs_test
