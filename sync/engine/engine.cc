@@ -333,8 +333,10 @@ Result<void> Engine::give_up_lost(KeyspaceState& keyspace) {
 }
 
 void Engine::set_read_only(bool on) {
+  if (on == impl_->admission.is_read_only()) return;
   impl_->admission.set_read_only(on);
   impl_->delivery.set_store_stopped(on);
+  for (const auto& each : impl_->keyspaces.all()) each->note_change();  // Devices that wait must hear of it.
 }
 std::uint64_t Engine::generation() const { return impl_->sessions.generation() + impl_->sessions.drops(); }
 void Engine::hold(std::vector<std::string> prefixes, std::size_t keyspaces_max) {

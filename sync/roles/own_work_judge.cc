@@ -123,9 +123,12 @@ void OwnWorkJudge::release(bool gives_pass) {
   const auto first = gives_pass || keyspace_.terms.here == Access::carry ? std::nullopt : first_held();
   LocalVersion released = first ? LocalVersion() : state.version();
   const std::uint64_t end = breach_ ? breach_->number : state.log().end();
+  // Each release waits for a commit, so tiny pushes must not set the pace of a long backlog.
+  constexpr std::size_t long_backlog = 32, backlog_bytes_min = 4'096;
+  const std::size_t bytes_max =
+      std::max(link_.options.push_bytes, first.value_or(end) + long_backlog < end ? backlog_bytes_min : 0);
   std::size_t bytes = 0;
-  for (std::uint64_t number = first.value_or(end); number < end && bytes < link_.options.push_bytes;
-       ++number) {
+  for (std::uint64_t number = first.value_or(end); number < end && bytes < bytes_max; ++number) {
     const LogEntry entry = state.log()[number];
     if (!entry.is_own()) continue;
     released.raise(entry.actor, entry.last());

@@ -247,6 +247,7 @@ bool Pusher::must_help() const {
   if (link_.peer.gives() != Feed::Kind::none || keyspace_.terms.here != Access::write ||
       !peer_.has_version() || !gate_.is_open() || state.self() == ActorTable::none)
     return false;
+  if (link_.obstacles.of(state.name()).is_pass_agreed()) return false;  // That pass brings the changes.
   const auto is_on_no_hub = [&](std::uint32_t actor) {
     return !state.deliveries.is_on_hub({actor, state.persisted_version()[actor]});
   };

@@ -66,8 +66,9 @@ bool Session::Impl::send_next(Time now) {
     return true;
   }
   beacons.look(now);
-  return (beacons.take_turn() && beacons.send(now)) || shared.send_next(now) || beacons.send(now) ||
-         pace.send(now);
+  if ((beacons.take_turn() && beacons.send(now)) || shared.send_next(now)) return true;
+  refusals.look(now);  // A keyspace may just have found or lost an obstacle.
+  return refusals.send() || beacons.send(now) || pace.send(now);
 }
 
 void Session::Impl::follow_pace(Time now) {

@@ -133,6 +133,31 @@ TEST(SimulationRun, DamagedLeavesAreRepaired_R_DUR_6) {
   EXPECT_GT(marks[Mark::leaf_mended], 0U);
 }
 
+TEST(SimulationRun, ANewObstacleIsSentWithoutAnotherEvent) {
+  const SimOptions options{
+      .seed = 258, .events = 424, .operations = 199, .without = {Fault::replay, Fault::drift}};
+  Sim sim(options);
+  EXPECT_TRUE(sim.run()) << describe(sim, options);
+}
+
+TEST(SimulationRun, AHubSaysAtOnceThatItWritesAgain) {
+  const SimOptions options{.seed = 794, .events = 1'315, .operations = 192, .without = {Fault::step}};
+  Sim sim(options);
+  EXPECT_TRUE(sim.run()) << describe(sim, options);
+}
+
+TEST(SimulationRun, ABacklogInTinyPushesArrivesInTime_R_AE_3) {
+  const SimOptions options{.seed = 441, .events = 5'000};
+  Sim sim(options);
+  EXPECT_TRUE(sim.run()) << describe(sim, options);
+}
+
+TEST(SimulationRun, ADeviceDoesNotSpinWhileAReserveHubAwaitsItsPass) {
+  const SimOptions options{.seed = 575, .events = 1'500, .devices = true};
+  Sim sim(options);
+  EXPECT_TRUE(sim.run()) << describe(sim, options);
+}
+
 // In both runs, a machine was set back to a snapshot. Then its changes had to move while a leaf was damaged.
 TEST(SimulationRun, ChangesMoveWhileALeafIsDamaged_R_DUR_6_R_ID_4) {
   const SimOptions runs[] = {{.seed = 733, .events = 616, .with = {{Fault::rot, 100}}},
