@@ -75,6 +75,10 @@ void Fleet::start(Host host) {
   ReplicaOptions options{.store = machine.disk, .engine = options_.engine, .host_runs = true};
   for (std::uint64_t& word : options.engine.entropy) word = rng_.next();
   options.clock = [this] { return clock_.read(now()); };
+  options.log = [this, host](LogLevel level, std::string_view, const auto& fields) {
+    if (level != LogLevel::warning || !options_.on_warning) return;
+    for (const auto& [name, value] : fields) options_.on_warning(host, value);
+  };
   if (is_hub(host)) options.hold = {""};
   machine.replica.emplace(Replica::open(std::move(options)).value());
   if (options_.on_start) options_.on_start(host, *machine.replica);

@@ -28,11 +28,12 @@ class Fleet : private Hosts {
     Host hubs = 1;  // They have the first numbers.
     Faults faults;
     EngineOptions engine;
-    // Hooks for tests with more parts. They run after a replica was opened, after each event of a host, and
-    // for each link of a device.
+    // Hooks for tests with more parts. They run after a replica was opened, after each event of a host, for
+    // each link of a device, and for each field of a warning in the log.
     std::function<void(Host, Replica&)> on_start{};
     std::function<void(Host)> on_event{};
     std::function<void(Host hub, Host device, AccessRules&)> on_login{};
+    std::function<void(Host, std::string_view)> on_warning{};
   };
 
   explicit Fleet(const Options& options);

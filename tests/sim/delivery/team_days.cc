@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <memory>
+#include <utility>
 
 #include "store/grants.h"
 #include "sync/grants/peer_roles.h"
@@ -57,11 +58,14 @@ std::string TeamDays::play() {
 Fleet::Options TeamDays::draw_options() {
   Fleet::Options options{.seed = rng_.next(), .hubs = rng_.one_in(2) ? 2U : 1U};
   if (rng_.one_in(2)) options.faults.set(Fault::cut, 300).set(Fault::partition, 20);
-  // The second limit is also that of the work that is set aside, which nobody dismisses here.
+  // The second limit is also that of the work that is set aside.
   if (rng_.one_in(4)) options.engine.log_bytes_max = options.engine.log_unsent_bytes_max = 1'500;
   options.on_start = [this](Host host, Replica& replica) { open_files(host, replica); };
   options.on_event = [this](Host host) { do_file_jobs(host); };
   options.on_login = [this](Host hub, Host device, AccessRules& rules) { add_terms(hub, device, rules); };
+  options.on_warning = [this](Host host, std::string_view text) {
+    if (text.ends_with("dismiss some of it first")) told_to_dismiss_.insert(host);
+  };
   return options;
 }
 
@@ -197,6 +201,7 @@ std::string TeamDays::recover() {
   for (const Host device : devices_) fleet_.set_online(device, true);
   std::string complaint;
   const auto is_settled = [&] {
+    for (const Host device : std::exchange(told_to_dismiss_, {})) dismiss_all(device);
     for (const Host device : devices_) start_over_if_forbidden(device);
     return std::all_of(devices_.begin(), devices_.end(), [&](Host device) {
       const std::string found = why_unsettled(device);
@@ -217,11 +222,26 @@ void TeamDays::start_over_if_forbidden(Host device) {
   for (Host hub = 0; hub < fleet_.hubs(); ++hub) {
     for (const RefusedWork& work : fleet_.replica(hub).refused_work()) {
       if (work.device != Fleet::name_of(device) || work.rule != delivery.rule) continue;
-      fleet_.replica(device).start_over("board").value();
+      const auto started = fleet_.replica(device).start_over("board");
+      if (!started && started.error().code == Errc::limit) return dismiss_all(device);
+      started.value();
       outcomes_.insert(Outcome::work_forbidden);
       return note(device, "starts over");
     }
   }
+}
+
+// The user gives this work up, as the error of a full list advises.
+void TeamDays::dismiss_all(Host device) {
+  const std::vector<SetAside> aside = fleet_.replica(device).set_aside().value();
+  for (const SetAside& item : aside) {
+    if (!fleet_.replica(device).dismiss(item.id)) return note(device, "fails to dismiss work");
+    std::erase_if(saved_[device], [&](const Work& work) {
+      return item.values.find('"' + work.key + '"') != std::string::npos ||
+             std::ranges::count(item.files, work.photo.text()) > 0;
+    });
+  }
+  note(device, "dismisses work");
 }
 
 std::string TeamDays::why_unsettled(Host device) {

@@ -67,6 +67,7 @@ class TeamDays {
   std::string why_unsettled(Host device);
   std::string why_lost(Host device, const Work& work);
   void start_over_if_forbidden(Host device);
+  void dismiss_all(Host device);
   bool hubs_have(const std::string& key);
 
   Keyspace board(Host host) { return fleet_.replica(host).keyspace("board"); }
@@ -76,6 +77,7 @@ class TeamDays {
   std::map<Host, FileHost> file_hosts_;
   Terms decided_;
   std::map<Host, Terms> known_;
+  std::set<Host> told_to_dismiss_;
   Fleet fleet_;  // Its hooks use the members above.
   std::vector<Host> devices_;
   std::map<Host, std::vector<Work>> saved_;
