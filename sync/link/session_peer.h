@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <cstring>
 #include <functional>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -15,6 +16,7 @@
 #include <vector>
 
 #include "sync/access_rules.h"
+#include "sync/grant.h"
 #include "sync/link/feature_list.h"
 #include "sync/names/keyspace_prefixes.h"
 #include "sync/parts/judged_keyspaces.h"
@@ -65,6 +67,14 @@ class SessionPeer {
     return prefixes;
   }
 
+  // ---- which roles a hub has told this device ----
+  void note_told(const Grant& entry) { told_serials_[entry.keyspace] = entry.serial; }
+  // Returns whether the hub's last entry for the keyspace is older than this one.
+  bool lags_behind(const Grant& entry) const {
+    const auto told = told_serials_.find(entry.keyspace);
+    return told != told_serials_.end() && told->second < entry.serial;
+  }
+
   // ---- feeds ----
   // Returns the feed that the peer chose.
   Feed::Kind wants() const { return wants_; }
@@ -107,6 +117,7 @@ class SessionPeer {
   std::string name_;
   AccessRules rules_;
   std::set<std::string, std::less<>> adopted_;
+  std::map<std::string, std::uint64_t, std::less<>> told_serials_;  // By keyspace.
 };
 
 }  // namespace syncline

@@ -130,6 +130,7 @@ Result<void> GrantExchange::take_checked(std::string_view answer) {
 void GrantExchange::follow(const Grant& entry) {
   OpenKeyspace* const keyspace = link_.keyspaces.find(entry.keyspace);
   const bool is_newer = grants_.handle_entry(entry, keyspace != nullptr);
+  if (grants_.entry(entry.keyspace)) link_.peer.note_told(entry);
   // The hub's list may come much later, or lack the keyspace.
   if (is_newer && keyspace != nullptr && entry.access > Access::none)
     own_.note_access(*keyspace, entry.access);

@@ -61,7 +61,10 @@ void SharedKeyspaces::share(OpenKeyspace& state, const KeyspaceLists::Match& mat
     if (std::min(match.access, state.deliveries.access()) < Access::write)
       parts_.edits.note_missing_option(state.name(),
                                        match.access < Access::write && link_.lacks_judged(state.name()));
-    parts_.own.note_access(state, match.access);
+    // A hub that lags must not invite writes that it will soon refuse.
+    const std::optional<Grant> newest = parts_.grants.entry(state.name());
+    const bool is_demoted = newest && newest->access == Access::read && link_.peer.lags_behind(*newest);
+    parts_.own.note_access(state, is_demoted ? Access::read : match.access);
     state.deliveries.set_device(link_.options.attached && parts_.names.writes_as);
   }
   // The hub's reason for not serving the keyspace has ended.

@@ -203,6 +203,19 @@ TEST_F(RuledDevice, AHubThatLagsTakesNoRoleAway) {
   }
 }
 
+TEST_F(RuledDevice, AHubThatLagsUndoesNoDemotion) {
+  const auto may_write_after = [&](std::uint64_t serial, const std::string& role, Access given) {
+    AccessRules access = as(role);
+    const Grant grant{.keyspace = "shop", .role = role, .access = given, .serial = serial};
+    access.set_roles(std::make_shared<PeerRoles>("ada", std::vector{grant}));
+    connect(access);
+    return shop().access() == Access::write;
+  };
+  EXPECT_FALSE(may_write_after(2, "viewer", Access::read));
+  EXPECT_FALSE(may_write_after(1, "editor", Access::write));
+  EXPECT_TRUE(may_write_after(3, "editor", Access::write));
+}
+
 TEST_F(RuledDevice, LongValuesStayWholeWhenWorkMovesToAnotherName) {
   start_device({{9}});
   const std::string json =
