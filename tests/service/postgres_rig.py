@@ -237,7 +237,7 @@ class PostgresCase(Case):
     @contextlib.contextmanager
     def verdicts_held(self):
         """Lets rows flow, but no edit get a verdict."""
-        holder = self.session()
-        holder("BEGIN; LOCK syncline.cursors IN EXCLUSIVE MODE")
-        yield
-        holder("COMMIT")
+        with contextlib.closing(self.connect()) as connection, connection.cursor() as holder:
+            holder.execute("BEGIN; LOCK syncline.cursors IN EXCLUSIVE MODE")
+            yield
+            holder.execute("COMMIT")
