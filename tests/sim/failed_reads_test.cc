@@ -1,4 +1,5 @@
 // An edit reads the same data several times. If one of these reads fails, the data seems to change meanwhile.
+#include <fmt/format.h>
 #include <gtest/gtest.h>
 
 #include <cstdint>
@@ -70,7 +71,7 @@ TEST(FailedRead, FailsAPatchAndChangesNothing) {
   for (const std::string verb : {"move", "copy"})
     for (const std::string from : {"/a/rows/0", "/a/rows/0/tags/1", "/a/point/1", "/a/s"})
       expect_clean_failures([&](Update& tx) {
-        tx.doc("d").patch(R"([{"op":")" + verb + R"(","from":")" + from + R"(","path":"/a/rows/2"}])");
+        tx.doc("d").patch(fmt::format(R"([{{"op":"{}","from":"{}","path":"/a/rows/2"}}])", verb, from));
       });
   expect_clean_failures([](Update& tx) { tx.doc("d").merge(R"({"a":{"rows":[{"id":2}],"s":null}})"); });
 }
