@@ -2350,6 +2350,9 @@ components:
       properties:
         keys: {type: object, additionalProperties: {$ref: '#/components/schemas/Entry'}}
         next: {$ref: '#/components/schemas/Next'}
+        overwritten:
+          type: boolean
+          description: With `formats`, the last page has it if a copy has overwritten the open store.
     Write:
       type: object
       required: [type, path, writer, counter, values, lost, concurrent, local]

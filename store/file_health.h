@@ -41,6 +41,8 @@ struct FileHealth {
   // When a scrub last ended that had checked the log, all pages and all digests. On the wall clock.
   std::optional<std::chrono::milliseconds> verified_at{};
   std::string scrub_error{};  // Why the last step of a scrub failed. Empty if it didn't.
+  // A kind of `is_removed`: a copy was written into an open file, so reads may mix two states.
+  bool is_overwritten = false;
 };
 
 // What is damaged in a backup. It is known as damaged there, too, so peers can repair a restored replica.

@@ -85,6 +85,9 @@ Keyspace fresh_keyspace(const Call& call) {
   return std::move(*found);
 }
 
+// check_writable() looks at the files now, while health() alone knows only of earlier looks.
+bool is_overwritten(Replica& replica) { return !replica.check_writable() && replica.health().is_overwritten; }
+
 }  // namespace
 
 Keyspace keyspace_to_read(const Call& call) {
@@ -123,8 +126,10 @@ Response get_page_of(const Call& call, const Keyspace& keyspace, PageOf content)
   const auto read = [&] {
     KeyPage page;
     or_refuse(keyspace.read([&](Reader& reader) { page = read_page(reader, query); }));
-    return fmt::format(R"({{"{}":{{{}}},"next":{}}})", content == PageOf::keys ? "keys" : "documents",
-                       page.members, page.next ? json_text(member_name(*page.next)) : "null");
+    const bool ends_export = query.has_formats && !page.next;
+    return fmt::format(R"({{"{}":{{{}}},"next":{}{}}})", content == PageOf::keys ? "keys" : "documents",
+                       page.members, page.next ? json_text(member_name(*page.next)) : "null",
+                       ends_export && is_overwritten(call.daemon.replica) ? R"(,"overwritten":true)" : "");
   };
   // The digest is read first. If a change comes between, the caller's next request gets the data again.
   if (query.expiry == nullptr) return tagged(call, digest_text(keyspace.digests().state), read);

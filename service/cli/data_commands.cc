@@ -33,6 +33,9 @@ void print_exported_keys(const CommandLine& line, Fields query, std::size_t& pri
       member.append(":").append(form.text());
       fmt::print("{}\n{}", printed++ == 0 ? '{' : ',', printable(member, {.kept = kept_separators}));
     }
+    if (page.root().member("overwritten") != nullptr)
+      throw Failure(failed, "damaged",
+                    "the store was overwritten, so this export may mix two states: run syncline doctor");
     if (next->kind() != document::JsonKind::string) return;
     ask.query["after"] = next->string();
   }

@@ -30,6 +30,18 @@ std::string peer_text(const Survey::Peer& peer, std::chrono::milliseconds now) {
                      since ? " since " + duration_text(std::max(now - *since, 0ms)) : "");
 }
 
+const char* remedy_for(const Error& refusal, const FileHealth& health) {
+  if (health.is_overwritten)
+    return "Try syncline backup before you stop the daemon. Then restore that backup, or else the copy, into "
+           "an empty folder.";
+  if (health.is_removed)
+    return "Save the data with syncline backup before you restart the daemon. If its socket is gone too, use "
+           "syncline export --url for each keyspace.";
+  return refusal.code == Errc::disk_full
+             ? "Make room on the disk, or erase keys or drop a keyspace at this daemon. Reads still work."
+             : "Check the disk, and then restart the daemon. Reads still work.";
+}
+
 }  // namespace
 
 void diagnose_damage(const FileHealth& health, std::vector<Finding>& findings) {
@@ -64,15 +76,9 @@ void diagnose_damage(const FileHealth& health, std::vector<Finding>& findings) {
 }
 
 void diagnose_store(const Symptoms& symptoms, std::vector<Finding>& findings) {
-  if (symptoms.refusal) {
-    findings.push_back(
-        {LogLevel::error, "The store takes no writes: " + symptoms.refusal->detail,
-         symptoms.health.is_removed ? "Save the data with syncline backup before you restart the daemon. If "
-                                      "its socket is gone too, use syncline export --url for each keyspace."
-         : symptoms.refusal->code == Errc::disk_full
-             ? "Make room on the disk, or erase keys or drop a keyspace at this daemon. Reads still work."
-             : "Check the disk, and then restart the daemon. Reads still work."});
-  }
+  if (symptoms.refusal)
+    findings.push_back({LogLevel::error, "The store takes no writes: " + symptoms.refusal->detail,
+                        remedy_for(*symptoms.refusal, symptoms.health)});
   if (symptoms.free_bytes && *symptoms.free_bytes < free_bytes_min) {
     findings.push_back({LogLevel::warning,
                         fmt::format("The disk has only {} MiB left", *symptoms.free_bytes >> 20),

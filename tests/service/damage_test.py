@@ -39,6 +39,7 @@ class OnlyHub(DamageRound):
         self.hub.cli("purge")
         self.write(self.cards(80, 82))
         STORE.write_bytes(earlier)
+        self.assertIn("may mix two states", self.hub.cli("export", "shop", "--json", status=2))
         self.assertIn("replica.db was overwritten", self.hub.cli("doctor", status=1))
         self.hub.kill()
         refusal = syncline("serve", "--data", "hub", "--http", "127.0.0.1:0", "--listen", "127.0.0.1:0")
