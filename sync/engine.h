@@ -216,8 +216,8 @@ class SYNCLINE_EXPORT Engine {
   Engine& operator=(const Engine&) = delete;
 
   // Returns the keyspace of this name, and creates it if there is none. The pointer is valid until the
-  // keyspace is dropped. Fails as `invalid_argument` if the name is empty or too long, and as `limit` if
-  // there are too many keyspaces.
+  // keyspace is dropped, and only for this engine. Fails as `invalid_argument` if the name is empty or too
+  // long, and as `limit` if there are too many keyspaces.
   Result<KeyspaceState*> open_keyspace(std::string_view name);
   // Returns null if there is no keyspace of this name.
   KeyspaceState* find_keyspace(std::string_view name);
@@ -538,11 +538,13 @@ class SYNCLINE_EXPORT Engine {
 
  private:
   friend class Council;
+  friend class PastedKeyspace;
   friend class Seed;
   friend struct EngineParts;
   struct Impl;
   explicit Engine(std::unique_ptr<Impl> impl);
-  Result<KeyspaceState*> add_keyspace(std::string_view name);
+  Result<OpenKeyspace*> add_keyspace(std::string_view name);
+  Result<void> restore_head(KeyspaceState& keyspace, KeyspaceHead& head);
   // Fails as `too_large` if the open transaction exceeds a limit. A writer must push each change whole, so
   // what its rows take besides keys and payloads counts, too.
   Result<void> check_limits(bool is_writer) const;

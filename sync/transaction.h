@@ -37,6 +37,7 @@ class WriteCheck;
 class KeyspaceState;
 struct ActorPrefix;
 struct FoundLeaf;
+struct OpenKeyspace;
 struct TransactionScratch;
 
 SYNCLINE_EXPORT std::string_view keyspace_name_of(const KeyspaceState& keyspace);
@@ -65,7 +66,7 @@ class SYNCLINE_EXPORT Transaction {
   // Return the actor that makes this change, and the change's timestamp.
   ActorId self() const { return self_; }
   std::uint64_t hlc() const { return hlc_; }
-  std::string_view keyspace_name() const { return keyspace_name_of(*keyspace_); }
+  std::string_view keyspace_name() const;
   // Like Engine::records_edits(), for this keyspace.
   bool is_judged() const;
   // Returns EngineOptions::drift_max; see stamp_limit().
@@ -144,7 +145,7 @@ class SYNCLINE_EXPORT Transaction {
   friend class Council;
   friend class Engine;
   friend bool only_removes(const Transaction& transaction);
-  Transaction(KeyspaceState& keyspace, TransactionScratch& scratch, const ActorId& self, std::uint64_t hlc);
+  Transaction(OpenKeyspace& keyspace, TransactionScratch& scratch, const ActorId& self, std::uint64_t hlc);
   Transaction(const Transaction&) = default;
 
   void end();
@@ -162,7 +163,7 @@ class SYNCLINE_EXPORT Transaction {
   void each_live(Slot slot, absl::FunctionRef<void(const LiveDotView&)> fn) const;
   void each_live(std::string_view leaf, absl::FunctionRef<void(const LiveDotView&)> fn) const;
 
-  KeyspaceState* keyspace_;
+  OpenKeyspace* keyspace_;
   TransactionScratch* scratch_;  // Owned by the engine, which reuses it. Null after a move or the end.
   std::string* key_buffer_;      // In the scratch.
   ActorId self_;

@@ -7,8 +7,8 @@
 #include "store/file/sqlite_store.h"
 #include "store/reading/members.h"
 #include "store/system/machine.h"
-#include "sync/keyspace/open_keyspace.h"
 #include "sync/session/health_exchange.h"
+#include "sync/state/keyspace_state.h"
 
 namespace syncline {
 namespace {
@@ -122,7 +122,7 @@ SyncPoint::Probes ReplicaHealth::take_probes() {
   return kept ? std::move(kept.mapped().value) : SyncPoint::Probes();
 }
 
-std::optional<Obstacle> ReplicaHealth::obstacle_in(const OpenKeyspace& keyspace) const {
+std::optional<Obstacle> ReplicaHealth::obstacle_in(const KeyspaceState& keyspace) const {
   if (store_ == Store::gone) return Obstacle::store_stopped;
   if (engine_.is_hub()) return std::nullopt;
   if (store_ == Store::damaged || keyspace.leaves().lost().waiting() > 0 || engine_.is_unsound(keyspace))

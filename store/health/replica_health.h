@@ -75,7 +75,7 @@ class ReplicaHealth final : public HealthViewer {
   const std::map<std::string, std::size_t>& crowded_keyspaces();
   // Returns when all links were last looked at.
   std::optional<Millis> looked_at() const { return looked_at_; }
-  std::optional<Obstacle> obstacle_in(const OpenKeyspace& keyspace) const override;
+  std::optional<Obstacle> obstacle_in(const KeyspaceState& keyspace) const override;
 
  private:
   // running <-> damaged: pages with unknown content were found. gone: check_store() fails.

@@ -19,6 +19,9 @@ class PastedKeyspace {
   Engine& engine() const { return access_.engine(); }
   // Returns null if the keyspace isn't open.
   KeyspaceState* state() const { return state_; }
+  // Gives the empty keyspace the actors, version and digests of the copy. Fails as `damaged` if they don't
+  // fit.
+  Result<void> restore(KeyspaceHead& head) const { return engine().restore_head(*state_, head); }
 
  private:
   ReplicaLock lock_;

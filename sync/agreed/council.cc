@@ -49,6 +49,7 @@ Council::Council(Engine& engine)
       clock_(EngineParts::of(engine).clock),
       ids_(EngineParts::of(engine).ids),
       work_(EngineParts::of(engine).work),
+      keyspaces_(EngineParts::of(engine).keyspaces),
       admission_(EngineParts::of(engine).admission) {}
 
 std::optional<Council::Order> Council::order_of(std::string_view name) const {
@@ -106,7 +107,8 @@ Result<ActorId> Council::voter(std::string_view name, Time now) {
   // Hubs that limit this replica accept only the prefix of its name, which a former id has anyway.
   if (const auto former = former_.find(name);
       former != former_.end() && !engine_.own_actor(**votes) && engine_.access(**votes) == Access::carry)
-    opened(**votes).writers.write_as((*votes)->actors().intern(ids_.draw_writer(prefix_of(former->second))));
+    keyspaces_.of(**votes).writers.write_as(
+        (*votes)->actors().intern(ids_.draw_writer(prefix_of(former->second))));
   const ActorId self = engine_.reserve_actor(**votes);
   const std::string leaf = vote_leaf(self);
   const auto known = engine_.find(**votes, leaf);
@@ -116,7 +118,7 @@ Result<ActorId> Council::voter(std::string_view name, Time now) {
 }
 
 Result<void> Council::vote_as(std::string_view name, const ActorId& id, Time now) {
-  KeyspaceState* const votes = engine_.find_keyspace(votes_about(name));
+  OpenKeyspace* const votes = keyspaces_.find(votes_about(name));
   VoteBook book;
   if (votes != nullptr) book.follow(engine_, *votes);
   const auto own = book.votes().find(id);
@@ -125,7 +127,7 @@ Result<void> Council::vote_as(std::string_view name, const ActorId& id, Time now
         Errc::denied,
         fmt::format("this store has lost the vote of {}: call set_voters() on another voter", to_string(id)));
   early_.erase(std::string(name));
-  opened(*votes).writers.write_as(votes->actors().find(id));
+  votes->writers.write_as(votes->actors().find(id));
   write_vote_leaf(*votes, vote_leaf(id), own->second.vote.to_bytes(), now);  // Takes the id to the disk.
   return {};
 }

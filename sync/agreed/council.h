@@ -41,6 +41,7 @@
 namespace syncline {
 
 class Admission;
+class KeyspaceTable;
 class IdSource;
 struct KeyspaceWork;
 
@@ -217,6 +218,7 @@ class SYNCLINE_EXPORT Council {
   Hlc& clock_;
   IdSource& ids_;
   KeyspaceWork& work_;
+  const KeyspaceTable& keyspaces_;
   Admission& admission_;
   std::uint64_t seen_ = 0;                              // How far step() has read the order of changes.
   std::map<std::string, VoteBook, std::less<>> books_;  // By agreed keyspace, like the next two.

@@ -6,7 +6,7 @@
 #include "sync/agreed/order_state.h"
 #include "sync/agreed/vote.h"
 #include "sync/agreed/vote_book.h"
-#include "sync/keyspace/open_keyspace.h"
+#include "sync/keyspace/keyspace_table.h"
 #include "sync/names/names.h"
 
 namespace syncline {
@@ -72,7 +72,7 @@ Poll Council::look(const Order& order, const KeyspaceState& votes) {
   const std::optional<ActorId> self = engine_.own_actor(votes);
   for (const auto& [actor, known] : book.votes())
     // This replica's own vote counts when it can't be forgotten any more.
-    if (actor != self || votes.persisted_version()[opened(votes).self()] >= known.counter)
+    if (actor != self || votes.persisted_version()[keyspaces_.of(votes).self()] >= known.counter)
       poll.add(actor, known.vote);
   return poll;
 }

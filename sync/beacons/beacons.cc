@@ -13,9 +13,9 @@ namespace syncline {
 namespace {
 
 // Returns the last dots of the newest changes. A replica that has them has all others, too (I10).
-std::vector<Dot> newest_dots(const KeyspaceState& keyspace) {
-  std::vector<IndexedDot> last = opened(keyspace).dependencies();
-  const std::uint32_t self = opened(keyspace).self();
+std::vector<Dot> newest_dots(const OpenKeyspace& keyspace) {
+  std::vector<IndexedDot> last = keyspace.dependencies();
+  const std::uint32_t self = keyspace.self();
   if (self != ActorTable::none && keyspace.version()[self] != 0)
     last.push_back({self, keyspace.version()[self]});
   // If there are too many, those of the oldest actors are left out.
@@ -42,7 +42,8 @@ bool has_beacons(std::string_view keyspace) {
 
 void Beacons::set_own(const KeyspaceState& keyspace, std::string value, Millis now) {
   if (!sender_) sender_ = ids_.draw();
-  table_.offer(keyspace.name(), {{}, *sender_}, {}, {++number_, newest_dots(keyspace), std::move(value), now},
+  table_.offer(keyspace.name(), {{}, *sender_}, {},
+               {++number_, newest_dots(keyspaces_.of(keyspace)), std::move(value), now},
                dots_on_disk(keyspace));
 }
 

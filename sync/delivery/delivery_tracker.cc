@@ -57,7 +57,7 @@ HubView DeliveryTracker::view_of_all(const OpenKeyspace& keyspace) const {
 // ---- for the replica ----
 
 Delivery DeliveryTracker::state_of(const KeyspaceState& state, Time now) {
-  const OpenKeyspace& keyspace = opened(state);
+  const OpenKeyspace& keyspace = keyspaces_.of(state);
   const DeliveryFacts& facts = keyspace.delivery;
   const HubView view = view_of_all(keyspace);
   Delivery delivery;
@@ -94,7 +94,7 @@ Delivery DeliveryTracker::state_of(const KeyspaceState& state, Time now) {
 }
 
 std::optional<Obstacle> DeliveryTracker::obstacle_to_loading(const KeyspaceState& state) const {
-  const OpenKeyspace& keyspace = opened(state);
+  const OpenKeyspace& keyspace = keyspaces_.of(state);
   const HubView view = view_of_all(keyspace);
   if (view.stance == HubView::Stance::serves || !view.obstacle || !stops_reading(*view.obstacle))
     return std::nullopt;
@@ -102,7 +102,7 @@ std::optional<Obstacle> DeliveryTracker::obstacle_to_loading(const KeyspaceState
 }
 
 Version DeliveryTracker::delivered(const KeyspaceState& state) const {
-  const OpenKeyspace& keyspace = opened(state);
+  const OpenKeyspace& keyspace = keyspaces_.of(state);
   if (keyspace.delivery.awaits_first_sync() && !has_met_hub(keyspace)) return {};
   const std::vector<IndexedRange> dots = keyspace.delivery.waiting();
   std::vector<Version::Entry> entries;
@@ -117,17 +117,17 @@ Version DeliveryTracker::delivered(const KeyspaceState& state) const {
 }
 
 bool DeliveryTracker::has_last_copy(const KeyspaceState& state) const {
-  const DeliveryFacts& facts = opened(state).delivery;
+  const DeliveryFacts& facts = keyspaces_.of(state).delivery;
   return facts.knows_loss() || !facts.waiting().empty();
 }
 
 bool DeliveryTracker::has_met_hub(const KeyspaceState& state) const {
-  const OpenKeyspace& keyspace = opened(state);
+  const OpenKeyspace& keyspace = keyspaces_.of(state);
   return is_denied_ || keyspace.delivery.has_met_hub() || keyspace.deliveries.access() < Access::carry;
 }
 
 bool DeliveryTracker::is_device(const KeyspaceState& state) const {
-  const OpenKeyspace& keyspace = opened(state);
+  const OpenKeyspace& keyspace = keyspaces_.of(state);
   return !names_.is_hub && !keyspace.own_work.borrowed_at() &&
          (has_met_hub(keyspace) || keyspace.deliveries.are_tracked());
 }
@@ -163,7 +163,7 @@ std::set<std::string> DeliveryTracker::take_news() {
   if (std::exchange(news_->revision_seen, revision_) != revision_)
     for (const auto& keyspace : keyspaces_.all()) note_news(*keyspace);
   changes_.for_each_since(std::exchange(news_->changes_seen, changes_.end()),
-                          [this](ChangeOrder::Item& item) { note_news(static_cast<OpenKeyspace&>(item)); });
+                          [this](ChangeOrder::Item& item) { note_news(static_cast<KeyspaceState&>(item)); });
   return std::exchange(news_->names, {});
 }
 
@@ -179,7 +179,7 @@ void DeliveryTracker::remove_hub(const HubViewer& hub) {
   if (std::erase(hubs_, &hub) > 0) note_links_changed();
 }
 
-void DeliveryTracker::note_news(const OpenKeyspace& keyspace) {
+void DeliveryTracker::note_news(const KeyspaceState& keyspace) {
   if (news_ && has_delivery(keyspace.name())) news_->names.insert(keyspace.name());
 }
 

@@ -65,7 +65,7 @@ class HubViewer {
 class HealthViewer {
  public:
   // Returns `store_stopped`, `damaged`, `stalled` or nothing.
-  virtual std::optional<Obstacle> obstacle_in(const OpenKeyspace& keyspace) const = 0;
+  virtual std::optional<Obstacle> obstacle_in(const KeyspaceState& keyspace) const = 0;
 
  protected:
   ~HealthViewer() = default;
@@ -115,7 +115,7 @@ class SYNCLINE_EXPORT DeliveryTracker {
   // Notes that a link's view of any keyspace may have changed. revision() grows with that.
   void note_links_changed() { ++revision_; }
   std::uint64_t revision() const { return revision_; }
-  void note_news(const OpenKeyspace& keyspace);
+  void note_news(const KeyspaceState& keyspace);
   void note_first_sync(OpenKeyspace& keyspace);
   // Notes that a hub of this device has this version on disk.
   void note_at_hub(OpenKeyspace& keyspace, const LocalVersion& hub);

@@ -39,7 +39,7 @@ Result<KeyspaceState*> Engine::open_keyspace(std::string_view name) {
   return added;
 }
 
-Result<KeyspaceState*> Engine::add_keyspace(std::string_view name) {
+Result<OpenKeyspace*> Engine::add_keyspace(std::string_view name) {
   if (!is_keyspace_name(name))
     return failure(Errc::invalid_argument, "the name of a keyspace must have 1 to 1024 bytes");
   if (auto refused = impl_->grants.refusal(*this, name)) return tl::unexpected(std::move(*refused));
@@ -70,7 +70,7 @@ Result<KeyspaceState*> Engine::begin_trial(std::string_view name) {
   if (find_keyspace(name) != nullptr)
     return failure(Errc::invalid_argument, "only a new keyspace can be on trial: call open_keyspace()");
   auto added = add_keyspace(name);
-  if (added) impl_->trial = {&opened(**added)};
+  if (added) impl_->trial = {*added};
   return added;
 }
 
@@ -173,30 +173,24 @@ DigestPair Engine::persisted_digests(const KeyspaceState& keyspace) const {
 }
 
 std::optional<ActorId> Engine::own_actor(const KeyspaceState& keyspace) const {
-  if (opened(keyspace).self() == ActorTable::none) return std::nullopt;
-  return keyspace.actors()[opened(keyspace).self()];
+  const std::uint32_t self = impl_->keyspaces.of(keyspace).self();
+  if (self == ActorTable::none) return std::nullopt;
+  return keyspace.actors()[self];
 }
 
 ActorId Engine::reserve_actor(KeyspaceState& keyspace) {
-  return keyspace.actors()[impl_->own.writer(opened(keyspace))];
+  return keyspace.actors()[impl_->own.writer(impl_->keyspaces.of(keyspace))];
 }
 
 KeyspaceRecord Engine::head_record(KeyspaceState& keyspace) const {
-  KeyspaceRecord record;
-  record.name = keyspace.name();
-  for (std::uint32_t i = 0; i < keyspace.actors().size(); ++i) record.actors.push_back(keyspace.actors()[i]);
-  record.version = keyspace.persisted_version().since({});
-  record.digests = keyspace.persisted_digests();
-  record.frontier = keyspace.persisted_frontier();
-  record.leaf_count = keyspace.leaves().count();
-  if (keyspace.repairs() > 0) record.repairs = keyspace.repairs();
-  opened(keyspace).prints.add_own();  // Without them, this store would take a copy for another writer's.
-  record.prints = opened(keyspace).prints.kept().all();
-  record.unsent = opened(keyspace).delivery.to_bytes() +
-                  OwnWork::to_bytes(opened(keyspace).own_work.unsent()) +
-                  opened(keyspace).deliveries.to_bytes();
-  record.log = LogPurge(opened(keyspace), impl_->names).kept();
+  OpenKeyspace& copied = impl_->keyspaces.of(keyspace);
+  KeyspaceRecord record = copied.head_record();
+  record.log = LogPurge(copied, impl_->names).kept();
   return record;
+}
+
+Result<void> Engine::restore_head(KeyspaceState& keyspace, KeyspaceHead& head) {
+  return impl_->keyspaces.of(keyspace).restore(head);
 }
 
 std::optional<std::uint64_t> Engine::made_at(const KeyspaceState& keyspace, const Dot& dot) const {
@@ -226,7 +220,7 @@ Result<std::vector<std::string>> Engine::touched_since(const KeyspaceState& keys
     const std::uint64_t from = since.counter(keyspace.actors()[actor]);
     if (!keyspace.log().covers(actor, from + 1, last[actor])) {
       // A device's first sync may bring no log. But a reader that has seen nothing needs no removals.
-      if (since.entries().empty() && opened(keyspace).delivery.has_met_hub())
+      if (since.entries().empty() && impl_->keyspaces.of(keyspace).delivery.has_met_hub())
         return all_leaves(*this, keyspace);
       return failure(Errc::version_too_old, "the log doesn't reach back to that version: read all keys");
     }
@@ -269,7 +263,7 @@ std::size_t Engine::leaf_memory_bytes(const KeyspaceState& keyspace) const {
 }
 std::size_t Engine::log_bytes(const KeyspaceState& keyspace) const { return keyspace.log().bytes(); }
 void Engine::cut_log(KeyspaceState& keyspace, std::size_t bytes, bool keeps_unsent) {
-  impl_->reports.cut_log(opened(keyspace), bytes,
+  impl_->reports.cut_log(impl_->keyspaces.of(keyspace), bytes,
                          keeps_unsent ? std::max(bytes, impl_->options.log_unsent_bytes_max) : bytes);
 }
 void Engine::watch_log_growth(std::size_t bytes) { impl_->reports.watch_log_growth(bytes); }
@@ -333,7 +327,7 @@ bool Engine::is_unsound(const KeyspaceState& keyspace) const {
 }
 
 Result<void> Engine::give_up_lost(KeyspaceState& keyspace) {
-  return impl_->intake.give_up_lost(opened(keyspace));
+  return impl_->intake.give_up_lost(impl_->keyspaces.of(keyspace));
 }
 
 void Engine::set_read_only(bool on) {
@@ -354,7 +348,7 @@ std::uint64_t Engine::news() const { return impl_->reports.news(); }
 std::uint64_t Engine::for_each_changed(std::uint64_t since, absl::FunctionRef<void(std::string_view)> visit) {
   ChangeOrder& changes = impl_->work.changes;
   changes.for_each_since(since,
-                         [&](ChangeOrder::Item& item) { visit(static_cast<OpenKeyspace&>(item).name()); });
+                         [&](ChangeOrder::Item& item) { visit(static_cast<KeyspaceState&>(item).name()); });
   return changes.end();
 }
 

@@ -16,14 +16,14 @@
 namespace syncline {
 
 Transaction Engine::begin(KeyspaceState& keyspace, Time now) {
-  const std::uint32_t self = opened(keyspace).self() != ActorTable::none
-                                 ? opened(keyspace).self()
-                                 : impl_->own.writer(opened(keyspace));
-  return begin_as(keyspace, keyspace.actors()[self], impl_->clock.next_present(now.wall));
+  // Each write passes here, so this call alone saves the checked lookup of KeyspaceTable::of().
+  auto& written = static_cast<OpenKeyspace&>(keyspace);
+  const std::uint32_t self = written.self() != ActorTable::none ? written.self() : impl_->own.writer(written);
+  return Transaction(written, impl_->scratch, written.actors()[self], impl_->clock.next_present(now.wall));
 }
 
 Transaction Engine::begin_as(KeyspaceState& keyspace, const ActorId& writer, std::uint64_t hlc) {
-  return Transaction(keyspace, impl_->scratch, writer, hlc);
+  return Transaction(impl_->keyspaces.of(keyspace), impl_->scratch, writer, hlc);
 }
 
 namespace {
@@ -272,7 +272,7 @@ Result<void> Engine::check_limits(bool is_writer) const {
 // g++ takes the code behind so many conditions for rare, and makes it small instead of fast.
 [[gnu::flatten, gnu::hot]] Result<Version> Engine::commit(Transaction&& transaction) {
   if (transaction.scratch_ != &impl_->scratch) return refuse_stray(transaction.scratch_);
-  const OpenKeyspace& keyspace = opened(*transaction.keyspace_);
+  const OpenKeyspace& keyspace = *transaction.keyspace_;
   const bool names_no_edit =
       !impl_->edits.prefixes().empty() && impl_->record_if_judged(keyspace, transaction);
   RowView row;
@@ -290,7 +290,7 @@ Result<void> Engine::check_limits(bool is_writer) const {
 
 // Gives the same change as commit_rows().
 Result<Version> Engine::commit_row(const Transaction& open, const RowView& row, const FoundLeaf& leaf) {
-  OpenKeyspace& keyspace = opened(*open.keyspace_);
+  OpenKeyspace& keyspace = *open.keyspace_;
   const std::uint32_t self = keyspace.self();
   const std::vector<IndexedDot> dependencies = keyspace.dependencies();
   const std::uint64_t first = keyspace.version()[self] + 1;
@@ -304,16 +304,16 @@ Result<Version> Engine::commit_row(const Transaction& open, const RowView& row, 
 }
 
 [[gnu::noinline]] Result<Version> Engine::commit_rows(const Transaction& open) {
-  const OpenKeyspace& keyspace = opened(*open.keyspace_);
+  const OpenKeyspace& keyspace = *open.keyspace_;
   if (const auto allowed = check_access(keyspace, impl_->options, impl_->edits); !allowed)
     return tl::unexpected(allowed.error());
-  if (const auto checked = check_limits(access(keyspace) < Access::carry); !checked)
+  if (const auto checked = check_limits(keyspace.deliveries.access() < Access::carry); !checked)
     return tl::unexpected(checked.error());
   return apply(open, Origin::here);
 }
 
 Result<Version> Engine::apply(const Transaction& open, Origin origin) {
-  OpenKeyspace& keyspace = opened(*open.keyspace_);
+  OpenKeyspace& keyspace = *open.keyspace_;
   TransactionScratch& scratch = *open.scratch_;
   const bool is_own = keyspace.self() != ActorTable::none && keyspace.actors()[keyspace.self()] == open.self_;
   const std::uint32_t self = is_own ? keyspace.self() : keyspace.actors().intern(open.self_);
@@ -346,24 +346,24 @@ Result<Version> Engine::seed(KeyspaceState& keyspace, const Seed& seed) {
     return failure(Errc::invalid_argument,
                    fmt::format("judged keyspace \"{}\" takes no seed: put the defaults into its database",
                                keyspace.name()));
+  OpenKeyspace& seeded = impl_->keyspaces.of(keyspace);
   // Apps seed at every start, whoever their user is.
   if (access(keyspace) == Access::read && impl_->grants.entry(keyspace.name())) return Version();
-  if (const rules::WriteCheck* const write_check = impl_->write_rules.check_for(keyspace)) {
+  if (const rules::WriteCheck* const write_check = impl_->write_rules.check_for(seeded)) {
     const Result<bool> may_seed =
         access(keyspace) < Access::write ? false : rules::may_seed_under(*write_check, seed.rows());
     if (!may_seed) return tl::unexpected(may_seed.error());
     if (!*may_seed) return Version();
   }
-  if (const auto allowed = check_access(opened(keyspace), impl_->options, impl_->edits); !allowed)
+  if (const auto allowed = check_access(seeded, impl_->options, impl_->edits); !allowed)
     return tl::unexpected(allowed.error());
-  if (const auto applied = opened(keyspace).changes.apply_seed(seed); !applied)
-    return tl::unexpected(applied.error());
+  if (const auto applied = seeded.changes.apply_seed(seed); !applied) return tl::unexpected(applied.error());
   ++impl_->reports.metrics().changes_local;
   // Changes of peers may wait for the seed. They stay while own work hasn't been compared with a peer's. If
   // one of them can't be applied now, a pass brings it.
-  if (opened(keyspace).own_work.all_sent() || opened(keyspace).own_work.has_link())
-    static_cast<void>(impl_->intake.drain(opened(keyspace)));
-  impl_->reports.queue_events(opened(keyspace));
+  if (seeded.own_work.all_sent() || seeded.own_work.has_link())
+    static_cast<void>(impl_->intake.drain(seeded));
+  impl_->reports.queue_events(seeded);
   return version;
 }
 

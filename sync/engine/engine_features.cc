@@ -67,18 +67,20 @@ std::uint64_t Engine::purge() {
 }
 
 std::uint64_t Engine::pending(const KeyspaceState& keyspace) const {
-  return opened(keyspace).writers.pending();
+  return impl_->keyspaces.of(keyspace).writers.pending();
 }
 
-Access Engine::access(const KeyspaceState& keyspace) const { return opened(keyspace).deliveries.access(); }
+Access Engine::access(const KeyspaceState& keyspace) const {
+  return impl_->keyspaces.of(keyspace).deliveries.access();
+}
 
 std::vector<Dot> Engine::refused(const KeyspaceState& keyspace) const {
   std::vector<Dot> dots;
-  if (opened(keyspace).deliveries.access() >= Access::write) return dots;
+  const Deliveries& deliveries = impl_->keyspaces.of(keyspace).deliveries;
+  if (deliveries.access() >= Access::write) return dots;
   for (std::uint64_t number = keyspace.log().begin(); number < keyspace.log().end(); ++number) {
     const LogEntry entry = keyspace.log()[number];
-    if (opened(keyspace).deliveries.is_open(entry))
-      dots.push_back({keyspace.actors()[entry.actor], entry.last()});
+    if (deliveries.is_open(entry)) dots.push_back({keyspace.actors()[entry.actor], entry.last()});
   }
   return dots;
 }
@@ -87,7 +89,8 @@ Result<bool> Engine::can_continue(const KeyspaceState& keyspace, const Loan& loa
                                   std::uint64_t store) const {
   if (!keyspace.in_memory())
     return failure(Errc::invalid_argument, "only a replica in memory can borrow an actor");
-  const auto borrowed = opened(keyspace).own_work.borrowed_at();
+  const OwnWork& own_work = impl_->keyspaces.of(keyspace).own_work;
+  const auto borrowed = own_work.borrowed_at();
   if (!borrowed && !keyspace.version().since({}).empty())
     return failure(Errc::invalid_argument,
                    fmt::format("keyspace \"{}\" has data that didn't come from a keeper: borrow before the "
@@ -95,22 +98,23 @@ Result<bool> Engine::can_continue(const KeyspaceState& keyspace, const Loan& loa
                                keyspace.name()));
   if (!borrowed) return true;
   // Another front may have had the slot in between.
-  return keyspace.actors()[opened(keyspace).self()] == loan.actor &&
+  return keyspace.actors()[own_work.actor()] == loan.actor &&
          (loan.version.counter(loan.actor) == *borrowed || loan.last_front == store);
 }
 
 void Engine::borrow(KeyspaceState& keyspace, const Loan& loan) {
   impl_->write_rules.assume_terms(loan.terms);
-  if (opened(keyspace).own_work.borrowed_at()) return;
-  opened(keyspace).own_work.borrow(keyspace.actors().intern(loan.actor), loan.version.counter(loan.actor));
-  opened(keyspace).deliveries.set_access(
-      Access::write);  // A keeper takes no pass, so the log must keep each change.
+  OpenKeyspace& front = impl_->keyspaces.of(keyspace);
+  if (front.own_work.borrowed_at()) return;
+  front.own_work.borrow(keyspace.actors().intern(loan.actor), loan.version.counter(loan.actor));
+  // A keeper takes no pass, so the log must keep each change.
+  front.deliveries.set_access(Access::write);
 }
 
 std::uint64_t Engine::pending_changes(const KeyspaceState& keyspace) const {
   const RecentLog& log = keyspace.log();
   std::uint64_t changes = 0;
-  for (const IndexedRange& range : opened(keyspace).writers.pending_dots()) {
+  for (const IndexedRange& range : impl_->keyspaces.of(keyspace).writers.pending_dots()) {
     for (std::uint64_t counter = range.counter; counter <= range.last().counter; ++changes) {
       const auto entry = log.find(range.actor, counter);
       counter = entry ? entry->last() + 1 : range.last().counter + 1;
@@ -144,7 +148,7 @@ void Engine::set_members_with_shares(MemberList members, std::map<ActorId, Membe
 const MemberList& Engine::members() const { return impl_->members.all(); }
 
 const MemberList& Engine::members_of(const KeyspaceState& keyspace) const {
-  return opened(keyspace).stability.members();
+  return impl_->keyspaces.of(keyspace).stability.members();
 }
 
 void Engine::retire_member_id() {
@@ -152,24 +156,26 @@ void Engine::retire_member_id() {
 }
 
 void Engine::acknowledge(KeyspaceState& keyspace, Time now) {
-  impl_->members.acknowledge(opened(keyspace), now);
+  impl_->members.acknowledge(impl_->keyspaces.of(keyspace), now);
 }
 
 Version Engine::stable_version(const KeyspaceState& keyspace) const {
   Version version;
-  for (const IndexedDot& entry : opened(keyspace).stability.stable().since({}))
+  for (const IndexedDot& entry : impl_->keyspaces.of(keyspace).stability.stable().since({}))
     version.raise(keyspace.actors()[entry.actor], entry.counter);
   return version;
 }
 
 Version Engine::collectable_version(const KeyspaceState& keyspace) const {
-  if (!keyspace.version().includes(opened(keyspace).stability.acknowledgements().stable_heard)) return {};
+  const Stability& stability = impl_->keyspaces.of(keyspace).stability;
+  if (!keyspace.version().includes(stability.acknowledgements().stable_heard)) return {};
   return stable_version(keyspace);
 }
 
 bool Engine::is_stable(const KeyspaceState& keyspace, const Version& version) const {
-  const LocalVersion& stable = opened(keyspace).stability.stable();
-  if (opened(keyspace).stability.members().empty()) return false;
+  const Stability& stability = impl_->keyspaces.of(keyspace).stability;
+  const LocalVersion& stable = stability.stable();
+  if (stability.members().empty()) return false;
   return std::all_of(version.entries().begin(), version.entries().end(), [&](const Version::Entry& entry) {
     const std::uint32_t actor = keyspace.actors().find(entry.first);
     return actor != ActorTable::none && stable[actor] >= entry.second;
@@ -178,16 +184,17 @@ bool Engine::is_stable(const KeyspaceState& keyspace, const Version& version) co
 
 std::optional<std::chrono::milliseconds> Engine::stability_age(const KeyspaceState& keyspace,
                                                                Time now) const {
-  if (!opened(keyspace).stability.closed_at()) return std::nullopt;
-  if (opened(keyspace).stability.stable().includes(keyspace.persisted_version()))
-    return std::chrono::milliseconds(0);
-  return now.monotonic - *opened(keyspace).stability.closed_at();
+  const Stability& stability = impl_->keyspaces.of(keyspace).stability;
+  if (!stability.closed_at()) return std::nullopt;
+  if (stability.stable().includes(keyspace.persisted_version())) return std::chrono::milliseconds(0);
+  return now.monotonic - *stability.closed_at();
 }
 
 std::vector<std::size_t> Engine::unacknowledged(const KeyspaceState& keyspace) const {
   std::vector<std::size_t> places;
-  const Acknowledgements& known = opened(keyspace).stability.acknowledgements();
-  for (std::size_t place = 0; known.is_open() && place < opened(keyspace).stability.members().size(); ++place)
+  const Stability& stability = impl_->keyspaces.of(keyspace).stability;
+  const Acknowledgements& known = stability.acknowledgements();
+  for (std::size_t place = 0; known.is_open() && place < stability.members().size(); ++place)
     if (!known.has(place)) places.push_back(place);
   return places;
 }

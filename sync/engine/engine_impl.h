@@ -38,9 +38,7 @@ struct Engine::Impl : EngineParts {
     return persisted.is_on &&
            (scratch.open || keyspace.leaves().has_pending(object) || keyspace.is_showing_pass());
   }
-  void report_lost(const KeyspaceState& keyspace) {
-    reports.report_lost(*keyspaces.all()[opened(keyspace).place]);
-  }
+  void report_lost(const KeyspaceState& keyspace) { reports.report_lost(*keyspaces.all()[keyspace.place]); }
   void fail_commit(const Error& error);
 
   // Returns whether write rules bind the open transaction: those of this replica, or of a caller.

@@ -10,9 +10,12 @@ namespace {
 // Sorts keyspaces in records and notices.
 bool precedes(const KeyspaceState* a, const KeyspaceState* b) { return a->name() < b->name(); }
 
-bool can_tidy(const KeyspaceState* keyspace) {
-  return opened(*keyspace).passes.slot().merge() == nullptr &&
-         !keyspace->leaves().staging_area()->is_waiting();
+// Returns a keyspace whose staging area can be tidied now, or null.
+KeyspaceState* find_untidy(const PassRoom& room, const KeyspaceTable& keyspaces) {
+  for (KeyspaceState* const user : room.users())
+    if (keyspaces.of(*user).passes.slot().merge() == nullptr && !user->leaves().staging_area()->is_waiting())
+      return user;
+  return nullptr;
 }
 
 }  // namespace
@@ -50,7 +53,7 @@ std::optional<Record> Engine::poll_record() {
   std::vector<std::string> gone = std::exchange(impl.records.dropped, {});
   for (const std::string& name : gone) drop(name);
   for (KeyspaceState* const keyspace : parts)
-    record.keyspaces.push_back(opened(*keyspace).take_record(record.sequence));
+    record.keyspaces.push_back(impl.keyspaces.of(*keyspace).take_record(record.sequence));
   impl.records.in_flight.push_back({record.sequence, std::move(parts), std::move(gone)});
   ++impl.records.sequence;
   return record;
@@ -61,13 +64,14 @@ void Engine::handle_persisted(std::uint64_t sequence) {
   if (in_flight.empty() || in_flight.front().sequence != sequence) return;
   const std::vector<KeyspaceState*> keyspaces = std::move(in_flight.front().keyspaces);
   in_flight.pop_front();
-  for (KeyspaceState* const keyspace : keyspaces) {
-    if (keyspace == impl_->trial.keyspace) impl_->trial.is_stored = true;
-    if (opened(*keyspace).handle_persisted(sequence)) {
+  for (KeyspaceState* const state : keyspaces) {
+    OpenKeyspace& keyspace = impl_->keyspaces.of(*state);
+    if (&keyspace == impl_->trial.keyspace) impl_->trial.is_stored = true;
+    if (keyspace.handle_persisted(sequence)) {
       impl_->sessions.end_move();
       impl_->sessions.invalidate();  // Sessions that began since the move told peers the old version.
     }
-    impl_->reports.queue_events(opened(*keyspace));
+    impl_->reports.queue_events(keyspace);
   }
 }
 
@@ -98,20 +102,15 @@ void Engine::Impl::fail_commit(const Error& error) {
 
 bool Engine::awaits_slice() const { return impl_->intake.awaits_slice(); }
 
-bool Engine::is_untidy() const {
-  const auto& users = impl_->work.passes.users();
-  return std::any_of(users.begin(), users.end(), can_tidy);
-}
+bool Engine::is_untidy() const { return find_untidy(impl_->work.passes, impl_->keyspaces) != nullptr; }
 
 Result<void> Engine::tidy() {
-  const auto& users = impl_->work.passes.users();
-  const auto user = std::find_if(users.begin(), users.end(), can_tidy);
-  if (user == users.end()) return {};
-  KeyspaceState& keyspace = **user;
-  const auto has_tidied = keyspace.tidy_slice();
+  KeyspaceState* const keyspace = find_untidy(impl_->work.passes, impl_->keyspaces);
+  if (keyspace == nullptr) return {};
+  const auto has_tidied = keyspace->tidy_slice();
   if (!has_tidied) return tl::unexpected(has_tidied.error());
   if (*has_tidied) return {};
-  keyspace.close_staging();
+  keyspace->close_staging();
   return {};
 }
 

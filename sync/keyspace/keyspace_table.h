@@ -50,6 +50,9 @@ class KeyspaceTable {
     const auto it = by_name_.find(name);
     return it == by_name_.end() ? nullptr : it->second;
   }
+  // Returns the keyspace that has this state. It must be in this table. O(1).
+  OpenKeyspace& of(KeyspaceState& state) const { return *all_[checked_place(state)]; }
+  const OpenKeyspace& of(const KeyspaceState& state) const { return *all_[checked_place(state)]; }
   // Returns the names with this prefix, sorted. The first call builds an index. O(log keyspaces + names).
   std::vector<std::string> names_under(std::string_view prefix) const {
     if (!sorted_) {
@@ -66,6 +69,11 @@ class KeyspaceTable {
   std::span<const std::unique_ptr<OpenKeyspace>> all() const { return all_; }
 
  private:
+  std::uint32_t checked_place(const KeyspaceState& state) const {
+    SYNCLINE_ASSERT(state.place < all_.size() && all_[state.place].get() == &state);
+    return state.place;
+  }
+
   std::vector<std::unique_ptr<OpenKeyspace>> all_;
   absl::flat_hash_map<std::string_view, OpenKeyspace*> by_name_;  // Never iterated: its order is random.
   mutable std::optional<std::set<std::string_view>> sorted_;

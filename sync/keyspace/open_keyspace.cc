@@ -57,6 +57,21 @@ KeyspaceRecord OpenKeyspace::take_record(std::uint64_t sequence) {
   return record;
 }
 
+KeyspaceRecord OpenKeyspace::head_record() {
+  KeyspaceRecord record;
+  record.name = name();
+  for (std::uint32_t i = 0; i < actors().size(); ++i) record.actors.push_back(actors()[i]);
+  record.version = persisted_version().since({});
+  record.digests = persisted_digests();
+  record.frontier = persisted_frontier();
+  record.leaf_count = leaves().count();
+  if (repairs() > 0) record.repairs = repairs();
+  prints.add_own();  // Without them, this store would take a copy for another writer's.
+  record.prints = prints.kept().all();
+  record.unsent = delivery.to_bytes() + OwnWork::to_bytes(own_work.unsent()) + deliveries.to_bytes();
+  return record;
+}
+
 bool OpenKeyspace::handle_persisted(std::uint64_t sequence) {
   const Digest context_before = persisted_digests().context;
   const std::uint64_t passes_before = persisted_passes();

@@ -1,7 +1,7 @@
 // Puts one keyspace together: its state, and the part of each feature. A part owns its state, and gets what
 // it uses from its constructor. The functions here only pass on what concerns several parts.
 //
-// Internal to sync/.
+// Internal to sync/. Callers of the engine hold only the KeyspaceState, which doesn't lead to the parts.
 #pragma once
 
 #include "sync/engine.h"
@@ -32,12 +32,13 @@ struct OpenKeyspace final : KeyspaceState {
   Result<void> restore_log(std::vector<LogRecord>& records);
   // Returns what is new since the last record. Call it only if has_record().
   KeyspaceRecord take_record(std::uint64_t sequence);
+  // Like Engine::head_record(), without the log.
+  KeyspaceRecord head_record();
   // Notes that a record is on disk. Returns whether own changes moved to a fresh actor by it.
   bool handle_persisted(std::uint64_t sequence);
   // Goes back to what is on disk. The next write draws a fresh actor, unless the keyspace has votes.
   void undo();
 
-  std::uint32_t place = 0;  // Its index in the engine's KeyspaceTable.
   OwnWork own_work;
   Writers writers;
   Fingerprints prints{*this, own_work};
@@ -57,11 +58,5 @@ struct OpenKeyspace final : KeyspaceState {
   mutable std::shared_ptr<const rules::WriteCheck> write_check_;
   mutable std::uint64_t rules_revision_ = 0;
 };
-
-// Returns the whole of a keyspace. Callers of the engine hold only its state.
-inline OpenKeyspace& opened(KeyspaceState& state) { return static_cast<OpenKeyspace&>(state); }
-inline const OpenKeyspace& opened(const KeyspaceState& state) {
-  return static_cast<const OpenKeyspace&>(state);
-}
 
 }  // namespace syncline

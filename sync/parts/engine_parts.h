@@ -39,11 +39,11 @@ struct EngineParts {
   ToldFacts told;
   KnownGrants grants{told};
   JudgedKeyspaces edits{told};
-  rules::KnownRules write_rules{told, names, edits};
+  rules::KnownRules write_rules{keyspaces, told, names, edits};
   Lending lending{clock, ids, names, reports};
   OwnActors own{options, clock, ids, names, keyspaces, reports, sessions, sent_rounds, lending};
-  RefusedChanges refused{options,  clock,       ids,    names, own,    sessions,
-                         delivery, write_rules, grants, told,  reports};
+  RefusedChanges refused{options,  clock,    ids,         names,  keyspaces, own,
+                         sessions, delivery, write_rules, grants, told,      reports};
   Intake intake{options, clock, work.passes, reports, admission, own, edits, write_rules};
 };
 

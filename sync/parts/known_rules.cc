@@ -46,9 +46,9 @@ bool KnownRules::allows(std::string_view name, const KeyspaceState* keyspace, st
            (removes ? write_check->may_remove(key) : write_check->may_write(key));
   };
   if (keyspace == nullptr) return names_.is_hub || agrees(WriteCheck::of(terms(), name).get());
-  return opened(*keyspace).deliveries.access() >= Access::write &&
-         opened(*keyspace).delivery.access().value_or(Access::write) >= Access::write &&
-         agrees(check_for(*keyspace));
+  const OpenKeyspace& here = keyspaces_.of(*keyspace);
+  return here.deliveries.access() >= Access::write &&
+         here.delivery.access().value_or(Access::write) >= Access::write && agrees(check_for(here));
 }
 
 }  // namespace rules

@@ -14,7 +14,7 @@
 
 #include "crdt/export.h"
 #include "sync/grants/told_facts.h"
-#include "sync/keyspace/open_keyspace.h"
+#include "sync/keyspace/keyspace_table.h"
 #include "sync/parts/judged_keyspaces.h"
 #include "sync/rules/write_terms.h"
 
@@ -31,13 +31,14 @@ class SYNCLINE_EXPORT KnownRules {
   };
   using Hubs = std::list<Hub>;
 
-  KnownRules(ToldFacts& told, const OwnNames& names, const JudgedKeyspaces& edits)
-      : told_(told), names_(names), edits_(edits) {}
+  KnownRules(const KeyspaceTable& keyspaces, ToldFacts& told, const OwnNames& names,
+             const JudgedKeyspaces& edits)
+      : keyspaces_(keyspaces), told_(told), names_(names), edits_(edits) {}
 
   // ---- the terms of this replica ----
   // Returns what checks this replica's own changes, or null. It is valid until the terms change.
-  const WriteCheck* check_for(const KeyspaceState& state) {
-    const OpenKeyspace& keyspace = opened(state);
+  const WriteCheck* check_for(const KeyspaceState& state) { return check_for(keyspaces_.of(state)); }
+  const WriteCheck* check_for(const OpenKeyspace& keyspace) {
     if (keyspace.rules_revision_ != told_.revision()) bind(keyspace);
     return keyspace.write_check_ == nullptr || is_exempt(keyspace) ? nullptr : keyspace.write_check_.get();
   }
@@ -74,6 +75,7 @@ class SYNCLINE_EXPORT KnownRules {
            (names_.is_hub || keyspace.delivery.access() == Access::carry);
   }
 
+  const KeyspaceTable& keyspaces_;
   ToldFacts& told_;
   const OwnNames& names_;
   const JudgedKeyspaces& edits_;

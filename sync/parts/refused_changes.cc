@@ -165,7 +165,7 @@ Result<bool> RefusedChanges::move(Impasse& impasse, absl::FunctionRef<Result<voi
 // ---- items ----
 
 PackedWork RefusedChanges::give_up(const KeyspaceState& state) {
-  const OpenKeyspace& keyspace = opened(state);
+  const OpenKeyspace& keyspace = keyspaces_.of(state);
   LocalVersion base = keyspace.version();
   for (const IndexedRange& range : keyspace.delivery.waiting()) {
     const std::uint64_t had = std::min(base[range.actor], range.counter - 1);
@@ -180,7 +180,7 @@ PackedWork RefusedChanges::give_up(const KeyspaceState& state) {
 
 Result<void> RefusedChanges::restore(KeyspaceState& state, std::string_view bytes, bool skips_forbidden,
                                      Time now, absl::FunctionRef<Result<void>(Rest)> settle) {
-  OpenKeyspace& keyspace = opened(state);
+  OpenKeyspace& keyspace = keyspaces_.of(state);
   const auto work = AsideWork::unpack(bytes, keyspace.actors());
   if (!work) return tl::unexpected(work.error());
   if (auto possible = check_restorable(keyspace, *work); !possible) return possible;
@@ -214,7 +214,7 @@ Result<void> RefusedChanges::restore(KeyspaceState& state, std::string_view byte
 
 RefusedChanges::Return RefusedChanges::judge_return(const KeyspaceState& state, std::string_view bytes,
                                                     std::string_view role) {
-  const OpenKeyspace& keyspace = opened(state);
+  const OpenKeyspace& keyspace = keyspaces_.of(state);
   const auto work = AsideWork::unpack(bytes, keyspace.actors());
   // Terms that this release can't read look like no rules at all.
   const bool knows_rules = write_rules_.terms().file() || write_rules_.terms_json().empty();
@@ -236,7 +236,7 @@ RefusedChanges::Return RefusedChanges::judge_return(const KeyspaceState& state, 
 }
 
 ChangeFate RefusedChanges::fate_of(std::string_view name, const KeyspaceState* state, const Dot& dot) const {
-  return ChangeTrail(told_, name).fate_of(state != nullptr ? &opened(*state) : nullptr, dot);
+  return ChangeTrail(told_, name).fate_of(state != nullptr ? &keyspaces_.of(*state) : nullptr, dot);
 }
 
 }  // namespace syncline

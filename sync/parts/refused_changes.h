@@ -56,13 +56,14 @@ class SYNCLINE_EXPORT RefusedChanges {
   };
 
   RefusedChanges(const EngineOptions& options, Hlc& clock, IdSource& ids, const OwnNames& names,
-                 OwnActors& own, const OpenSessions& sessions, DeliveryTracker& delivery,
-                 rules::KnownRules& write_rules, const KnownGrants& grants, ToldFacts& told,
-                 EngineReports& reports)
+                 const KeyspaceTable& keyspaces, OwnActors& own, const OpenSessions& sessions,
+                 DeliveryTracker& delivery, rules::KnownRules& write_rules, const KnownGrants& grants,
+                 ToldFacts& told, EngineReports& reports)
       : options_(options),
         clock_(clock),
         ids_(ids),
         names_(names),
+        keyspaces_(keyspaces),
         own_(own),
         sessions_(sessions),
         delivery_(delivery),
@@ -101,6 +102,7 @@ class SYNCLINE_EXPORT RefusedChanges {
   Hlc& clock_;
   IdSource& ids_;
   const OwnNames& names_;
+  const KeyspaceTable& keyspaces_;
   OwnActors& own_;
   const OpenSessions& sessions_;
   DeliveryTracker& delivery_;

@@ -110,7 +110,7 @@ Result<Loan> Session::Impl::lend(std::string_view keyspace) {
   if (is_void()) return failure(Errc::closed, "the link has ended: connect again");
   const auto opened = engine.open_keyspace(keyspace);
   if (!opened) return tl::unexpected(opened.error());
-  auto loan = parts.lending.lend(syncline::opened(**opened), *link.options.front, parts.own);
+  auto loan = parts.lending.lend(parts.keyspaces.of(**opened), *link.options.front, parts.own);
   if (!loan) return loan;
   loan->terms = parts.write_rules.terms_json();
   loan->version = engine.version(**opened);

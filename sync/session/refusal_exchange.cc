@@ -52,8 +52,9 @@ void RefusalExchange::look(Time now) {
   const auto look_at = [&](OpenKeyspace& each) {
     if (each.delivery.obstacle() || !link_.obstacles.of(each.name()).empty()) troubled.push_back(&each);
   };
-  changes_.for_each_since(std::exchange(changes_seen_, changes_.end()),
-                          [&](ChangeOrder::Item& item) { look_at(static_cast<OpenKeyspace&>(item)); });
+  changes_.for_each_since(std::exchange(changes_seen_, changes_.end()), [&](ChangeOrder::Item& item) {
+    look_at(link_.keyspaces.of(static_cast<KeyspaceState&>(item)));
+  });
   if (std::exchange(revision_seen_, delivery_.revision()) != delivery_.revision())
     for (const auto& each : link_.keyspaces.all()) look_at(*each);
   for (OpenKeyspace* const each : troubled) {

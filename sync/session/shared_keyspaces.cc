@@ -245,7 +245,7 @@ std::vector<std::uint32_t> SharedKeyspaces::take_changed() {
   if (link_.listener.is_narrow()) return link_.listener.take_changed();
   std::vector<std::uint32_t> changed;
   changes.for_each_since(since, [&](ChangeOrder::Item& item) {
-    const std::uint32_t number = lists_.at_place(static_cast<OpenKeyspace&>(item).place);
+    const std::uint32_t number = lists_.at_place(static_cast<KeyspaceState&>(item).place);
     if (number != KeyspaceLists::none) changed.push_back(number);
   });
   return changed;

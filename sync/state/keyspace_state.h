@@ -176,6 +176,8 @@ class KeyspaceState : public ChangeOrder::Item {
   // Returns the digests of ranges of what is on disk. The first call reads all leaves.
   Result<const RangeDigests*> persisted_ranges();
 
+  std::uint32_t place = 0;  // Its index in the engine's KeyspaceTable, which alone writes it.
+
  protected:
   // Keeps leaves in memory if `source` is null. Adds itself to `work`, which must outlive it.
   KeyspaceState(std::string name, LeafSource* source, KeyspaceWork& work);

@@ -69,9 +69,9 @@ Result<Seed> Seed::make(std::string_view keyspace, const EngineOptions& options,
 Result<void> Seed::write_rows(EngineOptions options, absl::FunctionRef<void(Transaction&)> write) {
   options.log_bytes_max = std::numeric_limits<std::size_t>::max();
   Engine engine(options);
-  const auto opened = engine.open_keyspace(keyspace_);
+  const auto opened = engine.add_keyspace(keyspace_);
   if (!opened) return tl::unexpected(opened.error());
-  OpenKeyspace& empty = syncline::opened(**opened);
+  OpenKeyspace& empty = **opened;
   empty.writers.write_as(empty.actors().intern(actor_));
   empty.deliveries.set_access(
       Access::write);  // Every device must be able to push the seed, so its limits apply.

@@ -9,9 +9,9 @@
 #include "crdt/operation.h"
 #include "crdt/set_logic.h"
 #include "sync/engine.h"
+#include "sync/keyspace/open_keyspace.h"
 #include "sync/names/expiry_marks.h"
 #include "sync/parts/judged_keyspaces.h"
-#include "sync/state/keyspace_state.h"
 #include "sync/state/leaf_value.h"
 #include "sync/state/live_views.h"
 #include "sync/state/open_indexes.h"
@@ -172,19 +172,20 @@ class MergedScan {
 
 }  // namespace
 
-Transaction::Transaction(KeyspaceState& keyspace, TransactionScratch& scratch, const ActorId& self,
+Transaction::Transaction(OpenKeyspace& keyspace, TransactionScratch& scratch, const ActorId& self,
                          std::uint64_t hlc)
     : keyspace_(&keyspace),
       scratch_(scratch.open ? &nested_in(scratch) : &scratch),
       key_buffer_(&scratch_->key_buffer),
       self_(self),
       hlc_(hlc),
-      next_counter_(keyspace.version()[opened(*keyspace_).self()] + 1) {
+      next_counter_(keyspace.version()[keyspace.self()] + 1) {
   scratch_->open = true;
 }
 
 std::string_view keyspace_name_of(const KeyspaceState& keyspace) { return keyspace.name(); }
 
+std::string_view Transaction::keyspace_name() const { return keyspace_->name(); }
 std::chrono::milliseconds Transaction::drift_max() const { return scratch_->drift_max; }
 const LeafLimits& Transaction::leaf_limits() const { return scratch_->leaf_limits; }
 bool Transaction::can_append() const { return !scratch_->reads; }
@@ -353,15 +354,14 @@ inline bool Transaction::begin_edit(Slot slot, bool is_valid) {
 [[gnu::flatten]] void Transaction::append(Slot slot, const PayloadView& payloads, std::uint64_t count) {
   if (!begin_edit(slot, is_run(payloads, count))) return;
   if (!scratch_->empty_ranges.empty()) scratch_->empty_ranges.remove(scratch_->ops[slot.index].leaf);
-  scratch_->edits.append(scratch_->ops[slot.index].edit, {opened(*keyspace_).self(), next_counter_}, payloads,
-                         count);
+  scratch_->edits.append(scratch_->ops[slot.index].edit, {keyspace_->self(), next_counter_}, payloads, count);
   next_counter_ += count;
 }
 
 void Transaction::remove(Slot slot, const Dot& first, std::uint64_t count) {
   const bool is_own = first.actor == self_;
-  const IndexedRange range{is_own ? opened(*keyspace_).self() : keyspace_->actors().find(first.actor),
-                           first.counter, count};
+  const IndexedRange range{is_own ? keyspace_->self() : keyspace_->actors().find(first.actor), first.counter,
+                           count};
   const std::uint64_t end = is_own ? next_counter() : keyspace_->version()[range.actor] + 1;
   if (!begin_edit(slot, are_counters(first.counter, count) && range.end() <= end)) return;
   scratch_->edits.remove(scratch_->ops[slot.index].edit, range);

@@ -6,8 +6,8 @@
 
 #include "crdt/histogram.h"
 #include "store/update.h"
-#include "sync/keyspace/open_keyspace.h"
 #include "sync/own/drop_notes.h"
+#include "sync/parts/engine_parts.h"
 #include "sync/parts/refused_changes.h"
 #include "sync/refused/aside_work.h"
 #include "tests/fuzz/target.h"
@@ -31,7 +31,7 @@ const Peer& three_writers() {
 }
 
 bool read_delivery_facts(std::string_view input) {
-  OpenKeyspace& shop = opened(*three_writers().shop);
+  OpenKeyspace& shop = EngineParts::of(*three_writers().engine).keyspaces.of(*three_writers().shop);
   DeliveryFacts facts(shop, shop.writers);
   HeldChanges held;
   if (!facts.restore(input, held) || !facts.has_met_hub()) return false;
@@ -53,7 +53,7 @@ bool read_drop_note(std::string_view input) {
 
 bool read_aside_work(std::string_view input) {
   static const Peer empty(2, {}, true);
-  const OpenKeyspace& shop = opened(*empty.shop);
+  const OpenKeyspace& shop = EngineParts::of(*empty.engine).keyspaces.of(*empty.shop);
   const auto work = AsideWork::unpack(input, shop.actors());
   if (!work || input.empty()) return false;
   NetEffect effect(shop, work->actors(), shop.version());
@@ -84,7 +84,7 @@ std::string some_aside_work(sim::Rng& rng) {
     write_some_type(update, rng);
     EXPECT_TRUE(device.engine->commit(std::move(transaction)));
   }
-  const OpenKeyspace& shop = opened(*device.shop);
+  const OpenKeyspace& shop = EngineParts::of(*device.engine).keyspaces.of(*device.shop);
   Changes aside, kept;
   const Changes all = own_changes_beyond(shop, {}).value();
   for (const LogEntry& change : all) (!aside.empty() && rng.one_in(3) ? kept : aside).push_back(change);
@@ -133,7 +133,7 @@ bool read_local_facts(std::string_view input) {
 
 std::string some_local_facts(sim::Rng& rng) {
   if (rng.one_in(2)) return DropNote{DropNote::Fate::awaited, "heir", three_writers().version()}.to_bytes();
-  OpenKeyspace& shop = opened(*three_writers().shop);
+  OpenKeyspace& shop = EngineParts::of(*three_writers().engine).keyspaces.of(*three_writers().shop);
   DeliveryFacts facts(shop, shop.writers);
   facts.set_access(static_cast<Access>(rng.below(4)));
   return facts.to_bytes(HeldChanges::Marks(rng.below(2), {0, 1}));

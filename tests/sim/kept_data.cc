@@ -4,7 +4,7 @@
 #include <set>
 
 #include "crdt/leaf_key.h"
-#include "sync/keyspace/open_keyspace.h"
+#include "sync/parts/engine_parts.h"
 
 namespace syncline::sim {
 
@@ -25,7 +25,8 @@ void KeptData::note_version(const Machine& machine, const std::string& name) {
   for (const auto& [actor, counter] : promised.entries()) {
     std::uint64_t stays = counter;
     // Changes that were never sent may still move to another actor.
-    for (const OwnWork::Unsent& unsent : opened(keyspace).own_work.unsent())
+    for (const OwnWork::Unsent& unsent :
+         EngineParts::of(*machine.engine).keyspaces.of(keyspace).own_work.unsent())
       if (keyspace.actors()[unsent.actor] == actor) stays = std::min(stays, unsent.sent);
     if (stays > 0) versions_[name].raise(actor, stays);
   }
@@ -36,7 +37,7 @@ KeptData::Hold KeptData::hold_of(const Machine& machine, const std::string& name
   if (!machine.engine || found == machine.keyspaces.end()) return Hold::absent;
   const KeyspaceState& keyspace = *found->second.state;
   if (!machine.engine->persisted_version(keyspace).contains(dot)) return Hold::lacks;
-  const auto& unsent = opened(keyspace).own_work.unsent();
+  const auto& unsent = EngineParts::of(*machine.engine).keyspaces.of(keyspace).own_work.unsent();
   const bool can_move = std::any_of(unsent.begin(), unsent.end(), [&](const OwnWork::Unsent& each) {
     return keyspace.actors()[each.actor] == dot.actor && each.sent < dot.counter &&
            dot.counter <= each.last && !each.copied;

@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "sync/keyspace/open_keyspace.h"
+#include "sync/parts/engine_parts.h"
 #include "sync/state/replayed_leaves.h"
 #include "tests/sim/document_edits.h"
 #include "tests/sim/sequence_checks.h"
@@ -91,8 +91,10 @@ void Machine::open_keyspaces() {
 }
 
 void Machine::note_shown() {
-  for (const auto& [name, keyspace] : keyspaces)
-    showed_unsafe = showed_unsafe || opened(*keyspace.state).safe.has_shown_unsafe(keyspace.state->log());
+  for (const auto& [name, keyspace] : keyspaces) {
+    SafeChanges& safe = EngineParts::of(*engine).keyspaces.of(*keyspace.state).safe;
+    showed_unsafe = showed_unsafe || safe.has_shown_unsafe(keyspace.state->log());
+  }
 }
 
 void Machine::stop() {
@@ -243,8 +245,9 @@ void Machine::check_caps() {
     const RecentLog& log = keyspace.state->log();
     const bool kept_seed =
         log.begin() < log.end() && log[log.begin()].is_own() && is_seed(*keyspace.state, log[log.begin()]);
-    const bool may_exceed = kept_seed || (storage && !storage->waiting.empty()) ||
-                            !opened(*keyspace.state).own_work.all_sent() || run.shape.has_writers;
+    const OwnWork& own_work = EngineParts::of(*engine).keyspaces.of(*keyspace.state).own_work;
+    const bool may_exceed =
+        kept_seed || (storage && !storage->waiting.empty()) || !own_work.all_sent() || run.shape.has_writers;
     if (!may_exceed && engine->log_bytes(*keyspace.state) > run.shape.engine.log_bytes_max)
       run.found("the recent log is larger than its budget");
   }

@@ -8,7 +8,7 @@
 #include <cstdio>
 #include <string>
 
-#include "sync/keyspace/open_keyspace.h"
+#include "sync/parts/engine_parts.h"
 #include "tests/support/scale.h"
 #include "tests/sync/peers.h"
 
@@ -83,7 +83,7 @@ TEST(ManyActors, CostLittleOnceTheyAreCold_R_AE_4) {
   Peer a(1), b(2);
   const std::size_t before = allocated_bytes();
   for (std::size_t i = 0; i < actors; ++i) {
-    opened(*a.shop).writers.forget_self();
+    EngineParts::of(*a.engine).keyspaces.of(*a.shop).writers.forget_self();
     a.put(clock, {element(i % 100)}, "");
   }
   a.engine->cut_log(*a.shop, 0);
@@ -105,7 +105,7 @@ TEST(ManyActors, CostLittleOnceTheyAreCold_R_AE_4) {
     EXPECT_LT(next, 1'000U);  // The session doesn't send again what it sent before.
   }
   for (std::size_t i = 0; i < 10; ++i) {
-    opened(*a.shop).writers.forget_self();
+    EngineParts::of(*a.engine).keyspaces.of(*a.shop).writers.forget_self();
     a.put(clock, {element(i)}, "");
   }
   const auto again = std::chrono::steady_clock::now();

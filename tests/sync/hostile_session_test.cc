@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "sim/rng.h"
-#include "sync/keyspace/open_keyspace.h"
+#include "sync/parts/engine_parts.h"
 #include "tests/sync/example_leaves.h"
 #include "tests/sync/peers.h"
 
@@ -236,7 +236,7 @@ TEST(HostileSession, AFalseStagedChunkIsDroppedOnTheNextLink_R_SEC_4) {
     link.settle();
     EXPECT_TRUE(boasted);
   }
-  EXPECT_NE(opened(*victim.shop).passes.slot().parked(), nullptr);
+  EXPECT_NE(EngineParts::of(*victim.engine).keyspaces.of(*victim.shop).passes.slot().parked(), nullptr);
   Link link(clock, peer, victim, SessionOptions{.chunk_bytes = 1});
   link.run(milliseconds(3'000));
   expect_equal(victim, peer);

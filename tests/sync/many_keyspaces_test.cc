@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "sync/link/agenda.h"
+#include "sync/parts/engine_parts.h"
 #include "sync/session/keyspace_lists.h"
 #include "sync/state/change_order.h"
 #include "sync/state/recent_pairs.h"
@@ -338,7 +339,7 @@ TEST(ManyKeyspaces, ASessionMissesNothingThatAScanFinds) {
   const auto write = [&] {
     Peer& writer = below(2) == 0 ? many.a : many.b;
     const std::string name = Many::name(below(3));
-    if (below(2) == 0) opened(*writer.engine->find_keyspace(name)).writers.forget_self();
+    if (below(2) == 0) EngineParts::of(*writer.engine).keyspaces.find(name)->writers.forget_self();
     many.write(writer, name, std::to_string(below(10)));
   };
   for (int step = 0; step < 10'000; ++step) {

@@ -4,6 +4,7 @@
 #include "crdt/counter.h"
 #include "crdt/text.h"
 #include "sync/keyspace/log_cutting.h"
+#include "sync/parts/engine_parts.h"
 #include "sync/pass/merging.h"
 #include "sync/transaction/erasing.h"
 #include "tests/support/actor.h"
@@ -175,14 +176,15 @@ TEST(LogBlocks, AreCutWholeButNeverBelowTheLimit) {
     Peer peer(1), other(2);
     other.put(clock, {leaf("other")});  // A keyspace that was never shared needs no log to take work back.
     Link(clock, other, peer).settle();
-    const std::size_t earlier = cut_log_to(opened(*peer.shop), 0, 0, 0);
+    OpenKeyspace& shop = EngineParts::of(*peer.engine).keyspaces.of(*peer.shop);
+    const std::size_t earlier = cut_log_to(shop, 0, 0, 0);
     for (int change = 0; change < 300; ++change) peer.put(clock, {leaf("k")}, "v");
     const RecentLog& log = peer.shop->log();
-    const std::size_t cut = cut_log_to(opened(*peer.shop), 0, kept, kept);
+    const std::size_t cut = cut_log_to(shop, 0, kept, kept);
     EXPECT_EQ(earlier + cut, log.begin());
     EXPECT_TRUE(log.bytes() <= kept && log.bytes() + 200 > kept) << kept;
     // Only changes that the log still has can be taken back.
-    const auto& unsent = opened(*peer.shop).own_work.unsent();
+    const auto& unsent = shop.own_work.unsent();
     EXPECT_EQ(unsent.empty() ? 300 : unsent.front().sent, cut) << kept;
   }
 }

@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "sim/rng.h"
-#include "sync/keyspace/open_keyspace.h"
+#include "sync/parts/engine_parts.h"
 #include "sync/session.h"
 #include "tests/support/actor.h"
 #include "tests/support/scale.h"
@@ -419,7 +419,7 @@ class Meeting {
 
   // Writes under a fresh actor, or under the previous one.
   void write(std::size_t who, bool fresh) {
-    if (fresh) opened(*peers_[who].shop).writers.forget_self();
+    if (fresh) EngineParts::of(*peers_[who].engine).keyspaces.of(*peers_[who].shop).writers.forget_self();
     peers_[who].put(clock_, {leaf("k")});
   }
   void move(std::size_t from) {

@@ -113,7 +113,7 @@ TEST(Outbox, SendsWithheldFramesBehindThoseThatCameMeanwhile) {
 // The parts of one keyspace on one link.
 struct Roles {
   Roles(Engine& engine, KeyspaceState& state)
-      : parts(EngineParts::of(engine)), link(parts, {}), keyspace(link, opened(state), {}) {
+      : parts(EngineParts::of(engine)), link(parts, {}), keyspace(link, parts.keyspaces.of(state), {}) {
     decoder.accept_all();
   }
 
@@ -157,7 +157,7 @@ class SessionRoles : public testing::Test {
   }
 
   Engine engine{EngineOptions{}};
-  OpenKeyspace& shop = opened(**engine.open_keyspace("shop"));
+  OpenKeyspace& shop = EngineParts::of(engine).keyspaces.of(**engine.open_keyspace("shop"));
   Roles roles{engine, shop};
 };
 

@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "sync/keyspace/open_keyspace.h"
+#include "sync/parts/engine_parts.h"
 #include "sync/pass/staged_pass.h"
 #include "sync/state/early_changes.h"
 #include "tests/sync/peers.h"
@@ -228,8 +228,9 @@ TEST(InventedNames, EndWithAPassThatIsNeverMerged_R_SEC_4) {
     liar.say(Chunk{.pass = *pass, .version = one_each(many), .new_round = true, .full = true});
     EXPECT_EQ(victim.shop->actors().size(), 1U);
   }
-  ASSERT_NE(opened(*victim.shop).passes.slot().parked(), nullptr);
-  EXPECT_EQ(opened(*victim.shop).passes.slot().parked()->actors.size(), 1U + many);
+  const auto& slot = EngineParts::of(*victim.engine).keyspaces.of(*victim.shop).passes.slot();
+  ASSERT_NE(slot.parked(), nullptr);
+  EXPECT_EQ(slot.parked()->actors.size(), 1U + many);
 }
 
 // The session refuses the closing chunk, because the digests don't match.

@@ -10,8 +10,8 @@
 #include "bindings/js/module/boundary.h"
 #include "store/journal/journal_store.h"
 #include "store/journal/pasted_keyspace.h"
-#include "sync/keyspace/open_keyspace.h"
 #include "sync/names/names.h"
+#include "sync/state/keyspace_state.h"
 
 namespace syncline::web {
 
@@ -85,7 +85,7 @@ SYNCLINE_CALL(paste_head) int paste_head(Replica* front) {
   head.version = std::move(part.version);
   head.frontier = std::move(part.frontier);
   head.digests = part.digests;
-  if (const auto restored = opened(*keyspace).restore(head); !restored) return fail(restored.error());
+  if (const auto restored = pasted.restore(head); !restored) return fail(restored.error());
   pasted.engine().borrow(*keyspace, *loan);
   return 1;
 }
