@@ -60,26 +60,24 @@ bool assign_summary(A& access, Place place, Type type, const Value& value) {
 template <LeafAccess A>
 bool assign_scalar(A& access, Place place, Type type, const Value& value) {
   if (scalar_reading(access, place, type) == value) return false;
-  switch (type) {
-    case Type::g_counter:
-    case Type::pn_counter:
-    case Type::bounded_counter:
+  if (shape_of(type) != Shape::scalar) return assigning::misfit(access, place, type);
+  using Logic = TypeTraits::Logic;
+  switch (traits_of(type).logic) {
+    case Logic::counter:
+    case Logic::bounded:
       return assigning::assign_counter(access, place, type, value);
-    case Type::ew_flag:
-    case Type::dw_flag:
+    case Logic::flag:
       if (value.boolean() == nullptr) return assigning::misfit(access, place, type);
       if (!*value.boolean() && !flag_enabled(access, type, place)) return false;
       *value.boolean() ? flag_enable(access, type, place) : flag_disable(access, type, place);
       return true;
-    case Type::lww_register:
+    case Logic::lww:
       return register_set(access, place, value);
-    case Type::max_register:
-    case Type::min_register:
+    case Logic::mv:
       return mv_set(access, type, place, value);
-    case Type::uniques:
-    case Type::histogram:
+    case Logic::summary:
       return assigning::assign_summary(access, place, type, value);
-    case Type::text:
+    case Logic::sequence:
       if (value.text() == nullptr) return assigning::misfit(access, place, type);
       return sequence::text_assign(access, place, *value.text());
     default:

@@ -116,7 +116,7 @@ std::optional<ObjectLeaf> object_leaf(std::string_view leaf) {
     const std::size_t size = escaped_size(leaf, at + 1);
     if (size == 0) return std::nullopt;
     if (at + 1 + size == leaf.size()) return ObjectLeaf{leaf.substr(0, at), type, depth};
-    if (!is_map(type) && type != Type::list && type != Type::document) return std::nullopt;
+    if (!traits_of(type).can_nest) return std::nullopt;
     at += 1 + size;
   }
   return std::nullopt;

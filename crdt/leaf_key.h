@@ -47,10 +47,103 @@ enum class Type : std::uint8_t {
   document = 20,
 };
 
+// What generic code asks about a type; see traits_of().
+struct TypeTraits {
+  // What readers see of an object.
+  enum class Shape {
+    unknown,   // Only newer code knows the type.
+    scalar,    // One value, or nothing.
+    elements,  // A set of values.
+    fields,    // A value for each field name.
+    children,  // Objects by name.
+    items,     // Values and objects in an order.
+    document,  // Any JSON.
+  };
+  // The code that reads and writes the leaves. Similar types share it.
+  enum class Logic : std::uint8_t {
+    unknown,
+    counter,
+    bounded,
+    set,
+    lww,
+    mv,
+    flag,
+    map,
+    summary,
+    sequence,
+    document
+  };
+
+  const char* name;  // The name in JSON and in messages, or null for an unknown type.
+  Shape shape;
+  Logic logic;
+  bool has_totals;  // A payload may be the running total of one writer (moved_totals.h).
+  bool is_bundled;  // The database packs the leaves. This is part of the format on disk, and never changes.
+  bool can_nest;    // Other objects may lie below an object of this type.
+};
+
+namespace detail {
+
+// The table of types. It is a switch, so that a type without a row doesn't compile.
+#pragma GCC diagnostic push
+#pragma GCC diagnostic error "-Wswitch"
+constexpr TypeTraits type_row(Type type) {
+  using Shape = TypeTraits::Shape;
+  using Logic = TypeTraits::Logic;
+  constexpr bool yes = true, no = false;
+  // clang-format off
+  switch (type) {  // The last columns are has_totals, is_bundled and can_nest.
+    case Type::g_counter:       return {"g_counter",       Shape::scalar,   Logic::counter,  yes, no,  no};
+    case Type::pn_counter:      return {"pn_counter",      Shape::scalar,   Logic::counter,  yes, no,  no};
+    case Type::or_set:          return {"or_set",          Shape::elements, Logic::set,      no,  yes, no};
+    case Type::lww_register:    return {"lww_register",    Shape::scalar,   Logic::lww,      no,  no,  no};
+    case Type::lww_map:         return {"lww_map",         Shape::fields,   Logic::lww,      no,  yes, no};
+    case Type::or_map:          return {"or_map",          Shape::children, Logic::map,      no,  yes, yes};
+    case Type::mv_register:     return {"mv_register",     Shape::elements, Logic::mv,       no,  no,  no};
+    case Type::max_register:    return {"max_register",    Shape::scalar,   Logic::mv,       no,  no,  no};
+    case Type::min_register:    return {"min_register",    Shape::scalar,   Logic::mv,       no,  no,  no};
+    case Type::ew_flag:         return {"ew_flag",         Shape::scalar,   Logic::flag,     no,  no,  no};
+    case Type::dw_flag:         return {"dw_flag",         Shape::scalar,   Logic::flag,     no,  no,  no};
+    case Type::g_set:           return {"g_set",           Shape::elements, Logic::set,      no,  yes, no};
+    case Type::g_map:           return {"g_map",           Shape::children, Logic::map,      no,  yes, yes};
+    case Type::rw_set:          return {"rw_set",          Shape::elements, Logic::set,      no,  yes, no};
+    case Type::bounded_counter: return {"bounded_counter", Shape::scalar,   Logic::bounded,  yes, no,  no};
+    case Type::uniques:         return {"uniques",         Shape::scalar,   Logic::summary,  no,  no,  no};
+    case Type::histogram:       return {"histogram",       Shape::scalar,   Logic::summary,  yes, no,  no};
+    case Type::text:            return {"text",            Shape::scalar,   Logic::sequence, no,  no,  no};
+    case Type::list:            return {"list",            Shape::items,    Logic::sequence, no,  no,  yes};
+    case Type::document:        return {"document",        Shape::document, Logic::document, no,  yes, yes};
+  }
+  // clang-format on
+  return {nullptr, Shape::unknown, Logic::unknown, no, no, no};
+}
+#pragma GCC diagnostic pop
+
+constexpr std::size_t last_type_number() {
+  std::uint8_t number = 255;
+  while (type_row(Type{number}).shape == TypeTraits::Shape::unknown) --number;
+  return number;
+}
+
+// The rows by number. No type has the number 0, so that row serves all unknown types.
+inline constexpr auto type_rows = [] {
+  std::array<TypeTraits, last_type_number() + 1> rows{};
+  for (std::size_t number = 0; number < rows.size(); ++number)
+    rows[number] = type_row(static_cast<Type>(number));
+  return rows;
+}();
+
+}  // namespace detail
+
+// Returns the type's row in the table. Takes any number, also that of an unknown type.
+constexpr const TypeTraits& traits_of(Type type) {
+  const auto number = static_cast<std::size_t>(type);
+  return detail::type_rows[number < detail::type_rows.size() ? number : 0];
+}
 // Returns whether objects of this type hold other objects by name.
-constexpr bool is_map(Type type) { return type == Type::or_map || type == Type::g_map; }
+constexpr bool is_map(Type type) { return traits_of(type).logic == TypeTraits::Logic::map; }
 // Returns whether objects of this type keep their content in an order (crdt/sequence/).
-constexpr bool is_sequence(Type type) { return type == Type::text || type == Type::list; }
+constexpr bool is_sequence(Type type) { return traits_of(type).logic == TypeTraits::Logic::sequence; }
 
 // The parts of a leaf key.
 struct LeafPath {

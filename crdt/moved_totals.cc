@@ -32,10 +32,6 @@ bounded::Own own_of(const ActorId& owner, std::span<const LiveDotView> live) {
   return bounded::own_from(newest.bytes).value_or(bounded::Own());
 }
 
-bool has_totals(Type type) {
-  return is_resettable_counter(type) || type == Type::bounded_counter || type == Type::histogram;
-}
-
 [[gnu::noinline]] bool is_in_object_with_totals(std::string_view leaf) {
   // The last element has the object's type. It begins behind the last zero but one, unless it contains zeros.
   const std::size_t zero = leaf.size() < 3 ? std::string_view::npos : leaf.rfind('\0', leaf.size() - 3);
@@ -43,7 +39,7 @@ bool has_totals(Type type) {
       Type{static_cast<std::uint8_t>(leaf[zero + 2])} == Type::document)
     return false;
   const auto object = object_leaf(leaf);
-  return object && has_totals(object->type);
+  return object && traits_of(object->type).has_totals;
 }
 
 }  // namespace
@@ -52,8 +48,8 @@ bool MovedTotals::concern(std::string_view leaf) {
   // This runs for each row that is written offline. Usually the type behind the key decides.
   const std::size_t end = find_zero(leaf);
   if (end + 2 < leaf.size() && leaf[end + 1] == '\1') {
-    const Type outer{static_cast<std::uint8_t>(leaf[end + 2])};
-    if (!has_totals(outer) && !is_map(outer) && outer != Type::list && outer != Type::document) return false;
+    const TypeTraits& outer = traits_of(Type{static_cast<std::uint8_t>(leaf[end + 2])});
+    if (!outer.has_totals && !outer.can_nest) return false;
   }
   return is_in_object_with_totals(leaf);
 }

@@ -23,36 +23,27 @@ const char* bounded_operation(std::string_view element, std::string_view payload
 }
 
 const char* operation_of(Type type, std::string_view element, bool put, std::string_view payload) {
-  switch (type) {
-    case Type::g_counter:
-    case Type::pn_counter:
+  using Logic = TypeTraits::Logic;
+  switch (traits_of(type).logic) {
+    case Logic::counter:
       return put && element.starts_with(counter::share_mark) ? "add to" : "reset";
-    case Type::bounded_counter:
+    case Logic::bounded:
       return bounded_operation(element, payload);
-    case Type::or_set:
-    case Type::g_set:
-      return put ? "insert into" : "erase from";
-    case Type::rw_set:
-      return put && payload != removed_mark ? "insert into" : "erase from";
-    case Type::lww_register:
-    case Type::mv_register:
-    case Type::max_register:
-    case Type::min_register:
+    case Logic::set:
+      return put && (type != Type::rw_set || payload != removed_mark) ? "insert into" : "erase from";
+    case Logic::lww:
+    case Logic::mv:
+      if (shape_of(type) == Shape::fields) return put ? "set a field of" : "erase a field of";
       return put ? "set" : "clear";
-    case Type::lww_map:
-      return put ? "set a field of" : "erase a field of";
-    case Type::ew_flag:
-    case Type::dw_flag:
+    case Logic::flag:
       return put && payload == on_mark ? "enable" : "disable";
-    case Type::uniques:
-    case Type::histogram:
+    case Logic::summary:
       return put ? "add to" : "erase";
-    case Type::text:
-    case Type::list:
-    case Type::document:
+    case Logic::sequence:
+    case Logic::document:
       return "edit";
-    case Type::or_map:
-    case Type::g_map:
+    case Logic::map:
+    case Logic::unknown:
       break;
   }
   return put ? "write to" : "remove from";

@@ -21,71 +21,28 @@
 
 namespace syncline {
 
-// What readers see of an object.
-enum class Shape {
-  unknown,   // Only newer code knows the type.
-  scalar,    // One value, or nothing.
-  elements,  // A set of values.
-  fields,    // A value for each field name.
-  children,  // Objects by name.
-  items,     // Values and objects in an order.
-  document,  // Any JSON.
-};
+using Shape = TypeTraits::Shape;
 
-constexpr Shape shape_of(Type type) {
-  switch (type) {
-    case Type::g_counter:
-    case Type::pn_counter:
-    case Type::bounded_counter:
-    case Type::lww_register:
-    case Type::max_register:
-    case Type::min_register:
-    case Type::ew_flag:
-    case Type::dw_flag:
-    case Type::uniques:
-    case Type::histogram:
-    case Type::text:
-      return Shape::scalar;
-    case Type::list:
-      return Shape::items;
-    case Type::document:
-      return Shape::document;
-    case Type::g_set:
-    case Type::or_set:
-    case Type::rw_set:
-    case Type::mv_register:
-      return Shape::elements;
-    case Type::lww_map:
-      return Shape::fields;
-    case Type::or_map:
-    case Type::g_map:
-      return Shape::children;
-  }
-  return Shape::unknown;
-}
+constexpr Shape shape_of(Type type) { return traits_of(type).shape; }
 
 // Returns whether this build knows the rules of the type.
 constexpr bool is_known(Type type) { return shape_of(type) != Shape::unknown; }
 
 constexpr bool is_resettable_counter(Type type) {
-  return type == Type::g_counter || type == Type::pn_counter;
+  return traits_of(type).logic == TypeTraits::Logic::counter;
 }
 // Returns whether the type keeps a summary of many values. Readers see only how many there were.
-constexpr bool is_summary(Type type) { return type == Type::uniques || type == Type::histogram; }
+constexpr bool is_summary(Type type) { return traits_of(type).logic == TypeTraits::Logic::summary; }
 // Returns whether each leaf can be read without the object's other leaves.
 constexpr bool is_leafwise(Type type) {
-  return is_known(type) && !is_map(type) && !is_resettable_counter(type) && type != Type::bounded_counter &&
-         !is_summary(type) && !is_sequence(type) && type != Type::document;
+  using Logic = TypeTraits::Logic;
+  const Logic logic = traits_of(type).logic;
+  return logic == Logic::set || logic == Logic::lww || logic == Logic::mv || logic == Logic::flag;
 }
 
 // Returns the type's name as it appears in JSON. If only newer code knows type 77, this is "type_77".
 inline std::string type_name(Type type) {
-  constexpr const char* names[] = {
-      "g_counter",       "pn_counter",   "or_set",    "lww_register", "lww_map", "or_map",  "mv_register",
-      "max_register",    "min_register", "ew_flag",   "dw_flag",      "g_set",   "g_map",   "rw_set",
-      "bounded_counter", "uniques",      "histogram", "text",         "list",    "document"};
-  const auto number = static_cast<unsigned>(type);
-  return is_known(type) ? names[number - 1] : "type_" + std::to_string(number);
+  return is_known(type) ? traits_of(type).name : "type_" + std::to_string(static_cast<unsigned>(type));
 }
 
 // Returns the type with that name, or nothing if this build doesn't know it.
@@ -101,37 +58,29 @@ inline std::optional<Type> type_of_name(std::string_view name) {
 // or a field's value. Only an MvRegister can show several values.
 inline std::vector<Value> leaf_reading(Type type, std::string_view element,
                                        std::span<const LiveDotView> live) {
+  using Logic = TypeTraits::Logic;
   std::vector<Value> shown;
-  switch (type) {
-    case Type::g_set:
-    case Type::or_set:
-    case Type::rw_set:
+  switch (traits_of(type).logic) {
+    case Logic::set:
       if (set_shows(type, live)) {
         if (auto value = Value::from_bytes(element)) shown.push_back(std::move(*value));
       }
       break;
-    case Type::mv_register:
-    case Type::max_register:
-    case Type::min_register:
+    case Logic::mv:
       return mv_values(type, live);
-    case Type::ew_flag:
-    case Type::dw_flag:
+    case Logic::flag:
       if (flag_shows(live)) shown.emplace_back(true);
       break;
-    case Type::lww_register:
-    case Type::lww_map:
+    case Logic::lww:
       if (auto value = lww_value(live)) shown.push_back(std::move(*value));
       break;
-    case Type::g_counter:
-    case Type::pn_counter:
-    case Type::bounded_counter:
-    case Type::or_map:
-    case Type::g_map:
-    case Type::uniques:
-    case Type::histogram:
-    case Type::text:
-    case Type::list:
-    case Type::document:
+    case Logic::unknown:
+    case Logic::counter:
+    case Logic::bounded:
+    case Logic::map:
+    case Logic::summary:
+    case Logic::sequence:
+    case Logic::document:
       break;
   }
   return shown;

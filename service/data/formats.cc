@@ -71,9 +71,7 @@ class FormatFinder {
   Json take_places() { return std::move(places_); }
 
  private:
-  static bool may_have_formats(Type type) {
-    return is_map(type) || type == Type::list || type == Type::text || type == Type::document;
-  }
+  static bool may_have_formats(Type type) { return traits_of(type).can_nest || type == Type::text; }
 
   void visit(Place place, Type type) {
     if (type == Type::text) add_text(place, here());

@@ -50,8 +50,6 @@ SYNCLINE_EXPORT Json write_to_json(std::string_view key, const LiveWrite& write,
 SYNCLINE_EXPORT std::vector<LiveWrite> condensed(std::vector<LiveWrite> writes);
 
 // Returns whether objects of the type are sets.
-constexpr bool is_set(Type type) {
-  return type == Type::g_set || type == Type::or_set || type == Type::rw_set;
-}
+constexpr bool is_set(Type type) { return traits_of(type).logic == TypeTraits::Logic::set; }
 
 }  // namespace syncline::operations

@@ -34,9 +34,10 @@ class ObjectWriter {
   }
 
   void operator()(const SetValue& set) const {
-    if (type_ == Type::mv_register || type_ == Type::max_register || type_ == Type::min_register) {
+    const TypeTraits::Logic logic = traits_of(type_).logic;
+    if (logic == TypeTraits::Logic::mv) {
       mv_set(transaction_, type_, place_, set.value);
-    } else if (type_ == Type::ew_flag || type_ == Type::dw_flag) {
+    } else if (logic == TypeTraits::Logic::flag) {
       if (!set.value.boolean()) return refuse("set", "pass true or false");
       *set.value.boolean() ? flag_enable(transaction_, type_, place_)
                            : flag_disable(transaction_, type_, place_);
@@ -57,7 +58,7 @@ class ObjectWriter {
   }
 
   void operator()(const InsertElement& insert) const {
-    if (type_ == Type::g_set || type_ == Type::rw_set || is(Type::or_set, "insert into"))
+    if (traits_of(type_).logic == TypeTraits::Logic::set || is(Type::or_set, "insert into"))
       set_insert(transaction_, type_, place_, insert.element.to_bytes());
   }
 

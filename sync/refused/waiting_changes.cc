@@ -32,8 +32,7 @@ bool LoggedRow::is_addition() const {
   if (object.empty() || leaf[object.size()] != counter::share_mark) return false;
   const Type type = sequence::type_of(object);
   const auto share = counter::from_bytes(payload);
-  return (type == Type::pn_counter || type == Type::g_counter) && share &&
-         (share->at != 0 || removed.empty());
+  return traits_of(type).logic == TypeTraits::Logic::counter && share && (share->at != 0 || removed.empty());
 }
 
 std::optional<sequence::ElementDot> element_in(std::string_view leaf, const PayloadView& payload) {

@@ -233,6 +233,25 @@ std::string random_text(Random& random) {
   return text;
 }
 
+// Stores of earlier releases have bundles of exactly these types.
+TEST(TypeTraits, BundledTypesNeverChange) {
+  std::vector<std::string> bundled;
+  for (unsigned number = 0; number <= static_cast<unsigned>(Type::document); ++number)
+    if (const TypeTraits& traits = traits_of(static_cast<Type>(number)); traits.is_bundled)
+      bundled.emplace_back(traits.name);
+  EXPECT_THAT(bundled,
+              testing::ElementsAre("or_set", "lww_map", "or_map", "g_set", "g_map", "rw_set", "document"));
+}
+
+TEST(TypeTraits, UnknownNumbersHaveNone) {
+  for (const Type type : {Type{0}, Type{127}, Type{128}, Type{255}}) {
+    const TypeTraits& traits = traits_of(type);
+    EXPECT_EQ(traits.shape, TypeTraits::Shape::unknown);
+    EXPECT_EQ(traits.logic, TypeTraits::Logic::unknown);
+    EXPECT_FALSE(traits.has_totals || traits.is_bundled || traits.can_nest);
+  }
+}
+
 TEST(LeafKey, SortsLikeItsParts) {
   Random random(5);
   for (int i = 0; i < 20'000; ++i) {

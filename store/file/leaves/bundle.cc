@@ -13,21 +13,6 @@ constexpr std::string_view element_end{"\0\1", 2};
 // What the numbers of one leaf take at most, in a bundle or outside.
 constexpr std::size_t leaf_numbers_bytes_max = 6 * varint_bytes_max;
 
-bool has_bundles(Type type) {
-  switch (type) {
-    case Type::or_set:
-    case Type::lww_map:
-    case Type::or_map:
-    case Type::g_set:
-    case Type::g_map:
-    case Type::rw_set:
-    case Type::document:
-      return true;
-    default:
-      return false;
-  }
-}
-
 // A value with a single dot, as sync/state/leaf_value.h describes it.
 struct BundledDot {
   std::uint64_t head = 0;
@@ -129,7 +114,7 @@ std::string_view bundle_prefix(std::string_view leaf) {
   const std::size_t key_end = leaf.find(element_end);
   if (key_end == std::string_view::npos || key_end + element_end.size() == leaf.size()) return {};
   const std::string_view prefix = leaf.substr(0, key_end + element_end.size() + 1);
-  return has_bundles(Type{static_cast<std::uint8_t>(prefix.back())}) ? prefix : std::string_view();
+  return traits_of(Type{static_cast<std::uint8_t>(prefix.back())}).is_bundled ? prefix : std::string_view();
 }
 
 [[gnu::flatten]] std::optional<std::string_view> Bundle::encode(std::span<const LeafBytes> leaves,
