@@ -24,9 +24,13 @@ void Committer::before_receiving(ReplicaLock& lock, const LinkState& link) {
 
 Result<bool> Committer::after_receiving(WriteAccess access, const Arrival& arrival) {
   schedule_.add(arrival.bytes);
-  if (arrival.may_put_off && !arrival.has_failed && !arrival.is_asked && arrival.has_changes &&
-      !arrival.has_pass && can_wait_for_other_links(access)) {
+  // Acknowledgements arrive between the changes of other links, and would commit each of these alone.
+  const bool needs_commit = arrival.has_changes || schedule_.due();
+  if (arrival.may_put_off && !arrival.has_failed && !arrival.is_asked && needs_commit && !arrival.has_pass &&
+      can_wait_for_other_links(access)) {
     commit_later();
+    if (!arrival.has_changes && !schedule_.holds_news())
+      links_.wake_for_news(access.engine(), arrival.news_before);
     return true;
   }
   ReplicaLock& lock = std::move(access).give_up();

@@ -240,6 +240,25 @@ TEST_F(SharedWithPeers, ChangesOfSeveralLinksShareOneSync) {
   EXPECT_EQ(json_after(Damage::dropped), R"({"ada":1,"bob":1,"old":1})");
 }
 
+TEST_F(SharedWithPeers, AFrameWithoutChangesDoesNotCommitForOtherLinks) {
+  const auto tick = [this] {
+    to_bob.b().tick_now();
+    std::string bytes;
+    while (const auto frame = to_bob.b().send()) bytes += *frame;
+    EXPECT_FALSE(bytes.empty());
+    return must(to_bob.a().hand_in(bytes));
+  };
+  const std::size_t before = disk.syncs();
+  EXPECT_TRUE(push(adas, to_ada, "ada"));
+  EXPECT_TRUE(tick());
+  EXPECT_TRUE(push(bobs, to_bob, "bob"));
+  to_ada.a().run();
+  to_bob.a().run();
+  EXPECT_EQ(disk.syncs() - before, 1U);
+  EXPECT_EQ(json_after(Damage::dropped), R"({"ada":1,"bob":1,"old":1})");
+  EXPECT_FALSE(tick());
+}
+
 TEST_F(SharedWithPeers, AChangeThatArrivesDuringASyncSharesTheNextOneWithUpdates) {
   const std::size_t before = disk.syncs();
   Pending first = hold_setting("a", 1);
