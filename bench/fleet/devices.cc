@@ -4,10 +4,11 @@
 //
 // It answers each of these lines when the work is done:
 //
-//   edit COUNT RATE  makes edits, RATE in a second or with 0 as fast as they arrive
-//   login COUNT      lets devices connect again, one after the other
-//   lose             waits until no device is connected
-//   return           waits until all are in sync again
+//   edit COUNT RATE [WRITERS]  makes edits, RATE in a second or with 0 as fast as they arrive. All devices
+//                              take turns, or only the first WRITERS
+//   login COUNT                lets devices connect again, one after the other
+//   lose                       waits until no device is connected
+//   return                     waits until all are in sync again
 #include <fmt/core.h>
 #include <poll.h>
 #include <uv.h>
@@ -53,13 +54,14 @@ class Devices {
     }
   }
 
-  void edit(std::size_t count, std::size_t rate) {
+  void edit(std::size_t count, std::size_t rate, std::size_t writers) {
     constexpr std::size_t on_the_way_max = 256;
+    if (writers == 0 || writers > all_.size()) writers = all_.size();
     const auto began = Clock::now();
     for (std::size_t i = 0; i < count; ++i) {
       const auto due = began + std::chrono::microseconds(rate == 0 ? 0 : i * 1'000'000 / rate);
       run_until([&] { return Clock::now() >= due && count_on_the_way() < on_the_way_max; });
-      const std::size_t user = ++marks_ * stride % all_.size();
+      const std::size_t user = ++marks_ * stride % writers;
       const auto written = all_[user].team.update([&](Update& tx) {
         tx.doc(fmt::format("task/{}", user % team_size)).put(fmt::format(R"({{"mark":{}}})", marks_));
       });
@@ -140,8 +142,9 @@ class Devices {
     std::string command;
     std::size_t count = 0;
     std::size_t rate = 0;
-    std::istringstream(line) >> command >> count >> rate;
-    if (command == "edit") devices.edit(count, rate);
+    std::size_t writers = 0;
+    std::istringstream(line) >> command >> count >> rate >> writers;
+    if (command == "edit") devices.edit(count, rate, writers);
     if (command == "login") devices.log_in_again(count);
     if (command == "lose") devices.await_loss();
     if (command == "return") devices.await_all();

@@ -70,6 +70,12 @@ async function grantRoles(port, tokens) {
   }
 }
 
+async function editsASecond(devices, writers) {
+  const began = performance.now();
+  await devices.ask(`edit ${BURST} 0 ${writers}`);
+  return (BURST * 1000) / (performance.now() - began);
+}
+
 async function measure(transport, count, withEdits) {
   const folder = scratchIn(build);
   const ports = { websocket: await freePort(), tcp: await freePort() };
@@ -87,9 +93,9 @@ async function measure(transport, count, withEdits) {
     figures.edit = (await hub.timeFor(() => devices.ask(`edit ${EDITS} ${EDITS_A_SECOND}`))) / EDITS;
     figures.login = (await hub.timeFor(() => devices.ask(`login ${LOGINS}`))) / LOGINS;
     figures.memory = hub.mebibytes;
-    const began = performance.now();
-    await devices.ask(`edit ${BURST} 0`);
-    figures.rate = (BURST * 1000) / (performance.now() - began);
+    figures.rate = await editsASecond(devices, count);
+    // Few teams have many edits on the way each, which share packets.
+    figures.rateOfFew = await editsASecond(devices, most / 100);
   }
   await hub.stop();
   await devices.ask('lose');
@@ -109,5 +115,6 @@ for (const transport of only ? [only] : ['websocket', 'tcp']) {
   report("  the hub's ms for a login", many.login, few.login, 1.5);
   report("  the hub's MiB", many.memory, few.memory);
   report('  edits a second without a pause', many.rate, few.rate);
+  report(`  edits a second if only ${most / 100} devices write`, many.rateOfFew, few.rateOfFew);
   report(`  the hub's ms until all are back, against ${most / 10}`, many.restart, some.restart, 15);
 }
