@@ -47,6 +47,13 @@ syncline_bench(document_bench
   SOURCES data.h document_bench.cc document_data.h document_report.cc document_report.h home.h links.h record.h
   LINKS syncline::store syncline_dep::fmt)
 
+# The types used alone are templates, which an app compiles with its own options. So this has no hardening.
+add_executable(rivals_driver rivals/ours.cc)
+target_include_directories(rivals_driver PRIVATE "${PROJECT_SOURCE_DIR}")
+target_link_libraries(rivals_driver PRIVATE syncline::store)
+target_compile_options(rivals_driver PRIVATE ${SYNCLINE_WARNINGS} -O2)
+add_dependencies(benchmarks rivals_driver)
+
 syncline_bench(records_bench SOURCES record.h records_bench.cc LINKS syncline::store syncline_dep::fmt)
 
 syncline_bench(store_bench SOURCES data.h record.h store_bench.cc

@@ -4,4 +4,10 @@ bench-build: deps build/release/build.ninja
 bench: bench-build
 	@bench/run $(ARGS)
 
+# Needs cargo. Only the tables go to the standard output.
+.PHONY: rivals-bench
+rivals-bench: deps build/release/build.ninja
+	@$(BUILD) --preset release -j $(JOBS) --target rivals_driver >&2
+	@python3 -B bench/rivals/run.py $(ARGS)
+
 .PHONY: bench-build bench
