@@ -91,7 +91,7 @@ void print_speed(const DocumentFigures& figures, const char* variant, const char
   }
   if (fastest == nullptr) return fmt::print("{}, {}: skipped, no other library ran\n", variant, phase);
   const double ratio = figures.micros(fastest, variant, phase) / figures.micros("syncline", variant, phase);
-  // Automerge reads a hundredth of the records, from a copy. docs/performance.md reports this row as lost.
+  // Automerge reads a hundredth of the records, from a copy in JavaScript objects.
   const bool is_known_loss = fmt::format("{} {} {}", fastest, variant, phase) == "automerge records read" &&
                              ratio < 1 && ratio >= 0.65;
   fmt::print("{}, {}: {:.2f} times as fast as {}, the fastest other library (must 1, aim 3): {}\n", variant,

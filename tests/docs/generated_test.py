@@ -24,6 +24,13 @@ PAGE = """
 | a second | Syncline | Absent | Other | ratio |
 |---|--:|--:|--:|--:|
 | writes | 100 | | 400 | 999 |
+
+## Shapes
+
+| work | unit | Syncline, mesh | Syncline, star | Stopped | Other | alone | ratio, alone |
+|---|---|--:|--:|--:|--:|--:|--:|
+| send | µs | 40 | 5 | slow | 10 | 1 | 10? |
+| idle | B | 40 | | slow | 10 | | |
 """
 
 
@@ -41,6 +48,12 @@ class Chart(unittest.TestCase):
         times, rates = CHART["Group"]("", "Times", False, {}), CHART["Group"]("", "Rates", True, {})
         self.assertEqual(CHART["compare"](PAGE, times, "put"), (2, "Fast"))
         self.assertEqual(CHART["compare"](PAGE, rates, "writes"), (0.25, "Other"))
+
+    def test_compares_no_shape_of_syncline_with_another(self):
+        mesh, star = (CHART["Group"]("", "Shapes", False, {}, f"Syncline, {own}") for own in ("mesh", "star"))
+        self.assertEqual(CHART["compare"](PAGE, mesh, "send"), (0.25, "Other"))
+        self.assertEqual(CHART["compare"](PAGE, star, "send"), (2, "Other"))
+        self.assertIsNone(CHART["compare"](PAGE, star, "idle"))
 
     def test_refuses_mixed_units(self):
         with self.assertRaisesRegex(SystemExit, "different units"):
