@@ -19,7 +19,7 @@ class Count(ScratchCase):
         super().setUp()
         self.copy(".ci/run", "cmake/run-tests")
         installers = ("cmake/install-packages", "cmake/install-java-server", ".ci/install-linters")
-        for program in (*installers, "bin/cmake", "bin/micromamba"):
+        for program in (*installers, "bin/cmake", "bin/g++", "bin/micromamba"):
             self.write(program, "#!/bin/sh\n")
         packages = ("python-test", "web-test", "kotlin-test", "scenarios")
         for step in ("asan-core-build", "tsan-quick-build", "tsan-quick", "web-build", *packages, "lint"):
