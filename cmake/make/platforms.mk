@@ -8,6 +8,16 @@ test-packages: packages
 	@cmake/install-packages packaging-test
 	@tests/packaging/run build/packages
 
+# All that users install, in one folder.
+dist: packages wheel web kotlin
+	@rm -rf build/dist
+	@python3 -B packaging/make-dist build/dist --programs build/release/service/syncline build/release/tools/syncline-keys \
+	  --packages build/packages/*.deb build/wheel/*.whl build/syncline-$(VERSION).tgz build/kotlin/syncline-$(VERSION).jar
+
+test-dist: dist
+	@cmake/install-packages packaging-test
+	@bindings/js/toolchain/with-node $(abspath $(WEB_TOOLS)) tests/packaging/run build/dist build/kotlin/dependency
+
 # Other platforms: see docs/start/platforms.md. Their peers and files meet those of the preset `quick`.
 port-partner: deps-clang
 	@cmake --preset quick
@@ -32,5 +42,5 @@ bundled-arm64: deps
 	@$(BUILD) build/$@ -j $(JOBS)
 	@python3 -B tests/ports/bundled_test.py build/$@
 
-.PHONY: packages test-packages port-partner port-armhf port-arm64 port-windows port-musl port-macos port-ios \
-  port-android bundled-arm64
+.PHONY: packages test-packages dist test-dist port-partner port-armhf port-arm64 port-windows port-musl \
+  port-macos port-ios port-android bundled-arm64

@@ -1,4 +1,4 @@
-"""Copies shared libraries into a wheel, with their licences."""
+"""Copies shared libraries into a wheel or another package, with their licences."""
 
 import hashlib
 import re
@@ -7,7 +7,7 @@ import subprocess
 from pathlib import Path
 
 # Each manylinux system has these (PEP 600).
-OF_THE_SYSTEM = re.compile(r"(ld-linux.*|lib(c|m|dl|rt|pthread|gcc_s|stdc\+\+|atomic|z))\.so")
+OF_THE_SYSTEM = re.compile(r"(ld-linux.*|lib(c|m|dl|rt|pthread|resolv|gcc_s|stdc\+\+|atomic|z))\.so")
 # Their code is compiled into the library.
 HEADER_PACKAGES = ("nlohmann-json3-dev", "libexpected-dev")
 # The first glibc whose distributions all have this GLIBCXX_3.4.N. Ubuntu 22.04 has 2.35 and that of GCC 12.
@@ -66,18 +66,18 @@ def copy_licences(packages: set[str], folder: Path) -> None:
     )
 
 
-def bundle(libraries: dict[str, Path], folder: Path, extension: Path) -> None:
+def bundle(libraries: dict[str, Path], folder: Path, *users: Path) -> None:
     """Copies libraries under names of their own, so that they never stand in for those of another module."""
     folder.mkdir()
     renamed = {}
     for name, path in libraries.items():
         renamed[name] = name.replace(".so", f"-{hashlib.sha256(path.read_bytes()).hexdigest()[:8]}.so", 1)
         shutil.copyfile(path, folder / renamed[name])
-    for binary in [*folder.iterdir(), extension]:
+    for binary in [*folder.iterdir(), *users]:
         output_of("strip", "--strip-unneeded", binary)
         for name in renamed.keys() & output_of("patchelf", "--print-needed", binary).split():
             output_of("patchelf", "--replace-needed", name, renamed[name], binary)
-        if binary != extension:
+        if binary not in users:
             output_of("patchelf", "--set-soname", binary.name, binary)
-        search = f"$ORIGIN/../{folder.name}" if binary == extension else "$ORIGIN"
+        search = f"$ORIGIN/../{folder.name}" if binary in users else "$ORIGIN"
         output_of("patchelf", "--force-rpath", "--set-rpath", search, binary)
