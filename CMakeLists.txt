@@ -29,6 +29,7 @@ set(SYNCLINE_TOP_OPTIONS "" CACHE STRING "Further compiler options of all that s
 option(SYNCLINE_PRECOMPILE "Build faster: compile common headers once, and several sources together" ${PROJECT_IS_TOP_LEVEL})
 set(SYNCLINE_BATCH_SIZE 48 CACHE STRING "How many sources are compiled together; fewer need less memory")
 option(SYNCLINE_JOIN_TESTS "Build faster: let related tests share one program" OFF)
+option(SYNCLINE_LIGHT_TESTS "Keep the tests that compute much, and the programs of earlier releases, out of `make test`" OFF)
 option(SYNCLINE_WERROR "Warnings are errors; for CI, not for shipped builds" OFF)
 
 if(PROJECT_IS_TOP_LEVEL)

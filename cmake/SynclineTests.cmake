@@ -4,7 +4,8 @@
 #   full     only `make test-full` and `make test-searches` build and run it
 #   slow     builds with sanitizers leave it out
 #
-# `make test` runs each test that isn't `full`.
+# `make test` runs each test that isn't `full`. With SYNCLINE_LIGHT_TESTS, which the unoptimised preset `first-run`
+# sets, each test that computes much is `full`, too.
 
 # A program that runs under this script counts as skipped only if it ended with status 0. CTest's own
 # SKIP_REGULAR_EXPRESSION ignores the status, so one skipped case would hide the failure of another.
@@ -130,6 +131,9 @@ function(syncline_test name)
   set(options)
   if(NOT arg_DEEP AND NOT arg_OPTIMISED)
     set(options ${SYNCLINE_TEST_OPTIONS})
+  elseif(SYNCLINE_LIGHT_TESTS)
+    list(APPEND arg_LABELS full)
+    set(program_of_${name} "")  # `make test` may build the shared program for its other parts.
   endif()
   set(program ${name})
   set(command ${CMAKE_CROSSCOMPILING_EMULATOR} $<TARGET_FILE:${name}>)

@@ -7,7 +7,8 @@ syncline_test(deprecated_test SOURCES deprecated_test.cc LINKS syncline::net syn
 target_compile_options(deprecated_test PRIVATE -Wno-deprecated-declarations)
 
 # Sanitizer builds skip the tests with the label `slow`, so they don't need the programs.
-if(CMAKE_CXX_FLAGS MATCHES "-fsanitize" OR NOT (SYNCLINE_DEMOS AND SYNCLINE_SERVICE AND SYNCLINE_TOOLS AND SYNCLINE_BINDINGS))
+if(CMAKE_CXX_FLAGS MATCHES "-fsanitize" OR SYNCLINE_LIGHT_TESTS
+    OR NOT (SYNCLINE_DEMOS AND SYNCLINE_SERVICE AND SYNCLINE_TOOLS AND SYNCLINE_BINDINGS))
   return()
 endif()
 
