@@ -18,11 +18,14 @@ PRESET ?= $(if $(wildcard build/release/net/libsyncline_net.a)$(filter --peers% 
 help:
 	@echo "make demo       eight peers sync through a partition and a crash (ARGS=--help)"
 	@echo "make test       builds and runs the tests"
+	@echo "make try-daemon builds the daemon quickly, on top of the demo, without optimisation"
+	@echo "                try-cpp, try-python, try-kotlin and try-web add what a tutorial needs"
 	@echo "make syncline   builds the daemon and the demo, optimised, in build/release"
 	@echo "make web        builds the npm package: build/syncline-$(VERSION).tgz (needs micromamba)"
 	@echo "make web-demo   starts a daemon and a React board that works offline"
 	@echo "make wheel      builds the Python package in build/wheel"
 	@echo "make packages   builds Debian packages in build/packages"
+	@echo "make dist       puts the daemon and all packages into build/dist, with checksums"
 	@echo "make clean      deletes all that was built"
 	@echo "CONTRIBUTING.md lists the other targets."
 
@@ -32,6 +35,7 @@ demo: deps build/$(PRESET)/build.ninja
 
 test: deps-test build/$(PRESET)/build.ninja
 	@$(BUILD) build/$(PRESET) -j $(JOBS) --target syncline_small_tests
+	@[ $(PRESET) != first-run ] || echo "This unoptimised build leaves out the longest tests. For all: make test PRESET=release"
 	@SYNCLINE_TEST_SCALE=$${SYNCLINE_TEST_SCALE:-small} \
 	  cmake/run-tests --test-dir build/$(PRESET) -j $(TEST_JOBS) -LE '^full$$'
 
