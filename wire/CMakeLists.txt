@@ -29,6 +29,7 @@ syncline_library(wire
   LINKS
     syncline::crdt
   PRIVATE_LINKS
+    syncline_dep::absl
     syncline_dep::capnp
     syncline_dep::xxhash
     syncline_dep::zstd)

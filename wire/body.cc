@@ -26,8 +26,8 @@ std::uint64_t u64_at(std::string_view bytes, std::size_t at) {
 // How a sequence is coded. Written as a byte before it.
 enum class SequenceForm : std::uint8_t { plain = 0, differences = 1 };
 
-Column differences(std::span<const std::uint64_t> values, std::uint64_t before, ColumnMemory& memory) {
-  Column coded(memory.get());
+Column differences(std::span<const std::uint64_t> values, std::uint64_t before) {
+  Column coded;
   coded.reserve(values.size());
   for (const std::uint64_t value : values) coded.push_back(zigzag(value - std::exchange(before, value)));
   return coded;
@@ -110,8 +110,7 @@ void put_sequence(std::string& out, std::span<const std::uint64_t> values, Colum
   std::string plain;
   put_column(plain, values, form);
   std::string coded;
-  ColumnMemory memory;
-  put_column(coded, differences(values, 0, memory), form);
+  put_column(coded, differences(values, 0), form);
   const bool differ = coded.size() < plain.size();
   out.push_back(static_cast<char>(differ ? SequenceForm::differences : SequenceForm::plain));
   out.append(differ ? coded : plain);
@@ -133,20 +132,21 @@ bool take_sequence(ByteReader& in, std::span<std::uint64_t> values) {
 
 void put_times(std::string& out, std::span<const std::uint64_t> times, std::uint64_t before,
                ColumnForm form) {
-  if (times.empty()) return;
-  ColumnMemory memory;
-  Column part(memory.get());
+  if (times.size() == 1) {  // The same bytes as below.
+    put_varint(out, zigzag((times.front() >> logical_bits) - (before >> logical_bits)));
+    return put_varint(out, times.front() & logical_mask);
+  }
+  Column part;
   part.reserve(times.size());
   for (const std::uint64_t time : times) part.push_back(time >> logical_bits);
-  put_column(out, differences(part, before >> logical_bits, memory), form);
+  put_column(out, differences(part, before >> logical_bits), form);
   for (std::size_t i = 0; i < times.size(); ++i) part[i] = times[i] & logical_mask;
   put_sequence(out, part, form);
 }
 
 bool take_times(ByteReader& in, std::span<std::uint64_t> times, std::uint64_t before) {
   if (times.empty()) return true;
-  ColumnMemory memory;
-  Column logical(times.size(), memory.get());
+  Column logical(times.size());
   if (!take_column(in, times) || !take_sequence(in, logical)) return false;
   std::uint64_t millis = before >> logical_bits;
   for (std::size_t i = 0; i < times.size(); ++i) {
@@ -187,8 +187,7 @@ void put_version(std::string& out, const std::vector<IndexedDot>& version) {
     }
     return;
   }
-  ColumnMemory memory;
-  Column actors(memory.get());
+  Column actors;
   actors.reserve(version.size());
   for (const IndexedDot& entry : version) actors.push_back(entry.actor);
   put_sequence(out, actors, ColumnForm::compact);
@@ -202,8 +201,7 @@ Result<void> take_version(ByteReader& in, std::vector<IndexedDot>& version, cons
   if (*count > in.left())
     return failure(Errc::malformed, "version: cut short");  // Each counter takes at least one byte.
   version.resize(static_cast<std::size_t>(*count));
-  ColumnMemory memory;
-  Column actors(memory.get());
+  Column actors;
   if (version.size() >= version_columns_min) {
     actors.resize(version.size());
     if (!take_sequence(in, actors)) return failure(Errc::malformed, "version: actors");
@@ -396,7 +394,7 @@ void LeafWriter::add(std::string_view leaf) {
   }
   shared_.push_back(shared);
   lengths_.push_back(sent.size());
-  rest_.append(sent.substr(shared));
+  rests_.push_back(sent.substr(shared));
   key_bytes_ += leaf.size();
   previous_ = leaf;
 }
@@ -404,7 +402,7 @@ void LeafWriter::add(std::string_view leaf) {
 void LeafWriter::put(std::string& out) const {
   put_column(out, shared_, form_);
   put_column(out, lengths_, form_);
-  out.append(rest_);
+  for (const std::string_view rest : rests_) out.append(rest);
 }
 
 }  // namespace syncline

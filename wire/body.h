@@ -95,6 +95,16 @@ struct MessageStorage {
   std::vector<IndexedRange> removed;
   std::vector<RowView> rows;
   std::vector<IndexedLiveDot> live;
+
+  // Keeps the memory for the next message.
+  void clear() {
+    for (std::string* const each : {&body, &payloads, &keys, &dead_keys}) each->clear();
+    words.clear();
+    dots.clear();
+    removed.clear();
+    rows.clear();
+    live.clear();
+  }
 };
 
 // What a body expands to.
@@ -257,9 +267,9 @@ class LeafWriter {
  private:
   std::string_view previous_;
   ColumnForm form_;
-  std::vector<std::uint64_t> shared_;
-  std::vector<std::uint64_t> lengths_;
-  std::string rest_;
+  Column shared_;
+  Column lengths_;
+  absl::InlinedVector<std::string_view, 1> rests_;
   std::size_t key_bytes_ = 0;
 };
 
@@ -268,9 +278,8 @@ class LeafWriter {
 template <class Each>
 Result<void> take_leaves(ByteReader& in, std::size_t count, std::string_view previous, Budget& budget,
                          const WireLimits& limits, std::string& arena, const Each& each) {
-  ColumnMemory memory;
-  Column shared(count, memory.get());
-  Column lengths(count, memory.get());
+  Column shared(count);
+  Column lengths(count);
   if (!take_column(in, shared) || !take_column(in, lengths)) {
     return failure(Errc::malformed, "leaf keys: bad column");
   }

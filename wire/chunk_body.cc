@@ -13,9 +13,7 @@ namespace {
 // actor and counter, because they only grow in that order. So their differences are small.
 class StampOrder {
  public:
-  StampOrder(std::size_t dots_max, std::pmr::memory_resource* memory) : memory_(memory), dots_(memory) {
-    dots_.reserve(dots_max);
-  }
+  explicit StampOrder(std::size_t dots_max) { dots_.reserve(dots_max); }
 
   void add(IndexedDot dot, std::size_t place) {
     dots_.push_back({dot, place});
@@ -36,7 +34,7 @@ class StampOrder {
       return;
     }
     // Packs all three into one number, which sorts several times as fast.
-    Column keys(memory_);
+    Column keys;
     keys.reserve(dots_.size());
     for (const auto& [dot, place] : dots_) {
       keys.push_back(((std::uint64_t{dot.actor} << counter_bits | dot.counter) << place_bits) | place);
@@ -47,24 +45,22 @@ class StampOrder {
   }
 
  private:
-  std::pmr::memory_resource* memory_;
-  std::pmr::vector<std::pair<IndexedDot, std::size_t>> dots_;
+  std::vector<std::pair<IndexedDot, std::size_t>> dots_;
   IndexedDot greatest_;
 };
 
 struct ChunkColumns {
-  ColumnMemory memory;
-  Column dot_counts{memory.get()};  // One for each leaf.
-  Column actors{memory.get()};      // One for each dot, like the next two.
-  Column counters{memory.get()};    // Less the further dots of all runs before, so that differences are gaps.
-  Column have_stamps{memory.get()};
-  Column stamps{memory.get()};  // Of the dots that have a stamp, by actor and counter.
-  Column payload_lengths{memory.get()};
-  Column dead_actors{memory.get()};  // One for each dead row.
-  Column dead_counters{memory.get()};
+  Column dot_counts;  // One for each leaf.
+  Column actors;      // One for each dot, like the next two.
+  Column counters;    // Less the further dots of all runs before, so that differences are gaps.
+  Column have_stamps;
+  Column stamps;  // Of the dots that have a stamp, by actor and counter.
+  Column payload_lengths;
+  Column dead_actors;  // One for each dead row.
+  Column dead_counters;
   // These two are written only if there are runs.
-  Column run_codes{memory.get()};  // One for each dot, see run_code().
-  Column dead_counts{memory.get()};
+  Column run_codes;  // One for each dot, see run_code().
+  Column dead_counts;
 };
 
 // The payloads of a chunk whose headers are apart.
@@ -93,8 +89,8 @@ void gather_dots(const Chunk& chunk, ChunkColumns& columns) {
                        &columns.run_codes}) {
     column->reserve(dots);
   }
-  StampOrder stamped(dots, columns.memory.get());
-  Column stamps(columns.memory.get());  // By place; 0 for none.
+  StampOrder stamped(dots);
+  Column stamps;  // By place; 0 for none.
   stamps.reserve(dots);
   std::uint64_t further = 0;
   for (const LeafView& leaf : chunk.leaves) {
@@ -328,7 +324,7 @@ class ChunkReader {
     std::uint64_t greatest_actor = 0;
     for (const std::uint64_t actor : columns_.actors) greatest_actor = std::max(greatest_actor, actor);
     if (const auto fits = to_index(greatest_actor, "chunk"); !fits) return tl::unexpected(fits.error());
-    StampOrder stamped(columns_.stamps.size(), columns_.memory.get());
+    StampOrder stamped(columns_.stamps.size());
     std::uint64_t further = 0;
     for (std::size_t i = 0; i < storage.live.size(); ++i) {
       IndexedLiveDot& live = storage.live[i];

@@ -17,11 +17,10 @@
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
-#include <memory_resource>
 #include <span>
 #include <string>
-#include <vector>
 
+#include "absl/container/inlined_vector.h"
 #include "crdt/bytes.h"
 
 namespace syncline {
@@ -32,21 +31,13 @@ enum class ColumnForm : std::uint8_t {
   literal,  // Uses at least one byte for each value.
 };
 
-// The values of a column.
-using Column = std::pmr::vector<std::uint64_t>;
-
-// Memory for the columns of one message. Small columns lie on the stack. Can't be copied, because columns
-// point into it.
-class ColumnMemory {
+// The values of a column. Most pushes have one row, so short columns take no memory from the heap.
+class Column : public absl::InlinedVector<std::uint64_t, 2> {
  public:
-  ColumnMemory() = default;
-  ColumnMemory(const ColumnMemory&) = delete;
-  ColumnMemory& operator=(const ColumnMemory&) = delete;
-  std::pmr::memory_resource* get() { return &resource_; }
-
- private:
-  std::byte bytes_[1'024];
-  std::pmr::monotonic_buffer_resource resource_{bytes_, sizeof bytes_, std::pmr::new_delete_resource()};
+  using InlinedVector::InlinedVector;
+  // Unlike Abseil, a hardened standard library checks the index.
+  std::uint64_t& operator[](std::size_t index) { return std::span(data(), size())[index]; }
+  std::uint64_t operator[](std::size_t index) const { return std::span(data(), size())[index]; }
 };
 
 namespace column {
@@ -155,70 +146,74 @@ inline bool take_packed(ByteReader& in, std::span<std::uint64_t> values) {
   return true;
 }
 
-}  // namespace column
-
-// Appends `values` as a column. O(values).
-inline void put_column(std::string& out, std::span<const std::uint64_t> values,
-                       ColumnForm form = ColumnForm::compact) {
-  if (values.empty()) return;
-  if (values.size() == 1) return put_varint(out, values.front());
-  if (form == ColumnForm::literal) return column::put_literals(out, values);
+inline void put_blocks(std::string& out, std::span<const std::uint64_t> values, ColumnForm form) {
+  if (form == ColumnForm::literal) return put_literals(out, values);
   std::size_t begin = 0;  // Start of the values that aren't written yet.
   std::size_t at = 0;
   while (at < values.size()) {
     std::size_t end = at + 1;
     while (end < values.size() && values[end] == values[at]) ++end;
-    if (end - at >= column::run_min) {
-      column::put_block(out, values.subspan(begin, at - begin));
-      column::put_run(out, end - at, values[at]);
+    if (end - at >= run_min) {
+      put_block(out, values.subspan(begin, at - begin));
+      put_run(out, end - at, values[at]);
       begin = end;
-    } else if (end - begin >= column::block_values) {
-      column::put_block(out, values.subspan(begin, end - begin));
+    } else if (end - begin >= block_values) {
+      put_block(out, values.subspan(begin, end - begin));
       begin = end;
     }
     at = end;
   }
-  column::put_block(out, values.subspan(begin));
+  put_block(out, values.subspan(begin));
 }
 
-// Fills `values` from a column with as many values. Returns false if the column is malformed. Callers must
-// check the count before they allocate memory for it.
-[[nodiscard]] inline bool take_column(ByteReader& in, std::span<std::uint64_t> values) {
-  if (values.empty()) return true;
-  if (values.size() == 1) {
-    const auto value = in.varint();
-    if (!value) return false;
-    values.front() = *value;
-    return true;
-  }
+inline bool take_blocks(ByteReader& in, std::span<std::uint64_t> values) {
   while (!values.empty()) {
     const auto header = in.varint();
     if (!header) return false;
     const std::uint64_t count = *header >> 2;
     if (count == 0 || count > values.size()) return false;
     const auto block = values.first(static_cast<std::size_t>(count));
-    switch (static_cast<column::Kind>(*header & 3)) {
-      case column::Kind::literal:
+    switch (static_cast<Kind>(*header & 3)) {
+      case Kind::literal:
         for (std::uint64_t& value : block) {
           const auto read = in.varint();
           if (!read) return false;
           value = *read;
         }
         break;
-      case column::Kind::run: {
+      case Kind::run: {
         const auto value = in.varint();
         if (!value) return false;
         std::fill(block.begin(), block.end(), *value);
         break;
       }
-      case column::Kind::packed:
-        if (!column::take_packed(in, block)) return false;
+      case Kind::packed:
+        if (!take_packed(in, block)) return false;
         break;
       default:
         return false;
     }
     values = values.subspan(block.size());
   }
+  return true;
+}
+
+}  // namespace column
+
+// Appends `values` as a column. O(values).
+inline void put_column(std::string& out, std::span<const std::uint64_t> values,
+                       ColumnForm form = ColumnForm::compact) {
+  if (values.empty()) return;
+  values.size() == 1 ? put_varint(out, values.front()) : column::put_blocks(out, values, form);
+}
+
+// Fills `values` from a column with as many values. Returns false if the column is malformed. Callers must
+// check the count before they allocate memory for it.
+[[nodiscard]] inline bool take_column(ByteReader& in, std::span<std::uint64_t> values) {
+  if (values.size() != 1) return column::take_blocks(in, values);
+  const auto value = in.varint();
+  if (!value) return false;
+  values.front() = *value;
   return true;
 }
 

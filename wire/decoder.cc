@@ -11,6 +11,7 @@
 #include "wire/codec.h"
 #include "wire/compressed.h"
 #include "wire/frame.h"
+#include "wire/per_thread.h"
 #include "wire/schema.capnp.h"
 
 namespace syncline {
@@ -19,6 +20,15 @@ namespace {
 // A peer that hasn't proved its cluster can't make us parse more.
 constexpr std::size_t hello_bytes_max = 4 * 1024;
 constexpr int nesting_max = 16;
+constexpr std::size_t small_push_bytes = 512;
+
+// Each thread keeps the storage of its last small push, because allocating it costs as much as decoding.
+std::unique_ptr<MessageStorage>& spare_storage() { return of_this_thread<std::unique_ptr<MessageStorage>>(); }
+
+void keep_storage(MessageStorage* used) {
+  used->clear();
+  spare_storage().reset(used);
+}
 
 std::string_view view(capnp::Data::Reader data) {
   return {reinterpret_cast<const char*>(data.begin()), data.size()};  // Bytes as characters.
@@ -67,7 +77,7 @@ struct Decoder::State {
   // sizes.
   Result<void> join(const FrameHeader& header, std::string_view body) {
     if (storage == nullptr) {
-      storage = std::make_unique<MessageStorage>();
+      storage = spare_storage() ? std::move(spare_storage()) : std::make_unique<MessageStorage>();
       type = header.type;
       joined_bytes = 0;
     } else if (type != header.type) {
@@ -87,7 +97,10 @@ struct Decoder::State {
   }
 
   Result<std::optional<Decoded>> parse() {
-    const std::shared_ptr<MessageStorage> whole = std::move(storage);
+    const bool is_small =
+        type == static_cast<std::uint8_t>(MessageType::push) && joined_bytes <= small_push_bytes;
+    const auto release = [](MessageStorage* used) { delete used; };
+    std::shared_ptr<MessageStorage> whole(storage.release(), is_small ? keep_storage : +release);
     auto& words = whole->words;
     // Adds the segment table that isn't sent: one segment, and its number of words.
     const std::uint64_t segment_words = words.size() - 1;
@@ -108,7 +121,7 @@ struct Decoder::State {
     } catch (const kj::Exception& exception) {
       return failure(Errc::malformed, std::string("message: ") + exception.getDescription().cStr());
     }
-    decoded.storage = whole;
+    decoded.storage = std::move(whole);
     return std::optional<Decoded>(std::move(decoded));
   }
 

@@ -154,10 +154,8 @@ struct Encoder::State {
     while (!message.empty()) {
       const std::string_view piece = message.substr(0, piece_bytes_max);
       message.remove_prefix(piece.size());
-      std::string frame;
-      frame.reserve(FrameHeader::size_bytes + piece.size());
-      frame.resize(FrameHeader::size_bytes);
-      frame.append(piece);
+      std::string frame(FrameHeader::size_bytes + piece.size(), '\0');
+      piece.copy(frame.data() + FrameHeader::size_bytes, piece.size());
       write_frame_header({.frame_bytes = frame.size(),
                           .type = static_cast<std::uint8_t>(type),
                           .continued = !message.empty()},

@@ -63,8 +63,9 @@ void FrameSplitter::feed(std::string_view bytes) {
 }
 
 Result<std::optional<std::string_view>> FrameSplitter::next() {
-  if (taken_ == buffer_.size()) {  // A link that is idle needs no memory here.
-    std::string().swap(buffer_);
+  if (taken_ == buffer_.size()) {
+    constexpr std::size_t kept_bytes_max = 256;  // A hub may have thousands of idle links.
+    buffer_.capacity() > kept_bytes_max ? std::string().swap(buffer_) : buffer_.clear();
     taken_ = 0;
   }
   const std::string_view left = std::string_view(buffer_).substr(taken_);

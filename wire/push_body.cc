@@ -19,23 +19,22 @@ constexpr unsigned row_has_bits = 2;
 
 // The columns of the changes and rows of a push, in the order in which they are written.
 struct PushColumns {
-  ColumnMemory memory;
   // For each change.
-  Column actors{memory.get()};             // actor << 1 | whether `first` differs from the expected counter.
-  Column jumps{memory.get()};              // If it differs: zigzag(first - expected).
-  Column hlcs{memory.get()};               // Coded as differences to the previous one.
-  Column shapes{memory.get()};             // (rows - 1) << 1 | whether it has dependencies.
-  Column dependency_counts{memory.get()};  // If it has dependencies: count - 1.
-  Column dependency_actors{memory.get()};
-  Column dependency_counters{memory.get()};  // zigzag(counter - the last counter pushed for that actor).
+  Column actors;             // actor << 1 | whether `first` differs from the expected counter.
+  Column jumps;              // If it differs: zigzag(first - expected).
+  Column hlcs;               // Coded as differences to the previous one.
+  Column shapes;             // (rows - 1) << 1 | whether it has dependencies.
+  Column dependency_counts;  // If it has dependencies: count - 1.
+  Column dependency_actors;
+  Column dependency_counters;  // zigzag(counter - the last counter pushed for that actor).
   // For each row.
-  Column kinds{memory.get()};   // Removed dots << 2 | RowHas.
-  Column stamps{memory.get()};  // For RowHas::payload_and_stamp: zigzag(stamp - the previous such stamp).
+  Column kinds;   // Removed dots << 2 | RowHas.
+  Column stamps;  // For RowHas::payload_and_stamp: zigzag(stamp - the previous such stamp).
   // Row's counter - removed counter, or 0 if the next two columns have the dot.
-  Column removed_own{memory.get()};
-  Column removed_actors{memory.get()};
-  Column removed_counters{memory.get()};  // zigzag(counter - the last counter pushed for that actor).
-  Column payload_lengths{memory.get()};
+  Column removed_own;
+  Column removed_actors;
+  Column removed_counters;  // zigzag(counter - the last counter pushed for that actor).
+  Column payload_lengths;
   std::size_t payload_bytes = 0;
 };
 
@@ -123,9 +122,8 @@ void put_columns(std::string& out, const Push& push, const PushColumns& columns,
 
 // Writes how many dots each row takes, and then how many each removed range has.
 void put_counts(std::string& out, const Push& push) {
-  ColumnMemory memory;
-  Column rows(memory.get());
-  Column ranges(memory.get());
+  Column rows;
+  Column ranges;
   for (const ChangeView& change : push.changes) {
     for (const RowView& row : change.rows) {
       rows.push_back(row.count);
@@ -191,7 +189,8 @@ class PushReader {
   static tl::unexpected<Error> too_many() { return failure(Errc::limit, "push: too many elements"); }
 
   bool take(Column& values, std::size_t count) {
-    values.resize(count);
+    if (count == 0) return true;
+    count == 1 ? values.push_back(0) : values.resize(count);
     return take_column(in_, values);
   }
 
@@ -254,8 +253,8 @@ class PushReader {
     has_counts_ = in.left() != 0;
     if (!has_counts_) return {};
     if (in.take(runs_mark.size()) != runs_mark) return failure(Errc::malformed, "push: bytes left over");
-    Column rows(unused_.rows.size(), columns_.memory.get());
-    Column ranges(unused_.ranges.size(), columns_.memory.get());
+    Column rows(unused_.rows.size());
+    Column ranges(unused_.ranges.size());
     if (!take_column(in, rows) || !take_column(in, ranges)) return bad_column();
     for (std::size_t i = 0; i < rows.size(); ++i) unused_.rows[i].count = rows[i];
     for (std::size_t i = 0; i < ranges.size(); ++i) unused_.ranges[i].count = ranges[i];
