@@ -19,8 +19,10 @@ class JsonParser {
     if (json_.size() > JsonTree::bytes_max) return failure(Errc::too_large, "JSON of more than 2 GiB");
     if (rest_.starts_with("\xef\xbb\xbf")) rest_.remove_prefix(3);
     constexpr std::size_t usual_values = 20, usual_value_bytes = 20, guessed_max = 250'000;
-    open_.reserve(usual_values);
-    tree_.nodes_.reserve(std::clamp(json_.size() / usual_value_bytes, usual_values, guessed_max));
+    if (rest_.starts_with('{') || rest_.starts_with('[')) {
+      open_.reserve(usual_values);
+      tree_.nodes_.reserve(std::clamp(json_.size() / usual_value_bytes, usual_values, guessed_max));
+    }
     JsonNode root;
     if (!take_value(root, 0) || (skip_space() && !expected("the end"))) return tl::unexpected(*error_);
     tree_.nodes_.push_back(root);

@@ -1,6 +1,6 @@
 #include "sync/state/open_indexes.h"
 
-#include <deque>
+#include <vector>
 
 #include "sync/state/keyspace_state.h"
 #include "sync/state/live_views.h"
@@ -23,7 +23,8 @@ void OpenIndexes::remember(const KeyspaceState& keyspace, std::string_view leaf,
 // Returns false if a page can't be read.
 bool OpenIndexes::catch_up(const KeyspaceState& keyspace, Entry& entry, const sequence::PageScan& scan) {
   const auto changed = std::exchange(entry.before, {});
-  std::deque<std::string> values;  // A value from the disk lives only until the next read.
+  std::vector<std::string> copies;  // A value from the disk lives only until the next read.
+  if (!keyspace.in_memory()) copies.reserve(changed.size());
   std::vector<sequence::PageChange> pages;
   for (const auto& [leaf, before] : changed) {
     const auto now = keyspace.leaves().find_for_write(leaf);
@@ -31,7 +32,8 @@ bool OpenIndexes::catch_up(const KeyspaceState& keyspace, Entry& entry, const se
     sequence::PageChange& page = pages.emplace_back();
     page.leaf = leaf;
     read_runs(before, keyspace.actors(), page.before);
-    read_runs(values.emplace_back(now->value), keyspace.actors(), page.after);
+    const std::string_view after = keyspace.in_memory() ? now->value : copies.emplace_back(now->value);
+    read_runs(after, keyspace.actors(), page.after);
   }
   entry.index->follow(pages, scan);
   return true;
