@@ -80,6 +80,7 @@ void VirtualCluster::open(std::uint32_t link) {
     SessionOptions session;
     session.cluster = "virtual";
     session.relay = false;
+    session.acks_ride = true;
     session.node = nodes_[end.node].id;
     session.attached = !is_hub(end.node);
     session.tick_interval = milliseconds(rng_.between(800, 1'200));

@@ -52,6 +52,7 @@ class SYNCLINE_EXPORT CountTalk {
   // its index in our list.
   void forget(std::uint32_t mine, const std::string& keyspace);
 
+  bool may_have_message() const { return !answers_.empty() || !withdrawals_.empty() || sent_ < asked_; }
   // Returns the next message for the peer, or nothing.
   std::optional<Message> poll_message();
 

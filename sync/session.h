@@ -90,6 +90,9 @@ struct SessionOptions {
   // Compare the clock with that of each hub, and tell hubs which absent peers this end reaches, for
   // Replica::findings(). A Node sets it.
   bool tells_health = false;
+  // Between hubs: after `ack_delay`, an acknowledgement waits up to 1.5 s for another frame, unless a call
+  // waits for it. That halves the packets of a large mesh. A Node sets it, unless `ack_delay` was changed.
+  bool acks_ride = false;
 };
 SYNCLINE_DEPRECATED_USE_END
 
@@ -321,6 +324,10 @@ class SYNCLINE_EXPORT Session {
   bool peer_guards_drops() const;
   // Returns whether the peer has asked what this replica has on disk, and wasn't answered yet.
   bool must_answer() const;
+  // Returns by how much Engine::news() has grown since the last call, only because the peer, a hub, pushed an
+  // app's changes. Such news concerns no session unless it follows_third_hubs().
+  std::uint64_t take_news_for_relays();
+  bool follows_third_hubs() const;
   // Returns whether the peer waits for the answer to a request about grants.
   bool owes_grant_answer() const;
   // Replaces the rules of limit_peer() by ones that differ only in the entries of their roles. Tells the

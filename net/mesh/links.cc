@@ -17,6 +17,7 @@ SessionOptions session_of(const NodeOptions& options, const Topology& topology) 
   session.relay = false;  // Peers choose their feeds.
   session.attached = topology.is_device();
   session.tells_health = true;
+  session.acks_ride = session.acks_ride || session.ack_delay == SessionOptions().ack_delay;
   session.idle_interval = std::max(session.idle_interval, options.idle_interval);
   return session;
 }

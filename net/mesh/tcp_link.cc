@@ -272,6 +272,10 @@ bool TcpLink::receive(std::string_view bytes) {
 }
 
 void TcpLink::handle_written() {
+  if (has_sent_all_ && !ended()) {
+    gauges_->write_queue_bytes = socket_->queue_bytes();
+    return;
+  }
   send_frames();
   owner_.finish_event();
 }
@@ -286,6 +290,7 @@ void TcpLink::send_frames() {
   drain_events();
   if (ended() || !keeps_roles()) return;
   const bool full = send_what_fits();
+  has_sent_all_ = !full;
   if (ended() || !keeps_roles()) return;
   if (const auto error = link_->error()) return end(*error);
   if (finish_until_ && !full) {

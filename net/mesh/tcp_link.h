@@ -186,6 +186,7 @@ class TcpLink final : private Socket::User {
   std::optional<Milliseconds> finish_until_;  // Set by finish().
   std::optional<Milliseconds> paused_until_;  // Set by slow_down().
   bool leaves_ = false;                       // Set by leave().
+  bool has_sent_all_ = false;  // At the last send_frames(). New work then comes with a wake-up.
 };
 
 }  // namespace syncline

@@ -44,8 +44,7 @@ struct Replica::Link::Impl {
   std::shared_ptr<LinkState> link;
 
   // Passes whole frames to the session. Keeps the rest until more bytes arrive.
-  Result<void> handle(const WriteAccess& access, std::string_view bytes) const {
-    const Time now = access.now();
+  Result<void> handle(const WriteAccess& access, std::string_view bytes, Time now) const {
     link->session->handle_arrival(now, bytes.size());
     link->splitter.feed(bytes);
     for (;;) {
@@ -64,10 +63,10 @@ struct Replica::Link::Impl {
   void close() const;
   // Lets the judge of health see this link's work. Returns the replica if review_health() is due, because a
   // watcher may destroy the link before.
-  std::shared_ptr<ReplicaState> show_health([[maybe_unused]] ReplicaLock& lock) const {
+  std::shared_ptr<ReplicaState> show_health([[maybe_unused]] ReplicaLock& lock,
+                                            [[maybe_unused]] Time now) const {
 #ifndef SYNCLINE_WITHOUT_FILES
     if (!lock.is_open() || !link->session) return nullptr;
-    const Time now = state->keeper.now();
     state->health->handle_work(*link->session, now);
     state->health->finding_log().start(now.monotonic);
     if (state->health->finding_log().is_due(now.monotonic)) return state;
@@ -150,7 +149,8 @@ Result<bool> Replica::Link::Impl::receive(std::string_view bytes, bool may_put_o
   const std::uint64_t frames_before = link->session->metrics().frames_in;
   const bool was_in_sync = !turn->notifier.waits().empty() && link->session->in_sync();
   const std::uint64_t answered_before = was_in_sync ? link->session->answered_probe() : 0;
-  const Result<void> handled = handle(access, bytes);
+  const Time now = access.now();
+  const Result<void> handled = handle(access, bytes, now);
   turn->evictions.save(access);
   const bool has_tick = handled && link->session && link->session->metrics().ticks_equal != ticks_before;
   // The ticks of an idle link can't end a wait, unless they answer a probe.
@@ -159,13 +159,15 @@ Result<bool> Replica::Link::Impl::receive(std::string_view bytes, bool may_put_o
                            link->session->metrics().ticks_equal - ticks_before;
   const Received after = received_by(access);
   const std::size_t pieces = std::min(bytes.size(), link->files.bytes_in - pieces_before);
-  const Committer::Arrival arrival{.bytes = bytes.size() - pieces,
-                                   .news_before = news_before,
-                                   .has_changes = after.changes != before.changes,
-                                   .has_pass = after.passes != before.passes,
-                                   .has_failed = !handled,
-                                   .is_asked = link->session && link->session->must_answer(),
-                                   .may_put_off = may_put_off};
+  const Committer::Arrival arrival{
+      .bytes = bytes.size() - pieces,
+      .news_before = news_before,
+      .has_changes = after.changes != before.changes,
+      .has_pass = after.passes != before.passes,
+      .has_failed = !handled,
+      .is_asked = link->session && link->session->must_answer(),
+      .may_put_off = may_put_off,
+      .news_for_relays = link->session ? link->session->take_news_for_relays() : 0};
 #ifndef SYNCLINE_WITHOUT_FILES
   if (arrival.is_asked && turn->file.store()) disown_if_lost(*turn->file.store(), access.engine());
 #endif
@@ -179,7 +181,7 @@ Result<bool> Replica::Link::Impl::receive(std::string_view bytes, bool may_put_o
   if (turn.is_open()) turn->quorums.handle_frames(turn.open_access(), link);
   // Answering a tick puts off the own one, so run() may never be due on this side of an idle link.
   if (has_tick && turn.is_open()) turn->chores.collect_in_time(turn.open_access());
-  const std::shared_ptr<ReplicaState> to_review = show_health(turn.lock());
+  const std::shared_ptr<ReplicaState> to_review = show_health(turn.lock(), now);
   if (!is_idle) turn->notifier.waits().note_news();
   if (stored && !handled) return turn.fail(handled.error());
   turn.finish();
@@ -237,7 +239,7 @@ void Replica::Link::run() {
     }
     turn->evictions.tend(turn.lock());
   }
-  review_health(turn.finish(link.error ? nullptr : impl_->show_health(turn.lock())));
+  review_health(turn.finish(link.error ? nullptr : impl_->show_health(turn.lock(), turn->keeper.now())));
 }
 
 std::chrono::milliseconds Replica::Link::deadline() const {

@@ -44,6 +44,7 @@ class Committer {
     bool has_failed = false;   // The session reported an error.
     bool is_asked = false;     // The peer asks what is on disk here, and waits for the answer.
     bool may_put_off = false;  // The transport reads its other connections next; see Link::hand_in().
+    std::uint64_t news_for_relays = 0;  // See Session::take_news_for_relays().
   };
 
   Committer(const ReplicaOptions& options, CommitListener& listener, Timekeeper& keeper, ReplicaLog& log,

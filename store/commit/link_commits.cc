@@ -37,8 +37,10 @@ Result<bool> Committer::after_receiving(WriteAccess access, const Arrival& arriv
   const Urgency when = arrival.is_asked ? Urgency::when_due : Urgency::with_next_vote;
   const bool waits = !arrival.may_put_off && (arrival.has_changes || arrival.has_pass);
   const Result<void> stored = waits ? share_commit(lock, when) : commit_soon(lock, when);
-  if (!schedule_.holds_news() && lock.is_open())
-    links_.wake_for_news(lock.open_access().engine(), arrival.news_before);
+  if (!schedule_.holds_news() && lock.is_open()) {
+    if (arrival.news_for_relays > 0) links_.wake_relays_later();
+    links_.wake_for_news(lock.open_access().engine(), arrival.news_before + arrival.news_for_relays);
+  }
   if (!stored) return tl::unexpected(stored.error());
   return false;
 }

@@ -70,12 +70,9 @@ void WorkMover::tend(ReplicaLock& lock) {
 }
 
 void WorkMover::tend_returns(ReplicaLock& lock) {
-  const auto find_due = [this](const WriteAccess& access) {
-    return returns_.find_due(access.engine(), access.now());
-  };
-  while (lock.is_open() && find_due(lock.open_access())) {
+  while (lock.is_open() && returns_.find_due(lock.open_access())) {
     auto access = committer_.await_idle(lock);
-    const auto due = access && !committer_.refusal(*access) ? find_due(*access) : std::nullopt;
+    const auto due = access && !committer_.refusal(*access) ? returns_.find_due(*access) : std::nullopt;
     if (!due) return;
     if (due->is_replaced) {
       keep(std::move(*access), due->id);

@@ -15,13 +15,15 @@ std::uint64_t revision_of_rules_and_hubs(Engine& engine) {
 
 }  // namespace
 
-std::optional<WorkReturns::Due> WorkReturns::find_due(Engine& engine, Time now) {
+std::optional<WorkReturns::Due> WorkReturns::find_due(const WriteAccess& access) {
+  Engine& engine = access.engine();
   follow_list(engine);
   for (auto& [id, candidate] : candidates_) {
     const KeyspaceState* const keyspace = engine.find_keyspace(candidate.keyspace);
     if (keyspace == nullptr) continue;
     if (candidate.later.have_replaced(*keyspace)) return Due{id, true};
-    if (candidate.tried_at != revision_of_rules_and_hubs(engine) && has_caught_up(engine, *keyspace, now))
+    if (candidate.tried_at != revision_of_rules_and_hubs(engine) &&
+        has_caught_up(engine, *keyspace, access.now()))
       return Due{id, false};
   }
   return std::nullopt;

@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 
+#include "store/access/replica_gate.h"
 #include "store/commit/aside_list.h"
 #include "store/links/links.h"
 
@@ -25,7 +26,7 @@ class WorkReturns {
 
   // Returns the oldest item that the app has replaced, or that wasn't tried under the present rules and hubs.
   // O(items that may return + new changes).
-  std::optional<Due> find_due(Engine& engine, Time now);
+  std::optional<Due> find_due(const WriteAccess& access);
   // Notes that an item needs no further try until the rules or the hubs change.
   void note_tried(Engine& engine, std::uint64_t id);
 

@@ -32,17 +32,24 @@ void Links::remove(const std::shared_ptr<LinkState>& link) {
   std::erase(proposing_, link);
 }
 
-void Links::take_called(bool is_for_broad) {
-  for (const Audiences::Tag tag : audiences_->take_called(is_for_broad))
-    if (const auto at = find(tag); at != all_.end()) to_wake_.push_back(*at);
+void Links::take_called(ToTell to_tell, const LinkState* caller) {
+  for (const Audiences::Tag tag : audiences_->take_called(to_tell != ToTell::none)) {
+    const auto at = find(tag);
+    if (at == all_.end() || at->get() == caller) continue;
+    const std::optional<Session>& session = (*at)->session;
+    if (to_tell != ToTell::relays || !session || session->follows_third_hubs()) to_wake_.push_back(*at);
+  }
 }
 
 bool Links::wake(ReplicaMutex::Lock& lock, const LinkState* caller, ReplicaLog& log) {
   if (!must_wake()) return false;
-  if (std::exchange(must_wake_, false) && audiences_ != nullptr) take_called(true);
-  const auto links = std::exchange(to_wake_, {});  // Other threads may add and remove links meanwhile.
+  const ToTell to_tell = std::exchange(to_tell_, ToTell::none);
+  if (to_tell != ToTell::none && audiences_ != nullptr) take_called(to_tell, caller);
+  auto links = std::exchange(to_wake_, {});  // Other threads may add and remove links meanwhile.
   for (const auto& link : links)
     if (link.get() != caller) link->waker.call(lock, log);
+  links.clear();
+  if (to_wake_.empty()) to_wake_.swap(links);  // Keeps the memory.
   return true;
 }
 
@@ -54,8 +61,10 @@ bool Links::propose(const std::vector<EarlyVote>& proposals) {
     if (at == all_.end()) continue;
     LinkState& link = **at;
     for (const EarlyVote& proposal : proposals)
-      if (link.session->send_proposal(proposal)) link.holds_proposal = must_wake_ = true;
-    if (link.holds_proposal) proposing_.push_back(*at);
+      if (link.session->send_proposal(proposal)) link.holds_proposal = true;
+    if (!link.holds_proposal) continue;
+    proposing_.push_back(*at);
+    wake_later();
   }
   return holds_proposal();
 }
@@ -68,7 +77,7 @@ bool Links::holds_proposal() const {
 void Links::end_sessions(const Error& why) {
   for (const auto& link : all_) link->end_session(why);
   audiences_ = nullptr;
-  must_wake_ = true;
+  to_tell_ = ToTell::all;
   wake_all_later();
 }
 

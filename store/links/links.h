@@ -57,13 +57,17 @@ class Links {
 
   // Notes that the engine has new work. wake() tells all links to hubs and fronts, and those to the devices
   // that it concerns (sync/parts/audiences.h).
-  void wake_later() { must_wake_ = !all_.empty(); }
+  void wake_later() { to_tell_ = all_.empty() ? ToTell::none : ToTell::all; }
+  // Like wake_later(), if the only news is changes of another hub. A full mesh doesn't pass them on.
+  void wake_relays_later() {
+    if (to_tell_ == ToTell::none) to_tell_ = ToTell::relays;
+  }
   // Like wake_later(), for work that may concern any device.
   void wake_all_later() { to_wake_ = all_; }
   // Like wake_later(), but only for devices, and only if no commit is going to do that.
   void wake_devices_later(const Engine& engine) {
-    if (audiences_ != nullptr && !must_wake_ && audiences_->has_called() && !engine.has_record())
-      take_called(false);
+    if (audiences_ != nullptr && to_tell_ == ToTell::none && audiences_->has_called() && !engine.has_record())
+      take_called(ToTell::none, nullptr);
   }
   // Like wake_later(), for one link.
   void wake_later(const std::shared_ptr<LinkState>& link) { to_wake_.push_back(link); }
@@ -71,7 +75,7 @@ class Links {
   void wake_for_news(const Engine& engine, std::uint64_t before) {
     if (engine.news() != before) wake_later();
   }
-  bool must_wake() const { return must_wake_ || !to_wake_.empty(); }
+  bool must_wake() const { return to_tell_ != ToTell::none || !to_wake_.empty(); }
   // If wake_later() was called, calls `wake` of these links but `caller`, which looks for work itself.
   // Releases the lock meanwhile. Returns whether it did.
   bool wake(ReplicaMutex::Lock& lock, const LinkState* caller, ReplicaLog& log);
@@ -97,14 +101,16 @@ class Links {
   Result<void> drop_keyspace(Engine& engine, std::string_view name, const Error& why);
 
  private:
+  enum class ToTell : std::uint8_t { none, all, relays };  // Of the links to hubs and fronts.
+
   std::vector<std::shared_ptr<LinkState>>::iterator find(Audiences::Tag tag);
-  void take_called(bool is_for_broad);
+  void take_called(ToTell to_tell, const LinkState* caller);
 
   std::vector<std::shared_ptr<LinkState>> all_;  // Sorted by their tags.
   Audiences::Tag last_tag_ = 0;
   Audiences* audiences_ = nullptr;  // Null if no link has a session, because the engine may be gone then.
   std::vector<std::shared_ptr<LinkState>> proposing_;  // The links that got the last proposals.
-  bool must_wake_ = false;
+  ToTell to_tell_ = ToTell::none;
   std::vector<std::shared_ptr<LinkState>> to_wake_;
   std::uint64_t generation_ = 0;
 };

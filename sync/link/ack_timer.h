@@ -1,14 +1,23 @@
 // Says when a link acknowledges a pushed change. Internal to sync/.
+//
+// Normally, that is after SessionOptions::ack_delay. In a large mesh, such an acknowledgement would double
+// the packets of each change. So it may *ride* instead: it leaves with the link's next frame, at the latest a
+// tick.
 #pragma once
 
+#include <algorithm>
 #include <chrono>
+#include <cstdint>
 #include <optional>
+#include <utility>
+#include <vector>
 
 namespace syncline {
 
 class AckTimer {
  public:
   using Millis = std::chrono::milliseconds;
+  static constexpr Millis ride_wait_max{1'500};  // For links whose ticks are rare.
 
   explicit AckTimer(Millis delay) : delay_(delay) {}
 
@@ -22,9 +31,25 @@ class AckTimer {
     return *last_;
   }
 
+  // ---- riding ----
+  // Notes that a call at the peer waits. It may also wait for changes that it hasn't pushed yet.
+  void note_waiter(Millis now) { rides_from_ = now + ride_wait_max; }
+  bool may_ride(Millis now) const { return now >= rides_from_; }
+  // Adds a keyspace whose acknowledgement waits for a frame. Returns the time at which it must go alone.
+  Millis add_rider(std::uint32_t keyspace, Millis now) {
+    if (riders_.empty()) leaves_from_ = now + delay_;
+    riders_.push_back(keyspace);
+    return now + std::max(delay_, ride_wait_max);
+  }
+  bool has_riders(Millis now) const { return !riders_.empty() && (now >= leaves_from_ || !may_ride(now)); }
+  std::vector<std::uint32_t> take_riders() { return std::exchange(riders_, {}); }
+
  private:
   Millis delay_;
   std::optional<Millis> last_;  // The last time that was planned. Nothing before be_prompt().
+  Millis rides_from_ = Millis::min();
+  Millis leaves_from_{};  // Until then, the riders collect further changes.
+  std::vector<std::uint32_t> riders_;
 };
 
 }  // namespace syncline

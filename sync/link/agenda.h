@@ -15,7 +15,6 @@
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
-#include "absl/container/flat_hash_set.h"
 
 namespace syncline {
 
@@ -27,7 +26,10 @@ class Agenda {
   // ---- now ----
   // Adds a keyspace to those to look at now, unless it is one of them.
   void call(std::uint32_t keyspace) {
-    if (waits_.insert(keyspace).second) now_.push_back(keyspace);
+    if (keyspace >= waits_.size()) waits_.resize(std::size_t{keyspace} + 1);
+    if (waits_[keyspace]) return;
+    waits_[keyspace] = true;
+    now_.push_back(keyspace);
   }
   bool empty() const { return now_.empty(); }
   std::size_t size() const { return now_.size(); }
@@ -40,9 +42,8 @@ class Agenda {
   }
   // Removes the front keyspace, because nothing is left to do there.
   void finish_front() {
-    waits_.erase(now_.front());
+    waits_[now_.front()] = false;
     now_.pop_front();
-    if (now_.empty() && waits_.capacity() > kept_max) waits_ = {};
   }
 
   // ---- later ----
@@ -75,10 +76,10 @@ class Agenda {
   }
 
  private:
-  static constexpr std::size_t kept_max = 1'024;  // Larger tables are freed when they are empty.
+  static constexpr std::size_t kept_max = 1'024;  // A larger table is freed when it is empty.
 
   std::deque<std::uint32_t> now_;
-  absl::flat_hash_set<std::uint32_t> waits_;  // The keyspaces in now_.
+  std::vector<bool> waits_;  // Which keyspaces are in now_.
   std::set<std::pair<Millis, std::uint32_t>> by_time_;
   absl::flat_hash_map<std::uint32_t, Millis> due_;  // The keyspaces in by_time_.
 };

@@ -82,6 +82,7 @@ struct LinkContext {
   ChangeTranslator translator;
   std::size_t stranger_total = 0;     // Kept by Strangers. At most SessionOptions::strangers_max.
   std::size_t breaches_reported = 0;  // Kept by RulesExchange.
+  std::uint64_t news_for_relays = 0;  // See Session::take_news_for_relays().
   SessionMetrics metrics;
 
  private:

@@ -87,6 +87,7 @@ class LinkObstacles {
     rules_.erase(keyspace);
   }
 
+  bool has_unsent() const { return !unsent_.empty(); }
   // Returns what to send next, in about so many bytes.
   std::vector<Keyspaces::Refusal> take_unsent(std::size_t bytes_max) {
     constexpr std::size_t entry_bytes = 24;  // The most that an entry takes besides its name.

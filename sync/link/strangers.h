@@ -81,6 +81,7 @@ class Strangers {
   }
   // Returns the strangers that the keyspace has learnt since the last call. O(1) if there are none.
   std::vector<MetStranger> meet();
+  bool may_meet() const { return seen_ < keyspace_->size(); }
   // Returns how many strangers it remembers. Each takes about 40 bytes.
   std::size_t size() const { return ids_ == nullptr ? 0 : ids_->size(); }
 

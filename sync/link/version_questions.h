@@ -108,6 +108,7 @@ class VersionQuestions {
   };
 
   Talk* find(std::uint32_t keyspace) {
+    if (all_.empty()) return nullptr;
     const auto talk = all_.find(keyspace);
     return talk == all_.end() ? nullptr : &talk->second;
   }

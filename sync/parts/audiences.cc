@@ -20,16 +20,17 @@ void Audiences::note_opened(const std::string& keyspace) {
 
 void Audiences::call_all() { called_.insert(narrow_.begin(), narrow_.end()); }
 
-std::vector<Audiences::Tag> Audiences::take_called(bool is_for_broad) {
+Audiences::Tags Audiences::take_called(bool is_for_broad) {
   spread();
-  std::vector<Tag> tags = is_for_broad ? broad() : std::vector<Tag>();
-  for (const Listener* const each : std::exchange(called_, {})) tags.push_back(each->tag_);
+  Tags tags = is_for_broad ? broad() : Tags();
+  for (const Listener* const each : called_) tags.push_back(each->tag_);
+  called_.clear();
   std::sort(tags.begin(), tags.end());
   return tags;
 }
 
-std::vector<Audiences::Tag> Audiences::broad() const {
-  std::vector<Tag> tags;
+Audiences::Tags Audiences::broad() const {
+  Tags tags;
   for (const Listener* const each : broad_) tags.push_back(each->tag_);
   return tags;
 }

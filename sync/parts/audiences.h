@@ -16,6 +16,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/container/inlined_vector.h"
 #include "crdt/export.h"
 #include "sync/beacons/beacon_table.h"
 #include "sync/state/change_order.h"
@@ -26,6 +27,7 @@ class SYNCLINE_EXPORT Audiences {
  public:
   class Listener;
   using Tag = std::uint64_t;  // See Session::set_tag().
+  using Tags = absl::InlinedVector<Tag, 4>;
 
   Audiences(ChangeOrder& changes, const BeaconTable& beacons) : changes_(changes), beacons_(beacons) {}
 
@@ -38,9 +40,9 @@ class SYNCLINE_EXPORT Audiences {
     return !called_.empty();
   }
   // Returns these sessions, and with `is_for_broad` all broad ones, in ascending order.
-  std::vector<Tag> take_called(bool is_for_broad);
+  Tags take_called(bool is_for_broad);
   // Returns the broad sessions, in any order.
-  std::vector<Tag> broad() const;
+  Tags broad() const;
 
  private:
   friend struct SessionInspector;  // For tests.

@@ -8,6 +8,7 @@
 
 #include "sync/link/actor_names.h"
 #include "sync/link/link_context.h"
+#include "sync/names/names.h"
 #include "sync/roles/rules_border.h"
 
 namespace syncline {
@@ -44,6 +45,12 @@ class LinkedKeyspace {
   }
   bool may_begin(const IndexedDot& dot, Time now) const;
 
+  // Returns whether two hubs with all rights exchange an app's data here, without an order. Nothing then
+  // waits for what they know of each other, unless it asks.
+  bool is_among_equals() const {
+    return is_plain && is_hub() && terms.here == Access::carry && !link.is_inner();
+  }
+
   // ---- what devices may see (devices.cc) ----
   // Returns whether the peer is another hub, so that its copy makes a change safe.
   bool is_hub() const { return believes() && !link.peer.is_attached() && !link.options.attached; }
@@ -60,6 +67,8 @@ class LinkedKeyspace {
   LinkContext& link;
   OpenKeyspace& state;
   const KeyspaceTerms terms;
+  const bool has_order = is_agreed(state.name()) || has_votes(state.name());
+  const bool is_plain = !has_order && !state.name().starts_with("syncline.");
   ActorNames names;
   rules::RulesBorder border{link, state, terms.peer};
 

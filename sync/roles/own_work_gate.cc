@@ -205,7 +205,7 @@ std::vector<IndexedDot> OwnWorkGate::offers() const {
   return found;
 }
 
-void OwnWorkGate::send_prints(const std::vector<LogEntry>& pushed) const {
+void OwnWorkGate::send_prints(std::span<const LogEntry> pushed) const {
   if (link_.is_inner()) return;  // A front compares nothing.
   const OpenKeyspace& state = keyspace_.state;
   PrintsByActor found;
@@ -219,6 +219,7 @@ void OwnWorkGate::send_prints(const std::vector<LogEntry>& pushed) const {
       found[entry.actor].push_back(print_of(state, entry));
     has_unsent = has_unsent || is_unsent;
   }
+  if (found.empty()) return;
   const std::vector<IndexedDot> offered = has_unsent ? offers() : std::vector<IndexedDot>();
   // The peer compares its newest change of each actor. That should be the last one before this push.
   for (const IndexedDot& offer : offered) {

@@ -9,6 +9,7 @@
 
 #include <cstdint>
 #include <map>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -71,7 +72,7 @@ class OwnWorkGate {
 
   // ---- our unsent changes ----
   // Sends fingerprints of the changes that were made offline. Call it before their push.
-  void send_prints(const std::vector<LogEntry>& pushed) const;
+  void send_prints(std::span<const LogEntry> pushed) const;
   // Like the above, before the last chunk of a pass that leads from `asked` to `version`.
   void send_prints(const LocalVersion& asked, const LocalVersion& version) const;
 

@@ -107,6 +107,8 @@ class PassReceiver {
   Millis due(bool is_apart) const;
   // Returns whether nothing is missing, and no pass is wanted or under way.
   bool is_content() const;
+  // Returns whether the peer had something that is missing here, at the last plan().
+  bool is_behind() const { return needs_.is_behind(); }
   // Returns whether a new receiver would act like this one, if this one is content.
   bool can_rest() const { return !needs_.has_missed() && !needs_.has_tried_mending(); }
 

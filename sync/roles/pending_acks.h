@@ -28,12 +28,15 @@ class PendingAcks {
   }
 
   bool empty() const { return actors_.empty() && early_.empty(); }
+  bool has_early() const { return !early_.empty(); }
   // Returns whether nothing is to be sent, now or later.
   bool is_idle() const { return !due_ && !overdue_; }
   bool is_due(Millis now) const { return overdue_ || (due_ && *due_ <= now); }
   const std::optional<Millis>& due() const { return due_; }
   // Notes that the time has passed. The session sends the acknowledgement as soon as there is room.
   void handle_due(Millis now);
+  // Makes a planned acknowledgement due at once.
+  void hurry() { handle_due(Millis::max()); }
   // Returns the actors to acknowledge now.
   std::vector<std::uint32_t> take();
   // Puts back actors whose changes aren't on disk yet.

@@ -1,6 +1,8 @@
 #include "sync/roles/pusher.h"
 
 #include <algorithm>
+#include <variant>
+#include <vector>
 
 #include "fmt/core.h"
 
@@ -18,16 +20,24 @@ std::chrono::milliseconds upload_time(const RecentLog& log, std::uint64_t place,
 }  // namespace
 
 bool Pusher::send(Time now) {
-  const std::vector<LogEntry> entries = take_entries(now);
+  const std::uint64_t end = keyspace_.shown_log_end(now);
+  return_to_skipped();
+  cursor_ = std::max(cursor_, keyspace_.state.log().begin());
+  return cursor_ < end && push(end, now);
+}
+
+bool Pusher::push(std::uint64_t end, Time now) {
+  const Entries entries = take_entries(end, now);
   if (entries.empty()) return false;
   gate_.send_prints(entries);
-  ChangeReader reader;
-  Push push;
+  Message message(std::in_place_type<Push>);
+  Push& push = std::get<Push>(message);
   push.keyspace = keyspace_.terms.mine;
-  push.changes = reader.read(entries, [&](std::uint32_t actor) { return keyspace_.names.name(actor); });
+  push.changes = keyspace_.state.reader().read(
+      entries, [&](std::uint32_t actor) { return keyspace_.names.name(actor); });
   push.definitions = keyspace_.names.take_definitions();
   link_.metrics.changes_out += push.changes.size();
-  link_.outbox.send(push);
+  link_.outbox.send(message);
   // Devices wait until another hub has these changes.
   if (keyspace_.is_hub() && keyspace_.state.safe.asks(link_.peer.store()))
     link_.questions.ask(keyspace_.terms.number);
@@ -35,12 +45,9 @@ bool Pusher::send(Time now) {
 }
 
 // Moves the cursor past the changes for one push, and returns them.
-std::vector<LogEntry> Pusher::take_entries(Time now) {
+Pusher::Entries Pusher::take_entries(std::uint64_t end, Time now) {
   const RecentLog& log = keyspace_.state.log();
-  const std::uint64_t end = keyspace_.shown_log_end(now);
-  return_to_skipped();
-  cursor_ = std::max(cursor_, log.begin());
-  std::vector<LogEntry> entries;
+  Entries entries;
   std::size_t bytes = 0;
   // Each change may need a fingerprint, and a message has room for only so many.
   const auto has_room = [&] {
@@ -49,7 +56,7 @@ std::vector<LogEntry> Pusher::take_entries(Time now) {
   };
   for (; cursor_ < end && has_room(); ++cursor_) {
     const LogEntry entry = log[cursor_];
-    if (!entry.whole || !may_push(cursor_)) continue;
+    if (!entry.whole || !may_push(entry, cursor_)) continue;
     const std::uint64_t next = peer_.sent()[entry.actor] + 1;
     if (next < entry.first && !skipped_ && !link_.options.attached)
       skipped_ = Skipped{cursor_, {entry.actor, entry.first - 1}};
@@ -85,8 +92,7 @@ void Pusher::return_to_skipped() {
 }
 
 // Returns whether this link is on the way of the change with this number in the log.
-bool Pusher::may_push(std::uint64_t number) const {
-  const LogEntry entry = keyspace_.state.log()[number];
+bool Pusher::may_push(const LogEntry& entry, std::uint64_t number) const {
   const Access access = keyspace_.terms.here;
   // A peer that lets us only write refuses the changes of others.
   if (access < Access::write || (access < Access::carry && !keyspace_.state.writers.is_mine(entry.actor)))

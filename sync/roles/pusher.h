@@ -13,8 +13,8 @@
 #include <chrono>
 #include <cstdint>
 #include <string_view>
-#include <vector>
 
+#include "absl/container/inlined_vector.h"
 #include "sync/delivery/delivery_tracker.h"
 #include "sync/roles/linked_keyspace.h"
 #include "sync/roles/own_work_gate.h"
@@ -46,6 +46,10 @@ class Pusher {
   // Pushes the next changes that the peer lacks and can apply, and returns whether there were any. A pass
   // brings the others, so nothing queues up for a peer that is far behind. The pusher must be ready.
   bool send(Time now);
+  // Notes that the peer pushed the change at this place in the log.
+  void skip(std::uint64_t place) {
+    if (cursor_ == place && keyspace_.state.persisted_log_end() > place) ++cursor_;
+  }
   // Returns whether it has looked at all changes on disk.
   bool is_at_end() const { return cursor_ == keyspace_.state.persisted_log_end(); }
   // Reads the newest part of the log again, after the peer chose another feed.
@@ -71,9 +75,12 @@ class Pusher {
   bool is_stuck() const { return redelivery_.is_stuck(); }
 
  private:
-  std::vector<LogEntry> take_entries(Time now);
+  using Entries = absl::InlinedVector<LogEntry, 1>;
+
+  bool push(std::uint64_t end, Time now);
+  Entries take_entries(std::uint64_t end, Time now);
   void return_to_skipped();
-  bool may_push(std::uint64_t number) const;
+  bool may_push(const LogEntry& entry, std::uint64_t number) const;
   bool is_unwelcome_seed(const LogEntry& entry) const;
   bool needs_pass(const LogEntry& entry) const;
   bool prefers_pass() const;

@@ -16,7 +16,15 @@ bool are_digests_outdated(const PeerKnowledge& peer, const OpenKeyspace& state) 
 
 }  // namespace
 
-bool StatusSender::send(Time now) {
+void StatusSender::acknowledge(std::uint32_t actor, Time now) {
+  AckTimer& timer = link_.acks;
+  const bool rides = link_.options.acks_ride && keyspace_.is_among_equals() && timer.may_ride(now.monotonic);
+  const bool is_first_rider = rides && !acks_.due();
+  acks_.add(actor, is_first_rider ? timer.add_rider(keyspace_.terms.number, now.monotonic)
+                                  : timer.plan(now.monotonic));
+}
+
+bool StatusSender::send_due(Time now) {
   acks_.resume([this](std::uint32_t actor) { return has_all_of(actor); });
   Status status;
   status.keyspace = keyspace_.terms.mine;

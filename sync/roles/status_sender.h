@@ -39,7 +39,10 @@ class StatusSender {
   bool is_requested() const { return reason_ != Reason::none; }
 
   // Sends a status if one is due, or only acknowledgements. Returns false if there was nothing to send.
-  bool send(Time now);
+  bool send(Time now) {
+    const bool may_be_due = is_requested() || acks_.has_early() || acks_.is_due(now.monotonic);
+    return (may_be_due || link_.questions.must_answer()) && send_due(now);
+  }
   // Asks what the peer has on disk, if a question waits. Call it after pushing, so that the answer covers all
   // that was pushed.
   bool send_question();
@@ -54,7 +57,8 @@ class StatusSender {
 
   // ---- acknowledgements ----
   // Plans to acknowledge a change that the peer pushed.
-  void acknowledge(std::uint32_t actor, Time now) { acks_.add(actor, link_.acks.plan(now.monotonic)); }
+  void acknowledge(std::uint32_t actor, Time now);
+  void hurry_acknowledgement() { acks_.hurry(); }
   void renumber(const MetStranger& met) { acks_.renumber(met.stranger, met.actor); }
   // Returns when to call handle_due(). After that, send() acknowledges as soon as there is room.
   Millis due() const { return acks_.due().value_or(Agenda::never); }
@@ -85,6 +89,7 @@ class StatusSender {
  private:
   enum class Told : std::uint8_t { nothing, another_pair, this_pair };
 
+  bool send_due(Time now);
   Told told() const;
   bool has_all_of(std::uint32_t actor) const;
   void put_digests(Status& status);

@@ -47,7 +47,7 @@ void BeaconExchange::handle(const LinkedKeyspace& keyspace, const Beacon& beacon
 
 // ---- what has changed ----
 
-void BeaconExchange::look(Time now) {
+void BeaconExchange::look_at_all(Time now) {
   beacons_.tend(now.monotonic);
   forget_dropped();
   const std::pair feeds(link_.peer.wants(), link_.peer.gives());
@@ -113,7 +113,7 @@ BeaconExchange::Millis BeaconExchange::due() const {
 
 // ---- to the peer ----
 
-bool BeaconExchange::send(Time now) {
+bool BeaconExchange::send_round(Time now) {
   while (!rounds_.empty()) {
     const std::uint32_t number = rounds_.front();
     const auto room = rooms_.find(number);  // It is gone if its keyspace was dropped.

@@ -38,13 +38,15 @@ class BeaconExchange {
   void handle(const LinkedKeyspace& keyspace, const Beacon& beacon, Time now);
   // Notes what has changed in the table, in the shared keyspaces and in the feeds. Begins rounds that are
   // due.
-  void look(Time now);
+  void look(Time now) {
+    if (!rooms_.empty() || !table_.empty() || revision_seen_ != table_.revision()) look_at_all(now);
+  }
   // Returns when to call look() if nothing happens before.
   Millis due() const;
   // Returns whether a shared keyspace has a beacon.
   bool has_any() const;
   // Sends one beacon of a round that look() began. Returns false if there is none.
-  bool send(Time now);
+  bool send(Time now) { return !rounds_.empty() && send_round(now); }
   // Returns whether a beacon goes before other messages this time. They take turns, so that neither starves.
   bool take_turn() { return has_turn_ = !has_turn_; }
 
@@ -68,6 +70,8 @@ class BeaconExchange {
 
   Room& room_of(std::uint32_t number, const std::string& name);
   void forget_dropped();
+  void look_at_all(Time now);
+  bool send_round(Time now);
   void look_at_table();
   void look_at_new_keyspaces();
   void note_change(std::uint32_t number, const std::string& name);

@@ -40,6 +40,7 @@ class CopyCheck {
   bool hold(const Grant& entry);
   // Call it when a later entry comes.
   void release(const std::string& keyspace) { held_.erase(keyspace); }
+  bool holds_any() const { return !held_.empty(); }
   // Returns the next question, or nothing while one is open.
   std::string take_question();
   // Returns the entries that no longer wait. Tells the tracker what an eviction must set aside.

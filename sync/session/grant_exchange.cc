@@ -162,10 +162,10 @@ void GrantExchange::tell_known() {
   say(GrantMessage::known, bytes);
 }
 
-bool GrantExchange::send() {
+bool GrantExchange::send_due() {
   if (std::exchange(may_know_more_, false)) tell_known();
-  say(GrantMessage::checked, std::exchange(checked_, {}));
-  say(GrantMessage::check, copies_.take_question());
+  if (!checked_.empty()) say(GrantMessage::checked, std::exchange(checked_, {}));
+  if (copies_.holds_any()) say(GrantMessage::check, copies_.take_question());
   if (link_.outbox.frames() > 0) return true;
   if (heard_ && !heard_->answer.empty()) {
     say(GrantMessage::answer, std::exchange(heard_, nullptr)->answer);

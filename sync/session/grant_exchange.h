@@ -28,7 +28,10 @@ class GrantExchange {
   void end();
   Result<void> handle(std::string_view body, Time now);
   // Returns false if there was nothing to send.
-  bool send();
+  bool send() {
+    return (link_.options.attached || may_know_more_ || heard_ || !checked_.empty() || copies_.holds_any()) &&
+           send_due();
+  }
 
   // ---- on a hub ----
   // Tell the device which of the hub's keyspaces its user has created, and which of its own were deleted.
@@ -40,6 +43,7 @@ class GrantExchange {
 
  private:
   bool is_device() const { return link_.options.attached && link_.peer.is_hub() && !engine_.is_hub(); }
+  bool send_due();
   void add_entry(std::string& entries, Grant grant) const;
   // Sends nothing without bytes.
   void say(GrantMessage kind, std::string_view bytes);

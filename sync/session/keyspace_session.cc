@@ -89,7 +89,7 @@ void KeyspaceSession::end() {
 
 // ---- messages of the peer ----
 
-void KeyspaceSession::meet_strangers() {
+void KeyspaceSession::renumber_strangers() {
   for (const MetStranger& met : keyspace_.names.meet()) {
     peer_.renumber(met);
     receiver_.renumber(met);
@@ -117,6 +117,7 @@ Result<void> KeyspaceSession::handle(const Status& status, Time now) {
   gate_.learn(*version);
   if (status.has_digests) hear_digests(status);
   if (auto handled = status_.handle(status); !handled) return handled;
+  if (status.question != 0) link_.acks.note_waiter(now.monotonic);
   if (keyspace_.believes()) own_.check_amnesia(keyspace_.state, peer_.version().known);
   if (status.has_digests) compare(now);
   if (status.has_digests && peer_.is_equal()) status_.handle_equal();
@@ -163,6 +164,7 @@ void KeyspaceSession::handle_equal_tick(Time now) {
 
 Result<void> KeyspaceSession::handle(const Push& push, Time now) {
   OfferedChanges offered = gate_.take_offered();
+  const std::uint64_t news_before = link_.news_for_relays;
   Result<void> taken;
   for (auto change = push.changes.begin(); taken && change != push.changes.end(); ++change)
     taken = take_change(*change, offered, now);
@@ -170,7 +172,10 @@ Result<void> KeyspaceSession::handle(const Push& push, Time now) {
   gate_.send_receipt(std::move(offered));
   if (!taken) return taken;
   peer_.forget_digests();  // They describe an older version than the peer has now.
-  evaluate(now);
+  // If each change was applied, this side lacks no more than before.
+  const bool has_kept_up =
+      link_.news_for_relays - news_before == push.changes.size() && !receiver_.is_behind();
+  if (!has_kept_up || !gate_.is_open() || !is_streaming()) evaluate(now);
   return {};
 }
 
@@ -202,9 +207,16 @@ Result<void> KeyspaceSession::take_change(const ChangeView& change, const Offere
              !rests_after_failures(keyspace_, now) && keyspace_.border.admits(*mapped) &&
              offered.admit(*mapped, link_.translator.strangers()) && is_within_quota()) {
     const auto origin = link_.peer.is_attached() || !keyspace_.believes() ? Origin::below : Origin::elsewhere;
+    // The changes that it frees may have to go to other hubs.
+    const bool is_only_for_relays = keyspace_.is_among_equals() && !keyspace_.state.changes.has_early();
+    const std::uint64_t place = keyspace_.state.log().end();
     const auto applied =
         intake_.receive_change(keyspace_.state, *mapped, link_.translator.strangers(), origin, now);
     if (!applied) return tl::unexpected(applied.error());
+    if (is_only_for_relays && *applied == Applied::now) {
+      ++link_.news_for_relays;
+      pusher_.skip(place);
+    }
     meet_strangers();
   }
   // The engine may have learnt the actor by the change.
@@ -370,6 +382,18 @@ void KeyspaceSession::refresh() {
   delivery_.refresh();
   link_.obstacles.set_passing(state.name(), judge_.is_passing());
   is_equal_ = gate_.is_open() && state.is_persisted() && state.leaves().lost().empty() && peer_.is_equal();
+}
+
+bool KeyspaceSession::is_streaming() const {
+  const OpenKeyspace& state = keyspace_.state;
+  return !is_equal_ && keyspace_.is_among_equals() && delivery_.has_compared() && !peer_.is_equal() &&
+         !state.delivery.awaits_first_sync() && !state.delivery.has_met_hub();
+}
+
+bool KeyspaceSession::follows_third_hubs() const {
+  return keyspace_.is_plain &&
+         (!keyspace_.is_among_equals() || !pusher_.is_ready() || receiver_.is_behind() || is_sending_pass() ||
+          is_receiving_pass() || keyspace_.state.delivery.has_met_hub());
 }
 
 bool KeyspaceSession::is_at_rest() const {

@@ -72,7 +72,9 @@ class KeyspaceSession {
 
   // ---- messages of the peer; the link may be outdated after each ----
   // Replaces strangers by the keyspace's indices if it has learnt them. Call it before each message.
-  void meet_strangers();
+  void meet_strangers() {
+    if (keyspace_.names.strangers().may_meet()) renumber_strangers();
+  }
   // Adds the actors that a message names. Call it before handle().
   Result<void> define(const std::vector<ActorId>& definitions);
   Result<void> handle(const Status& status, Time now);
@@ -97,6 +99,7 @@ class KeyspaceSession {
   void handle_expired(const PassBorrower::Expired& expired) { receiver_.handle_expired(expired); }
   // Plans a status that asks for the peer's.
   void ask_for_status() { status_.request(StatusSender::Reason::ask); }
+  void hurry_acknowledgement() { status_.hurry_acknowledgement(); }
   // Returns whether a status waits: for its turn, or behind the end of a pass that the peer may not see yet.
   bool holds_status_back() const {
     return status_.is_requested() && (is_holding_end() || !link_.agenda.empty());
@@ -113,6 +116,10 @@ class KeyspaceSession {
   // ---- schedule ----
   // Updates is_equal(), and tells the keyspace what the peer has acknowledged. Call it after each change.
   void refresh();
+  // Returns whether refresh() would only move the deadline, as it does while two hubs push to each other.
+  bool is_streaming() const;
+  // Returns whether a change of a third hub may give this keyspace something to send.
+  bool follows_third_hubs() const;
   // Returns whether both sides were equal at the last comparison, and nothing changed until refresh().
   bool is_equal() const { return is_equal_; }
   // Returns whether there is nothing to do until something happens.
@@ -126,9 +133,10 @@ class KeyspaceSession {
   bool is_sending_pass() const { return sender_.state() != PassSender::State::idle; }
   bool is_receiving_pass() const { return receiver_.state() != PassReceiver::State::idle; }
   // Returns whether the link carries no changes of this keyspace, because the peer follows a rival order.
-  bool is_apart() const;
+  bool is_apart() const { return keyspace_.has_order && has_rival(); }
 
  private:
+  void renumber_strangers();
   void hear_digests(const Status& status);
   void compare(Time now);
   Result<void> take_change(const ChangeView& change, const OfferedChanges& offered, Time now);
@@ -141,6 +149,7 @@ class KeyspaceSession {
   bool is_holding_end() const { return sender_.state() == PassSender::State::holding_end; }
 
   // ---- agreed keyspaces that were founded twice (rival_orders.cc) ----
+  bool has_rival() const;
   void report_rival();
 
   LinkContext& link_;

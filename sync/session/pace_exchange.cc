@@ -61,6 +61,7 @@ Result<void> PaceExchange::handle(std::string_view body, Time now) {
   handle_other(false);
   if (*kind == static_cast<std::uint64_t>(Kind::probe)) {
     owed_answer_ = *number;
+    link_.acks.note_waiter(now.monotonic);
     // The statuses go out before the answer. Without them, the peer could take a stale keyspace for equal.
     shared_.look_for_changes();
     if (shared_.is_ticking() && hash != shared_.hash()) shared_.compare(hash, now);
@@ -112,6 +113,8 @@ bool PaceExchange::take_summary(Time now) {
 bool PaceExchange::send(Time now) {
   if (!shared_.is_ticking()) return false;
   overdue_at_.reset();
+  if (pace_ == Pace::steady && !owes_joining_ && owed_answer_ == 0 && probes_.sent >= probes_.wanted)
+    return link_.outbox.frames() > 0;
   const auto holds_status = [this](std::uint32_t number) {
     return shared_.find_unequal(number)->holds_status_back();
   };
@@ -146,8 +149,8 @@ void PaceExchange::follow_joining(std::uint8_t stage, Time now) {
 void PaceExchange::follow(Time now, bool needs_ticks) {
   awaits_bytes_ = link_.outbox.take_needs_answer() || awaits_bytes_;
   shared_.look_for_changes();
-  const bool is_quiet = !needs_ticks && !awaits_bytes_ && shared_.is_ticking() && shared_.are_at_rest() &&
-                        confirmed() == probes_.wanted;
+  const bool is_quiet =
+      !needs_ticks && !awaits_bytes_ && shared_.is_ticking() && shared_.are_at_rest() && !is_probing();
   pace_ = is_quiet ? Pace::quiet : Pace::busy;
   is_quiet ? shared_.ticks().rest(now.monotonic, pause_) : shared_.ticks().hurry(now.monotonic);
 }

@@ -46,13 +46,14 @@ class PaceExchange {
   void follow_joining(std::uint8_t stage, Time now);
   void note_frame_sent() { heard_since_.reset(); }
   void handle_timeout(Time now);
-  Millis due() const { return summary_ == shared_.hash() ? Millis(0) : Agenda::never; }
+  Millis due() const { return summary_ && *summary_ == shared_.hash() ? Millis(0) : Agenda::never; }
   // Sets the pace and the next tick after an event. `needs_ticks` speaks for the other parts.
   void follow(Time now, bool needs_ticks);
 
   // ---- fresh answers; see Session::probe() ----
   bool probe(std::uint64_t number);
   std::uint64_t confirmed();
+  bool is_probing() { return confirmed() != probes_.wanted; }
   std::uint64_t begin_probe();
   // Returns the last probe after which the peer has said what it has.
   std::uint64_t answered();

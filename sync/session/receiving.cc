@@ -21,7 +21,7 @@ Result<void> Session::Impl::route(const AboutKeyspace& message, Time now) {
   Result<void> handled;
   if constexpr (requires { message.definitions; }) handled = each->define(message.definitions);
   if (handled) handled = on(*each, message, now);
-  if (!is_void()) shared.look_at(*each);
+  if (!is_void()) std::is_same_v<AboutKeyspace, Push> ? shared.look_soon(*each) : shared.look_at(*each);
   return handled;
 }
 

@@ -44,9 +44,7 @@ void RefusalExchange::handle_group(const std::vector<std::string>& prefixes) {
       delivery_.note_links_changed();
 }
 
-void RefusalExchange::look(Time now) {
-  last_look_ = now.monotonic;
-  if (!is_device()) return;
+void RefusalExchange::look_at_troubled() {
   shared_.look_for_changes();
   std::vector<OpenKeyspace*> troubled;
   const auto look_at = [&](OpenKeyspace& each) {
@@ -60,20 +58,18 @@ void RefusalExchange::look(Time now) {
   for (OpenKeyspace* const each : troubled) {
     delivery_.review(*each);
     const bool is_refused = each->delivery.obstacle() && !each->delivery.waiting().empty();
-    std::optional<Obstacle> word = is_refused ? view_of(*each).obstacle : std::nullopt;
+    HubView view = view_of(*each);
+    if (!is_refused) view.obstacle.reset();
     // A hub that doesn't have the keyspace can't see what this device has there.
-    if (!is_refused && view_of(*each).stance == HubView::Stance::declines &&
-        delivery_.have_hubs_lost_data(*each))
-      word = Obstacle::hub_lost_data;
-    link_.obstacles.say(each->name(), word);
+    if (!is_refused && view.stance == HubView::Stance::declines && delivery_.have_hubs_lost_data(*each))
+      view.obstacle = Obstacle::hub_lost_data;
+    link_.obstacles.say(each->name(), view.obstacle);
   }
 }
 
-bool RefusalExchange::send() {
+bool RefusalExchange::send_unsent() {
   constexpr std::size_t bytes_max = 4'096;
-  auto refusals = link_.obstacles.take_unsent(bytes_max);
-  if (refusals.empty()) return false;
-  link_.outbox.send(Keyspaces{.refusals = std::move(refusals)});
+  link_.outbox.send(Keyspaces{.refusals = link_.obstacles.take_unsent(bytes_max)});
   return true;
 }
 

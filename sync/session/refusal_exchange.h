@@ -41,9 +41,12 @@ class RefusalExchange final : public HubViewer {
   // Notes that the peer knows other hubs that hold these prefixes.
   void handle_group(const std::vector<std::string>& prefixes);
   // Follows what has changed in the engine and on its other links.
-  void look(Time now);
+  void look(Time now) {
+    last_look_ = now.monotonic;
+    if (is_device()) look_at_troubled();
+  }
   // Returns false if there was nothing to send.
-  bool send();
+  bool send() { return link_.obstacles.has_unsent() && send_unsent(); }
 
   // ---- on a device ----
   HubView view_of(const OpenKeyspace& keyspace) const override;
@@ -57,6 +60,8 @@ class RefusalExchange final : public HubViewer {
   static constexpr std::size_t group_prefixes_max = 4'096;  // Further ones are ignored.
 
   bool is_device() const { return link_.options.attached && link_.peer.is_hub(); }
+  void look_at_troubled();
+  bool send_unsent();
   HubView view_of_unshared(const std::string& keyspace) const;
 
   LinkContext& link_;

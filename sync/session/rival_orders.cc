@@ -26,10 +26,9 @@ bool SharedKeyspaces::has_rival(const OpenKeyspace* agreed) const {
   });
 }
 
-bool KeyspaceSession::is_apart() const {
+bool KeyspaceSession::has_rival() const {
   const std::string& name = keyspace_.state.name();
-  if (is_agreed(name)) return siblings_.has_rival(&keyspace_.state);
-  return has_votes(name) && siblings_.has_rival(link_.keyspaces.find(agreed_by(name)));
+  return siblings_.has_rival(is_agreed(name) ? &keyspace_.state : link_.keyspaces.find(agreed_by(name)));
 }
 
 void KeyspaceSession::report_rival() {

@@ -53,20 +53,24 @@ Result<void> Session::Impl::close(Errc code, std::string reason) {
   return failure(code, std::move(reason));
 }
 
+bool Session::Impl::send_count() {
+  const std::optional<Message> message = link.counts.poll_message();
+  if (message) link.outbox.send(*message);
+  return message.has_value();
+}
+
+// This runs three times for each change, so each part first tests cheaply whether it has anything to do.
 bool Session::Impl::send_next(Time now) {
   if (grants.send()) return true;
   if (announcer.has_news()) {
     announcer.announce_news();
     if (link.outbox.frames() > 0) return true;
   }
-  shared.look_for_changes();
+  shared.call_changed();
   refusals.look(now);
   if (write_rules.send() || refusals.send()) return true;
-  if (send_ask(now)) return true;
-  if (const auto message = link.counts.poll_message()) {
-    link.outbox.send(*message);
-    return true;
-  }
+  if ((relayed != parts.relayed.end() || !link.requests.empty()) && send_ask(now)) return true;
+  if (link.counts.may_have_message() && send_count()) return true;
 #ifndef SYNCLINE_WITHOUT_FILES
   pace.follow_joining(parts.delivery.joining(), now);
   if (link.outbox.frames() > 0 || (health && health->send(now))) return true;

@@ -57,6 +57,7 @@ std::optional<std::string> Session::poll_frame(Time now) {
   std::optional<std::string> frame = impl.link.outbox.poll_frame();
   if (!frame) return frame;
   impl.pace.note_frame_sent();
+  if (impl.link.acks.has_riders(now.monotonic)) impl.shared.call_riders();
   ++impl.link.metrics.frames_out;
   impl.link.metrics.bytes_out += frame->size();
   return frame;
@@ -220,6 +221,17 @@ bool Session::peer_excludes(std::string_view keyspace) const { return impl_->lin
 bool Session::peer_guards_drops() const { return impl_->link.peer.guards_drops(); }
 
 bool Session::must_answer() const { return impl_->link.questions.must_answer(); }
+
+std::uint64_t Session::take_news_for_relays() { return std::exchange(impl_->link.news_for_relays, 0); }
+
+bool Session::follows_third_hubs() const {
+  const LinkContext& link = impl_->link;
+  const bool pushes_only_own = !link.options.relay && link.peer.wants() == Feed::Kind::below;
+  const bool is_mesh =
+      pushes_only_own && !link.options.attached && !link.is_inner() && !link.listener.is_narrow();
+  return !established() || !is_mesh || pace() != Pace::steady || impl_->pace.is_probing() ||
+         impl_->shared.follows_third_hubs();
+}
 
 bool Session::owes_grant_answer() const { return impl_->grants.owes_answer(); }
 

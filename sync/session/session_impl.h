@@ -62,6 +62,7 @@ struct Session::Impl final : KeyspaceUser {
   // ---- messages to the peer (sending.cc) ----
   // Creates the next frames. Returns false if there is nothing to send.
   bool send_next(Time now);
+  bool send_count();
   void follow_pace(Time now);
   // Tells the peer why the session ends, and returns that error.
   Result<void> close(Errc code, std::string reason);

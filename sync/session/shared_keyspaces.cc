@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/container/inlined_vector.h"
 #include "sync/parts/engine_parts.h"
 
 namespace syncline {
@@ -72,7 +73,8 @@ void SharedKeyspaces::share(OpenKeyspace& state, const KeyspaceLists::Match& mat
   slot.kept = KeyspaceSession::first_kept(state);
   ++unmet_;
   ++unequal_;
-  count(slot);
+  count_soon(slot);
+  finish_count();
   // Callers may still wait for an answer, and the new one covers their questions.
   if (to_ask_again_.erase(state.name()) != 0) link_.questions.ask(match.number);
   // If this store has changes that no peer acknowledged, they must be compared with the peer's first
@@ -97,6 +99,8 @@ std::uint32_t SharedKeyspaces::unlist_here(const OpenKeyspace& state) {
 
 void SharedKeyspaces::unshare(Slot& slot) {
   collect_expired();
+  finish_count();
+  finish_schedule();
   leave(slot);
   const std::string& name = slot.keyspace->name();
   const std::uint32_t number = slot.terms.number;
@@ -112,6 +116,7 @@ void SharedKeyspaces::unshare(Slot& slot) {
   const bool is_unmet = slot.state == Slot::State::unmet;
   if (is_unmet) --unmet_;
   if (is_unmet || (slot.state == Slot::State::open && !slot.session->is_equal())) --unequal_;
+  if (slot.follows_third_hubs) --following_third_hubs_;
   restless_.erase(number);
   tick_sum_ -= slot.counted;
   ++dropped_;
@@ -136,6 +141,7 @@ KeyspaceSession& SharedKeyspaces::open_slot(Slot& slot) {
   slot.session = std::make_unique<KeyspaceSession>(link_, *this, *slot.keyspace, slot.terms, in,
                                                    std::move(kept.cuts), parts_);
   if (std::exchange(slot.state, Slot::State::open) == Slot::State::resting) {
+    finish_count();
     slot.session->unpack(in, tick_part(*slot.keyspace) != slot.counted);
   } else {
     --unmet_;
@@ -189,20 +195,32 @@ std::optional<LocalVersion> SharedKeyspaces::compared_version(std::uint32_t numb
 }
 
 void SharedKeyspaces::look_at(KeyspaceSession& each) {
-  count(slots_[each.number()]);
+  count_soon(slots_[each.number()]);
   link_.agenda.call(each.number());
   schedule(each);
 }
 
-// Updates the keyspace's part of the tick.
-void SharedKeyspaces::count(Slot& slot) {
-  const Digest part = tick_part(*slot.keyspace);
-  tick_sum_ -= std::exchange(slot.counted, part);
-  tick_sum_ += part;
+void SharedKeyspaces::look_soon(KeyspaceSession& each) {
+  count_soon(slots_[each.number()]);
+  link_.agenda.call(each.number());
+  schedule_soon(each);
+}
+
+// A keyspace that streams is unequal and can't rest, so only its deadline and its wish for changes grow
+// stale.
+void SharedKeyspaces::schedule_soon(KeyspaceSession& each) {
+  if (!each.is_streaming()) return schedule(each);
+  if (unscheduled_ != each.number()) finish_schedule();
+  unscheduled_ = each.number();
+}
+
+void SharedKeyspaces::finish_schedule() {
+  if (unscheduled_ != KeyspaceLists::none) schedule(*slots_[unscheduled_].session);
 }
 
 // Notes whether the keyspace is equal, and when to look at it next. Call it after each change of `each`.
 void SharedKeyspaces::schedule(KeyspaceSession& each) {
+  if (unscheduled_ == each.number()) unscheduled_ = KeyspaceLists::none;
   const bool was_equal = each.is_equal();
   each.refresh();
   if (each.is_equal() != was_equal) was_equal ? ++unequal_ : --unequal_;
@@ -219,36 +237,55 @@ void SharedKeyspaces::schedule(KeyspaceSession& each) {
   } else {
     restless_.insert(each.number());
   }
+  const bool follows = each.follows_third_hubs();
+  if (std::exchange(slots_[each.number()].follows_third_hubs, follows) != follows)
+    follows ? ++following_third_hubs_ : --following_third_hubs_;
   link_.agenda.set_due(each.number(), each.due());
 }
 
 // ---- events ----
 
 void SharedKeyspaces::look_for_changes() {
+  call_changed();
+  finish_schedule();
+}
+
+void SharedKeyspaces::call_changed() {
   collect_expired();
   const std::uint64_t members = parts_.members.revision();
   if (std::exchange(members_seen_, members) != members)
     for (std::uint32_t number = 0; number < slots_.size(); ++number) link_.agenda.call(number);
-  if (changes_seen_ == parts_.work.changes.end()) return;
+  ChangeOrder& changes = parts_.work.changes;
+  if (changes_seen_ == changes.end()) return;
+  const std::uint64_t since = std::exchange(changes_seen_, changes.end());
   // Looking at a keyspace may note another change, which the next call sees.
-  for (const std::uint32_t number : take_changed()) {
-    if (is_dropped(number)) continue;
-    look_at(open(number));
+  absl::InlinedVector<std::uint32_t, 4> changed;
+  if (link_.listener.is_narrow()) {
+    for (const std::uint32_t number : link_.listener.take_changed()) changed.push_back(number);
+  } else {
+    changes.for_each_since(since, [&](ChangeOrder::Item& item) {
+      changed.push_back(lists_.at_place(static_cast<KeyspaceState&>(item).place));
+    });
+  }
+  for (const std::uint32_t number : changed) {
+    if (number == KeyspaceLists::none || is_dropped(number)) continue;
+    look_soon(open(number));
     // If a device's active hub is silent, only a tick of this reserve hub shows that a change exists.
     if (link_.peer.wants() == Feed::Kind::none) ticks_.hasten();
   }
 }
 
-std::vector<std::uint32_t> SharedKeyspaces::take_changed() {
-  ChangeOrder& changes = parts_.work.changes;
-  const std::uint64_t since = std::exchange(changes_seen_, changes.end());
-  if (link_.listener.is_narrow()) return link_.listener.take_changed();
-  std::vector<std::uint32_t> changed;
-  changes.for_each_since(since, [&](ChangeOrder::Item& item) {
-    const std::uint32_t number = lists_.at_place(static_cast<KeyspaceState&>(item).place);
-    if (number != KeyspaceLists::none) changed.push_back(number);
-  });
-  return changed;
+void SharedKeyspaces::call_riders() {
+  for (const std::uint32_t number : link_.acks.take_riders()) {
+    if (slots_[number].session == nullptr) continue;
+    slots_[number].session->hurry_acknowledgement();
+    link_.agenda.call(number);
+  }
+}
+
+bool SharedKeyspaces::follows_third_hubs() {
+  finish_schedule();
+  return following_third_hubs_ > 0 || !has_met_all() || !parts_.members.all().empty();
 }
 
 // Notes the passes that other links took from this one.
@@ -317,12 +354,12 @@ bool SharedKeyspaces::send_next(Time now) {
     ++link_.metrics.keyspaces_looked_at;
     const bool sent = each.send_next(now);
     sent ? agenda.defer_front() : agenda.finish_front();
-    schedule(each);
+    schedule_soon(each);
     if (sent) {
       ++turns_;
       return true;
     }
-    rest(each);
+    if (each.is_equal()) rest(each);
   }
   return false;
 }

@@ -26,7 +26,10 @@
 namespace syncline {
 
 // Returns a keyspace's share of a tick: a hash of its name and of its digest pair on disk.
-Digest tick_part(const OpenKeyspace& keyspace);
+Digest tick_part(std::string_view name, const DigestPair& pair);
+inline Digest tick_part(const OpenKeyspace& keyspace) {
+  return tick_part(keyspace.name(), keyspace.persisted_digests());
+}
 
 class SharedKeyspaces {
  public:
@@ -70,12 +73,20 @@ class SharedKeyspaces {
   const KeyspaceTerms& terms_of(std::uint32_t number) const { return slots_[number].terms; }
   // Notes that the keyspace may have changed and may have something to send.
   void look_at(KeyspaceSession& each);
+  // Like look_at(), after a push. The next look_for_changes() may have to complete it.
+  void look_soon(KeyspaceSession& each);
   // Closes the keyspace if there is nothing left to do. Returns whether it did; then `each` is gone.
   bool rest(KeyspaceSession& each);
 
   // ---- events; the link may be outdated after those with a time ----
   // Notes what users, other sessions and the disk did to shared keyspaces since the last call.
   void look_for_changes();
+  // Does only as much of that as send_next() needs.
+  void call_changed();
+  // Lets the acknowledgements that wait for a frame follow the one that is leaving.
+  void call_riders();
+  // Returns whether a change of a third hub may give a keyspace something to send.
+  bool follows_third_hubs();
   void handle_timeout(Time now);
   void handle_feed();
   // Returns when handle_timeout() is due next.
@@ -98,7 +109,7 @@ class SharedKeyspaces {
   // Plans a status for each keyspace in which the peer may not know our version.
   void tell_changes();
   // Returns the hash over all keyspaces, as of look_for_changes().
-  const Digest& hash() const { return tick_sum_; }
+  const Digest& hash();
   TickTimer& ticks() { return ticks_; }
   // Notes that the peer sent a status with digests.
   void note_answer() { answers_come_ = true; }
@@ -156,6 +167,7 @@ class SharedKeyspaces {
     KeyspaceTerms terms;
     std::uint32_t theirs = 0;  // Its index in the peer's list.
     State state = State::unmet;
+    bool follows_third_hubs = false;
     Digest counted;                            // Its part of `tick_sum_`.
     std::unique_ptr<KeyspaceSession> session;  // Null unless open.
     KeyspaceSession::Kept kept;                // Empty while open.
@@ -168,10 +180,12 @@ class SharedKeyspaces {
   KeyspaceSession& open_slot(Slot& slot);
   KeyspaceSession* find_number(std::uint32_t number);
   const KeyspaceSession* find_open(const OpenKeyspace* state) const;
-  void count(Slot& slot);
+  void count_soon(const Slot& slot);
+  void finish_count();
   void schedule(KeyspaceSession& each);
+  void schedule_soon(KeyspaceSession& each);
+  void finish_schedule();
   void collect_expired();
-  std::vector<std::uint32_t> take_changed();
 
   // ---- ticks.cc ----
   void handle_equal_tick(Time now);
@@ -191,10 +205,19 @@ class SharedKeyspaces {
   std::uint64_t changes_seen_;               // Place in the engine's KeyspaceWork::changes.
   std::uint64_t members_seen_;               // ListedMembers::revision when the list was last looked at.
 
+  // A stream of changes to one keyspace is counted and scheduled only when somebody needs the result.
+  struct Uncounted {
+    std::uint32_t number = KeyspaceLists::none;
+    DigestPair digests;
+  };
+  Uncounted uncounted_;
+  std::uint32_t unscheduled_ = KeyspaceLists::none;
+  std::size_t following_third_hubs_ = 0;
+
   std::uint64_t turns_ = 0;
   TickTimer ticks_;
   std::uint64_t times_equal_ = 0;
-  Digest tick_sum_;                 // Hash over all.
+  Digest tick_sum_;                 // Hash over all; see `uncounted_`.
   bool tells_unmet_ = false;        // Ticks differed, so each unmet keyspace needs a status.
   std::uint32_t next_unmet_ = 0;    // All before this one were met.
   std::size_t meets_left_ = 0;      // How many to meet before the next tick, however slowly the peer answers.

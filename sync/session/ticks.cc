@@ -8,16 +8,33 @@
 
 namespace syncline {
 
-Digest tick_part(const OpenKeyspace& keyspace) {
-  const DigestPair& pair = keyspace.persisted_digests();
-  // Allocates once, because this runs for every change on every link.
-  std::string buffer(4 * varint_bytes_max + keyspace.name().size(), '\0');
+Digest tick_part(std::string_view name, const DigestPair& pair) {
+  std::string buffer(4 * varint_bytes_max + name.size(), '\0');
   char* at = buffer.data();
   for (const std::uint64_t word : {pair.context.low, pair.context.high, pair.state.low, pair.state.high})
     at += write_varint(at, word);
-  at += keyspace.name().copy(at, keyspace.name().size());
+  at += name.copy(at, name.size());
   const std::string_view bytes(buffer.data(), at);
   return {hash_bytes(bytes, 1), hash_bytes(bytes, 2)};
+}
+
+// Plans to update the keyspace's part of the tick.
+void SharedKeyspaces::count_soon(const Slot& slot) {
+  if (uncounted_.number != slot.terms.number) finish_count();
+  uncounted_ = {slot.terms.number, slot.keyspace->persisted_digests()};
+}
+
+void SharedKeyspaces::finish_count() {
+  if (uncounted_.number == KeyspaceLists::none) return;
+  Slot& slot = slots_[std::exchange(uncounted_.number, KeyspaceLists::none)];
+  const Digest part = tick_part(slot.keyspace->name(), uncounted_.digests);
+  tick_sum_ -= std::exchange(slot.counted, part);
+  tick_sum_ += part;
+}
+
+const Digest& SharedKeyspaces::hash() {
+  finish_count();
+  return tick_sum_;
 }
 
 void SharedKeyspaces::begin_ticks(Time now) {
@@ -26,13 +43,13 @@ void SharedKeyspaces::begin_ticks(Time now) {
 
 void SharedKeyspaces::send_tick(Time now) {
   look_for_changes();
-  link_.outbox.send(Tick{tick_sum_});
-  ticks_.note_sent(now.monotonic, tick_sum_);
+  link_.outbox.send(Tick{hash()});
+  ticks_.note_sent(now.monotonic, hash());
 }
 
 bool SharedKeyspaces::compare(const Digest& theirs, Time now) {
   look_for_changes();
-  const bool is_equal = theirs == tick_sum_;
+  const bool is_equal = theirs == hash();
   if (is_equal) {
     ++times_equal_;
     ++link_.metrics.ticks_equal;

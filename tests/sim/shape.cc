@@ -28,6 +28,7 @@ void draw_topology(Shape& shape, Rng& rng, const SimOptions& options) {
   }
   if (shape.has_clone) shape.in_memory.back() = false;
   shape.session.relay = topology > 1 || rng.one_in(2);
+  shape.session.acks_ride = !shape.session.relay;  // As between nodes.
 }
 
 // Adjusts the run so that the defect can have an effect.

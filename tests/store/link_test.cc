@@ -17,6 +17,33 @@ using ::testing::IsEmpty;
 
 class LinkTest : public TwoReplicas {};
 
+TEST_F(LinkTest, AChangeOfOneHubWakesOnlyTheLinksThatPassItOn) {
+  for (const bool relays : {false, true}) {
+    Replica cleo = open_replica(clock, relays ? 3 : 4);
+    cleo.keyspace(adas.name());
+    int wakes = 0;
+    const auto to_ada = bob.connect({.relay = false}, [] {});
+    const auto at_ada = ada.connect({.relay = false}, [] {});
+    const auto to_cleo = bob.connect({.relay = relays}, [&wakes] { ++wakes; });
+    const auto at_cleo = cleo.connect({.relay = false}, [] {});
+    const auto exchange = [](Replica::Link& one, Replica::Link& other) {
+      for (int round = 0; round < 10; ++round) {
+        while (const auto frame = one.send()) must(other.receive(*frame));
+        while (const auto frame = other.send()) must(one.receive(*frame));
+      }
+    };
+    exchange(*to_ada, *at_ada);
+    exchange(*to_cleo, *at_cleo);
+    ASSERT_TRUE(to_cleo->in_sync());
+    wakes = 0;
+    must(adas.update([](auto& tx) { tx.counter("stock").add(1); }));
+    exchange(*to_ada, *at_ada);
+    ASSERT_EQ(bobs.version(), adas.version());
+    EXPECT_EQ(wakes, relays ? 1 : 0);
+    EXPECT_FALSE(to_cleo->in_sync());
+  }
+}
+
 TEST_F(LinkTest, ReplicasThatWroteOfflineConverge) {
   must(adas.update([](auto& tx) {
     tx.counter("stock").add(10);

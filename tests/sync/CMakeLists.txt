@@ -51,6 +51,7 @@ syncline_test(engine_test
     example_leaves.h
     feeds_test.cc
     frame_surgery.h
+    full_mesh_test.cc
     hostile_runs_test.cc
     hostile_session_test.cc
     many_keyspaces_test.cc

@@ -32,7 +32,7 @@ struct SessionInspector {
           !state.stability.has_to_advance(state.persisted_digests().context, state.stability.members()))
         impl.link.agenda.call(number);
     }
-    if (sum != shared.tick_sum_) return "a tick's hash isn't that of all shared keyspaces";
+    if (sum != shared.hash()) return "a tick's hash isn't that of all shared keyspaces";
     if (unequal != shared.unequal_) return "a keyspace is taken for equal, or for unequal, and isn't";
     if (impl.send_next(now))
       return "a session had a frame of type " + std::to_string(impl.link.outbox.poll_frame()->at(3)) +
