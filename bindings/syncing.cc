@@ -59,6 +59,7 @@ NodeOptions parse_node_options(sl_text text) {
   given.read("insecure_plaintext", options.insecure_plaintext);
   given.read("tick_interval_ms", options.tick_interval);
   given.read("idle_interval_ms", options.idle_interval);
+  given.read("push_interval_ms", options.push_interval);
   given.read("ephemeral", options.ephemeral);
   given.read("forget_after_ms", options.forget_after);
   given.read("wants_offers", options.session.wants_offers);

@@ -216,8 +216,8 @@ struct NodeOptions {
   std::size_t dials_max = 32;  // Dialled at the same time.
   std::uint64_t seed = 0;      // For random pauses. 0 takes one from the system.
 
-  // The node sets the fields cluster, node, address, keyspaces, tick_interval, relay, attached and has_hubs
-  // itself.
+  // The node sets the fields cluster, node, address, keyspaces, tick_interval, push_interval, relay, attached
+  // and has_hubs itself.
   SessionOptions session{};
   // Called when a peer has connected, and when a connected peer was lost. Runs on ReplicaOptions::executor,
   // or else on the node's thread, where all links wait for it.
@@ -265,6 +265,13 @@ struct NodeOptions {
   // How long an ephemeral hub may be away before this node forgets it. Among such hubs, expired sessions are
   // erased this much later, so choose more than the longest partition. Give all hubs the same value.
   std::chrono::milliseconds forget_after = std::chrono::hours(1);
+  // On a device: lets its hubs gather changes and acknowledgements for this long, and send them together.
+  // That trades delay for processor time; see docs/operate/instances.md. At most `tick_interval`. Older hubs
+  // ignore it.
+  //
+  // The device's own changes leave at once, and so does the first change after a pause. A hub holds nothing
+  // back while either side waits for sync, confirms, reads fresh data or stops.
+  std::chrono::milliseconds push_interval{0};
 };
 SYNCLINE_DEPRECATED_USE_END
 

@@ -315,6 +315,7 @@ syncline_library(sync
     session/link_point.h
     session/pace_exchange.cc
     session/pace_exchange.h
+    session/push_rounds.h
     session/receiving.cc
     session/refusal_exchange.cc
     session/refusal_exchange.h

@@ -93,6 +93,9 @@ struct SessionOptions {
   // Between hubs: after `ack_delay`, an acknowledgement waits up to 1.5 s for another frame, unless a call
   // waits for it. That halves the packets of a large mesh. A Node sets it, unless `ack_delay` was changed.
   bool acks_ride = false;
+  // On a device: asks the hub to gather changes for this long; see NodeOptions::push_interval. Keep it within
+  // `tick_interval`. Browsers and older hubs ignore it.
+  std::chrono::milliseconds push_interval{0};
 };
 SYNCLINE_DEPRECATED_USE_END
 

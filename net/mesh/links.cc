@@ -19,6 +19,7 @@ SessionOptions session_of(const NodeOptions& options, const Topology& topology) 
   session.tells_health = true;
   session.acks_ride = session.acks_ride || session.ack_delay == SessionOptions().ack_delay;
   session.idle_interval = std::max(session.idle_interval, options.idle_interval);
+  session.push_interval = options.push_interval;
   return session;
 }
 

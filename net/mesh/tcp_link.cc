@@ -450,6 +450,7 @@ void TcpLink::check(std::chrono::milliseconds stalled) {
 
 void TcpLink::finish(std::chrono::milliseconds until) {
   finish_until_ = until;
+  if (peer_.is_device()) link_->tick_now();  // Releases what waits for the device's next round.
   send_frames();
 }
 

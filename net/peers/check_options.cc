@@ -83,6 +83,12 @@ Result<NodeOptions> checked(NodeOptions options) {
   if (options.idle_interval < none || options.idle_interval > std::chrono::hours(18))
     return bad("idle_interval must be between zero and 18 hours");
   if (!options.attach.empty()) choose_idle_interval(options);
+  if (options.push_interval < none || options.push_interval > options.tick_interval) {
+    return bad("push_interval must be between zero and the tick_interval of " +
+               std::to_string(options.tick_interval.count()) + " ms");
+  }
+  if (options.push_interval > none && options.attach.empty())
+    return bad("push_interval is for devices: set attach, or leave it out on this hub");
   // A program may tick slowly and rely on the former default.
   if (options.dead_after == NodeOptions().dead_after && options.dead_after < 2 * options.tick_interval)
     options.dead_after = former_dead_after;

@@ -12,7 +12,8 @@ std::span<const Command> all_commands() {
       "key token-file tokens policy http-certificate http-key allow-origin behind-proxy jwt-keys jwt-issuer "
       "jwt-issuer-alias jwt-audience-claim jwt-require jwt-authority jwt-refresh jwt-proxy dev "
       "jwt-audience jwt-algorithms jwt-access-claim user proxy tables query-timeout sql-for-users log-level "
-      "log-format rules grants behind-remote-proxy peers-max judged ephemeral forget-after";
+      "log-format rules grants behind-remote-proxy peers-max judged ephemeral forget-after "
+      "push-interval idle-interval";
   static const std::string keeps_files =
       " files-folder files-size-mib files-keyspace-mib files-daily-mib files-cache-mib files-free-mib "
       "files-keep"
@@ -154,6 +155,8 @@ std::span<const Option> all_options() {
       {"attach", "ADDRESS,...", "Be a device of these hubs, like wss://hub.example"},
       {"ephemeral", "", "The data ends with this process, so peers don't expect it back"},
       {"forget-after", "DURATION", "Forget an ephemeral hub that is away for so long (default 1h)"},
+      {"push-interval", "DURATION", "Let the hubs of this device gather changes for up to 1s"},
+      {"idle-interval", "DURATION", "How often this device compares while nothing changes (default 1s)"},
       {"keyspaces", "PREFIX,...", "Fetch only these keyspaces from peers (default all)"},
       {"judged", "PREFIX,...", "Record the edits of these keyspaces, for a database to judge"},
       {"peers-max", "NUMBER", "Link to so many hubs of own groups, and as many others (default 256)"},

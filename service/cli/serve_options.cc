@@ -34,6 +34,15 @@ std::size_t peers_max_of(const CommandLine& line) {
                    fmt::format("takes a number from 1 to {}, not {}", most, line.option("peers-max")));
 }
 
+// Returns 0 without the option.
+milliseconds device_interval_of(const CommandLine& line, const std::string& option, const std::string& most) {
+  if (!line.has(option)) return milliseconds(0);
+  if (line.values("attach").empty()) throw line.wrong(option, "is for devices, and needs --attach");
+  const milliseconds interval = parse_duration("--" + option, line.option(option));
+  if (interval <= parse_duration("--" + option, most)) return interval;
+  throw line.wrong(option, fmt::format("takes at most {}, not {}", most, line.option(option)));
+}
+
 NodeOptions node_options_of(const CommandLine& line) {
   NodeOptions node{.cluster = line.option("cluster", "default"),
                    .listen = line.option("listen", line.values("attach").empty() ? "127.0.0.1:7946" : ""),
@@ -58,6 +67,8 @@ NodeOptions node_options_of(const CommandLine& line) {
   node.ephemeral = line.has("ephemeral");
   node.forget_after = parse_duration("--forget-after", line.option("forget-after", "1h"));
   if (node.forget_after.count() <= 0) throw line.wrong("forget-after", "takes a duration above zero");
+  node.push_interval = device_interval_of(line, "push-interval", "1s");
+  node.idle_interval = device_interval_of(line, "idle-interval", "18h");
   if (node.ephemeral && !read_bridges(line.config(), !node.attach.empty()).bridges.empty())
     throw line.wrong("ephemeral",
                      "allows no bridges, because their election needs voters: run them on lasting hubs");

@@ -20,6 +20,8 @@ void PaceExchange::begin(const Hello& hello, Time now) {
   // The hub ticks only if the device is late, as in a tab whose timers the browser has slowed down.
   constexpr std::chrono::seconds hub_delay{5};
   const std::chrono::seconds wished(wished_seconds());
+  owes_interval_ = link_.options.attached && link_.options.push_interval.count() > 0 &&
+                   link_.peer.reads(Hello::reads_pace);
   if (!link_.peer.reads(Hello::reads_pace) || (wished.count() == 0 && hello.idle_seconds == 0)) return;
   pause_ = wished.count() > 0 ? wished : std::chrono::seconds(hello.idle_seconds) + hub_delay;
   pace_ = Pace::busy;
@@ -76,6 +78,11 @@ Result<void> PaceExchange::handle(std::string_view body, Time now) {
   } else if (*kind == static_cast<std::uint64_t>(Kind::joining)) {
     link_.peer.handle_joining(static_cast<std::uint8_t>(std::min<std::uint64_t>(*number, UINT8_MAX)));
     if (link_.peer.vouches()) shared_.review_first_syncs();
+#ifndef SYNCLINE_WITHOUT_FILES
+  } else if (*kind == static_cast<std::uint64_t>(Kind::rounds)) {
+    if (link_.peer.is_attached()) rounds_.set_interval(*number);
+    rounds_.hurry();  // The first sync isn't over.
+#endif
   } else if (*kind == static_cast<std::uint64_t>(Kind::summary) && shared_.is_ticking()) {
     summary_ = hash;
     handle_timeout(now);
@@ -85,6 +92,9 @@ Result<void> PaceExchange::handle(std::string_view body, Time now) {
 
 // A summary follows its changes at once, so it may fit only when these are on disk here.
 void PaceExchange::handle_timeout(Time now) {
+#ifndef SYNCLINE_WITHOUT_FILES
+  rounds_.handle_timeout(now.monotonic);
+#endif
   if (!summary_) return;
   shared_.look_for_changes();
   if (summary_ != shared_.hash()) return;
@@ -112,6 +122,10 @@ bool PaceExchange::take_summary(Time now) {
 
 bool PaceExchange::send(Time now) {
   if (!shared_.is_ticking()) return false;
+#ifndef SYNCLINE_WITHOUT_FILES
+  if (std::exchange(owes_interval_, false))
+    say(Kind::rounds, static_cast<std::uint64_t>(link_.options.push_interval.count()), now);
+#endif
   overdue_at_.reset();
   if (pace_ == Pace::steady && !owes_joining_ && owed_answer_ == 0 && probes_.sent >= probes_.wanted)
     return link_.outbox.frames() > 0;
@@ -154,6 +168,22 @@ void PaceExchange::follow(Time now, bool needs_ticks) {
   pace_ = is_quiet ? Pace::quiet : Pace::busy;
   is_quiet ? shared_.ticks().rest(now.monotonic, pause_) : shared_.ticks().hurry(now.monotonic);
 }
+
+// ---- rounds ----
+
+#ifndef SYNCLINE_WITHOUT_FILES
+bool PaceExchange::send_round(Time now) {
+  // A call waits for each of these, and the statuses must go out first.
+  if (owes_joining_ || owed_answer_ != 0 || probes_.sent < probes_.wanted || link_.questions.must_answer())
+    rounds_.hurry();
+  if (rounds_.holds(now.monotonic)) return false;
+  const bool has_sent = shared_.send_next(now);
+  has_sent ? rounds_.note_sent() : rounds_.note_nothing_left(now.monotonic);
+  return has_sent;
+}
+#else
+bool PaceExchange::send_round(Time now) { return shared_.send_next(now); }
+#endif
 
 // ---- fresh answers ----
 

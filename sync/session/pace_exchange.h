@@ -1,5 +1,5 @@
-// Lets an idle link fall quiet, asks the peer for fresh answers, and says whether this hub vouches for its
-// own. docs/protocol/sessions.md has the rules.
+// Lets an idle link fall quiet and a busy one send in rounds, asks the peer for fresh answers, and says
+// whether this hub vouches for its own. docs/protocol/sessions.md has the rules.
 //
 //   steady -> busy <-> quiet
 //
@@ -15,6 +15,7 @@
 #include <string_view>
 
 #include "sync/link/link_context.h"
+#include "sync/session/push_rounds.h"
 #include "sync/session/shared_keyspaces.h"
 
 namespace syncline {
@@ -46,9 +47,15 @@ class PaceExchange {
   void follow_joining(std::uint8_t stage, Time now);
   void note_frame_sent() { heard_since_.reset(); }
   void handle_timeout(Time now);
-  Millis due() const { return summary_ && *summary_ == shared_.hash() ? Millis(0) : Agenda::never; }
+  Millis due() const { return summary_ && *summary_ == shared_.hash() ? Millis(0) : rounds_.due(); }
   // Sets the pace and the next tick after an event. `needs_ticks` speaks for the other parts.
   void follow(Time now, bool needs_ticks);
+
+  // ---- rounds; see PushRounds ----
+  // Like SharedKeyspaces::send_next(), but returns false while the messages must wait for their round.
+  bool send_round(Time now);
+  // Notes that a call waits for this link.
+  void hurry() { rounds_.hurry(); }
 
   // ---- fresh answers; see Session::probe() ----
   bool probe(std::uint64_t number);
@@ -60,7 +67,7 @@ class PaceExchange {
 
  private:
   // The first byte of a message. The numbers are part of the protocol.
-  enum class Kind : std::uint8_t { summary = 1, probe = 2, answer = 3, joining = 4 };
+  enum class Kind : std::uint8_t { summary = 1, probe = 2, answer = 3, joining = 4, rounds = 5 };
   // The numbers of the last probes that have reached each stage.
   struct Probes {
     std::uint64_t wanted = 0;
@@ -92,6 +99,8 @@ class PaceExchange {
   std::uint8_t joining_ = 0;       // What the peer was told, or is owed.
   bool owes_joining_ = false;
   std::optional<std::uint64_t> overdue_at_;  // By SharedKeyspaces::turns().
+  PushRounds rounds_;
+  bool owes_interval_ = false;  // The hub hasn't heard of SessionOptions::push_interval yet.
 };
 
 }  // namespace syncline

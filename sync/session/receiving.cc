@@ -8,6 +8,19 @@
 
 namespace syncline {
 
+#ifndef SYNCLINE_WITHOUT_FILES
+namespace {
+
+// Returns whether such messages flow all the time. After any other, the peer waits for something.
+bool is_routine(const Message& message) {
+  return std::holds_alternative<Push>(message) || std::holds_alternative<Status>(message) ||
+         std::holds_alternative<Tick>(message) || std::holds_alternative<Beacon>(message) ||
+         std::holds_alternative<Cut>(message);
+}
+
+}  // namespace
+#endif
+
 // Hands a message to the keyspace that it is about.
 template <class AboutKeyspace>
 Result<void> Session::Impl::route(const AboutKeyspace& message, Time now) {
@@ -29,6 +42,9 @@ Result<void> Session::Impl::receive(const Message& message, Time now) {
   if (!is_open() && !std::holds_alternative<Hello>(message))
     return failure(Errc::malformed, "a message before the greeting");
   pace.handle_other(needs_answer(message));
+#ifndef SYNCLINE_WITHOUT_FILES
+  if (!is_routine(message)) pace.hurry();
+#endif
   return std::visit(
       [&](const auto& each) -> Result<void> {
         if constexpr (requires { each.keyspace; }) {

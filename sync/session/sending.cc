@@ -5,9 +5,18 @@
 #include "sync/session/session_impl.h"
 
 namespace syncline {
+namespace {
+
+// Otherwise, a device would fetch by a pass what its active hub is about to push.
+SessionOptions with_grace_for_rounds(SessionOptions chosen) {
+  if (chosen.attached && chosen.push_interval.count() > 0) chosen.pass_grace += chosen.push_interval;
+  return chosen;
+}
+
+}  // namespace
 
 Session::Impl::Impl(Engine& of, SessionOptions options, Time now)
-    : engine(of), link(parts, std::move(options), now), decoder(link.options.limits) {
+    : engine(of), link(parts, with_grace_for_rounds(std::move(options)), now), decoder(link.options.limits) {
   Hello hello;
   hello.cluster = link.options.cluster;
   hello.node = link.options.node;
@@ -77,7 +86,7 @@ bool Session::Impl::send_next(Time now) {
 #endif
   if (pace.is_overdue() && pace.send(now)) return true;
   beacons.look(now);
-  if ((beacons.take_turn() && beacons.send(now)) || shared.send_next(now)) return true;
+  if ((beacons.take_turn() && beacons.send(now)) || pace.send_round(now)) return true;
   refusals.look(now);  // A keyspace may just have found or lost an obstacle.
   return refusals.send() || beacons.send(now) || pace.send(now);
 }

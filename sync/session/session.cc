@@ -140,6 +140,7 @@ void Session::leave() {
 }
 
 void Session::tick_now(Time now) {
+  impl_->pace.hurry();
   if (established() && impl_->shared.is_ticking()) impl_->shared.send_tick(now);
 }
 
@@ -162,6 +163,7 @@ std::optional<std::uint64_t> Session::ask_version(std::string_view keyspace) {
   if (each == nullptr) return std::nullopt;
   each->keyspace().wake();
   impl.link.listener.call();
+  impl.pace.hurry();
   return impl.link.questions.ask(each->number());
 }
 

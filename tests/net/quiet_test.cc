@@ -1,5 +1,7 @@
 // Quiet devices, and waits that need a fresh answer, over real sockets.
+#include <atomic>
 #include <future>
+#include <thread>
 
 #include "tests/net/fixture.h"
 #include "tests/net/raw_peer.h"
@@ -104,6 +106,96 @@ TEST_F(QuietDevice, CountsOnceWhileItsOldLinkLingers) {
 TEST_F(QuietDevice, TakesATickOfAMinute) {
   device.start({.cluster = "test", .attach = {hub.address()}, .tick_interval = std::chrono::minutes(1)});
   EXPECT_TRUE(device.node && device.node->wait_until_synced(patience));
+}
+
+// ---- rounds ----
+
+TEST(PushInterval, IsForDevicesAndAtMostATick) {
+  Peer peer;
+  const auto complaint = [&](NodeOptions options, milliseconds interval) {
+    options.push_interval = interval;
+    const auto node = Node::start(peer.replica, std::move(options));
+    return node ? std::string() : node.error().detail;
+  };
+  const Peer hub(quick());
+  const std::string range = "push_interval must be between zero and the tick_interval of 50 ms";
+  EXPECT_EQ(complaint(attached({hub.address()}), milliseconds(51)), range);
+  EXPECT_EQ(complaint(attached({hub.address()}), milliseconds(-1)), range);
+  EXPECT_TRUE(complaint(quick(), milliseconds(50)).starts_with("push_interval is for devices"));
+  EXPECT_EQ(complaint(attached({hub.address()}), milliseconds(50)), "");
+}
+
+NodeOptions instance_of(const std::string& hub) {
+  NodeOptions options = attached({hub});
+  options.ephemeral = options.watch_nodes = true;
+  options.push_interval = options.tick_interval;
+  options.idle_interval = std::chrono::seconds(1);
+  return options;
+}
+
+TEST(PushInterval, KeepsWaitsAndStopsTrueUnderSteadyWrites) {
+  Peer hub(quick());
+  ASSERT_TRUE(hub.replica.add_member(hub.replica.member_id()));
+  Peer device(instance_of(hub.address()));
+  ASSERT_TRUE(device.node->wait_until_synced(patience));
+  std::atomic<bool> is_over = false;
+  std::thread writer([&] { eventually([&] { return hub.put("busy", "v").empty() || is_over; }); });
+  const Version before = hub.put("first", "v");
+  EXPECT_TRUE(device.node->wait_until_synced(patience) && device.has(before));
+  const Version confirmed = device.put("second", "v");
+  EXPECT_TRUE(device.shop.confirm(confirmed, Quorum::majority(), patience) && hub.has(confirmed));
+  const Version last = device.put("third", "v");
+  EXPECT_TRUE(device.node->stop_within(patience) && hub.has(last));
+  is_over = true;
+  writer.join();
+}
+
+TEST(PushInterval, AStoppingHubSendsWhatItHasHeldBack) {
+  Peer hub(quick());
+  NodeOptions options = instance_of(hub.address());
+  options.tick_interval = options.push_interval = milliseconds(300);
+  Peer device(options);
+  // A change that the hub has looked at, but not sent, waits for a round.
+  const auto holds = [&] {
+    const std::uint64_t sent = hub.node->metrics().traffic.changes_out;
+    hub.put("k", "v");
+    for (int turn = 0; turn < 3; ++turn) const FrozenNode after_its_work(*hub.node);
+    return sent > 0 && hub.node->metrics().traffic.changes_out == sent;
+  };
+  ASSERT_TRUE(eventually(holds));
+  hub.node->stop();
+  EXPECT_TRUE(eventually([&] { return agree(hub, device); }));
+}
+
+TEST(PushInterval, DevicesNoticeLostPeersAndOutliveAllTheirHubs) {
+  const auto ephemeral_hub = [](std::vector<std::string> join) {
+    NodeOptions options = quick(std::move(join));
+    options.ephemeral = true;
+    options.dead_after = milliseconds(500);
+    return options;
+  };
+  Peer first(ephemeral_hub({}));
+  Peer watcher(instance_of(first.address()));
+  Peer cut(instance_of(first.address()));
+  Peer frozen(instance_of(first.address()));
+  const auto sees = [&](std::size_t count) {
+    return eventually([&] { return watcher.node->nodes().size() == count; });
+  };
+  ASSERT_TRUE(sees(4));
+  cut.node->pause();
+  EXPECT_TRUE(sees(3));
+  {
+    const FrozenNode silent(*frozen.node);
+    const Version written = first.put("k", "unanswered");
+    EXPECT_TRUE(sees(2));
+    EXPECT_TRUE(eventually([&] { return watcher.has(written); }));
+  }
+  const Peer second(ephemeral_hub({first.address()}));
+  ASSERT_TRUE(eventually([&] { return watcher.connected() == 2 && frozen.connected() == 2; }));
+  EXPECT_TRUE(first.node->stop_within(patience));
+  const Version written = frozen.put("k", "after the first hub");
+  EXPECT_TRUE(eventually([&] { return watcher.has(written) && agree(watcher, second); }));
+  EXPECT_TRUE(sees(3));
 }
 
 }  // namespace

@@ -135,7 +135,7 @@ class Replica:
             if isinstance(options.get(name), str):
                 options[name] = [options[name]]
         given = encode_options(
-            options | {"cluster": cluster}, ("tick_interval", "idle_interval", "forget_after")
+            options | {"cluster": cluster}, ("tick_interval", "idle_interval", "push_interval", "forget_after")
         )
         handle = _native.sl_node_start(self._handle, given)
         handle.keep_open()

@@ -29,6 +29,16 @@ class Health(Case):
         node.forget(address)
         eventually(lambda: not self.db.findings())
 
+    def test_a_device_takes_a_push_interval_of_at_most_a_tick(self):
+        hub = self.db.start_node(listen="127.0.0.1:0")
+        device = self.open()
+        with self.assertRaisesRegex(Exception, "push_interval must be between"):
+            device.start_node(attach=hub.address, push_interval=2)
+        menu = device.keyspace("shop")
+        device.start_node(attach=hub.address, ephemeral=True, push_interval=0.25)
+        self.shop["menu"] = ["tea"]
+        eventually(lambda: "menu" in menu)
+
     def test_an_ephemeral_node_leaves_with_its_writes_delivered_or_says_why_not(self):
         seed = self.db.start_node(listen="127.0.0.1:0")
         instance = self.open()
