@@ -36,6 +36,8 @@ syncline_bench(waits_bench SOURCES record.h waits_bench.cc
 
 syncline_bench(lives_bench SOURCES lives_bench.cc LINKS syncline::net syncline_dep::fmt)
 
+syncline_bench(gossip_peer SOURCES gossip/syncline_peer.cc record.h LINKS syncline::net syncline_dep::fmt)
+
 syncline_bench(join_bench SOURCES data.h join_bench.cc record.h LINKS syncline::net syncline_dep::fmt)
 
 syncline_bench(large_bench SOURCES large_bench.cc record.h LINKS syncline::net syncline_dep::fmt syncline_dep::sqlite)
