@@ -5,11 +5,20 @@
 // The scenes: `calm`; `loss` (1 % of all frames are late); `dead` (a hub stops without a word); `minute` (the
 // cluster is cut in halves for a minute); `idle`; `policy` (like `calm`, but devices may only write). Without
 // a name, all of them run. `day` is like `minute`, but runs only by name: choose a small cluster for it.
+//
+//   cluster_bench HUBS DEVICES instances [PUSH_MS [IDLE_MS]]
+//
+// runs ephemeral nodes in one data centre, whose devices have these intervals. They are first idle, then make
+// 100 changes a second, and then are killed and replaced. It fails unless all become equal and keep their
+// data.
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <chrono>
+#include <cmath>
 #include <cstdlib>
 #include <functional>
+#include <numeric>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -50,10 +59,10 @@ class Spread {
     open_.push_back(std::move(change));
   }
   // Writes for so long, at a steady rate.
-  void write_for(Micros length) {
-    for (Micros passed = 0; passed < length; passed += second / changes_a_second) {
+  void write_for(Micros length, std::size_t rate = changes_a_second) {
+    for (Micros passed = 0; passed < length; passed += second / rate) {
       write();
-      cluster_.run_for(second / changes_a_second);
+      cluster_.run_for(second / rate);
     }
   }
 
@@ -171,6 +180,86 @@ void write_through_cut(VirtualCluster& cluster, Spread&) {
   fmt::print("equal {:.1f} s after the cut\n", to_ms(cluster.now() - joined) / 1'000);
 }
 
+// Returns the bytes that each node has caused so far. Each write adds the IP and TCP headers of one packet,
+// and of its acknowledgement.
+std::vector<double> traffic_of(const VirtualCluster& cluster) {
+  constexpr std::uint64_t header_bytes = 2 * 52;
+  std::vector<double> bytes(cluster.size());
+  for (std::uint32_t n = 0; n < cluster.size(); ++n)
+    bytes[n] = static_cast<double>(cluster.bytes_out(n) + header_bytes * cluster.writes_out(n));
+  return bytes;
+}
+
+// Plays one phase, and prints what `play` adds to the record, and the traffic of the nodes.
+void measure_phase(VirtualCluster& cluster, std::string_view name, const std::function<void(Record&)>& play) {
+  const std::vector<double> before = traffic_of(cluster);
+  const std::uint64_t passes = cluster.passes_in();
+  const Micros begin = cluster.now();
+  Record record("syncline", "cluster", "instances", cluster.size(), name);
+  play(record);
+  const double seconds = static_cast<double>(cluster.now() - begin) / second;
+  std::vector<double> rates = traffic_of(cluster);
+  for (std::size_t n = 0; n < rates.size(); ++n) rates[n] = (rates[n] - before[n]) / seconds;
+  record.number("passes", static_cast<double>(cluster.passes_in() - passes))
+      .number("mean_bytes_s", std::round(std::accumulate(rates.begin(), rates.end(), 0.0) / cluster.size()))
+      .number("worst_bytes_s", std::round(*std::max_element(rates.begin(), rates.end())))
+      .print();
+}
+
+// Replaces each hub and a third of the devices, in ten rounds of steady writes.
+void write_through_churn(VirtualCluster& cluster, Record& record) {
+  constexpr std::uint32_t rounds = 10;
+  constexpr Micros round = 3 * second;
+  std::vector<std::string> keys;
+  for (std::uint32_t number = 0; number < rounds; ++number) {
+    const auto is_doomed = [&](std::uint32_t node) {
+      return node % (cluster.is_hub(node) ? rounds : 3 * rounds) == number;
+    };
+    for (Micros passed = 0; passed < round; passed += second / changes_a_second) {
+      const auto node = static_cast<std::uint32_t>(cluster.rng().below(cluster.size()));
+      const std::string key = fmt::format("churn/{}/{}", number, passed);
+      cluster.write(node, key, std::string(100, 'x'));
+      // A killed node loses what it hasn't sent.
+      if (!is_doomed(node) || passed < round - second) keys.push_back(key);
+      cluster.run_for(second / changes_a_second);
+    }
+    for (std::uint32_t node = 0; node < cluster.size(); ++node)
+      if (is_doomed(node)) cluster.replace(node);
+  }
+  const Micros ended = cluster.now();
+  while (!are_equal(cluster)) {
+    require(cluster.now() - ended < 60 * second, "all nodes become equal after the churn");
+    cluster.run_for(100 * millisecond);
+  }
+  for (const std::string& key : keys)
+    require(cluster.keyspace(0).reg(key).value().value_or(std::nullopt).has_value(),
+            "the churn keeps " + key);
+  record.number("writes_kept", static_cast<double>(keys.size()))
+      .number("equal_ms", to_ms(cluster.now() - ended));
+}
+
+void measure_instances(ClusterOptions options) {
+  options.ephemeral = true;
+  options.latency_min = millisecond / 5;
+  options.latency_max = 2 * millisecond;
+  options.commit = 0;
+  VirtualCluster cluster(options);
+  const auto rest = [&](Record&) { cluster.run_for(120 * second); };
+  cluster.run_for(5 * second);
+  measure_phase(cluster, "idle", rest);
+  measure_phase(cluster, "steady", [&](Record& record) {
+    Spread spread(cluster);
+    spread.write_for(3 * second, 100);
+    cluster.run_for(2 * second);
+    require(spread.unfinished() == 0, "each change reaches all nodes");
+    const std::vector<Micros> took = spread.took();
+    record.number("median_ms", to_ms(took[took.size() / 2])).number("worst_ms", to_ms(took.back()));
+  });
+  measure_phase(cluster, "churn", [&](Record& record) { write_through_churn(cluster, record); });
+  cluster.run_for(5 * second);
+  measure_phase(cluster, "idle_again", rest);
+}
+
 }  // namespace
 
 int run(int argc, char** argv) {
@@ -178,6 +267,12 @@ int run(int argc, char** argv) {
   if (argc > 1) options.hubs = static_cast<std::uint32_t>(std::strtoul(argv[1], nullptr, 10));
   if (argc > 2) options.devices = static_cast<std::uint32_t>(std::strtoul(argv[2], nullptr, 10));
   const std::string_view chosen = argc > 3 ? argv[3] : "";
+  if (chosen == "instances") {
+    options.push_interval = std::chrono::milliseconds(argc > 4 ? std::strtol(argv[4], nullptr, 10) : 250);
+    options.idle_interval = std::chrono::milliseconds(argc > 5 ? std::strtol(argv[5], nullptr, 10) : 5'000);
+    measure_instances(options);
+    return 0;
+  }
   const auto write = [](VirtualCluster& cluster, Spread& spread) {
     spread.write_for(5 * second);
     cluster.run_for(2 * second);

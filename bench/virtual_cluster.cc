@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "bench/record.h"
+#include "store/health/health_admin.h"
 
 namespace syncline::bench {
 
@@ -22,23 +23,7 @@ ActorPrefix name_of_device(std::uint32_t node) {
 
 VirtualCluster::VirtualCluster(const ClusterOptions& options)
     : options_(options), rng_(options.seed), nodes_(options.hubs + options.devices) {
-  for (std::uint32_t n = 0; n < size(); ++n) {
-    Node& node = nodes_[n];
-    ReplicaOptions replica;
-    for (std::uint64_t& word : replica.engine.entropy) word = rng_.next();
-    for (std::uint8_t& byte : node.id) byte = static_cast<std::uint8_t>(rng_.next());
-    replica.host_runs = true;
-    replica.clock = [this] {
-      const milliseconds now(schedule_.now() / sim::millisecond);
-      return Time{now, milliseconds(1'767'225'600'000) + now};
-    };
-    auto opened = Replica::open(std::move(replica));
-    require(opened.has_value(), "a replica in memory opens");
-    node.replica = std::make_unique<Replica>(std::move(*opened));
-    if (options.limits_devices && !is_hub(n))
-      require(node.replica->write_as(name_of_device(n)).has_value(), "a device takes its name");
-    node.keyspace = std::make_unique<Keyspace>(node.replica->keyspace("shop"));
-  }
+  for (std::uint32_t n = 0; n < size(); ++n) start(n);
   for (std::uint32_t a = 0; a < options.hubs; ++a)
     for (std::uint32_t b = a + 1; b < options.hubs; ++b) add_link(a, b, false);
   for (std::uint32_t device = options.hubs; device < size(); ++device) {
@@ -54,6 +39,26 @@ VirtualCluster::VirtualCluster(const ClusterOptions& options)
 
 VirtualCluster::~VirtualCluster() {
   for (End& end : ends_) end.link.reset();  // Links end before their replicas.
+}
+
+void VirtualCluster::start(std::uint32_t number) {
+  Node& node = nodes_[number];
+  ReplicaOptions replica;
+  for (std::uint64_t& word : replica.engine.entropy) word = rng_.next();
+  for (std::uint8_t& byte : node.id) byte = static_cast<std::uint8_t>(rng_.next());
+  replica.host_runs = true;
+  replica.clock = [this] {
+    const milliseconds now(schedule_.now() / sim::millisecond);
+    return Time{now, milliseconds(1'767'225'600'000) + now};
+  };
+  auto opened = Replica::open(std::move(replica));
+  require(opened.has_value(), "a replica in memory opens");
+  node.replica = std::make_unique<Replica>(std::move(*opened));
+  if (options_.limits_devices && !is_hub(number))
+    require(node.replica->write_as(name_of_device(number)).has_value(), "a device takes its name");
+  if (options_.ephemeral)
+    require(HealthAdmin(*node.replica).declare_ephemeral().has_value(), "a new replica can be ephemeral");
+  node.keyspace = std::make_unique<Keyspace>(node.replica->keyspace("shop"));
 }
 
 // ---- links ----
@@ -84,6 +89,8 @@ void VirtualCluster::open(std::uint32_t link) {
     session.node = nodes_[end.node].id;
     session.attached = !is_hub(end.node);
     session.tick_interval = milliseconds(rng_.between(800, 1'200));
+    session.push_interval = options_.push_interval;
+    session.idle_interval = options_.idle_interval;
     end.arrives = schedule_.now();
     end.link = nodes_[end.node].replica->connect(std::move(session), [this, each] {
       if (!std::exchange(ends_[each].woken, true)) woken_.push_back(each);
@@ -140,6 +147,7 @@ void VirtualCluster::settle() {
 void VirtualCluster::send(std::uint32_t number) {
   End& end = ends_[number];
   if (!end.link || !is_alive(end.node)) return;
+  const std::uint64_t before = nodes_[end.node].bytes_out;
   while (auto frame = end.link->send()) {
     nodes_[end.node].bytes_out += frame->size();
     const sim::Micros late = rng_.one_in(options_.lost_in) ? options_.resend : 0;
@@ -147,6 +155,7 @@ void VirtualCluster::send(std::uint32_t number) {
     end.flights.push_back(std::move(*frame));
     schedule_.after(end.arrives - schedule_.now(), [this, number] { deliver(number); });
   }
+  if (nodes_[end.node].bytes_out != before) ++nodes_[end.node].writes_out;
   arm(number);
 }
 
@@ -220,16 +229,34 @@ void VirtualCluster::choose_other_hubs(std::uint32_t dead) {
     if (device.node != dead && hub.node != dead) continue;
     close(link);
     if (is_hub(device.node)) continue;
-    // A device's two links have neighbouring numbers. The one that is left now brings all changes.
-    const std::uint32_t other = ends_[2 * link - 2].node == device.node ? link - 1 : link + 1;
-    End& left = ends_[2 * other];
-    if (left.link && left.is_reserve) left.link->choose_feed(Feed::Kind::all);
-    left.is_reserve = false;
-    device.is_reserve = true;
+    const std::uint32_t other = fall_back(link);
     do hub.node = static_cast<std::uint32_t>(rng_.below(options_.hubs));
     while (!is_alive(hub.node) || hub.node == ends_[2 * other + 1].node);
     open(link);
   }
+  settle();
+}
+
+std::uint32_t VirtualCluster::fall_back(std::uint32_t link) {
+  End& device = ends_[2 * link];
+  // A device's two links have neighbouring numbers.
+  const std::uint32_t other = ends_[2 * link - 2].node == device.node ? link - 1 : link + 1;
+  End& left = ends_[2 * other];
+  if (left.link && left.is_reserve) left.link->choose_feed(Feed::Kind::all);
+  left.is_reserve = false;
+  device.is_reserve = true;
+  return other;
+}
+
+void VirtualCluster::replace(std::uint32_t node) {
+  for (std::uint32_t link = 0; 2 * link < ends_.size(); ++link) {
+    if (ends_[2 * link].node != node && ends_[2 * link + 1].node != node) continue;
+    close(link);
+    if (is_hub(node) && !is_hub(ends_[2 * link].node)) send(2 * fall_back(link));
+    schedule_.after(rng_.between(sim::second / 2, sim::second), [this, link] { open(link); });
+  }
+  nodes_[node].keyspace.reset();
+  start(node);
   settle();
 }
 

@@ -8,6 +8,7 @@
 // of a commit longer here.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <deque>
 #include <functional>
@@ -37,6 +38,10 @@ struct ClusterOptions {
   sim::Micros backoff_max = 15 * sim::second;  // During a long cut, nodes pause up to so long between dials.
   // Devices may only write, as under a policy. Otherwise they may carry, as with a shared secret.
   bool limits_devices = false;
+  // Like those of NodeOptions.
+  bool ephemeral = false;
+  std::chrono::milliseconds push_interval{0};
+  std::chrono::milliseconds idle_interval{0};
 };
 
 class VirtualCluster {
@@ -63,6 +68,9 @@ class VirtualCluster {
 
   // Stops a hub for ever. Its peers notice nothing before `dead_after`. Then its devices choose other hubs.
   void stop_silently(std::uint32_t hub);
+  // Kills a node, and starts an empty one in its place. Its links close at once, and the new node gets them
+  // within a second. The devices of a hub change to their reserve.
+  void replace(std::uint32_t node);
   // Ends all links between the two halves of the cluster, and keeps them apart until join().
   void split();
   // Each link returns when one of its ends dials next.
@@ -70,6 +78,8 @@ class VirtualCluster {
 
   // Returns what a node has sent, and how many changes all nodes have received in pushes.
   std::uint64_t bytes_out(std::uint32_t node) const { return nodes_[node].bytes_out; }
+  // Returns how often a node has sent one or more frames.
+  std::uint64_t writes_out(std::uint32_t node) const { return nodes_[node].writes_out; }
   std::uint64_t changes_in() const;
   std::uint64_t passes_in() const;
 
@@ -80,6 +90,7 @@ class VirtualCluster {
     std::array<std::uint8_t, 16> id{};
     bool alive = true;
     std::uint64_t bytes_out = 0;
+    std::uint64_t writes_out = 0;
   };
   // One end of a link. The ends of link n have the numbers 2n and 2n+1.
   struct End {
@@ -97,10 +108,13 @@ class VirtualCluster {
   bool is_apart(std::uint32_t a, std::uint32_t b) const { return split_ && half(a) != half(b); }
   std::uint32_t half(std::uint32_t node) const { return is_hub(node) ? node % 2 : first_hub(node) % 2; }
   std::uint32_t first_hub(std::uint32_t device) const { return (device - options_.hubs) % options_.hubs; }
+  void start(std::uint32_t number);
   void add_link(std::uint32_t a, std::uint32_t b, bool is_reserve);
   void open(std::uint32_t link);
   void close(std::uint32_t link);
   void choose_other_hubs(std::uint32_t dead);
+  // Makes the other link of this link's device the active one, and returns its number.
+  std::uint32_t fall_back(std::uint32_t link);
   // Runs at each tick of a device. Its links are `link` and the next one.
   void review_hubs(std::uint32_t link);
 
