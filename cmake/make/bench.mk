@@ -10,11 +10,10 @@ rivals-bench: deps build/release/build.ninja
 	@$(BUILD) --preset release -j $(JOBS) --target rivals_driver >&2
 	@python3 -B bench/rivals/run.py $(ARGS)
 
-.PHONY: bench-build bench
-
 # Gossip beside memberlist and chitchat; see bench/gossip/README.md.
+.PHONY: gossip-bench
 gossip-bench: deps build/release/build.ninja
 	@$(BUILD) --preset release -j $(JOBS) --target gossip_peer
 	@bench/gossip/gossip.py $(ARGS)
 
-.PHONY: gossip-bench
+.PHONY: bench-build bench

@@ -134,9 +134,8 @@ class Replica:
         for name in ("join", "attach"):
             if isinstance(options.get(name), str):
                 options[name] = [options[name]]
-        given = encode_options(
-            options | {"cluster": cluster}, ("tick_interval", "idle_interval", "push_interval", "forget_after")
-        )
+        durations = ("tick_interval", "idle_interval", "push_interval", "forget_after")
+        given = encode_options(options | {"cluster": cluster}, durations)
         handle = _native.sl_node_start(self._handle, given)
         handle.keep_open()
         return Node(handle)
