@@ -158,6 +158,7 @@ syncline_library(crdt UMBRELLA
     sequence/order_builder.cc
     sequence/pages.cc
     sequence/parts.cc
+    sequence/radix_sort.h
     sequence/rebasing.cc
     sequence/restamping.cc
     sequence/spans.cc

@@ -31,11 +31,7 @@ class BasicListView {
   }
   // Returns the values of all elements. An object has a null value.
   Answer<std::vector<Value>> values() const {
-    return home_.look([](auto& reader, Place place) {
-      std::vector<Value> all;
-      for (ListItem& item : sequence::list_items(reader, place)) all.push_back(std::move(item.value));
-      return all;
-    });
+    return home_.look([](auto& reader, Place place) { return sequence::list_values(reader, place); });
   }
   // Returns the position of the element with this ListItem::id, or nothing if it was erased.
   Answer<std::optional<std::size_t>> find(std::string_view id) const {

@@ -3,11 +3,17 @@
 #include <charconv>
 
 #include "crdt/bytes.h"
+#include "crdt/sequence/radix_sort.h"
 
 namespace syncline::sequence {
 namespace {
 
 constexpr std::size_t name_digits = 2 * sizeof(ElementId);
+
+// Returns whether readers see an element, given its last dot by rank.
+bool is_shown(const ElementDot& last, bool has_presence) {
+  return last.kind == ElementDot::Kind::value || (last.kind == ElementDot::Kind::object && has_presence);
+}
 
 }  // namespace
 
@@ -60,13 +66,13 @@ std::optional<ElementDot> ElementDot::from(const DotRun& dot) {
 
 ListItem ElementDot::to_item() const {
   if (kind == Kind::value) return {element_name(id), *Value::from_bytes(content), {}};
-  return {element_name(id), {}, Type{static_cast<std::uint8_t>(content[0])}};
+  return {element_name(id), {}, object_type()};
 }
 
 void Elements::add(ElementDot dot) {
   const Dot key = dot.dot;
   remove(key);
-  ranks_.insert(rank_of(dot));
+  if (!ranks_.empty()) ranks_.insert(rank_of(dot));
   dots_.emplace(key, std::move(dot));
 }
 
@@ -74,19 +80,60 @@ void Elements::remove(const Dot& dot) {
   if (const auto removed = dots_.extract(dot)) ranks_.erase(rank_of(removed.mapped()));
 }
 
+const std::set<Elements::Rank>& Elements::ranks() const {
+  if (ranks_.empty())
+    for (const auto& [dot, element] : dots_) ranks_.insert(rank_of(element));
+  return ranks_;
+}
+
 std::vector<const ElementDot*> Elements::dots_of(ElementId id) const {
   std::vector<const ElementDot*> found;
-  for (auto rank = ranks_.lower_bound({id}); rank != ranks_.end() && rank->id == id; ++rank)
+  for (auto rank = ranks().lower_bound({id}); rank != ranks().end() && rank->id == id; ++rank)
     found.push_back(&at(rank->dot));
   return found;
 }
 
 const ElementDot* Elements::shown(ElementId id) const {
-  const auto first = ranks_.lower_bound({id});
-  const auto end = id + 1 == 0 ? ranks_.end() : ranks_.lower_bound({id + 1});
-  if (first == end || !std::prev(end)->is_position) return nullptr;
-  const ElementDot& position = at(std::prev(end)->dot);
-  return position.kind == ElementDot::Kind::object && first->is_position ? nullptr : &position;
+  const auto first = ranks().lower_bound({id});
+  const auto end = id + 1 == 0 ? ranks().end() : ranks().lower_bound({id + 1});
+  if (first == end) return nullptr;
+  const ElementDot& last = at(std::prev(end)->dot);
+  return is_shown(last, !first->is_position) ? &last : nullptr;
 }
+
+#ifdef SYNCLINE_WITHOUT_FILES
+// A browser saves the code that makes the ranks needless.
+std::vector<const ElementDot*> Elements::all_shown() const {
+  std::vector<const ElementDot*> found;
+  for (const auto& [dot, element] : dots_)
+    if (shown(element.id) == &element) found.push_back(&element);
+  return found;
+}
+#else
+std::vector<const ElementDot*> Elements::all_shown() const {
+  std::vector<const ElementDot*> dots(dots_.size());
+  std::vector<KeyedPlace> ids(dots_.size());
+  std::size_t count = 0;
+  for (const auto& [dot, element] : dots_) {
+    dots[count] = &element;
+    ids[count] = {element.id, count};
+    ++count;
+  }
+  radix_sort(ids, &KeyedPlace::key);
+  std::vector<const ElementDot*> shown(dots.size());
+  for (auto each = ids.begin(); each != ids.end();) {
+    std::size_t last = each->place;
+    bool has_presence = false;
+    for (const ElementId id = each->key; each != ids.end() && each->key == id; ++each) {
+      const Rank rank = rank_of(*dots[each->place]);
+      has_presence = has_presence || !rank.is_position;
+      if (rank_of(*dots[last]) < rank) last = each->place;
+    }
+    if (is_shown(*dots[last], has_presence)) shown[last] = dots[last];
+  }
+  std::erase(shown, nullptr);
+  return shown;
+}
+#endif
 
 }  // namespace syncline::sequence

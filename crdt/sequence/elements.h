@@ -46,6 +46,10 @@ struct SYNCLINE_EXPORT ElementDot {
   // Returns nothing for a payload that no writer makes.
   static std::optional<ElementDot> from(const DotRun& dot);
   std::string to_payload() const;
+  // Returns nothing unless this is the position of an object.
+  std::optional<Type> object_type() const {
+    return kind == Kind::object ? std::optional(Type{static_cast<std::uint8_t>(content[0])}) : std::nullopt;
+  }
   // Returns the element of a position, with the value that the position carries.
   ListItem to_item() const;
 };
@@ -62,6 +66,8 @@ class SYNCLINE_EXPORT Elements {
   std::vector<const ElementDot*> dots_of(ElementId id) const;
   // Returns the position where readers see the element, or null. O(log dots).
   const ElementDot* shown(ElementId id) const;
+  // Returns the positions of all elements that readers see, sorted by dot. O(dots).
+  std::vector<const ElementDot*> all_shown() const;
 
  private:
   // Sorts the dots of an element: first its presences, last the position that counts.
@@ -76,9 +82,11 @@ class SYNCLINE_EXPORT Elements {
   static Rank rank_of(const ElementDot& dot) {
     return {dot.id, dot.kind != ElementDot::Kind::presence, dot.stamp, dot.dot};
   }
+  const std::set<Rank>& ranks() const;
 
   std::map<Dot, ElementDot> dots_;
-  std::set<Rank> ranks_;
+  // The ranks of all dots, or none. They are built on first use, because reading and inserting need none.
+  mutable std::set<Rank> ranks_;
 };
 
 }  // namespace syncline::sequence

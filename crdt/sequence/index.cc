@@ -4,6 +4,7 @@
 
 #include "crdt/bytes.h"
 #include "crdt/sequence/difference.h"
+#include "crdt/sequence/radix_sort.h"
 #include "crdt/shared_base.h"
 
 namespace syncline::sequence {
@@ -201,8 +202,7 @@ Index Index::build(std::string_view object, const PageScan& scan) {
       type == Type::text ? builder.add_parts(run) : for_each_part(type, run, add_header, add_element);
     });
   }
-  for (const auto& [dot, element] : index.elements.all())
-    if (index.elements.shown(element.id) == &element) builder.add(character_for(dot));
+  for (const ElementDot* const shown : index.elements.all_shown()) builder.add(character_for(shown->dot));
   index.order = std::move(builder).finish();
   return index;
 }
@@ -224,6 +224,24 @@ void Index::follow(std::span<const PageChange> pages, const PageScan& scan, Edit
   Index fresh = build(object, scan);
   if (edits != nullptr) add_edits_between(*this, fresh, *edits);
   *this = std::move(fresh);
+}
+
+// Looks the dots up in ascending order, because each is then usually the successor of the last one.
+std::vector<const ElementDot*> Index::elements_at(std::size_t first, std::size_t count) const {
+  std::vector<KeyedPlace> ids(first < size() ? std::min(count, size() - first) : 0);
+  for (std::size_t place = 0; place < ids.size(); ++place)
+    ids[place] = {order.tree().seek(first + place + 1).id, place};
+  radix_sort(ids, &KeyedPlace::key);
+  std::vector<const ElementDot*> found(ids.size());
+  const std::map<Dot, ElementDot>& all = elements.all();
+  auto next = all.end();
+  for (const auto& [id, place] : ids) {
+    const Dot dot = order.dot_of(id);
+    if (next == all.end() || next->first != dot) next = all.find(dot);
+    SYNCLINE_ASSERT(next != all.end());
+    found[place] = &next++->second;
+  }
+  return found;
 }
 
 std::optional<std::size_t> Index::position_of(ElementId id) const {

@@ -43,6 +43,9 @@ struct SYNCLINE_EXPORT Index {
   std::size_t size() const { return order.size(); }
   std::string text() const { return order.tree().text(0, size()); }
   const ElementDot& element_at(std::size_t position) const { return elements.at(order.dot_at(position)); }
+  // Returns at most `count` elements from position `first` on. A long range is much faster than calls of
+  // element_at().
+  std::vector<const ElementDot*> elements_at(std::size_t first, std::size_t count) const;
   // Returns where readers see the element, or nothing.
   std::optional<std::size_t> position_of(ElementId id) const;
 

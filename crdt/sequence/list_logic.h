@@ -4,6 +4,9 @@
 // So a move never undoes a concurrent set(). An object lives under its element's id, like a child of a map.
 #pragma once
 
+#include <algorithm>
+#include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -25,14 +28,80 @@ ListItem with_set_value(R& reader, Place list, ListItem item) {
   return item;
 }
 
+// A read of at least so many elements takes them at once. A browser saves the code for that.
+inline constexpr std::size_t long_range_min = 16;
+#ifdef SYNCLINE_WITHOUT_FILES
+inline constexpr bool reads_long_ranges = false;
+#else
+inline constexpr bool reads_long_ranges = true;
+#endif
+
+using SetValues = std::map<ElementId, Value>;
+
+// Returns the values that set() wrote. Gives up after so many leaves, because erased elements can leave
+// values until they are collected.
+template <LeafReader R>
+std::optional<SetValues> scan_set_values(R& reader, Place list, std::size_t leaves_max) {
+  const std::string prefix = leaves_of(leaf_prefix(list, Type::list), LeafKind::value);
+  std::string buffer;
+  SetValues values;
+  std::size_t leaves = 0;
+  reader.scan(
+      std::string_view(prefix), [&](std::string_view leaf, std::span<const LiveDotView> live) -> bool {
+        std::string_view name;
+        const auto id = flat_element(leaf, prefix.size(), buffer, name) ? element_named(name) : std::nullopt;
+        if (auto value = id ? lww_value(live) : std::nullopt)
+          values.emplace_hint(values.end(), *id, std::move(*value));
+        return ++leaves < leaves_max;
+      });
+  return leaves < leaves_max ? std::optional(std::move(values)) : std::nullopt;
+}
+
+// Calls take(const ElementDot&, Value&&) for at most `count` elements from position `at` on. If they are at
+// least half of the list, one scan replaces the lookups of their values.
+template <LeafReader R, class Take>
+void read_range(R& reader, Place list, const Index& index, std::size_t at, std::size_t count,
+                const Take& take) {
+  const std::vector<const ElementDot*> positions = index.elements_at(at, count);
+  std::optional<SetValues> scanned;
+  if (positions.size() >= std::max(long_range_min, index.size() / 2))
+    scanned = scan_set_values(reader, list, 2 * positions.size());
+  const auto value_of = [&](const ElementDot& position) -> Value {
+    if (position.kind != ElementDot::Kind::value) return {};
+    if (!scanned) return with_set_value(reader, list, position.to_item()).value;
+    const auto set = scanned->find(position.id);
+    return set != scanned->end() ? std::move(set->second) : *Value::from_bytes(position.content);
+  };
+  for (const ElementDot* const position : positions) take(*position, value_of(*position));
+}
+
 template <LeafReader R>
 std::vector<ListItem> list_items(R& reader, Place place, std::size_t at = 0,
                                  std::size_t count = std::string::npos) {
   return with_index(reader, place, Type::list, [&](const Index& index) {
     std::vector<ListItem> items;
+    if (reads_long_ranges && std::min(count, index.size()) >= long_range_min) {
+      items.reserve(std::min(count, index.size() - std::min(at, index.size())));
+      read_range(reader, place, index, at, count, [&items](const ElementDot& position, Value&& value) {
+        items.push_back({element_name(position.id), std::move(value), position.object_type()});
+      });
+      return items;
+    }
     for (; at < index.size() && items.size() < count; ++at)
       items.push_back(with_set_value(reader, place, index.element_at(at).to_item()));
     return items;
+  });
+}
+
+// Returns the values of all elements. An object has a null value.
+template <LeafReader R>
+std::vector<Value> list_values(R& reader, Place place) {
+  return with_index(reader, place, Type::list, [&](const Index& index) {
+    std::vector<Value> values;
+    values.reserve(index.size());
+    read_range(reader, place, index, 0, index.size(),
+               [&values](const ElementDot&, Value&& value) { values.push_back(std::move(value)); });
+    return values;
   });
 }
 

@@ -32,6 +32,8 @@ class SYNCLINE_EXPORT Order {
   std::size_t size() const { return tree_.length().characters; }
   // Returns the dot of the character at this position, which must exist.
   Dot dot_at(std::size_t position) const { return bunches_.dot_of(tree_.seek(position + 1).id); }
+  // Returns the dot of an id in tree().
+  Dot dot_of(Id id) const { return bunches_.dot_of(id); }
   // Returns the anchor for a position from 0 to size().
   Anchor anchor(std::size_t position, Side side) const;
   // Returns the anchor's position, or nothing if its character and its header are both missing.

@@ -1,9 +1,8 @@
 #include <algorithm>
-#include <array>
-#include <numeric>
 
 #include "crdt/bytes.h"
 #include "crdt/sequence/order.h"
+#include "crdt/sequence/radix_sort.h"
 
 namespace syncline::sequence {
 namespace {
@@ -13,24 +12,6 @@ struct Hanging {
   Slot slot;
   std::size_t bunch;  // Its place among all bunches.
 };
-
-// Sorts by one byte after the other, and skips the bytes in which all slots are equal. Slots come in no
-// order, so comparing them would take several times as long.
-void sort_by_slot(std::vector<Hanging>& children) {
-  Slot differing = 0;
-  for (const Hanging& child : children) differing |= child.slot ^ children.front().slot;
-  std::vector<Hanging> sorted;
-  sorted.reserve(children.capacity());
-  sorted.resize(children.size());
-  for (unsigned shift = 0; shift < 64; shift += 8) {
-    if ((differing >> shift & 0xff) == 0) continue;
-    std::array<std::size_t, 256> places{};
-    for (const Hanging& child : children) ++places[child.slot >> shift & 0xff];
-    std::exclusive_scan(places.begin(), places.end(), places.begin(), std::size_t{0});
-    for (const Hanging& child : children) sorted[places[child.slot >> shift & 0xff]++] = child;
-    children.swap(sorted);
-  }
-}
 
 // Sorts children with equal slots by their dots. header_of(child) returns the dot of a child's header.
 template <class HeaderOf>
@@ -58,7 +39,7 @@ class Order::Builder::Walk {
       children_.push_back({bunch.parent, rests_.size()});
       rests_.push_back({bunch.header, bunch.end});
     });
-    sort_by_slot(children_);
+    radix_sort(children_, &Hanging::slot);
     sort_siblings(children_,
                   [&](const Hanging& child) { return bunches.dot_of(rests_[child.bunch].header); });
     children_.push_back({~Slot{0}, 0});  // No bunch has this child, so no loop has to look for the end.

@@ -1,6 +1,9 @@
 // Text and List, used alone.
 #include <gtest/gtest.h>
 
+#include <algorithm>
+#include <span>
+
 #include "crdt/crdt.h"
 #include "tests/support/actor.h"
 #include "tests/support/random.h"
@@ -199,6 +202,80 @@ TEST_F(ListAlone, AnObjectKeepsConcurrentEditsWhenItMovesButNotWhenItIsErased) {
             "wrong_type: edit list: element 0 is of type or_map, not value");
   at_once([](Writer& list) { list.erase(0); }, [](Writer& list) { list.move(0, 1); });
   EXPECT_EQ(bob.values(), Listed{1});
+}
+
+TEST_F(ListAlone, EachRangeHasTheItemsOfSingleReads) {
+  Random random(1);
+  const auto edit = [&random](List::Writer<LeafEdit>& list) {
+    for (int step = 0; step < 40; ++step) {
+      list.insert(random.below(list.size() + 1), step);
+      const std::size_t at = random.below(list.size());
+      if (step % 3 == 0 && !list.items(at, 1).front().type) list.set(at, -step);
+      if (step % 5 == 0) list.move(at, random.below(list.size()));
+      if (step % 7 == 0) list.erase(at);
+      if (step % 11 == 0) list.insert<EwFlag>(at).enable();
+    }
+  };
+  for (int round = 0; round < 3; ++round) at_once(edit, edit);
+  std::vector<ListItem> expected;
+  const sequence::Index& index = ada.state().index(leaf_prefix({}, Type::list));
+  for (std::size_t at = 0; at < index.size(); ++at)
+    expected.push_back(sequence::with_set_value(ada.state(), {}, index.element_at(at).to_item()));
+  ASSERT_GT(expected.size(), 200U);
+  const List fresh = bob;  // Builds its index at once.
+  EXPECT_EQ(fresh.view().items(), expected);
+  EXPECT_TRUE(std::ranges::equal(ada.values(), expected, {}, {}, &ListItem::value));
+  for (const std::size_t first : {0U, 1U, 90U, 200U, 1'000U}) {
+    for (const std::size_t count : {0U, 1U, 40U, 150U, 1'000U}) {
+      const auto rest = std::span(expected).subspan(std::min(first, expected.size()));
+      EXPECT_TRUE(
+          std::ranges::equal(ada.view().items(first, count), rest.first(std::min(count, rest.size()))))
+          << count << " from " << first;
+    }
+  }
+}
+
+// Counts the leaves that a read looks up or scans, without those for the index.
+struct LeafCountingReader {
+  template <class See>
+  void for_each_live(std::string_view leaf, const See& see) {
+    ++leaves;
+    state.for_each_live(leaf, see);
+  }
+  template <class Visit>
+  void scan_from(std::string_view prefix, std::string_view from, const Visit& visit) {
+    state.scan_from(prefix, from,
+                    [&](std::string_view leaf, auto live) { return ++leaves, visit(leaf, live); });
+  }
+  template <class Visit>
+  void scan(std::string_view prefix, const Visit& visit) {
+    scan_from(prefix, prefix, visit);
+  }
+  const sequence::Index& index(std::string_view object) const { return state.index(object); }
+
+  const LeafMap& state;
+  std::size_t leaves = 0;
+};
+
+TEST_F(ListAlone, AReadLooksAtFewLeaves) {
+  const auto leaves_for = [this](std::size_t count) {
+    LeafCountingReader reader{ada.state()};
+    EXPECT_EQ(sequence::list_items(reader, {}, 0, count).size(), count);
+    return reader.leaves;
+  };
+  at_once([](auto& list) {
+    for (int at = 0; at < 200; ++at) list.push_back(at);
+  });
+  EXPECT_EQ(leaves_for(200), 0U);
+  // Bob's values outlive the elements that Ada erases.
+  const auto set_all = [](auto& list) {
+    for (std::size_t at = 0; at < 200; ++at) list.set(at, "new");
+  };
+  at_once(set_all);
+  EXPECT_EQ(leaves_for(20), 20U);
+  at_once([](auto& list) { list.erase(20, 180); }, set_all);
+  EXPECT_EQ(leaves_for(20), 2 * 20U + 20U);
+  EXPECT_EQ(ada.values(), std::vector<Value>(20, "new"));
 }
 
 }  // namespace
