@@ -178,7 +178,7 @@ void measure_embedding() {
   require(alone.update({}, 1, [&json](auto& writer) { writer.put(json); }).has_value(),
           "numbers are written");
   Record("syncline", "document", "embedding", 1, "leaves")
-      .number("count", static_cast<double>(alone.state().leaves().size()))
+      .number("count", static_cast<double>(alone.state().leaf_count()))
       .print();
 }
 

@@ -134,8 +134,12 @@ syncline_library(crdt UMBRELLA
     document/updating.cc
     document/updating.h
     dot.cc
+    dot_places.h
     error.cc
     hidden_leaves.cc
+    leaf_chain.cc
+    leaf_directory.cc
+    leaf_directory.h
     leaf_key.cc
     leaf_map.cc
     moved_totals.cc

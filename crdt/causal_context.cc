@@ -126,8 +126,17 @@ bool CausalContext::contains(const Dot& dot) const {
 
 void CausalContext::insert(const Dot& dot) { actors_[dot.actor].insert(dot.counter, dot.counter); }
 
-void CausalContext::insert(const Dot& first, std::uint64_t last) {
+[[gnu::flatten]] void CausalContext::insert(const Dot& first, std::uint64_t last) {
   if (first.counter <= last) actors_[first.actor].insert(first.counter, last);
+}
+
+std::uint64_t CausalContext::insert_next(const ActorId& actor) {
+  const bool is_first =
+      !actors_.empty() && actors_.begin()->first == actor;  // Saves a lone writer the search.
+  IntervalSet& counters = is_first ? actors_.begin()->second : actors_[actor];
+  const std::uint64_t next = counters.last() + 1;
+  counters.append(next, next);
+  return next;
 }
 
 void CausalContext::erase(const Dot& dot) {

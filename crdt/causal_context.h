@@ -58,6 +58,8 @@ class SYNCLINE_EXPORT CausalContext {
   void insert(const Dot& dot);
   // Inserts the dots of one actor, from `first` up to the counter `last`.
   void insert(const Dot& first, std::uint64_t last);
+  // Inserts the actor's next dot, and returns its counter.
+  std::uint64_t insert_next(const ActorId& actor);
   void erase(const Dot& dot);
   void merge(const CausalContext& other);
   // Returns the counter of the actor's next dot: one more than the greatest seen.

@@ -2,6 +2,9 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
 
 #include "counter_logic.h"
 #include "home.h"
@@ -77,8 +80,9 @@ requires(counter_type == Type::g_counter || counter_type == Type::pn_counter) cl
   // count down. Fails with `overflow` if this actor's additions or subtractions since its last reset would
   // exceed 64 bits. On error nothing changed.
   [[nodiscard]] Result<Counter> add(const ActorId& actor, std::int64_t by) {
-    Result<Counter> delta =
-        this->try_mutate(actor, 0, [&](LeafEdit& edit) { counter_add(edit, type, {}, by); });
+    Result<Counter> delta;
+    if (add_to_lone_share(*delta, actor, by)) return delta;
+    delta = this->try_mutate(actor, 0, [&](LeafEdit& edit) { counter_add(edit, type, {}, by); });
     if (delta && by != 0) {  // Since the base of its share, the actor has written nothing else.
       const std::uint64_t base = counter::scan_parts(delta->state(), type, {}).front().share.totals.at;
       this->repeat_writes(*delta, actor, base);
@@ -99,6 +103,34 @@ requires(counter_type == Type::g_counter || counter_type == Type::pn_counter) cl
 
   static bool dot_is_valid(std::string_view element, const LiveDot& live) {
     return counter_dot_is_valid(type, element, live);
+  }
+
+ private:
+  static constexpr std::size_t mark_at = 3;  // In a leaf key, the mark follows the empty key and the type.
+
+  // Like add(), but faster, and only for the usual case: the actor's share names its base, the actor has no
+  // floors, and nothing fails. Otherwise it changes nothing and returns false.
+  [[gnu::flatten]] bool add_to_lone_share(Counter& delta, const ActorId& actor, std::int64_t by) {
+    if (by == 0 || (by < 0 && type == Type::g_counter)) return false;
+    const detail::ChainedLeaf* const leaf = this->state().lone_leaf(actor);
+    if (leaf == nullptr || leaf->key()[mark_at] != counter::share_mark || has_floor(leaf->key()))
+      return false;
+    std::optional<counter::Totals> totals = counter::from_bytes(leaf->dots().front().payload.bytes);
+    if (!totals || totals->at == 0 || !totals->add(by)) return false;
+    char buffer[counter::payload_bytes_max];
+    this->renew_leaf(delta, *leaf, counter::write_payload(ByteWriter(buffer), *totals), totals->at);
+    return true;
+  }
+
+  // Returns whether the share with this leaf key has a floor.
+  bool has_floor(std::string_view share) const {
+    // Floors come before shares, so the first leaf tells whether there are any.
+    if (this->state().first_leaf()->key()[mark_at] != counter::floor_mark) return false;
+    std::string floor(share);
+    floor[mark_at] = counter::floor_mark;
+    bool found = false;
+    this->state().for_each_live(floor, [&found](const LiveDotView&) { found = true; });
+    return found;
   }
 };
 

@@ -50,16 +50,31 @@ struct Totals {
   std::uint64_t plus = 0;
   std::uint64_t minus = 0;
 
+  // Counts `by`. Returns false, and changes nothing, if a total would exceed 64 bits.
+  bool add(std::int64_t by) {
+    std::uint64_t& total = by < 0 ? minus : plus;
+    const auto bits = static_cast<std::uint64_t>(by);
+    const std::uint64_t amount = by < 0 ? 0 - bits : bits;
+    if (total > ~std::uint64_t{0} - amount) return false;
+    total += amount;
+    return true;
+  }
+
   friend bool operator==(const Totals&, const Totals&) = default;
 };
 
-// Returns the payload for `totals`, built in `buffer` to reuse its memory.
-inline std::string_view build_payload(std::string& buffer, const Totals& totals) {
-  ByteWriter out(buffer, 3 * varint_bytes_max);
+inline constexpr std::size_t payload_bytes_max = 3 * varint_bytes_max;
+
+inline std::string_view write_payload(ByteWriter out, const Totals& totals) {
   out.varint(totals.at);
   out.varint(totals.plus);
   out.varint(totals.minus);
   return out.view();
+}
+
+// Returns the payload for `totals`, built in `buffer` to reuse its memory.
+inline std::string_view build_payload(std::string& buffer, const Totals& totals) {
+  return write_payload(ByteWriter(buffer, payload_bytes_max), totals);
 }
 
 inline std::optional<Totals> from_bytes(std::string_view bytes) {
@@ -285,14 +300,10 @@ bool counter_add(A& access, Type type, Place place, std::int64_t by, bool create
   }
   Totals totals = share.totals;
   if (share.live == 0 || (share.fresh_base && share.live == pending_counter)) totals.at = 0;
-  std::uint64_t& total = by < 0 ? totals.minus : totals.plus;
-  const auto bits = static_cast<std::uint64_t>(by);
-  const std::uint64_t amount = by < 0 ? 0 - bits : bits;
-  if (total > ~std::uint64_t{0} - amount) {
+  if (!totals.add(by)) {
     access.fail(refused(Errc::overflow, "add to", type, place, "a counter's total would pass 64 bits"));
     return false;
   }
-  total += amount;
   access.put(slot, 0, build_payload(access.key_buffer(), totals));
   return true;
 }

@@ -33,7 +33,7 @@ class GSet : public Standalone<GSet<T>> {
   bool contains(const T& element) const {
     return set_contains(this->state(), type, {}, to_value_bytes(element));
   }
-  std::size_t size() const { return this->state().leaves().size(); }
+  std::size_t size() const { return this->state().leaf_count(); }
   bool empty() const { return size() == 0; }
   // Returns the elements in the order of their canonical bytes.
   std::vector<T> elements() const { return View<AloneHome>(this->home()).elements(); }

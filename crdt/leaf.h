@@ -44,9 +44,9 @@ using Leaf [[deprecated("use LiveDots")]] = LiveDots;
 //
 // `Live` has an ordered `dot` and an ordered `payload`, such as LiveDot or the engine's view of one. Both
 // sides are sorted by dot.
-template <class Live, class MineCovers, class TheirsCovers>
-void merge_into(std::vector<Live>& merged, const std::vector<Live>& mine, const MineCovers& mine_covers,
-                const std::vector<Live>& theirs, const TheirsCovers& theirs_covers) {
+template <class Live, class MineCovers, class TheirsCovers, class Dots = std::vector<Live>>
+void merge_into(std::vector<Live>& merged, const Dots& mine, const MineCovers& mine_covers,
+                const Dots& theirs, const TheirsCovers& theirs_covers) {
   auto a = mine.begin();
   auto b = theirs.begin();
   while (a != mine.end() || b != theirs.end()) {

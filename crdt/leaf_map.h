@@ -17,6 +17,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "causal_context.h"
@@ -26,15 +27,114 @@
 
 namespace syncline {
 
+namespace detail {
+
+class DotPlaces;
+class LeafDirectory;
+
+// One leaf of a LeafMap. Its key follows the object in memory, so a leaf with one dot needs one allocation.
+class SYNCLINE_EXPORT ChainedLeaf {
+ public:
+  ChainedLeaf(const ChainedLeaf&) = delete;
+  ChainedLeaf& operator=(const ChainedLeaf&) = delete;
+
+  std::string_view key() const { return {reinterpret_cast<const char*>(this + 1), key_bytes_}; }
+  // Returns the leaf with the next key, or null.
+  ChainedLeaf* next() const { return next_; }
+  // Returns the live dots, sorted.
+  std::span<const LiveDot> dots() const {
+    if (const LiveDots* const all = std::get_if<LiveDots>(&dots_)) return *all;
+    return {std::get_if<LiveDot>(&dots_), 1};
+  }
+  // Returns the live dots that aren't below `dot`.
+  std::span<const LiveDot> dots_from(const Dot& dot) const;
+
+  // Returns the first live dot, which must exist. A change of it must keep the dots sorted.
+  LiveDot& first_dot() { return const_cast<LiveDot&>(dots().front()); }
+  void insert(const Dot& dot, Payload&& payload);
+  // Returns whether the dot was live here.
+  bool erase(const Dot& dot);
+  void assign(LiveDots&& dots);
+  void assign(LiveDot&& only) { dots_.emplace<LiveDot>(std::move(only)); }
+
+ private:
+  friend class LeafChain;
+
+  ChainedLeaf(ChainedLeaf* next, std::size_t key_bytes) : next_(next), key_bytes_(key_bytes) {}
+  ~ChainedLeaf() = default;
+  static ChainedLeaf* make(std::string_view key, ChainedLeaf* next);
+  // Returns the next leaf.
+  static ChainedLeaf* destroy(ChainedLeaf* leaf);
+
+  std::variant<LiveDots, LiveDot> dots_;
+  ChainedLeaf* next_;
+  std::size_t key_bytes_;
+};
+
+// Owns leaves, and links them in the order of their keys. They never move. Searches take O(log leaves), and
+// return null if there is no such leaf.
+class SYNCLINE_EXPORT LeafChain {
+ public:
+  // Up to so many leaves, as in most deltas, looking at each is cheaper than keeping an index.
+  static constexpr std::size_t few = 8;
+
+  LeafChain() = default;
+  LeafChain(LeafChain&& other) noexcept { swap(other); }
+  LeafChain& operator=(LeafChain&& other) noexcept {
+    LeafChain(std::move(other)).swap(*this);
+    return *this;
+  }
+  ~LeafChain() {
+    if (first_ != nullptr || directory_ != nullptr) clear();
+  }
+
+  std::size_t size() const { return size_; }
+  ChainedLeaf* first() const { return first_; }
+  ChainedLeaf* lower_bound(std::string_view key) const;
+  ChainedLeaf* find(std::string_view key) const;
+  // Like find(), but the next open() of this leaf needs no search.
+  ChainedLeaf* find_to_open(std::string_view key) { return recent_ = find(key); }
+  // Returns the leaf with this key. If there is none, adds an empty one.
+  ChainedLeaf& open(std::string_view key);
+  void erase(ChainedLeaf& leaf);
+  void clear();
+
+ private:
+  void swap(LeafChain& other) noexcept {
+    std::swap(first_, other.first_);
+    std::swap(size_, other.size_);
+    std::swap(recent_, other.recent_);
+    std::swap(directory_, other.directory_);
+  }
+  // Returns the last leaf below the key. In the functions that take this leaf, null stands for the start.
+  ChainedLeaf* before(std::string_view key) const;
+  ChainedLeaf*& link_behind(ChainedLeaf* last) { return last != nullptr ? last->next_ : first_; }
+  ChainedLeaf& insert_behind(ChainedLeaf* last, std::string_view key);
+  void build_directory();
+
+  ChainedLeaf* first_ = nullptr;
+  std::size_t size_ = 0;
+  ChainedLeaf* recent_ = nullptr;
+  LeafDirectory* directory_ = nullptr;  // Owned. Null until there are more than a few leaves.
+};
+
+}  // namespace detail
+
 class SYNCLINE_EXPORT LeafMap {
  public:
   using Leaves = std::map<std::string, LiveDots, std::less<>>;
 
   LeafMap() = default;
   LeafMap(const LeafMap& other);
-  LeafMap(LeafMap&&) = default;
+  LeafMap(LeafMap&& other) noexcept
+      : leaves_(std::move(other.leaves_)),
+        context_(std::move(other.context_)),
+        places_(std::move(other.places_)),
+        indexes_(std::move(other.indexes_)) {
+    if (other.copies_) take_copies(other);
+  }
   LeafMap& operator=(const LeafMap& other);
-  LeafMap& operator=(LeafMap&&) = default;
+  LeafMap& operator=(LeafMap&& other) noexcept;
   ~LeafMap() = default;
 
   // Merges a state or a delta. O((live dots here that `other` covers + leaves of `other`) * log leaves), so a
@@ -47,6 +147,15 @@ class SYNCLINE_EXPORT LeafMap {
   void apply(std::string_view leaf, const Dot& dot, std::span<const Dot> removed,
              std::optional<Payload> payload);
 
+  // Replaces all live dots of the leaf by the actor's next dot, and applies this row to `delta`, too.
+  void put(LeafMap& delta, const ActorId& actor, std::string_view leaf, Payload&& payload);
+
+  // Returns the leaf whose only dot is the actor's only live dot, or null.
+  const detail::ChainedLeaf* lone_leaf(const ActorId& actor) const;
+  // Like put() and then repeat_writes(), but faster. Takes a lone_leaf() that is no page, an empty delta, and
+  // a counter `first` that isn't above that of the leaf's dot.
+  void renew(LeafMap& delta, const detail::ChainedLeaf& lone, std::string_view bytes, std::uint64_t first);
+
   // Adds the actor's live dots to `delta`, and makes it cover the actor's counters from `first` on. So it
   // replaces earlier deltas that were lost. O(live dots of the actor * log leaves).
   void repeat_writes(LeafMap& delta, const ActorId& actor, std::uint64_t first) const;
@@ -54,18 +163,20 @@ class SYNCLINE_EXPORT LeafMap {
   // Undoes the rows of `count` dots from `first` on: restores the leaf, and removes them from the context.
   void revert(std::string_view leaf, LiveDots before, const Dot& first, std::uint64_t count = 1);
 
-  // Sorted by key. No leaf is empty.
-  const Leaves& leaves() const& { return leaves_; }
-  Leaves leaves() && { return std::move(leaves_); }
+  std::size_t leaf_count() const { return leaves_.size(); }
+  // Returns the leaf with the least key, or null. No leaf is empty.
+  const detail::ChainedLeaf* first_leaf() const { return leaves_.first(); }
+  // Returns all leaves, sorted by key. The first call copies them, and each later change updates that copy.
+  // So prefer leaf_count() and scan() for a large state.
+  const Leaves& leaves() const&;
+  Leaves leaves() &&;
   const CausalContext& context() const& { return context_; }
   CausalContext context() && { return std::move(context_); }
 
   // These functions work as LeafReader requires.
   template <class See>
   void for_each_live(std::string_view leaf, See&& see) const {
-    const auto it = leaves_.find(leaf);
-    if (it == leaves_.end()) return;
-    for (const LiveDot& live : it->second) see(view(live));
+    for (const LiveDot& live : dots_of(leaves_.find(leaf))) see(view(live));
   }
   template <class Visit>
   void scan(std::string_view prefix, Visit&& visit) const {
@@ -74,10 +185,11 @@ class SYNCLINE_EXPORT LeafMap {
   template <class Visit>
   void scan_from(std::string_view prefix, std::string_view from, Visit&& visit) const {
     std::vector<LiveDotView> live;
-    for (auto it = leaves_.lower_bound(from); it != leaves_.end() && it->first.starts_with(prefix); ++it) {
+    for (const Chained* leaf = leaves_.lower_bound(from); leaf != nullptr && leaf->key().starts_with(prefix);
+         leaf = leaf->next()) {
       live.clear();
-      for (const LiveDot& dot : it->second) live.push_back(view(dot));
-      if (!visit(std::string_view(it->first), std::span<const LiveDotView>(live))) return;
+      for (const LiveDot& dot : leaf->dots()) live.push_back(view(dot));
+      if (!visit(leaf->key(), std::span<const LiveDotView>(live))) return;
     }
   }
 
@@ -91,33 +203,62 @@ class SYNCLINE_EXPORT LeafMap {
   [[nodiscard]] static Result<LeafMap> from_bytes(std::string_view bytes);
 
   friend bool operator==(const LeafMap& a, const LeafMap& b) {
-    return a.context_ == b.context_ && a.leaves_ == b.leaves_;
+    return a.context_ == b.context_ && a.has_leaves_of(b);
   }
 
  private:
   friend class LeafEdit;
+  using Chained = detail::ChainedLeaf;
+  using Indexes = std::map<std::string, std::shared_ptr<sequence::Index>, std::less<>>;
+  // What leaves() returns.
+  struct Copies {
+    Leaves leaves;
+    // Copies one leaf again. It is a pointer, so that programs that never call leaves() save its code.
+    void (*update)(Leaves& leaves, const Chained& leaf);
+  };
+
   static LiveDotView view(const LiveDot& live) { return {live.dot, live.payload.stamp, live.payload.bytes}; }
+
+  static std::span<const LiveDot> dots_of(const Chained* leaf) {
+    return leaf != nullptr ? leaf->dots() : std::span<const LiveDot>();
+  }
+  std::span<const LiveDot> dots_to_change(std::string_view key) { return dots_of(leaves_.find_to_open(key)); }
+  bool has_leaves_of(const LeafMap& other) const;
+  void take_copies(LeafMap& other);
+
+  // Each change of a leaf begins with open() and ends with close(), which erases the leaf if it is empty.
+  Chained& open(std::string_view key);
+  void close(Chained& leaf);
+  // Calls visit(dot, leaf) for the live dots of one actor, from `first` up to the counter `last`.
+  template <class Visit>
+  void for_each_place(const Dot& first, std::uint64_t last, const Visit& visit) const;
 
   // Returns whether the dot was removed here. Only call it for a dot that isn't live at the leaf in question.
   // False if the dot was reused and is live at another leaf, because that says nothing about this one.
-  bool covers(const Dot& dot) const { return context_.contains(dot) && !places_.contains(dot); }
+  bool covers(const Dot& dot) const;
   std::set<std::string_view> removed_in(const LeafMap& other) const;
-  void replace(std::string_view key, LiveDots merged);
-  void note_places(Leaves::iterator place);
+  void replace(std::string_view key, LiveDots dots);
+  // Adds a dot, and closes the leaf.
+  void add(Chained& leaf, const Dot& dot, Payload&& payload);
+  // Removes the dot wherever it is live. The leaf `kept`, if any, stays open.
+  void drop(const Dot& dot, const Chained* kept = nullptr);
   // Like apply(), but leaves indexes as they are.
-  void apply_row(std::string_view leaf, const Dot& dot, std::span<const Dot> removed,
+  void apply_row(std::string_view key, const Dot& dot, std::span<const Dot> removed,
                  std::optional<Payload> payload);
+  // Removes all live dots of the leaf, here and in `delta`, and returns the actor's next dot. The leaf stays
+  // open.
+  Dot clear_for_row(Chained& leaf, const ActorId& actor, LeafMap& delta);
   sequence::Index& open_index(std::string_view object) const;
   void forget_index(std::string_view leaf);
   // Brings indexes up to date. `before` has the old dots of their pages that changed.
   void follow(const Leaves& before);
-  void drop(const Dot& dot);
 
-  Leaves leaves_;
-  CausalContext context_;                        // Includes every live dot.
-  std::multimap<Dot, Leaves::iterator> places_;  // Where each live dot is.
-  // Indexes of the texts and lists that were used, by their leaf_prefix(). A copy builds its own.
-  mutable std::map<std::string, std::shared_ptr<sequence::Index>, std::less<>> indexes_;
+  detail::LeafChain leaves_;
+  CausalContext context_;                      // Includes every live dot.
+  std::shared_ptr<detail::DotPlaces> places_;  // Null until there are more than a few leaves. Never shared.
+  // Indexes of the texts and lists that were used, by their leaf_prefix(), or null. A copy builds its own.
+  mutable std::unique_ptr<Indexes> indexes_;
+  mutable std::unique_ptr<Copies> copies_;  // Null until leaves() is called. It never passes to another map.
 };
 
 // Makes one mutation of a LeafMap. Writes directly to `state`, which must outlive it, and collects the delta.
@@ -127,9 +268,12 @@ class SYNCLINE_EXPORT LeafEdit {
     std::string leaf;
   };
 
+  // Says whether undo() must work. That costs a copy of each leaf that is written.
+  enum class Undo : std::uint8_t { needed, needless };
+
   // Writes under the actor `self`. No other copy of the state may use this actor.
-  LeafEdit(LeafMap& state, const ActorId& self, std::uint64_t hlc = 0)
-      : state_(state), self_(self), hlc_(hlc) {}
+  LeafEdit(LeafMap& state, const ActorId& self, std::uint64_t hlc = 0, Undo undo = Undo::needed)
+      : state_(state), self_(self), hlc_(hlc), undo_(undo) {}
 
   const ActorId& self() const { return self_; }
   std::uint64_t hlc() const { return hlc_; }
@@ -146,7 +290,7 @@ class SYNCLINE_EXPORT LeafEdit {
   }
   template <class See>
   void for_each_live(const Slot& slot, See&& see) const {
-    state_.for_each_live(slot.leaf, see);
+    for (const LiveDot& live : state_.dots_to_change(slot.leaf)) see(LeafMap::view(live));
   }
   template <class Visit>
   void scan(std::string_view prefix, Visit&& visit) const {
@@ -156,9 +300,7 @@ class SYNCLINE_EXPORT LeafEdit {
   void scan_from(std::string_view prefix, std::string_view from, Visit&& visit) const {
     state_.scan_from(prefix, from, visit);
   }
-  void put(const Slot& slot, std::uint64_t stamp, std::string_view bytes) {
-    write(slot.leaf, Payload{stamp, std::string(bytes)});
-  }
+  void put(const Slot& slot, std::uint64_t stamp, std::string_view bytes);
   bool remove(const Slot& slot);
   std::uint64_t next_counter() const { return state_.context().next_counter(self_); }
   void append(const Slot& slot, PayloadView payloads, std::uint64_t count);
@@ -171,10 +313,10 @@ class SYNCLINE_EXPORT LeafEdit {
   bool failed() const { return error_.has_value(); }
   const std::optional<Error>& error() const { return error_; }
   bool has_written(const Dot& dot) const {
-    return dot.actor == self_ && !written_.empty() && dot.counter >= written_.front().dot.counter;
+    return dot.actor == self_ && first_counter_ != 0 && dot.counter >= first_counter_;
   }
   LeafMap take_delta() { return std::move(delta_); }
-  // Undoes everything that was written.
+  // Undoes everything that was written, unless the edit was made with Undo::needless.
   void undo();
 
  private:
@@ -185,16 +327,16 @@ class SYNCLINE_EXPORT LeafEdit {
     std::uint64_t count;
   };
 
-  // Remembers how to undo the next `count` rows, which are for this leaf.
-  const Written& begin_rows(const std::string& leaf, std::uint64_t count);
+  // Remembers how to undo the next `count` rows, which are for this leaf. Returns the first one's dot.
+  Dot begin_rows(const std::string& leaf, std::uint64_t count);
   void add_row(const std::string& leaf, std::span<const Dot> removed, std::optional<Payload> payload);
-
-  void write(const std::string& leaf, std::optional<Payload> payload);
 
   LeafMap& state_;
   LeafMap delta_;
   ActorId self_;
   std::uint64_t hlc_;
+  Undo undo_;
+  std::uint64_t first_counter_ = 0;  // 0 until a row is written.
   std::string key_buffer_;
   std::forward_list<std::string> kept_;
   std::vector<Written> written_;

@@ -250,7 +250,7 @@ class LwwMap : public Standalone<LwwMap<T>> {
   std::optional<T> find(std::string_view field) const {
     return detail::object_of<T>(map_get(this->state(), {}, field));
   }
-  std::size_t size() const { return this->state().leaves().size(); }
+  std::size_t size() const { return this->state().leaf_count(); }
   bool empty() const { return size() == 0; }
 
   // Calls visit(std::string_view field, const T& value) for each field, in byte order, until it returns

@@ -34,8 +34,10 @@ class OrSet : public Standalone<OrSet<T>> {
 
   // Adds an element. Send the delta even if the element was there, so that it survives a concurrent erase().
   OrSet insert(const ActorId& actor, const T& element) {
-    return this->mutate(actor, 0,
-                        [&](LeafEdit& edit) { set_insert(edit, type, {}, to_value_bytes(element)); });
+    const std::string bytes = to_value_bytes(element);
+    if (Value::is_out_of_range(bytes))  // set_insert() says why it refuses this.
+      return this->mutate(actor, 0, [&](LeafEdit& edit) { set_insert(edit, type, {}, bytes); });
+    return this->put_leaf(actor, leaf_key({}, type, bytes), {});
   }
 
   // Removes an element. A concurrent insert() survives. The delta is empty if the element wasn't there.
@@ -52,7 +54,7 @@ class OrSet : public Standalone<OrSet<T>> {
   bool contains(const T& element) const {
     return set_contains(this->state(), type, {}, to_value_bytes(element));
   }
-  std::size_t size() const { return this->state().leaves().size(); }
+  std::size_t size() const { return this->state().leaf_count(); }
   bool empty() const { return size() == 0; }
 
   // Returns the elements in the order of their canonical bytes.

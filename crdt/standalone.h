@@ -1,6 +1,7 @@
 // The base of all types that are used alone.
 #pragma once
 
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -44,8 +45,9 @@ class Standalone {
       return failure(Errc::malformed, "state: of another format or type");
     auto state = LeafMap::from_bytes(bytes.substr(2));
     if (!state) return tl::unexpected<Error>(state.error());
-    for (const auto& [key, leaf] : state->leaves()) {
-      if (auto checked = check_leaf(key, leaf); !checked) return tl::unexpected<Error>(checked.error());
+    for (const auto* leaf = state->first_leaf(); leaf != nullptr; leaf = leaf->next()) {
+      if (auto checked = check_leaf(leaf->key(), leaf->dots()); !checked)
+        return tl::unexpected<Error>(checked.error());
     }
     Derived made;
     made.state_ = std::move(*state);
@@ -85,7 +87,25 @@ class Standalone {
   // Like try_mutate(), for mutations that can't fail.
   template <class Fn>
   Derived mutate(const ActorId& actor, std::uint64_t hlc, Fn&& fn) {
-    return *try_mutate(actor, hlc, fn);
+    LeafEdit edit(state_, actor, hlc, LeafEdit::Undo::needless);
+    fn(edit);
+    if (edit.error()) detail::unchecked_result(*edit.error());
+    Derived delta;
+    delta.state_ = edit.take_delta();
+    return delta;
+  }
+
+  // Like LeafMap::put(), but returns the delta. It is faster than mutate().
+  Derived put_leaf(const ActorId& actor, std::string_view leaf, Payload&& payload) {
+    Derived delta;
+    state_.put(delta.state_, actor, leaf, std::move(payload));
+    return delta;
+  }
+
+  // Works like LeafMap::renew().
+  void renew_leaf(Derived& delta, const detail::ChainedLeaf& lone, std::string_view bytes,
+                  std::uint64_t first) {
+    state_.renew(delta.state_, lone, bytes, first);
   }
 
   // Adds the actor's live dots to a delta, and makes it cover the actor's counters from `first` on.
@@ -99,7 +119,7 @@ class Standalone {
  private:
   static constexpr char format = 1;
 
-  static Result<void> check_leaf(std::string_view key, const LiveDots& leaf) {
+  static Result<void> check_leaf(std::string_view key, std::span<const LiveDot> leaf) {
     const std::string prefix = leaf_prefix({}, Derived::type);
     if (!key.starts_with(prefix)) return failure(Errc::malformed, "state: a leaf of another type");
     if constexpr (is_map(Derived::type) || is_sequence(Derived::type) || Derived::type == Type::document) {

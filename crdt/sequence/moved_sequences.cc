@@ -96,8 +96,9 @@ std::vector<MovedSequences::Write> MovedSequences::writes(const ActorId& fresh) 
     type_of(object) == Type::text ? move_text(edit, now_.index(object)) : move_list(edit, now_.index(object));
   const LeafMap delta = edit.take_delta();
   std::map<std::uint64_t, std::pair<std::string_view, const Payload*>> by_counter;
-  for (const auto& [leaf, dots] : delta.leaves())
-    for (const LiveDot& live : dots) by_counter.try_emplace(live.dot.counter, leaf, &live.payload);
+  for (const auto* leaf = delta.first_leaf(); leaf != nullptr; leaf = leaf->next())
+    for (const LiveDot& live : leaf->dots())
+      by_counter.try_emplace(live.dot.counter, leaf->key(), &live.payload);
   std::vector<Write> all;
   std::uint64_t next = 1;
   for (const auto& [counter, written] : by_counter) {

@@ -1,11 +1,14 @@
-// States as bytes: what from_bytes() refuses, and how states merge that no correct replica makes.
+// States as bytes: what from_bytes() refuses, and how states merge that no correct replica makes. Also
+// compares a LeafMap with a plain model.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <cstdint>
 #include <initializer_list>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "crdt/crdt.h"
 #include "tests/crdt/encode_state.h"
@@ -133,6 +136,165 @@ TEST(Bytes, InvalidStatesAreRefused) {
   EXPECT_FALSE(counter_from("s" + std::string(b.view()), {4, 1, 0}).has_value());  // Not by its owner.
   EXPECT_FALSE(counter_from("x" + std::string(a.view()), {4, 1, 0}).has_value());
   EXPECT_FALSE(counter_from("s", {4, 1, 0}).has_value());
+}
+
+// --- LeafMap and a plain model -------------------------------------------------
+
+struct PlainLeafMap {
+  void apply(const std::string& key, const Dot& dot, const std::vector<Dot>& removed,
+             const std::optional<Payload>& payload) {
+    for (const Dot& gone : removed) {
+      const auto [begin, end] = keys.equal_range(gone);
+      for (auto place = begin; place != end; ++place) {
+        std::erase_if(leaves[place->second], [&gone](const LiveDot& live) { return live.dot == gone; });
+        if (leaves[place->second].empty()) leaves.erase(place->second);
+      }
+      keys.erase(gone);
+      context.insert(gone);
+    }
+    context.insert(dot);
+    if (!payload) return;
+    LiveDots& dots = leaves[key];
+    dots.push_back({dot, *payload});
+    std::sort(dots.begin(), dots.end(), [](const LiveDot& x, const LiveDot& y) { return x.dot < y.dot; });
+    keys.emplace(dot, key);
+  }
+  std::vector<Dot> dots_at(const std::string& key) const {
+    std::vector<Dot> dots;
+    if (const auto leaf = leaves.find(key); leaf != leaves.end())
+      for (const LiveDot& live : leaf->second) dots.push_back(live.dot);
+    return dots;
+  }
+  std::string to_bytes() const { return encode_state(Type::or_set, context, leaves).substr(2); }
+
+  LeafMap::Leaves leaves;
+  CausalContext context;
+  std::multimap<Dot, std::string> keys;
+};
+
+std::string bytes_of_leaf_map(const LeafMap& map) {
+  std::string bytes;
+  map.append_bytes(bytes);
+  return bytes;
+}
+
+// Many of these keys have long equal starts, differ only in zero bytes, or begin with other keys.
+std::string similar_key(Random& random) {
+  std::string key(random.below(3) * 9, 'k');
+  for (std::size_t size = random.below(8); size > 0; --size)
+    key += std::string_view("\0\1k\xff", 4)[random.below(4)];
+  return key;
+}
+
+// Makes one random change of both. `key` may be absent.
+void change_both(LeafMap& map, PlainLeafMap& model, const std::string& key, bool removes, Random& random) {
+  const ActorId writer = random.chance(1, 4) ? a : b;
+  const Dot dot{writer, model.context.next_counter(writer)};
+  const Payload payload{random.below(3), std::string(random.below(20), 'p')};
+  if (!removes && random.chance(1, 5)) {  // Adds a concurrent dot, and sometimes reuses it at another leaf.
+    for (std::string each = key; each.size() <= key.size() + random.below(2); each += 'r') {
+      map.apply(each, dot, {}, payload);
+      model.apply(each, dot, {}, payload);
+    }
+    return;
+  }
+  LeafEdit edit(map, writer);
+  const std::vector<Dot> seen = model.dots_at(key);
+  if (removes) {
+    ASSERT_EQ(edit.remove(edit.open(key)), !seen.empty());
+    if (seen.empty()) return;
+  } else {
+    edit.put(edit.open(key), payload.stamp, payload.bytes);
+  }
+  PlainLeafMap delta;
+  for (PlainLeafMap* each : {&model, &delta})
+    each->apply(key, dot, seen, removes ? std::nullopt : std::optional(payload));
+  ASSERT_EQ(bytes_of_leaf_map(edit.take_delta()), delta.to_bytes());
+}
+
+void expect_equal_searches(const LeafMap& map, const PlainLeafMap& model, const std::string& key) {
+  std::vector<Dot> dots;
+  map.for_each_live(key, [&dots](const LiveDotView& live) { dots.push_back(live.dot); });
+  ASSERT_EQ(dots, model.dots_at(key));
+  std::optional<std::string> first;
+  map.scan_from({}, key, [&first](std::string_view leaf, auto) { return first.emplace(leaf), false; });
+  const auto expected = model.leaves.lower_bound(key);
+  ASSERT_EQ(first, expected == model.leaves.end() ? std::nullopt : std::optional(expected->first));
+}
+
+TEST(LeafMapModel, AgreesWhileItGrowsAndShrinks) {
+  for (std::uint64_t seed = 1; seed <= 4; ++seed) {
+    SCOPED_TRACE(seed);
+    Random random(seed);
+    LeafMap map;
+    LeafMap follower;
+    PlainLeafMap model;
+    const LeafMap::Leaves* const shown = seed % 2 == 0 ? &map.leaves() : nullptr;
+    for (const std::size_t size : {5U, 0U, 700U, 100U, 300U, 0U, 20U}) {
+      for (const bool grows = model.leaves.size() < size;
+           grows ? model.leaves.size() < size : model.leaves.size() > size;) {
+        std::string key = similar_key(random);
+        const bool removes = random.chance(grows ? 1 : 4, 5);
+        if (const auto next = model.leaves.lower_bound(key); removes && !model.leaves.empty())
+          key = (next != model.leaves.end() ? next : model.leaves.begin())->first;
+        ASSERT_NO_FATAL_FAILURE(change_both(map, model, key, removes, random));
+        ASSERT_NO_FATAL_FAILURE(expect_equal_searches(map, model, similar_key(random)));
+        ASSERT_EQ(map.leaf_count(), model.leaves.size());
+      }
+      follower.merge(map);
+      for (const LeafMap& each : {map, follower, *LeafMap::from_bytes(model.to_bytes())})
+        ASSERT_EQ(bytes_of_leaf_map(each), model.to_bytes());
+      ASSERT_EQ(shown != nullptr ? *shown : LeafMap(map).leaves(), model.leaves);
+    }
+  }
+}
+
+TEST(LeafMapModel, AReferenceToTheLeavesFollowsItsMap) {
+  const LeafMap::Leaves milk{{"milk", {{{a, 1}, {}}}}};
+  const LeafMap::Leaves eggs{{"eggs", {{{b, 1}, {}}}}};
+  LeafMap ada, bob;
+  const LeafMap::Leaves& hers = ada.leaves();
+  ada.apply("milk", {a, 1}, {}, Payload{});
+  bob.apply("eggs", {b, 1}, {}, Payload{});
+  EXPECT_EQ(hers, milk);
+  std::swap(ada, bob);
+  EXPECT_EQ(hers, eggs);
+  ada = bob;
+  EXPECT_EQ(hers, milk);
+  const LiveDots& dots = hers.at("milk");
+  ada.apply("eggs", {b, 1}, {}, Payload{});
+  EXPECT_EQ(&dots, &ada.leaves().at("milk"));
+  EXPECT_EQ(bob.leaves(), milk);
+}
+
+// --- Shortcuts -----------------------------------------------------------------
+
+// Counter::add() has a shortcut for the usual case. This makes its change by the rule alone.
+LeafMap add_by_the_rule(LeafMap& state, const ActorId& writer, std::int64_t by) {
+  LeafEdit edit(state, writer);
+  counter_add(edit, Type::pn_counter, {}, by);
+  LeafMap delta = edit.take_delta();
+  state.repeat_writes(delta, writer,
+                      counter::scan_parts(delta, Type::pn_counter, {}).front().share.totals.at);
+  return delta;
+}
+
+TEST(Shortcut, OfACounterGivesTheStateAndTheDeltaOfTheRule) {
+  for (const std::size_t writers : {2U, 12U}) {
+    Random random(writers);
+    std::vector<PnCounter> copies(writers);
+    for (int step = 0; step < 1'500; ++step) {
+      const std::size_t who = random.below(writers);
+      const ActorId writer = actor(static_cast<std::uint8_t>(who));
+      if (random.chance(1, 4)) copies[who].merge(copies[random.below(writers)]);
+      if (random.chance(1, 60)) copies[who].reset(writer);
+      const std::int64_t by = (random.chance(1, 2) ? 1 : -1) * (std::int64_t{1} << random.below(50));
+      LeafMap expected = copies[who].state();
+      const PnCounter delta = *copies[who].add(writer, by);
+      ASSERT_TRUE(delta.state() == add_by_the_rule(expected, writer, by)) << step;
+      ASSERT_TRUE(copies[who].state() == expected) << step;
+    }
+  }
 }
 
 }  // namespace

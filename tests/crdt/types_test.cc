@@ -19,6 +19,17 @@ using testing::IsEmpty;
 
 // --- Sets ----------------------------------------------------------------------
 
+TEST(OrSet, InsertsLikeTheRuleThatKeyspacesUse) {
+  OrSet<std::string> set;
+  LeafMap expected;
+  for (const char* element : {"milk", "eggs", "milk"}) {
+    LeafEdit edit(expected, a);
+    set_insert(edit, Type::or_set, {}, Value(element).to_bytes());
+    EXPECT_TRUE(set.insert(a, element).state() == edit.take_delta());
+  }
+  EXPECT_TRUE(set.state() == expected);
+}
+
 TEST(OrSet, ConcurrentAddSurvivesRemove) {
   OrSet<std::string> ada, bob;
   bob.merge(ada.insert(a, "milk"));

@@ -49,7 +49,8 @@ watching := $(addprefix store/,calls/keyspace_calls.cc reading/leaf_group.cc key
 copying := store/journal/packed_leaves.cc bindings/js/module/keyspace_copy.cc
 # These leave their folders to be compiled for size, because no keystroke waits for them.
 apart   := $(patsubst %,sync/state/%.cc,id_source lost_leaves record sketch step_back) \
-           $(patsubst %,crdt/%.cc,distribution error hidden_leaves moved_totals operation) \
+           $(patsubst %,crdt/%.cc,causal_context distribution error hidden_leaves leaf_chain leaf_map \
+             moved_totals operation) \
            $(patsubst %,crdt/sequence/%.cc,anchor_line base_copies format_history garbage matching moved_sequences \
              rebasing restamping) bindings/js/module/data/rights.cc
 # What syncline/sql shares with the native library. These sources don't use SQLite.

@@ -1,0 +1,86 @@
+// Finds the leaves of a large LeafMap by their keys.
+//
+// A search in a tree of all leaves would wait for memory at each level. The directory keeps eight bytes of
+// each key in sorted blocks, so a search usually reads only the leaf that it finds.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "crdt/leaf_map.h"
+
+namespace syncline::detail {
+
+// Borrows its leaves. Calls take O(log leaves).
+class BlockDirectory {
+  struct Entry {
+    std::uint64_t excerpt;  // The eight bytes of the key that follow the shared ones.
+    ChainedLeaf* leaf;
+  };
+  // The leaves from the block's name up to the name of the next block.
+  struct Block {
+    std::uint64_t excerpt_of(std::string_view key) const;
+
+    std::size_t shared_bytes = 0;  // All keys that belong here begin with so many equal bytes.
+    std::vector<Entry> entries;    // Sorted by key.
+  };
+  using Blocks = std::map<std::string, Block, std::less<>>;
+
+ public:
+  // Where a key is, or belongs. It is valid until the directory changes.
+  struct Spot {
+    ChainedLeaf* before;  // The last leaf below the key, or null.
+    ChainedLeaf* found;   // The leaf with the key, or null.
+    Blocks::iterator block;
+    std::vector<Entry>::iterator entry;
+  };
+
+  BlockDirectory() { blocks_.try_emplace({}); }
+
+  // Changes nothing.
+  Spot search(std::string_view key);
+  void insert(const Spot& spot, ChainedLeaf& leaf);
+  void erase(const Spot& spot);
+
+ private:
+  void split_if_full(Blocks::iterator block);
+  void fit_excerpts(Blocks::iterator block);
+
+  Blocks blocks_;  // The first block has the empty name. No other block is empty.
+};
+
+// Works like BlockDirectory, but is slower and has less code.
+class ArrayDirectory {
+ public:
+  struct Spot {
+    ChainedLeaf* before;
+    ChainedLeaf* found;
+    std::vector<ChainedLeaf*>::iterator entry;
+  };
+
+  Spot search(std::string_view key) {
+    const auto entry = std::partition_point(leaves_.begin(), leaves_.end(),
+                                            [key](const ChainedLeaf* leaf) { return leaf->key() < key; });
+    return {entry != leaves_.begin() ? entry[-1] : nullptr,
+            entry != leaves_.end() && (*entry)->key() == key ? *entry : nullptr, entry};
+  }
+  void insert(const Spot& spot, ChainedLeaf& leaf) { leaves_.insert(spot.entry, &leaf); }
+  void erase(const Spot& spot) { leaves_.erase(spot.entry); }
+
+ private:
+  std::vector<ChainedLeaf*> leaves_;
+};
+
+// A browser uses a LeafMap only to prepare changes, so it takes the smaller code.
+#ifdef SYNCLINE_WITHOUT_FILES
+using ChosenLeafDirectory = ArrayDirectory;
+#else
+using ChosenLeafDirectory = BlockDirectory;
+#endif
+class LeafDirectory : public ChosenLeafDirectory {};
+
+}  // namespace syncline::detail
