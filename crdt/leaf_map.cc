@@ -1,6 +1,7 @@
 #include "crdt/leaf_map.h"
 
 #include <algorithm>
+#include <atomic>
 
 #include "crdt/bytes.h"
 #include "crdt/dot_places.h"
@@ -89,13 +90,22 @@ void LeafMap::take_copies(LeafMap& other) {
   copies_->leaves = std::move(other.copies_->leaves);
 }
 
+// Several threads may read a map that none of them changes. The first copy that is complete then stays.
 const LeafMap::Leaves& LeafMap::leaves() const& {
-  if (!copies_) {
-    copies_ = std::make_unique<Copies>(Copies{{}, copy_leaf_to});
-    for (const Chained* leaf = first_leaf(); leaf != nullptr; leaf = leaf->next())
-      copy_leaf_to(copies_->leaves, *leaf);
-  }
-  return copies_->leaves;
+  const auto keep = [this](std::unique_ptr<Copies>& made) {
+    static std::atomic_flag is_taken;
+    while (is_taken.test_and_set(std::memory_order_acquire)) continue;
+    if (!copies_) copies_.swap(made);
+    const Copies* const kept = copies_.get();
+    is_taken.clear(std::memory_order_release);
+    return kept;
+  };
+  std::unique_ptr<Copies> made;
+  if (const Copies* const kept = keep(made)) return kept->leaves;
+  made = std::make_unique<Copies>(Copies{{}, copy_leaf_to});
+  for (const Chained* leaf = first_leaf(); leaf != nullptr; leaf = leaf->next())
+    copy_leaf_to(made->leaves, *leaf);
+  return keep(made)->leaves;
 }
 
 LeafMap::Leaves LeafMap::leaves() && {
