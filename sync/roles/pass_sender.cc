@@ -3,6 +3,29 @@
 #include <utility>
 
 namespace syncline {
+namespace {
+
+// Returns the sum of the counters. A peer chooses some of them, so the sum may exceed any integer.
+double sum_of_counters(const LocalVersion& version) {
+  double sum = 0;
+  for (const IndexedDot& last : version.since({})) sum += static_cast<double>(last.counter);
+  return sum;
+}
+
+// Returns whether the peer is new, and should get all leaves without a look at the log. Reading them in order
+// is twice as fast, and costs nothing for what was replaced or erased.
+//
+// The peer's log then lacks the names of dead dots, so it can't serve those who stand before this pass. That
+// is only worth it if the history is long, and if the peer has little data of its own.
+bool skips_history(const LocalVersion& ours, const LinkVersion& peer) {
+  constexpr double short_history_dots = 1'024;
+  constexpr double own_share_max = 1.0 / 16;
+  if (peer.known.size() != 0) return false;
+  const double dots = sum_of_counters(ours);
+  return dots > short_history_dots && sum_of_counters(peer.strangers) <= own_share_max * dots;
+}
+
+}  // namespace
 
 Result<WantedVersions> WantedVersions::of(const Want& want, const ActorNames& names,
                                           const LinkVersion& peer) {
@@ -31,12 +54,9 @@ void PassSender::begin(const Want& want, const WantedVersions& versions, Time no
   version_ = {};
   heard_ = now.monotonic;
   if (resume(want, versions) || begin_digest_pass(want)) return;
-  // A new replica needs all leaves. Reading many of them in order is twice as fast as finding them by the
-  // log.
-  constexpr std::uint64_t named_dots_max = 65'536;
-  const bool is_large_first =
-      asked_.size() == 0 && to_version(state, state.persisted_version()).size() > named_dots_max;
-  const bool full = want.full || want.by_digests || is_large_first || !names_all_since(state, asked_);
+  const bool full = want.full || want.by_digests ||
+                    skips_history(state.persisted_version(), versions.asked) ||
+                    !names_all_since(state, asked_);
   pass_ = std::make_unique<OutboundPass>(state, asked_, full, want.lost);
   // A hub that has had the keyspace needs those names, for the passes and the readers that it serves.
   if (!link_.peer.is_hub()) pass_->avoid_erased();

@@ -71,6 +71,33 @@ TEST(FirstPass, NamesNoErasedKeyToAHubOrADeviceEvenIfThatHasWritten) {
   }
 }
 
+// Returns a replica that has written one register so many times.
+Replica with_history(TestClock& clock, std::uint64_t id, int writes) {
+  Replica replica = open_replica(clock, id);
+  for (int i = 0; i < writes; ++i)
+    must(replica.keyspace("shop").update([&](Update& tx) { tx.reg(std::to_string(id)).set(i); }));
+  return replica;
+}
+
+TEST(FirstPass, LeavesOutALongHistoryUnlessThePeerHasOneOfItsOwn) {
+  struct Case {
+    int writes, writes_of_peer;
+    bool has_history;
+  };
+  for (const Case& each :
+       {Case{1'024, 0, true}, {1'025, 0, false}, {1'600, 100, false}, {1'600, 101, true}}) {
+    TestClock clock;
+    Replica old = with_history(clock, 1, each.writes);
+    Replica peer = with_history(clock, 5, each.writes_of_peer);
+    const Version before = peer.keyspace("shop").version();
+
+    ASSERT_TRUE(Wire(clock, old, peer).sync());
+
+    EXPECT_EQ(must(peer.keyspace("shop").reg("1").get()), Value(each.writes - 1));
+    EXPECT_EQ(peer.keyspace("shop").changes_since(before).has_value(), each.has_history) << each.writes;
+  }
+}
+
 // The oracle adds up all parts, and so never uses a kept sum.
 template <class Source>
 std::int64_t sum_of_all_parts(Source& source) {
