@@ -255,7 +255,6 @@ syncline_library(store UMBRELLA
     file/leaves/bundle_writer.cc
     file/leaves/bundle_writer.h
     file/leaves/former_leaves.h
-    file/leaves/known_gaps.h
     file/leaves/leaf_cache.cc
     file/leaves/leaf_cache.h
     file/leaves/leaf_damage.cc
@@ -266,6 +265,8 @@ syncline_library(store UMBRELLA
     file/leaves/leaf_rows.h
     file/leaves/quarantine.cc
     file/leaves/quarantine.h
+    file/leaves/scanned_ranges.cc
+    file/leaves/scanned_ranges.h
     file/leaves/stored_leaves.cc
     file/leaves/stored_leaves.h
     file/making_room.cc

@@ -1,5 +1,7 @@
 // Neighbouring leaves share a row, and no reader can tell.
+#include <functional>
 #include <map>
+#include <utility>
 
 #include "crdt/leaf_key.h"
 #include "store/file/leaves/bundle.h"
@@ -79,6 +81,86 @@ TEST_F(Bundles, ActLikeAMapThatShowsACommitOnlyAtItsEnd) {
     EXPECT_EQ(count("SELECT count(*) FROM bundles"), count("SELECT count(bundle) FROM leaves"));
   }
   EXPECT_GT(count("SELECT count(*) FROM bundles"), 5);
+}
+
+// Reads a store that has room to remember what was read, and counts its statements.
+class RepeatedReads : public Bundles {
+ protected:
+  RepeatedReads() {
+    store = must(SqliteStore::open({.path = folder / "cached.db", .relaxed = true, .side_files = false}));
+    must(store->load());
+    for (std::size_t i = 1'000; i < 2'000; ++i) all[element(i)] = "value " + std::to_string(i);
+    must(store->commit(record_of(all)));
+    const auto note = [](unsigned, void* counter, void*, void*) { return ++*static_cast<int*>(counter), 0; };
+    sqlite3_trace_v2(store->database().connection().get(), SQLITE_TRACE_STMT, note, &statements);
+  }
+  ~RepeatedReads() override { sqlite3_trace_v2(store->database().connection().get(), 0, nullptr, nullptr); }
+
+  // Scans so many leaves, and compares them with `all`. Calls `meanwhile` at each.
+  void expect_scan(const std::string& from, std::size_t leaves, const std::function<void()>& meanwhile = {}) {
+    auto expected = all.lower_bound(from);
+    must(store->scan("shop", from, [&](std::string_view leaf, std::string_view value) {
+      if (meanwhile) meanwhile();
+      const bool is_right = expected != all.end() && leaf == expected->first && value == expected->second;
+      EXPECT_TRUE(is_right) << leaf;
+      return is_right && (++expected, --leaves > 0);
+    }));
+    EXPECT_TRUE(leaves == 0 || expected == all.end());
+  }
+  void expect_leaf(const std::string& leaf) {
+    EXPECT_EQ(must(store->find("shop", leaf)).value_or(""), all.contains(leaf) ? all.at(leaf) : "");
+  }
+
+  LeafMapping all;
+  int statements = 0;
+};
+
+TEST_F(RepeatedReads, OfAScannedRangeNeedNoStatement) {
+  expect_scan(element(1'100), 500);
+  EXPECT_GT(std::exchange(statements, 0), 0);
+
+  for (std::size_t i = 1'100; i < 1'590; i += 7) {
+    expect_leaf(element(i));
+    expect_leaf(element(10 * i));
+    expect_scan(element(i), 10);
+  }
+
+  EXPECT_EQ(statements, 0);
+}
+
+TEST_F(RepeatedReads, OfABundleBringAllItsLeavesIntoTheCache) {
+  const std::int64_t bundles = count("SELECT count(*) FROM bundles");
+  statements = 0;
+
+  for (std::size_t i = 0; i < 1'000; ++i) expect_leaf(element(1'000 + i * 377 % 1'000));
+
+  EXPECT_LE(statements, 5 * bundles) << "each bundle is read twice, by two statements";
+}
+
+TEST_F(RepeatedReads, SeeEachCommitAtItsEndAlsoInsideOtherScans) {
+  Random random(2);
+  const auto some_leaf = [&] { return element(990 + random.below(1'020)); };
+  const std::function<void()> read_inside = [&] {
+    if (random.chance(1, 60)) expect_scan(some_leaf(), 1 + random.below(40), read_inside);
+  };
+  const auto read_some = [&] {
+    for (int i = 0; i < 40; ++i) expect_leaf(some_leaf());
+    for (int i = 0; i < 6; ++i) expect_scan(some_leaf(), 1 + random.below(150), read_inside);
+  };
+  for (int round = 0; round < 40 && !HasFailure(); ++round) {
+    LeafMapping edits;
+    for (int i = 0; i < 60; ++i)
+      edits[some_leaf()] = random.chance(1, 30) ? std::string(5'000, 'v') : std::string(random.below(4), 'v');
+    const Record record = record_of(edits);
+    store->trim_memory();
+
+    must(store->write(record));
+    read_some();
+    must(store->finish(record, store->sync()));
+
+    for (const auto& [leaf, value] : edits) value.empty() ? void(all.erase(leaf)) : void(all[leaf] = value);
+    read_some();
+  }
 }
 
 TEST_F(Bundles, OneEditOfALargeSetWritesAFewPages) {

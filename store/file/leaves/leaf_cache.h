@@ -27,7 +27,7 @@ class LeafCache {
 
   // Returns the leaf's value if it is in the cache. Valid until the next call. O(1).
   std::optional<std::string_view> find(std::int64_t keyspace, std::string_view leaf);
-  // Adds a leaf that isn't in the cache. May drop others. O(1) over many calls.
+  // Adds a leaf, unless it is in the cache. May drop others. O(1) over many calls.
   void put(std::int64_t keyspace, std::string_view leaf, std::string_view value);
   // Changes the value of a leaf if it is in the cache. An empty value removes the leaf.
   void update(std::int64_t keyspace, std::string_view leaf, std::string_view value);
@@ -42,6 +42,7 @@ class LeafCache {
   }
 
   std::size_t memory_bytes() const { return bytes_; }
+  bool is_half_empty() const { return bytes_ < bytes_max_ / 2; }
 
  private:
   // In memory, the key and the value follow.

@@ -45,7 +45,11 @@ Result<RowState> StoredLeaves::look_up(std::int64_t keyspace, std::string_view l
 Result<std::optional<std::string_view>> StoredLeaves::find(const Keyspace& keyspace, std::string_view leaf) {
   if (const auto kept = cache_.find(keyspace.id, leaf)) return kept;
   if (const auto* const former = former_.find(keyspace.id, leaf)) return find_former(keyspace, leaf, *former);
-  if (gap_at(keyspace.id, leaf)) return std::nullopt;
+  if (const auto scanned = damage_.is_none() ? scanned_.find(keyspace.id, leaf) : std::nullopt) {
+    if (scanned->empty()) return std::nullopt;
+    cache_.put(keyspace.id, leaf, *scanned);
+    return found_ = *scanned;
+  }
   if (auto begun = database_.begin_reading(); !begun) return tl::unexpected(begun.error());
   const auto found =
       bundle_prefix(leaf).empty() ? look_up(keyspace.id, leaf, found_) : look_up_bundled(keyspace.id, leaf);
@@ -79,6 +83,7 @@ Result<RowState> StoredLeaves::look_up_bundled(std::int64_t keyspace, std::strin
     }
     bundle_keyspace_ = keyspace;
     bundle_number_ = spot->row->bundle;
+    cache_if_popular();
   }
   const std::span<const LeafBytes> rest = bundle_->leaves_from(leaf);
   if (rest.empty() || rest.front().leaf != leaf) return RowState::absent;
@@ -96,19 +101,9 @@ Result<std::optional<std::string_view>> StoredLeaves::find_former(const Keyspace
 }
 
 Result<void> StoredLeaves::scan(const Keyspace& keyspace, std::string_view from, Visit visit) {
-  if (const auto gap = gap_at(keyspace.id, from)) {
-    if (gap->next.empty() || !visit(gap->next, gap->value)) return {};
-    return scan_shown(keyspace, gap->next + '\0', visit);
-  }
-  bool is_first = true;
-  auto scanned = scan_shown(keyspace, from, [&](std::string_view leaf, std::string_view value) {
-    const bool goes_on = visit(leaf, value);
-    if (std::exchange(is_first, false) && !goes_on && !leaf.empty())
-      gaps_.add(keyspace.id, from, leaf, value);
-    return goes_on;
-  });
-  if (scanned && is_first) gaps_.add(keyspace.id, from, {}, {});
-  return scanned;
+  if (!damage_.is_none()) return scan_shown(keyspace, from, visit);
+  return scanned_.scan(keyspace.id, from, visit,
+                       [&](std::string_view rest, Visit each) { return scan_shown(keyspace, rest, each); });
 }
 
 // Counts a bundle as one leaf. Checks no row, because the scan that follows does.
@@ -202,9 +197,15 @@ Result<void> StoredLeaves::check_reported(const Keyspace& keyspace, std::string_
 
 // ---- what earlier searches have found ----
 
-std::shared_ptr<const KnownGaps::Gap> StoredLeaves::gap_at(std::int64_t keyspace,
-                                                           std::string_view key) const {
-  return damage_.is_none() ? gaps_.find(keyspace, key) : nullptr;
+// Caches all leaves of the last bundle when find() has read it for the second time. In a store that is much
+// larger than the cache, few bundles are read twice, and their leaves would only displace others.
+void StoredLeaves::cache_if_popular() {
+  constexpr std::size_t counted_bundles_max = 4'096;
+  // During a commit, a bundle may have leaves that readers must not see.
+  if (!cache_.is_half_empty() || database_.is_writing() || has_hidden() || !damage_.is_none()) return;
+  if (bundle_reads_.size() == counted_bundles_max) bundle_reads_.clear();
+  if (++bundle_reads_[bundle_number_] != 2) return;
+  for (const LeafBytes& each : bundle_->leaves()) cache_.put(bundle_keyspace_, each.leaf, each.value);
 }
 
 bool StoredLeaves::is_in_last_bundle(std::int64_t keyspace, std::string_view key) const {
@@ -218,8 +219,15 @@ Bundle& StoredLeaves::reuse_bundle() {
 }
 
 void StoredLeaves::forget_searches() {
-  gaps_.clear();
+  scanned_.clear();
   bundle_keyspace_ = 0;
+}
+
+void StoredLeaves::trim_memory() {
+  cache_.release();
+  scanned_.release();
+  decltype(bundle_reads_)().swap(bundle_reads_);
+  std::string().swap(found_);
 }
 
 // ---- writing ----
@@ -277,6 +285,7 @@ Result<void> StoredLeaves::write_unbundled(std::int64_t keyspace, std::string_vi
 void StoredLeaves::keep_former(std::int64_t keyspace, std::string_view leaf, std::string_view value) {
   if (!hides_writes_) return;
   cache_.update(keyspace, leaf, {});
+  scanned_.clear();
   const auto state = value.empty() ? FormerLeaves::State::absent : FormerLeaves::State::whole;
   former_.keep(keyspace, leaf, {state, std::string(value)});
 }

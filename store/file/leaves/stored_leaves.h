@@ -12,13 +12,14 @@
 #include <string>
 #include <string_view>
 
+#include "absl/container/flat_hash_map.h"
 #include "absl/functional/function_ref.h"
 #include "store/access/fair_lock.h"
 #include "store/file/leaves/bundle_writer.h"
 #include "store/file/leaves/former_leaves.h"
-#include "store/file/leaves/known_gaps.h"
 #include "store/file/leaves/leaf_cache.h"
 #include "store/file/leaves/leaf_damage.h"
+#include "store/file/leaves/scanned_ranges.h"
 #include "store/file/sqlite_database.h"
 #include "sync/record.h"
 
@@ -29,7 +30,9 @@ class StoredLeaves {
   using Visit = absl::FunctionRef<bool(std::string_view leaf, std::string_view value)>;
 
   explicit StoredLeaves(SqliteDatabase& database)
-      : database_(database), cache_(database.options().leaf_cache_bytes) {}
+      : database_(database),
+        cache_(database.options().leaf_cache_bytes),
+        scanned_(database.options().leaf_cache_bytes) {}
 
   // A keyspace by its id in the store. Messages show its name.
   struct Keyspace {
@@ -41,10 +44,7 @@ class StoredLeaves {
   Result<void> scan(const Keyspace& keyspace, std::string_view from, Visit visit);
   std::string step_back(std::int64_t keyspace, std::string_view end, std::size_t count);
   // Frees the cache. Ends the validity of what find() returned.
-  void trim_memory() {
-    cache_.release();
-    std::string().swap(found_);
-  }
+  void trim_memory();
   // Makes the next scan ask the database for each row.
   void forget_searches();
 
@@ -82,7 +82,7 @@ class StoredLeaves {
   Result<void> write_unbundled(std::int64_t keyspace, std::string_view leaf, std::string_view value);
 
   // ---- what earlier searches have found ----
-  std::shared_ptr<const KnownGaps::Gap> gap_at(std::int64_t keyspace, std::string_view key) const;
+  void cache_if_popular();
   bool is_in_last_bundle(std::int64_t keyspace, std::string_view key) const;
   Bundle& reuse_bundle();
 
@@ -91,7 +91,9 @@ class StoredLeaves {
   BundleWriter writer_{database_, damage_};
   LeafCache cache_;
   FormerLeaves former_;
-  KnownGaps gaps_;
+  ScannedRanges scanned_;
+  absl::flat_hash_map<std::int64_t, std::uint64_t>
+      bundle_reads_;  // How often find() has lately read each bundle.
   // The bundle that was read last, and its keyspace, or 0. A scan shares it while it calls its visitor.
   std::shared_ptr<Bundle> bundle_;
   std::int64_t bundle_keyspace_ = 0;
