@@ -1,5 +1,6 @@
 // The commands that read and write keys.
 #include <ctime>
+#include <future>
 
 #include "crdt/document/json_scalars.h"
 #include "service/cli/pages.h"
@@ -15,17 +16,38 @@ Client::Ask keys_request(const CommandLine& line, Fields query) {
   return {Client::Method::get, "/v1/data", std::move(query), {}, whole_key_patience};
 }
 
+std::string fetch_page(Client& client, const Client::Ask& ask) {
+  std::string body;
+  client.stream(ask, [&](std::string_view bytes) { body += bytes; });
+  return body;
+}
+
+// Returns the key after which the following page starts. Parses only the end of the page, where `next` is.
+std::optional<std::string> next_of_page(std::string_view body) {
+  const std::size_t at = body.rfind(R"("next":)");
+  const auto end = document::JsonTree::parse('{' + std::string(body.substr(std::min(at, body.size()))));
+  const document::JsonNode* const next = end ? end->root().member("next") : nullptr;
+  if (next == nullptr || next->kind() != document::JsonKind::string) return std::nullopt;
+  return std::string(next->string());
+}
+
 // Prints the keys of all pages, one in each line, and counts them in `printed`.
 void print_exported_keys(const CommandLine& line, Fields query, std::size_t& printed) {
+  Client client(line);
   Client::Ask ask = keys_request(line, std::move(query));
-  std::string body;
   std::string member;
-  for (Client client(line);; body.clear()) {
-    client.stream(ask, [&](std::string_view bytes) { body += bytes; });
+  for (std::string body = fetch_page(client, ask);;) {
+    // The daemon reads the following page while this one is parsed and printed.
+    std::future<std::string> following;
+    if (const auto after = next_of_page(body)) {
+      ask.query["after"] = *after;
+      following = std::async(std::launch::async, fetch_page, std::ref(client), ask);
+    }
     const document::JsonTree page = parse_answer(body);
     const document::JsonNode* const keys = page.root().member("keys");
     const document::JsonNode* const next = page.root().member("next");
-    if (keys == nullptr || next == nullptr)
+    if (keys == nullptr || next == nullptr ||
+        following.valid() != (next->kind() == document::JsonKind::string))
       throw Failure(failed, "unknown", "the answer isn't a page of keys: check --url");
     for (const document::JsonNode& form : keys->children()) {
       member.clear();
@@ -36,8 +58,8 @@ void print_exported_keys(const CommandLine& line, Fields query, std::size_t& pri
     if (page.root().member("overwritten") != nullptr)
       throw Failure(failed, "damaged",
                     "the store was overwritten, so this export may mix two states: run syncline doctor");
-    if (next->kind() != document::JsonKind::string) return;
-    ask.query["after"] = next->string();
+    if (!following.valid()) return;
+    body = following.get();
   }
 }
 
