@@ -128,6 +128,33 @@ TEST_F(RepeatedReads, OfAScannedRangeNeedNoStatement) {
   EXPECT_EQ(statements, 0);
 }
 
+TEST_F(RepeatedReads, OfEachBatchOfALongLoopNeedNoStatement) {
+  LeafMapping more;
+  for (std::size_t i = 2'000; i < 8'000; ++i) more[element(i)] = std::string(100, 'v') + std::to_string(i);
+  must(store->commit(record_of(more)));
+  all.merge(more);
+
+  for (std::size_t batch = 1'000; batch < 7'000; batch += 1'000) {
+    expect_scan(element(batch), 1'001);
+    statements = 0;
+    for (std::size_t i = batch; i < batch + 1'000; i += 9) expect_scan(element(i), 2);
+    EXPECT_EQ(statements, 0) << batch;
+  }
+  expect_scan(element(1'000), 7'000);
+}
+
+TEST_F(RepeatedReads, InsideALongScanKeepOnlyTheLastRanges) {
+  std::size_t inner = 2'000;
+
+  expect_scan(element(1'000), 9, [&] { expect_scan(element(inner -= 100), 1); });
+
+  statements = 0;
+  expect_scan(element(1'200), 1);
+  EXPECT_EQ(statements, 0);
+  expect_scan(element(1'500), 1);
+  EXPECT_GT(statements, 0);
+}
+
 TEST_F(RepeatedReads, OfABundleBringAllItsLeavesIntoTheCache) {
   const std::int64_t bundles = count("SELECT count(*) FROM bundles");
   statements = 0;

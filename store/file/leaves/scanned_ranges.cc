@@ -1,7 +1,9 @@
 #include "store/file/leaves/scanned_ranges.h"
 
 #include <algorithm>
+#include <cstring>
 #include <iterator>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -29,6 +31,7 @@ class ScannedRanges::Range {
     from_ = from;
     entries_.clear();
     used_ = 0;
+    found_at_ = 0;
   }
   // Keeps the bytes, because a running scan may point to them.
   void outdate() { state_ = State::outdated; }
@@ -47,9 +50,13 @@ class ScannedRanges::Range {
   Result<void> scan(std::string_view from, Visit visit, Scan scan_store) {
     is_in_use_ = true;
     const absl::Cleanup end_use = [this] { is_in_use_ = false; };
-    for (auto entry = first_from(from); entry != entries_.end(); ++entry)
+    const auto first = first_from(from);
+    for (auto entry = first; entry != entries_.end(); ++entry)
       if (!visit(leaf_of(*entry), value_of(*entry))) return {};
     if (state_ == State::at_end) return {};
+    // A loop has reached its next batch, which needs the room.
+    if (state_ != State::outdated && first != entries_.end() && first->at > bytes_max_ / 16)
+      forget_before(first, from);
     std::string rest;
     if (!entries_.empty())
       from = std::max<std::string_view>(from, rest.assign(leaf_of(entries_.back())) += '\0');
@@ -63,7 +70,7 @@ class ScannedRanges::Range {
   }
 
  private:
-  // begin() leads to growing, and from there to any other state.
+  // begin() and forget_before() lead to growing, and from there to any other state.
   enum class State : std::uint8_t {
     growing,
     full,    // The next leaf didn't fit.
@@ -76,14 +83,36 @@ class ScannedRanges::Range {
     std::uint16_t leaf_size;
     std::uint16_t value_size;
   };
+  using Entries = std::vector<Entry>;
 
   std::string_view leaf_of(const Entry& entry) const { return {bytes_.data() + entry.at, entry.leaf_size}; }
   std::string_view value_of(const Entry& entry) const {
     return {bytes_.data() + entry.at + entry.leaf_size, entry.value_size};
   }
-  std::vector<Entry>::const_iterator first_from(std::string_view key) const {
-    return std::partition_point(entries_.begin(), entries_.end(),
-                                [&](const Entry& entry) { return leaf_of(entry) < key; });
+  // Looks a little behind the last result first, because loops read in order.
+  Entries::const_iterator first_from(std::string_view key) const {
+    constexpr std::size_t near_entries = 15;
+    const auto is_before = [&](const Entry& entry) { return leaf_of(entry) < key; };
+    std::span<const Entry> candidates = entries_;
+    if (found_at_ + near_entries < entries_.size() && leaf_of(entries_[found_at_]) <= key &&
+        !is_before(entries_[found_at_ + near_entries]))
+      candidates = candidates.subspan(found_at_, near_entries);
+    found_at_ = static_cast<std::size_t>(
+        std::partition_point(candidates.data(), candidates.data() + candidates.size(), is_before) -
+        entries_.data());
+    return entries_.begin() + static_cast<std::ptrdiff_t>(found_at_);
+  }
+
+  // Lets the range begin at `from`. `first` is the first entry from there on.
+  void forget_before(Entries::const_iterator first, std::string_view from) {
+    const std::uint32_t forgotten = first->at;
+    entries_.erase(entries_.begin(), first);
+    for (Entry& entry : entries_) entry.at -= forgotten;
+    used_ -= forgotten;
+    std::memmove(bytes_.data(), bytes_.data() + forgotten, used_);
+    from_ = from;
+    found_at_ = 0;
+    state_ = State::growing;
   }
 
   void add(std::string_view leaf, std::string_view value) {
@@ -104,7 +133,8 @@ class ScannedRanges::Range {
   bool is_in_use_ = false;  // A scan runs, so no scan inside it may change the bytes.
   std::int64_t keyspace_ = 0;
   std::string from_;
-  std::vector<Entry> entries_;
+  Entries entries_;
+  mutable std::size_t found_at_ = 0;  // The last result of first_from(). Any number is safe.
   std::vector<char> bytes_;
   std::size_t used_ = 0;  // How many of these bytes belong to entries.
 };
@@ -126,15 +156,17 @@ Result<void> ScannedRanges::scan(std::int64_t keyspace, std::string_view from, V
   return range_for(keyspace, from).scan(from, visit, scan_store);
 }
 
-// Returns a range that covers `from`, or else lets the oldest one begin there.
+// Returns a range that covers `from`, or else lets the oldest unused one begin there.
 ScannedRanges::Range& ScannedRanges::range_for(std::int64_t keyspace, std::string_view from) {
   auto range = std::find_if(ranges_.begin(), ranges_.end(), [&](const Range& each) {
     return !each.is_in_use() && each.covers(keyspace, from);
   });
   if (range == ranges_.end()) {
-    if (ranges_.size() < scanned_ranges_max || ranges_.back().is_in_use())
-      ranges_.emplace_back(range_bytes_max_);
-    range = std::prev(ranges_.end());
+    const auto oldest =
+        std::find_if(ranges_.rbegin(), ranges_.rend(), [](const Range& each) { return !each.is_in_use(); });
+    range = ranges_.size() < scanned_ranges_max || oldest == ranges_.rend()
+                ? ranges_.emplace(ranges_.end(), range_bytes_max_)
+                : std::prev(oldest.base());
     range->begin(keyspace, from);
   }
   ranges_.splice(ranges_.begin(), ranges_, range);

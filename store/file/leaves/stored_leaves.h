@@ -92,8 +92,8 @@ class StoredLeaves {
   LeafCache cache_;
   FormerLeaves former_;
   ScannedRanges scanned_;
-  absl::flat_hash_map<std::int64_t, std::uint64_t>
-      bundle_reads_;  // How often find() has lately read each bundle.
+  // How often find() has lately read each bundle.
+  absl::flat_hash_map<std::int64_t, std::uint64_t> bundle_reads_;
   // The bundle that was read last, and its keyspace, or 0. A scan shares it while it calls its visitor.
   std::shared_ptr<Bundle> bundle_;
   std::int64_t bundle_keyspace_ = 0;
