@@ -69,12 +69,22 @@ bool Fingerprints::has_rival_move(const std::vector<Prints::Known>& theirs) cons
 void Fingerprints::add_own() {
   if (own_work_.all_sent()) return;
   std::map<std::uint32_t, std::deque<std::uint64_t>> newest;  // Numbers in the log, by actor.
-  for (std::uint64_t number = unsent_begin(); number < keyspace_.log().end(); ++number) {
-    const LogEntry entry = keyspace_.log()[number];
-    if (!own_work_.is_unsent(entry)) continue;
-    std::deque<std::uint64_t>& numbers = newest[entry.actor];
-    numbers.push_back(number);
-    if (numbers.size() > OfflinePrints::held_max) numbers.pop_front();
+  const std::uint64_t begin = keyspace_.log().begin(), end = keyspace_.log().end();
+  const auto has_enough = [&](const OwnWork::Unsent& each) {
+    return newest[each.actor].size() == OfflinePrints::held_max;
+  };
+  // After a long time alone, the end of the log has enough.
+  for (const std::uint64_t from :
+       {end - std::min<std::uint64_t>(end - begin, OfflinePrints::held_max), begin}) {
+    newest.clear();
+    for (std::uint64_t number = from; number < end; ++number) {
+      const LogEntry entry = keyspace_.log()[number];
+      if (!own_work_.is_unsent(entry)) continue;
+      std::deque<std::uint64_t>& numbers = newest[entry.actor];
+      numbers.push_back(number);
+      if (numbers.size() > OfflinePrints::held_max) numbers.pop_front();
+    }
+    if (from == begin || std::ranges::all_of(own_work_.unsent(), has_enough)) break;
   }
   for (const auto& [actor, numbers] : newest)
     for (const std::uint64_t number : numbers)
