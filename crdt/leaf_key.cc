@@ -97,7 +97,7 @@ Result<LeafPath> parse_leaf_key(std::string_view bytes) {
   return path;
 }
 
-bool is_leaf_key(std::string_view bytes) {
+[[gnu::flatten]] bool is_leaf_key(std::string_view bytes) {
   if (!take_escaped(bytes, nullptr)) return false;
   std::size_t depth = 0;
   do {

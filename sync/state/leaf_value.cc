@@ -70,6 +70,19 @@ bool is_group(ByteReader& in) {
   return end != 0;
 }
 
+// Skips a varint, and returns whether it is valid. Checks the nine bytes of a usual timestamp at once.
+bool skip_stamp(ByteReader& in) {
+  constexpr std::uint64_t continued = 0x8080'8080'8080'8080;
+  std::uint64_t first = 0;
+  if (in.left() > sizeof first) {
+    std::memcpy(&first, in.rest().data(), sizeof first);
+    const auto last = static_cast<std::uint8_t>(in.rest()[sizeof first]);
+    if ((first & continued) == continued && last > 0 && last < 0x80)
+      return in.take(sizeof first + 1).has_value();
+  }
+  return in.varint().has_value();
+}
+
 }  // namespace
 
 // Reads eight bytes at once where it can, because a timestamp has nine.
@@ -110,7 +123,7 @@ void parse_leaf(std::string_view value, std::vector<IndexedLive>& runs) {
     const auto counter = in.varint();
     if (!head || *head >> 1 >= actors || !counter) return false;
     if (*counter == 0 && (*head & 1) == 0 && is_group(in)) continue;
-    if (!is_counter(*counter) || ((*head & 1) != 0 && !in.varint())) return false;
+    if (!is_counter(*counter) || ((*head & 1) != 0 && !skip_stamp(in))) return false;
     const auto size = in.varint();
     if (!size || !in.take(*size)) return false;
   }
