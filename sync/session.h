@@ -90,8 +90,8 @@ struct SessionOptions {
   // Compare the clock with that of each hub, and tell hubs which absent peers this end reaches, for
   // Replica::findings(). A Node sets it.
   bool tells_health = false;
-  // Between hubs: after `ack_delay`, an acknowledgement waits up to 1.5 s for another frame, unless a call
-  // waits for it. That halves the packets of a large mesh. A Node sets it, unless `ack_delay` was changed.
+  // Between hubs: an acknowledgement waits up to 1.5 s for the next tick, unless a call waits for it.
+  // That halves the packets of a large mesh. A Node sets it, unless `ack_delay` was changed.
   bool acks_ride = false;
   // On a device: asks the hub to gather changes for this long; see NodeOptions::push_interval. Keep it within
   // `tick_interval`. Browsers and older hubs ignore it.

@@ -62,7 +62,22 @@ std::size_t utf16_before(const Order& order, std::size_t at) {
   return all.utf16 == all.characters ? at : order.tree().prefix(&Length::characters, at).utf16;
 }
 
-bool follow_text(Order& order, const PageDifference& difference, Edits& edits) {
+bool follow_text(Order& order, const PageDifference& difference, const Order::Report& erased,
+                 const Order::Report& inserted) {
+  for (const DotRun& run : difference.removed)
+    if (!order.remove(run, erased)) return false;
+  for (const DotRun& run : difference.added)
+    if (!order.add(run, inserted)) return false;
+  return true;
+}
+
+// Also notes the edits, unless `wanted` is null.
+bool follow_text(Order& order, const PageDifference& difference, Edits* wanted) {
+  if (wanted == nullptr) {
+    const Order::Report ignore = [](std::size_t, const DotRun&) {};
+    return follow_text(order, difference, ignore, ignore);
+  }
+  Edits& edits = *wanted;
   EditJoiner joiner(edits.text);
   std::size_t utf16_left = order.tree().length().utf16;  // All erasures come before the first insertion.
   const auto last_range = [&]() -> TextRange& {
@@ -81,11 +96,7 @@ bool follow_text(Order& order, const PageDifference& difference, Edits& edits) {
     joiner.insert(at, clamped_size(run.count)).append(run.payload.bytes);
     last_range();
   };
-  for (const DotRun& run : difference.removed)
-    if (!order.remove(run, erased)) return false;
-  for (const DotRun& run : difference.added)
-    if (!order.add(run, inserted)) return false;
-  return true;
+  return follow_text(order, difference, erased, inserted);
 }
 
 // Only the position that readers see is in the order. To the order, the others are deleted characters.
@@ -214,7 +225,7 @@ void Index::follow(std::span<const PageChange> pages, const PageScan& scan, Edit
   Edits& made = edits != nullptr ? *edits : unwanted;
   const bool has_followed = keeps_base && !order.is_outdated() && difference.removed_headers.empty() &&
                             order.add(difference.added_headers) &&
-                            (type_of(object) == Type::text ? follow_text(order, difference, made)
+                            (type_of(object) == Type::text ? follow_text(order, difference, edits)
                                                            : follow_list(*this, difference, made.list));
   if (has_followed) {
     if (marks && !marks->has_placed_all() && !difference.added_headers.empty()) marks.reset();

@@ -290,7 +290,6 @@ void TcpLink::send_frames() {
   drain_events();
   if (ended() || !keeps_roles()) return;
   const bool full = send_what_fits();
-  has_sent_all_ = !full;
   if (ended() || !keeps_roles()) return;
   if (const auto error = link_->error()) return end(*error);
   if (finish_until_ && !full) {
@@ -352,6 +351,7 @@ bool TcpLink::send_what_fits() {
     bytes += frame->size();
     frames.push_back(std::move(*frame));
   }
+  has_sent_all_ = !full;
   if (!frames.empty() && !send(std::move(frames))) return false;
   gauges_->write_queue_bytes = socket_->queue_bytes();
   return full;
@@ -391,7 +391,9 @@ bool TcpLink::write(std::vector<std::string> bytes) {
   if (size == 0) return true;
   liveness_.handle_written(size);
   if (tls_ || tunnel_) liveness_.handle_step(now());  // Plain peers greet without waiting for each other.
-  if (const auto written = socket_->write(std::move(bytes)); !written) {
+  const auto written =
+      has_sent_all_ ? socket_->write_last(std::move(bytes)) : socket_->write(std::move(bytes));
+  if (!written) {
     end({written.error(), LinkFault::ended}, Milliseconds(0));
     return false;
   }
@@ -403,7 +405,11 @@ void TcpLink::arm_timer() {
   Milliseconds wait = link_->deadline() - shared_.replica.now().monotonic;
   if (is_quiet()) wait = std::min(wait, std::max(visit_.time_left(), shared_.options.tick_interval));
   if (paused_until_) wait = std::min(wait, *paused_until_ - now());
-  start_timer<&TcpLink::run_session>(timer_, std::clamp(wait, Milliseconds(1), Milliseconds(3'600'000)));
+  wait = std::clamp(wait, Milliseconds(1), Milliseconds(3'600'000));
+  // Most events leave the deadline where it was. The loop's clock may be a moment behind.
+  const Milliseconds late = Milliseconds(uv_timer_get_due_in(timer_.get())) - wait;
+  if (!is_active(timer_.get()) || late < Milliseconds(0) || late > Milliseconds(1))
+    start_timer<&TcpLink::run_session>(timer_, wait);
 }
 
 void TcpLink::run_session() {

@@ -15,6 +15,11 @@
 
 namespace syncline {
 
+template <class H>
+bool is_active(const H* handle) {
+  return uv_is_active(reinterpret_cast<const uv_handle_t*>(handle)) != 0;
+}
+
 // Returns whether the handle is closing or closed. For one that is still owned, the application has done
 // that, as with uv_walk() at the end of its loop. Don't touch that loop any more, because it may be gone.
 template <class H>

@@ -1,5 +1,6 @@
 #include "net/tcp/socket.h"
 
+#include <algorithm>
 #include <array>
 #include <utility>
 
@@ -107,6 +108,24 @@ Result<void> Socket::write(std::vector<std::string> frames) {
   if (status != 0) return tl::unexpected(uv_failure(status, "writing"));
   static_cast<void>(write.release());  // on_write() frees it.
   return {};
+}
+
+Result<void> Socket::write_last(std::vector<std::string> frames) {
+  std::array<uv_buf_t, 4> buffers{};
+  if (frames.size() > buffers.size()) return write(std::move(frames));
+  std::ranges::transform(frames, buffers.begin(), [](std::string& frame) {
+    return uv_buf_init(frame.data(), static_cast<unsigned>(frame.size()));
+  });
+  // After an error, write() reports it in the usual order.
+  const int taken =
+      uv_try_write(as_stream(handle_.get()), buffers.data(), static_cast<unsigned>(frames.size()));
+  auto left = static_cast<std::size_t>(std::max(taken, 0));
+  auto rest = frames.begin();
+  for (; rest != frames.end() && rest->size() <= left; ++rest) left -= rest->size();
+  if (rest == frames.end()) return {};
+  rest->erase(0, left);
+  frames.erase(frames.begin(), rest);
+  return write(std::move(frames));
 }
 
 std::size_t Socket::queue_bytes() const { return uv_stream_get_write_queue_size(as_stream(handle_.get())); }

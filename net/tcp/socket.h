@@ -55,6 +55,8 @@ class Socket {
   Result<void> resume();
   // Queues frames for the peer, in order.
   Result<void> write(std::vector<std::string> frames);
+  // Like write(), but calls User::handle_written() only if the kernel doesn't take all at once.
+  Result<void> write_last(std::vector<std::string> frames);
   // Returns the number of bytes that the kernel hasn't taken yet.
   std::size_t queue_bytes() const;
 

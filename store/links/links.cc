@@ -33,11 +33,13 @@ void Links::remove(const std::shared_ptr<LinkState>& link) {
 }
 
 void Links::take_called(ToTell to_tell, const LinkState* caller) {
-  for (const Audiences::Tag tag : audiences_->take_called(to_tell != ToTell::none)) {
+  for (const Audiences::Tag tag : audiences_->take_called(to_tell == ToTell::all))
+    if (const auto at = find(tag); at != all_.end() && at->get() != caller) to_wake_.push_back(*at);
+  if (to_tell != ToTell::relays) return;
+  // A link that is woken comes back into this list when it has sent all.
+  for (const Audiences::Tag tag : audiences_->take_rested(caller != nullptr ? caller->tag : 0)) {
     const auto at = find(tag);
-    if (at == all_.end() || at->get() == caller) continue;
-    const std::optional<Session>& session = (*at)->session;
-    if (to_tell != ToTell::relays || !session || session->follows_third_hubs()) to_wake_.push_back(*at);
+    if (at != all_.end() && (*at)->session->follows_third_hubs()) to_wake_.push_back(*at);
   }
 }
 

@@ -1,8 +1,7 @@
 // Says when a link acknowledges a pushed change. Internal to sync/.
 //
 // Normally, that is after SessionOptions::ack_delay. In a large mesh, such an acknowledgement would double
-// the packets of each change. So it may *ride* instead: it leaves with the link's next frame, at the latest a
-// tick.
+// the packets of each change. So it may *ride* instead: it leaves with the link's next tick.
 #pragma once
 
 #include <algorithm>
@@ -35,20 +34,19 @@ class AckTimer {
   // Notes that a call at the peer waits. It may also wait for changes that it hasn't pushed yet.
   void note_waiter(Millis now) { rides_from_ = now + ride_wait_max; }
   bool may_ride(Millis now) const { return now >= rides_from_; }
-  // Adds a keyspace whose acknowledgement waits for a frame. Returns the time at which it must go alone.
+  // Adds a keyspace whose acknowledgement waits for a tick. Returns the time at which it must go alone.
   Millis add_rider(std::uint32_t keyspace, Millis now) {
-    if (riders_.empty()) leaves_from_ = now + delay_;
     riders_.push_back(keyspace);
     return now + std::max(delay_, ride_wait_max);
   }
-  bool has_riders(Millis now) const { return !riders_.empty() && (now >= leaves_from_ || !may_ride(now)); }
+  // Returns whether riders must leave before the tick, because a call waits.
+  bool must_release(Millis now) const { return !riders_.empty() && !may_ride(now); }
   std::vector<std::uint32_t> take_riders() { return std::exchange(riders_, {}); }
 
  private:
   Millis delay_;
   std::optional<Millis> last_;  // The last time that was planned. Nothing before be_prompt().
   Millis rides_from_ = Millis::min();
-  Millis leaves_from_{};  // Until then, the riders collect further changes.
   std::vector<std::uint32_t> riders_;
 };
 

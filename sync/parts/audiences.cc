@@ -29,6 +29,18 @@ Audiences::Tags Audiences::take_called(bool is_for_broad) {
   return tags;
 }
 
+Audiences::Tags Audiences::take_rested(Tag but) {
+  Tags tags;
+  std::erase_if(rested_, [&](Listener* each) {
+    if (each->tag_ == but) return false;
+    each->has_rested_ = false;
+    tags.push_back(each->tag_);
+    return true;
+  });
+  std::sort(tags.begin(), tags.end());
+  return tags;
+}
+
 Audiences::Tags Audiences::broad() const {
   Tags tags;
   for (const Listener* const each : broad_) tags.push_back(each->tag_);
@@ -58,9 +70,15 @@ Audiences::Listener::~Listener() {
   for (const Seats::iterator each : patterns_) all_.expected_.erase(each);
   (is_narrow_ ? all_.narrow_ : all_.broad_).erase(this);
   all_.called_.erase(this);
+  forget_rest();
+}
+
+void Audiences::Listener::forget_rest() {
+  if (std::exchange(has_rested_, false)) std::erase(all_.rested_, this);
 }
 
 void Audiences::Listener::narrow() {
+  forget_rest();
   all_.broad_.erase(this);
   all_.narrow_.insert(this);
   is_narrow_ = true;

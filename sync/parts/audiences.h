@@ -41,6 +41,9 @@ class SYNCLINE_EXPORT Audiences {
   }
   // Returns these sessions, and with `is_for_broad` all broad ones, in ascending order.
   Tags take_called(bool is_for_broad);
+  // Returns the broad sessions that have run out of frames since the last call, in ascending order. Only
+  // these can have begun to wait for a change of a third hub. Keeps `but` for a later call.
+  Tags take_rested(Tag but);
   // Returns the broad sessions, in any order.
   Tags broad() const;
 
@@ -66,6 +69,7 @@ class SYNCLINE_EXPORT Audiences {
   Listeners called_;
   Seats seats_;     // By keyspace.
   Seats expected_;  // By pattern.
+  std::vector<Listener*> rested_;
 };
 
 // The place of one session in the audiences. It refers to shared keyspaces by their numbers on the link.
@@ -88,6 +92,11 @@ class Audiences::Listener {
     if (is_narrow_) all_.called_.insert(this);
   }
 
+  // Notes that the session has no more frames to send.
+  void note_rested() {
+    if (!is_narrow_ && !std::exchange(has_rested_, true)) all_.rested_.push_back(this);
+  }
+
   // Adds a shared keyspace, under the next number.
   void join(const std::string& keyspace);
   void leave(std::uint32_t number);
@@ -107,12 +116,14 @@ class Audiences::Listener {
     std::vector<bool> has;
   };
 
+  void forget_rest();
   void add(Numbers& numbers, std::uint32_t number);
   std::vector<std::uint32_t> take(Numbers& numbers);
 
   Audiences& all_;
   Tag tag_ = 0;
   bool is_narrow_ = false;
+  bool has_rested_ = false;             // It is in `rested_`.
   std::vector<Seats::iterator> seats_;  // By number. The end stands for a keyspace that was left.
   std::vector<Seats::iterator> patterns_;
   Numbers changed_;

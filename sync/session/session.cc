@@ -53,11 +53,12 @@ std::optional<std::string> Session::poll_frame(Time now) {
   if (impl.link.is_outdated()) return std::nullopt;
   const bool has_frame = impl.link.outbox.frames() > 0 || (impl.is_open() && impl.send_next(now));
   impl.follow_pace(now);
+  if (!has_frame) impl.link.listener.note_rested();
   if (impl.close_after_mistake() && !has_frame) return std::nullopt;
   std::optional<std::string> frame = impl.link.outbox.poll_frame();
   if (!frame) return frame;
   impl.pace.note_frame_sent();
-  if (impl.link.acks.has_riders(now.monotonic)) impl.shared.call_riders();
+  if (impl.link.acks.must_release(now.monotonic)) impl.shared.call_riders();
   ++impl.link.metrics.frames_out;
   impl.link.metrics.bytes_out += frame->size();
   return frame;
@@ -228,9 +229,8 @@ std::uint64_t Session::take_news_for_relays() { return std::exchange(impl_->link
 
 bool Session::follows_third_hubs() const {
   const LinkContext& link = impl_->link;
-  const bool pushes_only_own = !link.options.relay && link.peer.wants() == Feed::Kind::below;
-  const bool is_mesh =
-      pushes_only_own && !link.options.attached && !link.is_inner() && !link.listener.is_narrow();
+  const bool is_mesh = !link.options.relay && link.peer.wants() == Feed::Kind::below &&
+                       !link.options.attached && !link.is_inner();
   return !established() || !is_mesh || pace() != Pace::steady || impl_->pace.is_probing() ||
          impl_->shared.follows_third_hubs();
 }

@@ -83,7 +83,7 @@ class SharedKeyspaces {
   void look_for_changes();
   // Does only as much of that as send_next() needs.
   void call_changed();
-  // Lets the acknowledgements that wait for a frame follow the one that is leaving.
+  // Lets the acknowledgements that ride follow the frame that is leaving.
   void call_riders();
   // Returns whether a change of a third hub may give a keyspace something to send.
   bool follows_third_hubs();

@@ -45,6 +45,7 @@ void SharedKeyspaces::send_tick(Time now) {
   look_for_changes();
   link_.outbox.send(Tick{hash()});
   ticks_.note_sent(now.monotonic, hash());
+  call_riders();
 }
 
 bool SharedKeyspaces::compare(const Digest& theirs, Time now) {

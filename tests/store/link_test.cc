@@ -35,12 +35,15 @@ TEST_F(LinkTest, AChangeOfOneHubWakesOnlyTheLinksThatPassItOn) {
     exchange(*to_ada, *at_ada);
     exchange(*to_cleo, *at_cleo);
     ASSERT_TRUE(to_cleo->in_sync());
-    wakes = 0;
-    must(adas.update([](auto& tx) { tx.counter("stock").add(1); }));
-    exchange(*to_ada, *at_ada);
-    ASSERT_EQ(bobs.version(), adas.version());
-    EXPECT_EQ(wakes, relays ? 1 : 0);
-    EXPECT_FALSE(to_cleo->in_sync());
+    for (int change = 0; change < 3; ++change) {
+      wakes = 0;
+      must(adas.update([](auto& tx) { tx.counter("stock").add(1); }));
+      exchange(*to_ada, *at_ada);
+      ASSERT_EQ(bobs.version(), adas.version());
+      EXPECT_EQ(wakes, relays ? 1 : 0);
+      if (relays) exchange(*to_cleo, *at_cleo);
+    }
+    EXPECT_EQ(cleo.keyspace(adas.name()).version() == adas.version(), relays);
   }
 }
 

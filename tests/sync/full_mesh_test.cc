@@ -1,4 +1,4 @@
-// What keeps a change cheap in a full mesh: acknowledgements ride with other frames, and a change of one hub
+// What keeps a change cheap in a full mesh: acknowledgements ride with ticks, and a change of one hub
 // doesn't wake the links to the others.
 #include <gtest/gtest.h>
 
@@ -39,14 +39,6 @@ TEST_F(RidingAcks, AChangeTakesOneFrame) {
   write();
   EXPECT_EQ(b.version(), a.version());
   EXPECT_EQ(link.session(1).metrics().frames_out, before);
-}
-
-TEST_F(RidingAcks, LeaveWithTheNextPush) {
-  write();
-  ASSERT_FALSE(is_acknowledged());
-  b.put(clock, {leaf("b")});
-  link.settle();
-  EXPECT_TRUE(is_acknowledged());
 }
 
 TEST_F(RidingAcks, LeaveWithTheNextTick) {
