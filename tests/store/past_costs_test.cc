@@ -93,7 +93,7 @@ TEST(FirstPass, LeavesOutALongHistoryUnlessThePeerHasOneOfItsOwn) {
 
     ASSERT_TRUE(Wire(clock, old, peer).sync());
 
-    EXPECT_EQ(must(peer.keyspace("shop").reg("1").get()), Value(each.writes - 1));
+    EXPECT_EQ(must(peer.keyspace("shop").reg("1").value()), Value(each.writes - 1));
     EXPECT_EQ(peer.keyspace("shop").changes_since(before).has_value(), each.has_history) << each.writes;
   }
 }
