@@ -85,10 +85,13 @@ class FarHub(Daemon):
 
     def start(self) -> None:
         # The daemon prints only the address that it tells its peers.
-        with socket.create_server(("127.0.0.1", 0)) as probe:
-            port = probe.getsockname()[1]
-        self.listen = f"127.0.0.1:{port}"
-        super().start()
+        # A bound socket that doesn't listen keeps the port from others, and lets the daemon have it.
+        with socket.socket() as holder:
+            holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+            holder.bind(("127.0.0.1", 0))
+            port = holder.getsockname()[1]
+            self.listen = f"127.0.0.1:{port}"
+            super().start()
         self.way.port, self.web_way.port = port, self.port
 
     def stop(self) -> None:
