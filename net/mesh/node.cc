@@ -67,6 +67,7 @@ struct Node::Impl final : Dependent, FindingSource {
   bool is_ephemeral = false;
   std::vector<std::string> keyspaces;
   std::atomic<bool> has_handed_over = false;
+  std::atomic<bool> has_paused_intake = false;
   bool dials_urls = false;
   bool allows_plain_urls = false;
   MeshHost host;
@@ -137,6 +138,7 @@ struct Node::Impl final : Dependent, FindingSource {
     if (host.is_started() && !has_handed_over) hand_over_briefly();
     if (entrance.admission) entrance.admission->stop_grants();
     host.stop(shared_from_this());
+    if (has_paused_intake) HealthAdmin(*replica()).pause_intake(false);
     HealthAdmin(*replica()).end_transport(entrance.session.node);
     callbacks.end();
   }
@@ -210,6 +212,7 @@ void Node::Impl::diagnose(Diagnosis& diagnosis) const {
 Result<void> Node::Impl::hand_over(std::chrono::milliseconds timeout, bool awaits_links) {
   has_handed_over = true;
   const HealthAdmin health(*replica());
+  if (host.leaves() && !is_device && !has_paused_intake.exchange(true)) health.pause_intake(true);
   // Only a member can be removed.
   if (host.leaves() && (is_ephemeral || health.is_in_memory()))
     static_cast<void>(replica()->remove_member(replica()->member_id()));

@@ -112,6 +112,9 @@ class SYNCLINE_EXPORT HealthAdmin {
   Result<void> check(SyncPoint& point) const;
   // Waits while that may help, and returns LastSync::verdict(). Without time, it only looks.
   Result<void> wait(LastSync& last, std::chrono::milliseconds timeout) const;
+  // Begins or ends a pause in which the app's keyspaces take nothing from peers. A hub that leaves must not
+  // acknowledge a change that it won't hand over.
+  void pause_intake(bool is_paused) const;
   // Like the functions of these types.
   bool look(LastSync& last) const;
   void cancel(const LastSync& last) const;

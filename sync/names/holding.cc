@@ -77,6 +77,11 @@ std::vector<std::string> HeldKeyspaces::leavers(std::string_view prefix) const {
   return names;
 }
 
+bool HeldKeyspaces::find_paused(std::string_view name) const {
+  const bool is_of_app = !is_agreed(name) && !has_votes(name) && !name.starts_with("syncline.");
+  return paused_.contains(name) || (is_of_app && paused_.contains(all_of_app));
+}
+
 bool HeldKeyspaces::find_leaving(std::string_view name) const {
   const auto begins = [name](const std::string& prefix) { return name.starts_with(prefix); };
   return others_.contains(name) && can_be_handed_over(name) &&

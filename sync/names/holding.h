@@ -57,10 +57,12 @@ class SYNCLINE_EXPORT HeldKeyspaces {
   bool is_leaving(std::string_view name) const { return !leaving_.empty() && find_leaving(name); }
 
   // ---- see Engine::pause_intake() ----
+  // This name stands for all of the app's keyspaces that aren't agreed, also for those that open later.
+  static constexpr std::string_view all_of_app{};
   bool set_paused(const std::string& name, bool is_paused) {
     return is_paused ? paused_.insert(name).second : paused_.erase(name) > 0;
   }
-  bool is_paused(std::string_view name) const { return paused_.contains(name); }
+  bool is_paused(std::string_view name) const { return !paused_.empty() && find_paused(name); }
 
   // ---- dropping; see KeyspaceAdmin::drop_copies() ----
   // Begins and ends the wait for another hub's copy. Meanwhile, answers about the keyspace are in doubt.
@@ -73,6 +75,7 @@ class SYNCLINE_EXPORT HeldKeyspaces {
 
   MemberShare make_share() const;
   bool find_leaving(std::string_view name) const;
+  bool find_paused(std::string_view name) const;
 
   KeyspacePrefixes prefixes_;
   std::size_t keyspaces_max_ = 0;

@@ -3,6 +3,7 @@
 #include <uv.h>
 
 #include <deque>
+#include <future>
 
 #include "tests/net/fixture.h"
 #include "tests/net/raw_peer.h"
@@ -100,6 +101,43 @@ TEST(Leave, EndsAMembershipInMemoryAndFailsForTheLastCopy) {
   EXPECT_TRUE(first.replica.members().value().empty());
   ASSERT_TRUE(eventually([&] { return first.node->peers().empty(); }));
   EXPECT_EQ(first.node->leave_within(patience).error().code, Errc::no_peer);
+}
+
+TEST(Leave, AcknowledgesNothingThatItDoesNotHandOver) {
+  const auto patient = [](NodeOptions options) {
+    options.dead_after = std::chrono::minutes(5);
+    return options;
+  };
+  Peer staying(patient(quick()));
+  Peer leaving(patient(quick({staying.address()})));
+  Peer device(patient(attached({leaving.address()})));
+  ASSERT_TRUE(leaving.replica.add_member(leaving.replica.member_id()));
+  ASSERT_TRUE(eventually([&] { return leaving.connected() == 2; }));
+  device.put("route", "1");
+  ASSERT_TRUE(
+      eventually([&] { return staying.get("route") == Value("1") && leaving.get("route") == Value("1"); }));
+
+  // An update that doesn't end makes the staying hub stand still, so the other one must wait.
+  std::promise<void> frozen, thawed;
+  auto freezing = std::async(std::launch::async, [&] {
+    return staying.replica.keyspace("other").update([&](Update&) {
+      frozen.set_value();
+      thawed.get_future().wait();
+    });
+  });
+  frozen.get_future().wait();
+  auto left = std::async(std::launch::async, [&] { return leaving.node->leave_within(patience); });
+  EXPECT_TRUE(eventually([&] { return leaving.replica.members().value().empty(); }));
+  device.put("route", "2");
+  EXPECT_FALSE(device.node->stop_within(500ms));
+  EXPECT_EQ(leaving.get("route"), Value("1"));
+  thawed.set_value();
+  EXPECT_TRUE(left.get());
+
+  // The pause ends with the node.
+  staying.put("route", "3");
+  const Result<Node> again = Node::start(leaving.replica, quick({staying.address()}));
+  EXPECT_TRUE(eventually([&] { return leaving.get("route") == Value("3"); }));
 }
 
 TEST(Ephemeral, IsNotStoredAndLeavesAtEachStop) {

@@ -14,6 +14,7 @@
 #include "store/health/peer_names.h"
 #include "store/health/replica_health.h"
 #include "store/health/words.h"
+#include "sync/names/holding.h"
 #include "sync/names/names.h"
 #include "sync/session/health_exchange.h"
 
@@ -220,6 +221,13 @@ Result<void> HealthAdmin::check(SyncPoint& point) const {
   const std::optional<Error> why =
       turn.is_open() ? why_not_synced(point, *turn->health) : turn.lock().refusal();
   return why ? turn.fail(*why) : turn.finish(Result<void>());
+}
+
+void HealthAdmin::pause_intake(bool is_paused) const {
+  CallTurn turn(state_);
+  if (turn.is_open())
+    turn.open_access().engine().pause_intake(std::string(HeldKeyspaces::all_of_app), is_paused);
+  turn.finish();
 }
 
 bool HealthAdmin::look(LastSync& last) const {
