@@ -132,7 +132,7 @@ bool take_sequence(ByteReader& in, std::span<std::uint64_t> values) {
 
 void put_times(std::string& out, std::span<const std::uint64_t> times, std::uint64_t before,
                ColumnForm form) {
-  if (times.size() == 1) {  // The same bytes as below.
+  if (times.size() == 1) {  // A column of one value is a varint, so this case needs no columns.
     put_varint(out, zigzag((times.front() >> logical_bits) - (before >> logical_bits)));
     return put_varint(out, times.front() & logical_mask);
   }

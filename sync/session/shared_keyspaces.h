@@ -205,7 +205,7 @@ class SharedKeyspaces {
   std::uint64_t changes_seen_;               // Place in the engine's KeyspaceWork::changes.
   std::uint64_t members_seen_;               // ListedMembers::revision when the list was last looked at.
 
-  // A stream of changes to one keyspace is counted and scheduled only when somebody needs the result.
+  // Puts off hashing and scheduling the keyspace that changed last, until a caller needs the result.
   struct Uncounted {
     std::uint32_t number = KeyspaceLists::none;
     DigestPair digests;
