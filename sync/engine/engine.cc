@@ -210,6 +210,14 @@ Result<std::vector<std::string>> all_leaves(const Engine& engine, const Keyspace
   return leaves;
 }
 
+// Returns whether a first sync may have brought the actor's dots without their history. For a hub, it also
+// demands that there aren't more leaves than a pass may log.
+bool may_lack_history(const OpenKeyspace& keyspace, std::uint32_t actor) {
+  constexpr std::size_t leaves_max = 65'536;
+  return keyspace.delivery.has_met_hub() || (actor != keyspace.self() && !keyspace.log().expects_older() &&
+                                             keyspace.leaves().count() <= leaves_max);
+}
+
 }  // namespace
 
 Result<std::vector<std::string>> Engine::touched_since(const KeyspaceState& keyspace,
@@ -219,8 +227,8 @@ Result<std::vector<std::string>> Engine::touched_since(const KeyspaceState& keys
   for (std::uint32_t actor = 0; actor < keyspace.actors().size(); ++actor) {
     const std::uint64_t from = since.counter(keyspace.actors()[actor]);
     if (!keyspace.log().covers(actor, from + 1, last[actor])) {
-      // A device's first sync may bring no log. But a reader that has seen nothing needs no removals.
-      if (since.entries().empty() && impl_->keyspaces.of(keyspace).delivery.has_met_hub())
+      // A reader that has seen nothing needs no removals.
+      if (since.entries().empty() && may_lack_history(impl_->keyspaces.of(keyspace), actor))
         return all_leaves(*this, keyspace);
       return failure(Errc::version_too_old, "the log doesn't reach back to that version: read all keys");
     }

@@ -85,7 +85,7 @@ TEST(FirstPass, LeavesOutALongHistoryUnlessThePeerHasOneOfItsOwn) {
     bool has_history;
   };
   for (const Case& each :
-       {Case{1'024, 0, true}, {1'025, 0, false}, {1'600, 100, false}, {1'600, 101, true}}) {
+       {Case{1'024, 1, true}, {1'025, 1, false}, {1'600, 100, false}, {1'600, 101, true}}) {
     TestClock clock;
     Replica old = with_history(clock, 1, each.writes);
     Replica peer = with_history(clock, 5, each.writes_of_peer);
@@ -95,6 +95,27 @@ TEST(FirstPass, LeavesOutALongHistoryUnlessThePeerHasOneOfItsOwn) {
 
     EXPECT_EQ(must(peer.keyspace("shop").reg("1").value()), Value(each.writes - 1));
     EXPECT_EQ(peer.keyspace("shop").changes_since(before).has_value(), each.has_history) << each.writes;
+  }
+}
+
+TEST(FirstPass, LetsANewHubReadAndWatchFromTheEmptyVersion) {
+  for (const bool erases : {false, true}) {
+    TestClock clock;
+    Replica old = with_history(clock, 1, erases ? 3 : 2'000);
+    if (erases) {
+      must(old.keyspace("shop").update([](Update& tx) { tx.reg("erased").set(1); }));
+      must(old.keyspace("shop").update([](Update& tx) { tx.erase("erased"); }));
+    }
+    Replica fresh = open_replica(clock, 5);
+    Keyspace shop = fresh.keyspace("shop");
+    ASSERT_TRUE(Wire(clock, old, fresh).sync());
+
+    EXPECT_THAT(must(shop.changes_since({})), testing::ElementsAre("1")) << erases;
+    std::vector<std::string> keys;
+    const Subscription watch = must(shop.watch("", {}, [&](const EventBatch& batch) {
+      for (const Event& event : batch.events) keys.push_back(event.key);
+    }));
+    EXPECT_THAT(keys, testing::ElementsAre("1")) << erases;
   }
 }
 
