@@ -70,7 +70,7 @@ syncline_find(zstd libzstd-dev libzstd)
 syncline_find(utf8proc libutf8proc-dev libutf8proc)
 syncline_find(absl libabsl-dev absl_btree absl_flat_hash_map)
 syncline_find(fmt libfmt-dev fmt)
-syncline_find(uv libuv1-dev libuv)
+syncline_find(uv libuv1-dev libuv>=1.40)
 syncline_find(openssl libssl-dev openssl>=3)
 syncline_find(sqlite libsqlite3-dev sqlite3)
 
