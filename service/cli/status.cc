@@ -96,7 +96,7 @@ std::string status_text(const CommandLine& line, const Json& status) {
       text +=
           "No change of " + printable(each.value("keyspace", "")) + " can be decided: see syncline doctor.\n";
   if (!status.value("healthy", true)) text += "Something needs attention: see syncline doctor.\n";
-  return text + printable(status.value("summary", "")) + ".\n";
+  return text;
 }
 
 // Asks for the status at a mark. Clears the mark if the daemon is too old to know marks.
@@ -112,15 +112,18 @@ Json status_at(Client& client, const CommandLine& line, std::string& mark) {
   return client.ask({Client::Method::get, "/v1/status", with_options({}, line, {"prefix"})});
 }
 
-// Says what a wait leaves open, such as refused work.
+std::string summary_text(const Json& status) { return printable(status.value("summary", "")) + ".\n"; }
+
+// Says how a wait has ended, and what it leaves open, such as refused work.
 std::string mark_text(const Json& status, bool has_succeeded) {
+  const bool is_outdated = !has_succeeded && status.at("equal");
+  std::string text = is_outdated ? "That is from the last comparison: a peer hasn't answered in time.\n"
+                                 : summary_text(status);
   if (!has_succeeded && status.contains("mark_cause"))
-    return "The wait has failed: " + printable(status.value("mark_cause", "")) + ".\n";
-  if (!has_succeeded)
-    return status.at("equal") ? "That is from the last comparison: a peer hasn't answered in time.\n" : "";
-  std::string text;
+    text += "The wait has failed: " + printable(status.value("mark_cause", "")) + ".\n";
+  if (!has_succeeded) return text;
   if (!status.at("equal"))
-    text = "All that existed when this command began has arrived, unless a hub refuses it.\n";
+    text += "All that existed when this command began has arrived, unless a hub refuses it.\n";
   for (const Json& finding : status.at("findings"))
     if (finding.at("level") == "error") text += "error: " + printable(finding.value("what", "")) + ".\n";
   return text;
@@ -148,7 +151,8 @@ int run_status(const CommandLine& line) {
     if (is_reached) until = std::min(until, now + last_tick);
     if (is_equal || now >= until) {
       const bool has_succeeded = is_equal || is_reached;
-      const std::string remark = line.has("wait-equal") ? mark_text(status, has_succeeded) : "";
+      const std::string remark =
+          line.has("wait-equal") ? mark_text(status, has_succeeded) : summary_text(status);
       show(line, status, line.has("json") ? "" : status_text(line, status) + remark);
       return has_succeeded ? done : answer_is_no;
     }
@@ -165,8 +169,7 @@ int run_doctor(const CommandLine& line) {
     text += fmt::format("{}: {}.\n  {}\n", finding.value("level", ""), printable(finding.value("what", "")),
                         printable(finding.value("advice", "")));
   }
-  show(line, status,
-       text + (is_well ? "Nothing is wrong. " + printable(status.value("summary", "")) + ".\n" : ""));
+  show(line, status, text + (is_well ? "Nothing is wrong. " + summary_text(status) : ""));
   return is_well ? done : answer_is_no;
 }
 

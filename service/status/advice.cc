@@ -112,11 +112,10 @@ const char* advice_for_link(LinkFault fault, bool was_dialled) {
       return "Check the spelling of the host's name, and the name service of this machine.";
     case LinkFault::nobody_listens:
       return "Nothing listens at this address. Start the peer, or check its --listen, which is loopback by "
-             "default. If it is gone for good, run: syncline forget ADDRESS";
+             "default. If it is gone for good, take it out of each --join, and run: syncline forget ADDRESS";
     case LinkFault::ended:
       return "If the peer runs, read its log, and check that the address is its --listen, not its --http. If "
-             "it is "
-             "gone for good, run: syncline forget ADDRESS";
+             "it is gone for good, take it out of each --join, and run: syncline forget ADDRESS";
     case LinkFault::none:
     case LinkFault::other:
     case LinkFault::silent:

@@ -76,6 +76,15 @@ class Ephemeral(Case):
             eventually(lambda: b.ask("GET", "/readyz").status == 200)
         b.cli("status", "--wait-equal", "2s", status=1)
 
+    def test_a_failed_wait_for_a_frozen_hub_does_not_call_it_equal(self):
+        a = self.instance("a")
+        b = self.instance("b", a)
+        b.cli("status", "--wait-equal", "50s")
+        a.process.send_signal(signal.SIGSTOP)
+        text = b.cli("status", "--wait-equal", "1s", status=1)
+        self.assertIn("The wait has failed", text)
+        self.assertNotIn("replicas are equal", text)
+
     def test_a_stop_that_could_not_deliver_says_so(self):
         a = self.instance("a")
         b = self.instance("b", a)
