@@ -13,6 +13,8 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 SECTION = re.compile(r"\s*// -{4} (.*?) -{4}")
 SECTION_ENDS = (" private:", "};", "#pragma GCC visibility pop")
+# Doxygen has no sections among the values of a nested enum.
+NESTED_SECTION = re.compile(r"^    // -{4} .* -{4}\n", re.MULTILINE)
 TRAILING = re.compile(r'((?:[^"/]|"[^"]*"|/(?!/))*\S\s+)// (.*)')
 DETAIL = re.compile(r"^namespace detail \{\n.*?^\}  // namespace detail\n", re.MULTILINE | re.DOTALL)
 # Doxygen would give this comment to the next member.
@@ -129,6 +131,7 @@ def filtered(path: str) -> str:
     # Only macros and specialisations for other libraries follow the namespace.
     header = "".join((ROOT / path).read_text().partition("}  // namespace syncline\n")[:2])
     header = INHERITED_CONSTRUCTOR.sub(r"\1", DETAIL.sub("", header))
+    header = NESTED_SECTION.sub("", header)
     # Doxygen takes `local` for a keyword of another language, if a space follows it.
     header = header.replace("bool local =", "bool local=")
     if path in PARTS:
