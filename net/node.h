@@ -303,7 +303,7 @@ class SYNCLINE_EXPORT Node {
   // ever. A hub waits until the others have all its data. A replica in memory also ends its membership.
   void leave();
   // Like stop() and leave(), but wait up to `timeout`, also for a link. Succeed if another hub has what those
-  // wait for. Attached files don't count.
+  // wait for. Attached files count only if the node leaves.
   //
   // Fail with `timeout`, with `no_peer` if no hub holds a keyspace, and with `denied` if the hubs refuse
   // changes. The node has stopped even then, and the replica still has the changes for a new node. Fail with

@@ -11,8 +11,10 @@
 namespace syncline {
 namespace {
 
-Error unsent_error(const std::string& keyspace, bool may_arrive, std::optional<Obstacle> refusal) {
-  const std::string what = fmt::format("no other hub is known to have all changes in \"{}\"", keyspace);
+Error unsent_error(const std::string& keyspace, bool lacks_files, bool may_arrive,
+                   std::optional<Obstacle> refusal) {
+  const std::string what = fmt::format("no other hub is known to have all {} in \"{}\"",
+                                       lacks_files ? "attached files" : "changes", keyspace);
   if (may_arrive) return {Errc::timeout, what + ": check the links, or allow more time"};
   if (!refusal) return {Errc::no_peer, what + ": connect a hub that holds this keyspace and stays"};
   return {Errc::denied, fmt::format("{}, because {}: {}", what, reason_of(*refusal), remedy_of(*refusal))};
@@ -20,13 +22,19 @@ Error unsent_error(const std::string& keyspace, bool may_arrive, std::optional<O
 
 }  // namespace
 
-LastSync::Goals LastSync::goals_of(Engine& engine) const {
+bool LastSync::has_unsent(Engine& engine, const std::string& keyspace, KeepsFiles keeps_files) const {
+  return engine.pending(*engine.find_keyspace(keyspace)) > 0 ||
+         (terms_.leaves && keeps_files(keyspace, nullptr));
+}
+
+LastSync::Goals LastSync::goals_of(Engine& engine, KeepsFiles keeps_files) const {
   Goals goals;
   for (const std::string& name : engine.keyspace_names()) {
     const bool is_chosen = terms_.keyspaces.empty() || std::ranges::count(terms_.keyspaces, name) > 0;
     if (name == members_keyspace ? !terms_.leaves : !has_delivery(name) || !is_chosen) continue;
     const KeyspaceState& keyspace = *engine.find_keyspace(name);
-    if (!(terms_.leaves && engine.is_hub()) && (is_agreed(name) || engine.pending(keyspace) == 0)) continue;
+    if (!(terms_.leaves && engine.is_hub()) && (is_agreed(name) || !has_unsent(engine, name, keeps_files)))
+      continue;
     if (Version version = engine.version(keyspace); !version.empty())
       goals[name].version = std::move(version);
   }
@@ -64,8 +72,8 @@ void LastSync::cancel(Links& links) const {
       links.wake_later(link);
 }
 
-bool LastSync::look(const SyncPoint::Facts& facts) {
-  if (!goals_) goals_ = goals_of(facts.engine);
+bool LastSync::look(const SyncPoint::Facts& facts, KeepsFiles keeps_files) {
+  if (!goals_) goals_ = goals_of(facts.engine, keeps_files);
   const bool hands_over = terms_.leaves && facts.engine.is_hub();
   std::vector<std::shared_ptr<LinkState>> hubs = hubs_in(facts.links);
   const bool may_get_link = expects_link(facts, hubs.size());
@@ -81,16 +89,23 @@ bool LastSync::look(const SyncPoint::Facts& facts) {
   verdict_ = {};
   for (auto& [name, goal] : *goals_) {
     const KeyspaceState* const keyspace = facts.engine.find_keyspace(name);
-    if (keyspace == nullptr || (!hands_over && (goal.has_arrived || facts.engine.pending(*keyspace) == 0)))
+    if (keyspace == nullptr ||
+        (!hands_over && (goal.has_arrived || !has_unsent(facts.engine, name, keeps_files))))
       continue;
     bool is_on_its_way = false;
+    bool lacks_files = false;
     std::optional<Obstacle> refusal;
     for (const auto& link : hubs) {
       Session& hub = *link->session;
       const bool has_answered =
           !hands_over || !terms_.can_wait || hub.answered_probe() >= asked_[link->tag].first;
       if (has_answered && hub.peer_has(name, goal.version)) {
-        goal.has_arrived = true;
+        if (terms_.leaves && !goal.has_arrived &&
+            keeps_files(name, hands_over && terms_.can_wait ? &hub : nullptr)) {
+          lacks_files = true;
+        } else {
+          goal.has_arrived = true;
+        }
       } else if (const auto obstacle = LinkPoint::refusal_of_hub(hub, name)) {
         refusal = obstacle;
       } else if (hub.lists_revision() == 0 || hub.peer_lists(name) || hub.peer_holds(name) ||
@@ -99,9 +114,10 @@ bool LastSync::look(const SyncPoint::Facts& facts) {
         ask(link, facts.links);
       }
     }
-    const bool may_arrive = is_on_its_way || may_get_link;
+    const bool may_arrive = is_on_its_way || lacks_files || may_get_link;
     waits = waits || (goal.has_arrived ? hands_over && is_on_its_way : may_arrive);
-    if (!goal.has_arrived && verdict_) verdict_ = tl::unexpected(unsent_error(name, may_arrive, refusal));
+    if (!goal.has_arrived && verdict_)
+      verdict_ = tl::unexpected(unsent_error(name, lacks_files, may_arrive, refusal));
   }
   return waits;
 }

@@ -1,5 +1,5 @@
 // Decides when a node may stop without losing data. Each linked hub should have what this replica had when
-// the stop began, and one must.
+// the stop began, and one must. If the replica leaves, that hub must have its attached files, too.
 //
 // Two hubs that leave together must not rely on each other. So each first says that it leaves, and counts
 // only a hub that has then answered a probe without saying so, too.
@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "store/health/sync_point.h"
 
 namespace syncline {
@@ -29,11 +30,14 @@ class LastSync {
     bool can_wait = true;       // Otherwise, what the hubs said last must do.
   };
 
+  // Returns whether files of the keyspace may be only here. A hub that hands over is asked about each heir.
+  using KeepsFiles = absl::FunctionRef<bool(const std::string& keyspace, const Session* heir)>;
+
   // The first look begins it.
   explicit LastSync(Terms terms) : terms_(std::move(terms)) {}
 
   // Returns whether waiting longer may help. May give links work, so wake them afterwards.
-  bool look(const SyncPoint::Facts& facts);
+  bool look(const SyncPoint::Facts& facts, KeepsFiles keeps_files);
   // Returns what the last look has found. Fails with `timeout` if waiting may help, with `denied` if the hubs
   // refuse changes, and otherwise with `no_peer`.
   const Result<void>& verdict() const { return verdict_; }
@@ -54,7 +58,8 @@ class LastSync {
   // A peer tells what it got from third replicas only when it is asked, or at a tick.
   static constexpr int probes_max = 4;
 
-  Goals goals_of(Engine& engine) const;
+  bool has_unsent(Engine& engine, const std::string& keyspace, KeepsFiles keeps_files) const;
+  Goals goals_of(Engine& engine, KeepsFiles keeps_files) const;
   bool expects_link(const SyncPoint::Facts& facts, std::size_t linked) const;
   std::vector<std::shared_ptr<LinkState>> hubs_in(const Links& links) const;
   void ask(const std::shared_ptr<LinkState>& link, Links& links);

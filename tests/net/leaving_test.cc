@@ -151,6 +151,47 @@ TEST(Ephemeral, IsNotStoredAndLeavesAtEachStop) {
   EXPECT_TRUE(eventually([&] { return hub.node->peers().empty() && codes_at(hub).empty(); }));
 }
 
+TEST(Ephemeral, HandsItsFilesOnThroughEachGeneration) {
+  const std::string photo(2 << 20, 'x');
+  for (const bool is_device : {false, true}) {
+    const Folder folder;
+    std::deque<Peer> hubs;
+    const auto add_hub = [&] {
+      const std::vector<std::string> seeds =
+          hubs.empty() ? std::vector<std::string>() : std::vector{hubs.back().address()};
+      hubs.emplace_back(folder / (std::to_string(hubs.size()) + ".db")).start(ephemeral(seeds));
+    };
+    add_hub();
+    NodeOptions options = is_device ? attached({hubs[0].address()}) : quick({hubs[0].address()});
+    options.ephemeral = true;
+    Peer writer(folder / "writer.db");
+    writer.start(options);
+    ASSERT_TRUE(writer.node->wait_until_synced(patience));
+    const std::string reference = writer.shop.attach(photo, "image/png").value();
+    writer.put("photo", reference);
+
+    ASSERT_TRUE(writer.node->stop_within(patience));
+    EXPECT_EQ(hubs[0].shop.file(reference).read().value_or("").size(), photo.size()) << is_device;
+    add_hub();
+    ASSERT_TRUE(hubs[1].node->wait_until_synced(patience));
+    ASSERT_TRUE(hubs[0].node->stop_within(patience));
+    EXPECT_EQ(hubs[1].shop.file(reference).read().value_or("").size(), photo.size()) << is_device;
+  }
+}
+
+TEST(Ephemeral, NamesTheFilesThatNoHubTakes) {
+  const Folder folder;
+  Replica hub =
+      Replica::open({.path = folder / "hub.db", .hold = {""}, .files = {.limits = {.file_bytes_max = 4}}})
+          .value();
+  const Node node = Node::start(hub, quick()).value();
+  Peer instance(folder / "instance.db");
+  instance.start(ephemeral({node.address()}));
+  instance.put("photo", instance.shop.attach("too large", "image/png").value());
+  ASSERT_TRUE(instance.node->wait_until_synced(patience));
+  EXPECT_THAT(to_string(instance.node->stop_within(0ms).error()), HasSubstr("attached files in \"shop\""));
+}
+
 TEST(Ephemeral, IsForgottenOnlyByTheMajority) {
   NodeOptions options = ephemeral();
   options.forget_after = 1ms;

@@ -51,6 +51,17 @@ void add_linked_hubs(const Links& links, const NodeName& own, HealthFacts& facts
   }
 }
 
+// An ephemeral hub asks its heirs to confirm each file, because the hubs that did so earlier may have left.
+bool look_with_files(LastSync& last, const detail::ReplicaHandle& state, const WriteAccess& access,
+                     FileHeirs* heirs) {
+  return last.look(state->health->sync_facts(), [&](const std::string& keyspace, const Session* heir) {
+    if (!access.engine().is_hub()) return !state->files.unsent(keyspace).empty();
+    if (heirs != nullptr && heir != nullptr && access.engine().is_ephemeral())
+      return !heirs->has_all(access, *heir, keyspace);
+    return state->files.has_files(keyspace, true);
+  });
+}
+
 }  // namespace
 
 // ---- the public calls ----
@@ -232,7 +243,8 @@ void HealthAdmin::pause_intake(bool is_paused) const {
 
 bool HealthAdmin::look(LastSync& last) const {
   CallTurn turn(state_);
-  return turn.finish(turn.is_open() && last.look(turn->health->sync_facts()));
+  if (!turn.is_open()) return turn.finish(false);
+  return turn.finish(look_with_files(last, state_, turn.open_access(), nullptr));
 }
 
 void HealthAdmin::cancel(const LastSync& last) const {
@@ -244,16 +256,23 @@ void HealthAdmin::cancel(const LastSync& last) const {
 Result<void> HealthAdmin::wait(LastSync& last, std::chrono::milliseconds timeout) const {
   CallTurn turn(state_);
   if (!turn.is_open()) return turn.fail(turn.lock().refusal());
-  if (!last.look(turn->health->sync_facts()) || timeout.count() <= 0)
-    return turn.finish(Result<void>(last.verdict()));
-  // Links send only what is on disk (I4). On error, the verdict names what they lack.
-  if (turn->committer.gathers()) static_cast<void>(turn->committer.commit(turn.open_access(), Need::durable));
-  turn.finish();
-  const auto why_not = [&](const WriteAccess&) {
-    return last.look(state_->health->sync_facts()) ? std::optional(Error{Errc::timeout, {}}) : std::nullopt;
-  };
-  static_cast<void>(state_->notifier.wait({nullptr, AwaitedState::Trigger::peers, why_not}, timeout));
-  return last.verdict();
+  FileHeirs heirs(turn->files);
+  if (look_with_files(last, state_, turn.open_access(), &heirs) && timeout.count() > 0) {
+    // Links send only what is on disk (I4). On error, the verdict names what they lack.
+    if (turn->committer.gathers())
+      static_cast<void>(turn->committer.commit(turn.open_access(), Need::durable));
+    turn.finish();
+    const auto why_not = [&](const WriteAccess& access) {
+      return look_with_files(last, state_, access, &heirs) ? std::optional(Error{Errc::timeout, {}})
+                                                           : std::nullopt;
+    };
+    static_cast<void>(state_->notifier.wait({nullptr, AwaitedState::Trigger::peers, why_not}, timeout));
+  } else {
+    turn.finish();
+  }
+  CallTurn ending(state_);
+  if (ending.is_open()) heirs.end(ending.open_access());
+  return ending.finish(Result<void>(last.verdict()));
 }
 
 std::optional<RollCall::Turnouts> HealthAdmin::look(RollCall& call) const {
