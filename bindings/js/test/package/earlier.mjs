@@ -99,7 +99,7 @@ test('the earlier package reads a Y.Doc with a version, and keeps that in its sn
   await until(() => older.doc.getText().toString(), 'new');
   type(older, ['!'.repeat(100_000)]);
   await until(() => newer.doc.getText().length, 100_003);
-  assert.equal(Object.keys(now.wiki.get('body')).length, 2, 'only the origin and a snapshot are left');
+  await until(() => Object.keys(now.wiki.get('body')).length, 2); // Only the origin and a snapshot are left.
   assert.deepEqual([now.edit({ version: 1 }).state, old.errors, now.errors], ['read_only', [], []]);
 });
 
