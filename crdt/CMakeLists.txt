@@ -97,6 +97,8 @@ syncline_library(crdt UMBRELLA
     version_entries.h
     wide.h
   SOURCES
+    bounded_counter.cc
+    bounded_logic.cc
     causal_context.cc
     distribution.cc
     document/array_update.cc
@@ -137,12 +139,16 @@ syncline_library(crdt UMBRELLA
     dot_places.h
     error.cc
     hidden_leaves.cc
+    histogram.cc
+    key_logic.cc
     leaf_chain.cc
     leaf_directory.cc
     leaf_directory.h
     leaf_key.cc
     leaf_map.cc
+    list.cc
     moved_totals.cc
+    mv_logic.cc
     operation.cc
     sequence/anchor_line.cc
     sequence/base_copies.cc
@@ -166,6 +172,8 @@ syncline_library(crdt UMBRELLA
     sequence/rebasing.cc
     sequence/restamping.cc
     sequence/spans.cc
+    text.cc
+    text_history.cc
     uniques_summary.cc
     value.cc
     version.cc

@@ -127,15 +127,10 @@ class BoundedCounter : public Standalone<BoundedCounter> {
   using Writer = BasicBoundedWriter<A>;
 
   // These functions work like those of BasicBoundedWriter. On error nothing changed.
-  [[nodiscard]] Result<BoundedCounter> add(const ActorId& actor, std::int64_t by) {
-    return try_mutate(actor, 0, [&](LeafEdit& edit) { bounded_add(edit, {}, by); });
-  }
-  [[nodiscard]] Result<BoundedCounter> spend(const ActorId& actor, std::int64_t by) {
-    return try_mutate(actor, 0, [&](LeafEdit& edit) { bounded_spend(edit, {}, by); });
-  }
-  [[nodiscard]] Result<BoundedCounter> give(const ActorId& actor, const ActorId& to, std::int64_t by) {
-    return try_mutate(actor, 0, [&](LeafEdit& edit) { bounded_give(edit, {}, to, by); });
-  }
+  [[nodiscard]] SYNCLINE_EXPORT Result<BoundedCounter> add(const ActorId& actor, std::int64_t by);
+  [[nodiscard]] SYNCLINE_EXPORT Result<BoundedCounter> spend(const ActorId& actor, std::int64_t by);
+  [[nodiscard]] SYNCLINE_EXPORT Result<BoundedCounter> give(const ActorId& actor, const ActorId& to,
+                                                            std::int64_t by);
   // Gives `asker` rule(lacking, held) rights. `request` comes from bounded_request(). Works like
   // bounded_answer().
   template <class Rule>
@@ -151,13 +146,12 @@ class BoundedCounter : public Standalone<BoundedCounter> {
   }
   // Takes the rights of `lost`. Fails with `overflow` if all that `actor` ever took from it would pass 64
   // bits.
-  [[nodiscard]] Result<BoundedCounter> try_take_over(const ActorId& actor, const ActorId& lost) {
-    return try_mutate(actor, 0, [&](LeafEdit& edit) { bounded_take_over(edit, {}, lost); });
-  }
+  [[nodiscard]] SYNCLINE_EXPORT Result<BoundedCounter> try_take_over(const ActorId& actor,
+                                                                     const ActorId& lost);
 
-  std::int64_t total() const { return bounded_total(state(), {}); }
-  std::int64_t available(const ActorId& actor) const { return bounded_available(state(), {}, actor); }
-  std::vector<Holding> holdings() const { return bounded_holdings(state(), {}); }
+  SYNCLINE_EXPORT std::int64_t total() const;
+  SYNCLINE_EXPORT std::int64_t available(const ActorId& actor) const;
+  SYNCLINE_EXPORT std::vector<Holding> holdings() const;
 
   static bool dot_is_valid(std::string_view element, const LiveDot& live) {
     return bounded_dot_is_valid(element, live);

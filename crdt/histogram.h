@@ -74,17 +74,13 @@ class Histogram : public Standalone<Histogram> {
   using Writer = BasicHistogramWriter<A>;
 
   // Counts a number. Fails with `invalid_argument` for a NaN or an infinity. On error nothing changed.
-  [[nodiscard]] Result<Histogram> add(const ActorId& actor, double number) {
-    return try_mutate(actor, 0, [&](LeafEdit& edit) { histogram_add(edit, {}, number); });
-  }
+  [[nodiscard]] SYNCLINE_EXPORT Result<Histogram> add(const ActorId& actor, double number);
   // Counts all numbers of a distribution.
-  Histogram add(const ActorId& actor, const Distribution& numbers) {
-    return mutate(actor, 0, [&](LeafEdit& edit) { histogram_add(edit, {}, numbers); });
-  }
+  SYNCLINE_EXPORT Histogram add(const ActorId& actor, const Distribution& numbers);
 
   std::int64_t count() const { return distribution().count(); }
   std::optional<double> quantile(double q) const { return distribution().quantile(q); }
-  Distribution distribution() const { return histogram_distribution(state(), {}); }
+  SYNCLINE_EXPORT Distribution distribution() const;
 
   static bool dot_is_valid(std::string_view element, const LiveDot& live) {
     return histogram_dot_is_valid(element, live);

@@ -129,7 +129,7 @@ class List : public Standalone<List> {
   // A view is valid as long as the list.
   View<AloneHome> view() const& { return View<AloneHome>(home()); }
   View<AloneHome> view() const&& = delete;
-  std::vector<Value> values() const { return view().values(); }
+  SYNCLINE_EXPORT std::vector<Value> values() const;
   std::size_t size() const { return view().size(); }
 };
 

@@ -152,10 +152,8 @@ class Text : public Standalone<Text> {
     return write_with<Writer<LeafEdit>>(actor, now, write);
   }
   // Like update() with one call of splice().
-  [[nodiscard]] Result<Text> splice(const ActorId& actor, std::size_t at, std::size_t erased,
-                                    std::string_view inserted) {
-    return update(actor, 0, [&](Writer<LeafEdit>& text) { text.splice(at, erased, inserted); });
-  }
+  [[nodiscard]] SYNCLINE_EXPORT Result<Text> splice(const ActorId& actor, std::size_t at, std::size_t erased,
+                                                    std::string_view inserted);
 
   // A view is valid as long as the text.
   View<AloneHome> view() const& { return View<AloneHome>(home()); }

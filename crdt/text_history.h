@@ -24,7 +24,7 @@ namespace syncline {
 class TextHistory {
  public:
   // Forgets the oldest steps beyond `steps_max`.
-  explicit TextHistory(std::size_t steps_max = 1'000) : steps_max_(std::max<std::size_t>(steps_max, 1)) {}
+  SYNCLINE_EXPORT explicit TextHistory(std::size_t steps_max = 1'000);
 
   // Calls text.splice(), and adds the edit to the current step. Nothing can be redone afterwards.
   template <LeafAccess A>
@@ -62,7 +62,7 @@ class TextHistory {
     return revert(text, undone_, done_);
   }
 
-  void clear() { *this = TextHistory(steps_max_); }
+  SYNCLINE_EXPORT void clear();
 
  private:
   struct Edit {
@@ -80,32 +80,8 @@ class TextHistory {
   using Step = std::vector<std::variant<Edit, Formatting>>;
 
   // Restored characters have new dots. Returns the anchor at the newest copy of its character.
-  Anchor current(Anchor anchor, Side side) const {
-    for (auto copy = copies_.end(); (copy = copies_.find(anchor.character)) != copies_.end();)
-      anchor = copy->second;
-    anchor.side = side;
-    return anchor;
-  }
-  void begin_step() {
-    undone_.clear();
-    if (done_.size() >= steps_max_) done_.pop_front();
-    done_.emplace_back();
-    if (copies_.empty()) return;
-    for (Step& step : done_) {
-      for (auto& entry : step) {
-        if (auto* const formatting = std::get_if<Formatting>(&entry)) {
-          formatting->begin = current(formatting->begin, formatting->begin.side);
-          formatting->end = current(formatting->end, formatting->end.side);
-          continue;
-        }
-        Edit& edit = std::get<Edit>(entry);
-        edit.before = current(edit.before, Side::left);
-        edit.after = current(edit.after, Side::right);
-        for (Anchor& each : edit.inserted) each = current(each, Side::right);
-      }
-    }
-    copies_.clear();
-  }
+  SYNCLINE_EXPORT Anchor current(Anchor anchor, Side side) const;
+  SYNCLINE_EXPORT void begin_step();
 
   template <class Writer>
   bool record(Writer& text, const TextEdit& made, Step& step) {

@@ -63,26 +63,21 @@ class SYNCLINE_EXPORT AccessRules {
   AccessRules() = default;
   // Allows only what the rules say. The peer writes under actors with this prefix. A hub also carries system
   // keyspaces, such as the list of members.
-  AccessRules(std::vector<Rule> rules, const ActorPrefix& writer, bool is_hub = false)
-      : is_limited_(true), is_hub_(is_hub), rules_(std::move(rules)), writers_{writer} {}
+  AccessRules(std::vector<Rule> rules, const ActorPrefix& writer, bool is_hub = false);
   // Allows what an application answers, keyspace by keyspace; see Session::take_questions(). Allows nothing
   // in the others.
-  static AccessRules answered(const ActorPrefix& writer) {
-    AccessRules rules({}, writer);
-    rules.asks_ = true;
-    return rules;
-  }
+  static AccessRules answered(const ActorPrefix& writer);
 
   // Also accepts changes that the peer wrote under a former name.
-  void add_former_name(const ActorPrefix& writer) { writers_.push_back(writer); }
+  void add_former_name(const ActorPrefix& writer);
   // Returns whether the application must say what the peer may do in this keyspace.
   bool needs_answer(std::string_view keyspace) const;
-  void answer(std::string keyspace, Access access) { answers_.insert_or_assign(std::move(keyspace), access); }
+  void answer(std::string keyspace, Access access);
   const std::map<std::string, Access, std::less<>>& answers() const { return answers_; }
 
   // Adds the access that roles give (sync/grants/peer_roles.h). A rule that says `none` still wins.
   void set_roles(std::shared_ptr<const PeerRoles> roles);
-  void bind_roles(std::vector<ClaimBinding> bindings) { bindings_ = std::move(bindings); }
+  void bind_roles(std::vector<ClaimBinding> bindings);
   // Returns null on a hub without grants.
   const std::shared_ptr<const PeerRoles>& roles() const { return roles_; }
   // Returns how the names begin under which the user may be a creator.
@@ -119,10 +114,7 @@ class SYNCLINE_EXPORT AccessRules {
   // Returns whether the peer may do nothing at all, whatever the application answers later.
   bool is_nothing() const { return is_limited_ && !asks_ && !allows_something(); }
   // Returns whether the peer may bring changes of this actor.
-  bool covers(const ActorId& actor) const {
-    return !is_limited_ || std::any_of(writers_.begin(), writers_.end(),
-                                       [&](const ActorPrefix& writer) { return writer.begins(actor); });
-  }
+  bool covers(const ActorId& actor) const;
   // Returns how the ids begin under which the peer writes now. The peer must be limited.
   const ActorPrefix& writer() const { return writers_.front(); }
   // Returns which keys the peer may change where it may write, but not carry.

@@ -251,4 +251,9 @@ std::vector<TextEdit> edits_between(std::string_view from, std::string_view to) 
   return coarse.take();
 }
 
+std::vector<Hunk> hunks_between(const std::vector<std::string>& from, const std::vector<std::string>& to) {
+  using Views = std::vector<std::string_view>;
+  return hunks_between(Views(from.begin(), from.end()), Views(to.begin(), to.end()));
+}
+
 }  // namespace syncline::sequence

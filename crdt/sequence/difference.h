@@ -23,11 +23,8 @@ SYNCLINE_EXPORT std::vector<std::size_t> longest_rising(std::span<const std::siz
 // becomes one hunk. So it takes O(1,000 · tokens) at most.
 SYNCLINE_EXPORT std::vector<Hunk> hunks_between(std::span<const std::string_view> from,
                                                 std::span<const std::string_view> to);
-inline std::vector<Hunk> hunks_between(const std::vector<std::string>& from,
-                                       const std::vector<std::string>& to) {
-  using Views = std::vector<std::string_view>;
-  return hunks_between(Views(from.begin(), from.end()), Views(to.begin(), to.end()));
-}
+SYNCLINE_EXPORT std::vector<Hunk> hunks_between(const std::vector<std::string>& from,
+                                                const std::vector<std::string>& to);
 
 // Returns edits to apply in this order. Both texts must be valid UTF-8. Compares whole words first: a new
 // word that kept scattered letters of the old one would merge badly with concurrent edits. If more than

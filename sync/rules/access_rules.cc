@@ -193,4 +193,26 @@ AccessRules::Ruling AccessRules::ruling_on_votes(std::string_view votes) const {
   return names_votes ? greatest : agreed;
 }
 
+AccessRules::AccessRules(std::vector<Rule> rules, const ActorPrefix& writer, bool is_hub)
+    : is_limited_(true), is_hub_(is_hub), rules_(std::move(rules)), writers_{writer} {}
+
+AccessRules AccessRules::answered(const ActorPrefix& writer) {
+  AccessRules rules({}, writer);
+  rules.asks_ = true;
+  return rules;
+}
+
+void AccessRules::add_former_name(const ActorPrefix& writer) { writers_.push_back(writer); }
+
+void AccessRules::answer(std::string keyspace, Access access) {
+  answers_.insert_or_assign(std::move(keyspace), access);
+}
+
+void AccessRules::bind_roles(std::vector<ClaimBinding> bindings) { bindings_ = std::move(bindings); }
+
+bool AccessRules::covers(const ActorId& actor) const {
+  return !is_limited_ || std::any_of(writers_.begin(), writers_.end(),
+                                     [&](const ActorPrefix& writer) { return writer.begins(actor); });
+}
+
 }  // namespace syncline
