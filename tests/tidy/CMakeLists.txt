@@ -1,4 +1,5 @@
 # Checks the whole source tree: the direction of includes, a pure core, and distinct names of types.
+# It runs none of the library, so its label keeps it out of builds with a sanitizer.
 syncline_test(tidy_test
   SOURCES
     house_rules.cc
@@ -11,7 +12,8 @@ syncline_test(tidy_test
     source_text.h
     type_names.cc
     type_names.h
-    type_names_test.cc)
+    type_names_test.cc
+  LABELS slow)
 
 get_property(public_headers GLOBAL PROPERTY SYNCLINE_PUBLIC_HEADERS)
 list(JOIN public_headers "\n" public_headers)
