@@ -1,10 +1,11 @@
 # Tests of sync/.
+syncline_join_tests(sync_inner_tests sync_parts_test sketch_test)
 syncline_join_tests(sync_tests engine_test seed_test)
 syncline_join_tests(sync_long_tests sliced_merge_test order_sim_test runs_test)
 syncline_join_tests(sync_model_searches
   model_search_test stability_search_test waits_search_test doubts_search_test safe_search_test)
 
-# Inner types, each by itself.
+# Inner types, each by itself. `make check` runs them first, so keep them within a few seconds without optimisation.
 syncline_test(sync_parts_test
   SOURCES
     beacon_table_test.cc
@@ -14,8 +15,8 @@ syncline_test(sync_parts_test
     session_metrics_test.cc
     session_parts_test.cc
     session_roles_test.cc
-    sketch_test.cc
   LINKS syncline::sync syncline_dep::absl)
+syncline_test(sketch_test SOURCES sketch_test.cc LINKS syncline::sync syncline_dep::absl)
 syncline_test(leaf_table_test SOURCES leaf_table_test.cc LINKS syncline::sync OPTIMISED)
 # The model of passes. Its search and some regression tests use it.
 add_library(syncline_pass_model STATIC EXCLUDE_FROM_ALL
