@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 
 from build_graph import BuildGraph, Target, Test
-from source_tree import CODE, CPP, HEADERS, ROOT, SourceTree, is_of_tests, matches
+from source_tree import CODE, CPP, HEADERS, PAGES, ROOT, SourceTree, is_of_tests, matches
 
 # For most folders, the folder of their tests has the same name.
 TEST_FOLDERS = {".ci": "ci", "cmake": "ci", "docs": None}
@@ -14,7 +14,7 @@ TEST_FOLDERS = {".ci": "ci", "cmake": "ci", "docs": None}
 TREE_TESTS = {
     "tidy_test": ("*.h", "*.cc", "*.md"),
     "mutants_test": ("*.h", "*.cc", "!tests/*"),
-    "docs_test": ("docs/*.md", "docs/*.png", "docs/*.svg", "CHANGELOG.md", "CONTRIBUTING.md", "README.md"),
+    "docs_test": PAGES,
 }
 UNIT_SECONDS = 8
 
@@ -83,7 +83,7 @@ class Plan:
             concerned.update(tests)
             if name not in of_packages:
                 chosen.update(tests := self._choose(name, tests))
-                if not tests and not matches(name, TREE_TESTS["docs_test"]):
+                if not tests and not matches(name, PAGES):
                     self.untested.append(name)
         for test in graph.tests:
             if test not in chosen and any(matches(name, TREE_TESTS.get(test.name, ())) for name in changed):
@@ -150,7 +150,8 @@ class Plan:
         usual = [test for test in near if "full" not in test.labels]
         fast = [test for test in usual if "slow" not in test.labels]
         chosen = own + (fast or usual) + [test for test in namesakes if test in usual]
-        return chosen or self._by_cost(near)[:1]
+        # A page has docs_test, so it isn't worth a test with the label `full`.
+        return chosen if chosen or matches(name, PAGES) else self._by_cost(near)[:1]
 
     def _links_product(self, test: Test) -> bool:
         return any(not is_of_tests(self._graph.targets[name].folder + "/") for name in test.targets)

@@ -7,7 +7,7 @@ manual needs no change here, unless it finds the page by a pattern.
 
 from dataclasses import dataclass
 
-from source_tree import SourceTree, is_of_tests, matches
+from source_tree import PAGES, SourceTree, is_of_tests, matches
 
 LINT = (".clang-format", ".clang-tidy", ".flake8", ".github/*")
 CI = (
@@ -15,7 +15,6 @@ CI = (
     *(".ci/lint", ".ci/older_sources.txt", ".ci/release-check", ".ci/release_steps.py", ".ci/run"),
     *(".ci/source_tree.py", "tests/ci/*"),
 )
-PAGES = ("docs/*.md", "docs/*.png", "docs/*.svg", "CHANGELOG.md", "CONTRIBUTING.md", "README.md")
 REFERENCE = ("docs/openapi.yaml", "docs/reference/*")
 NEVER_BUILT = (*LINT, *CI, *PAGES, *REFERENCE, "docs/make_*", "SECURITY.md")
 JAVASCRIPT = ("bindings/js/*", "demos/board/*")

@@ -13,6 +13,7 @@ ROOT = Path(__file__).resolve().parents[1]
 HEADERS = (".h", ".inc")
 CPP = (".c", ".cc", *HEADERS)
 CODE = (*CPP, ".py", ".js", ".mjs", ".ts", ".tsx", ".kt", ".cmake", "CMakeLists.txt")
+PAGES = ("docs/*.md", "docs/*.png", "docs/*.svg", "CHANGELOG.md", "CONTRIBUTING.md", "README.md")
 INCLUDE = re.compile(r'^#include (?:"|<syncline/)([^">]+)', re.MULTILINE)
 IMPORT = re.compile(r'^ *(?:from|import) ([\w.]+)|import_module\(f"(\w+)\.', re.MULTILINE)
 COMMENT = re.compile(r"^[ \t]*(?://|/?\*|#).*", re.MULTILINE)
