@@ -10,7 +10,7 @@ library_absl.cc  := $(patsubst %,absl/%.cc,container/internal/raw_hash_set hash/
 
 # Debian's sources of {fmt} and xxHash are in their headers.
 library_fmt.cc   := fmt/format-inl.h fmt_instances.inc
-options_fmt.cc   := -fignore-exceptions -I. -DFMT_USE_FLOAT=0 -DFMT_USE_LONG_DOUBLE=0
+options_fmt.cc   := -fignore-exceptions -I.
 $(out)/libraries/fmt.cc.o: fmt_instances.inc
 library_xxhash.c := xxhash.h
 options_xxhash.c := -O2 -DXXH_STATIC_LINKING_ONLY -DXXH_IMPLEMENTATION
