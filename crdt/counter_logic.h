@@ -215,15 +215,10 @@ struct Sum {
   }
 };
 
-// From so many parts on, a replica keeps a counter's sum up to date. A browser saves the code for that.
+// From so many parts on, a replica keeps a counter's sum up to date.
 inline constexpr std::size_t kept_parts_min = 16;
-#ifdef SYNCLINE_WITHOUT_FILES
-inline constexpr bool keeps_sums = false;
-#else
-inline constexpr bool keeps_sums = true;
-#endif
 template <class R>
-concept KeepsSums = keeps_sums && requires(R& reader) {
+concept KeepsSums = requires(R& reader) {
   reader.keep_sum(std::string_view());
 };
 

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstdint>
-#include <iterator>
 #include <map>
 #include <string>
 #include <vector>
@@ -14,7 +13,7 @@ namespace syncline::detail {
 // Dots whose counters differ only in the lowest byte share a page. So the tree is small, and few dots need
 // new memory. A reused dot has several places. Calls take O(log dots), plus the time for the dots that they
 // visit.
-class PagedPlaces {
+class DotPlaces {
  public:
   void add(const Dot& dot, ChainedLeaf& leaf) {
     Page& page = actors_[dot.actor][dot.counter >> 8];
@@ -74,33 +73,5 @@ class PagedPlaces {
 
   std::map<ActorId, Pages> actors_;
 };
-
-// Works like PagedPlaces, but is slower and has less code.
-class TreePlaces {
- public:
-  void add(const Dot& dot, ChainedLeaf& leaf) { places_.emplace(dot, &leaf); }
-  template <class Removes>
-  void remove_if(const Dot& dot, const Removes& removes) {
-    for (auto place = places_.lower_bound(dot); place != places_.end() && place->first == dot;)
-      place = removes(*place->second) ? places_.erase(place) : std::next(place);
-  }
-  template <class Visit>
-  void for_each(const Dot& first, std::uint64_t last, const Visit& visit) const {
-    for (auto place = places_.lower_bound(first);
-         place != places_.end() && place->first <= Dot{first.actor, last}; ++place)
-      visit(place->first, *place->second);
-  }
-
- private:
-  std::multimap<Dot, ChainedLeaf*> places_;
-};
-
-// A browser uses a LeafMap only to prepare changes, so it takes the smaller code.
-#ifdef SYNCLINE_WITHOUT_FILES
-using ChosenDotPlaces = TreePlaces;
-#else
-using ChosenDotPlaces = PagedPlaces;
-#endif
-class DotPlaces : public ChosenDotPlaces {};
 
 }  // namespace syncline::detail

@@ -20,11 +20,11 @@ std::size_t common_prefix_size(std::string_view a, std::string_view b) {
 }  // namespace
 
 // A smaller excerpt means a smaller key. Equal excerpts say nothing.
-std::uint64_t BlockDirectory::Block::excerpt_of(std::string_view key) const {
+std::uint64_t LeafDirectory::Block::excerpt_of(std::string_view key) const {
   return __builtin_bswap64(first_word(key.substr(shared_bytes)));
 }
 
-BlockDirectory::Spot BlockDirectory::search(std::string_view key) {
+LeafDirectory::Spot LeafDirectory::search(std::string_view key) {
   const auto block = std::prev(blocks_.upper_bound(key));
   std::vector<Entry>& entries = block->second.entries;
   for (std::size_t at = 0; at < entries.size(); at += entries_in_cache_line) __builtin_prefetch(&entries[at]);
@@ -43,14 +43,14 @@ BlockDirectory::Spot BlockDirectory::search(std::string_view key) {
   return spot;
 }
 
-void BlockDirectory::insert(const Spot& spot, ChainedLeaf& leaf) {
+void LeafDirectory::insert(const Spot& spot, ChainedLeaf& leaf) {
   Block& block = spot.block->second;
   block.entries.insert(spot.entry, {block.excerpt_of(leaf.key()), &leaf});
   split_if_full(spot.block);
 }
 
 // A block that becomes small joins the one before it.
-void BlockDirectory::erase(const Spot& spot) {
+void LeafDirectory::erase(const Spot& spot) {
   std::vector<Entry>& entries = spot.block->second.entries;
   entries.erase(spot.entry);
   if (entries.size() >= block_entries_min || spot.block == blocks_.begin()) return;
@@ -64,7 +64,7 @@ void BlockDirectory::erase(const Spot& spot) {
 }
 
 // Moves the upper half to a new block, which gets the shortest name above the keys of the lower half.
-void BlockDirectory::split_if_full(Blocks::iterator block) {
+void LeafDirectory::split_if_full(Blocks::iterator block) {
   std::vector<Entry>& entries = block->second.entries;
   if (entries.size() < block_entries_max) return;
   const auto middle = entries.begin() + static_cast<std::ptrdiff_t>(entries.size() / 2);
@@ -78,7 +78,7 @@ void BlockDirectory::split_if_full(Blocks::iterator block) {
 }
 
 // Follows a change of the block's range. Each key between two names begins with what these have in common.
-void BlockDirectory::fit_excerpts(Blocks::iterator block) {
+void LeafDirectory::fit_excerpts(Blocks::iterator block) {
   const auto next = std::next(block);
   const std::size_t shared = next == blocks_.end() ? 0 : common_prefix_size(block->first, next->first);
   if (std::exchange(block->second.shared_bytes, shared) == shared) return;

@@ -4,7 +4,6 @@
 // each key in sorted blocks, so a search usually reads only the leaf that it finds.
 #pragma once
 
-#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <string>
@@ -16,7 +15,7 @@
 namespace syncline::detail {
 
 // Borrows its leaves. Calls take O(log leaves).
-class BlockDirectory {
+class LeafDirectory {
   struct Entry {
     std::uint64_t excerpt;  // The eight bytes of the key that follow the shared ones.
     ChainedLeaf* leaf;
@@ -39,7 +38,7 @@ class BlockDirectory {
     std::vector<Entry>::iterator entry;
   };
 
-  BlockDirectory() { blocks_.try_emplace({}); }
+  LeafDirectory() { blocks_.try_emplace({}); }
 
   // Changes nothing.
   Spot search(std::string_view key);
@@ -52,35 +51,5 @@ class BlockDirectory {
 
   Blocks blocks_;  // The first block has the empty name. No other block is empty.
 };
-
-// Works like BlockDirectory, but is slower and has less code.
-class ArrayDirectory {
- public:
-  struct Spot {
-    ChainedLeaf* before;
-    ChainedLeaf* found;
-    std::vector<ChainedLeaf*>::iterator entry;
-  };
-
-  Spot search(std::string_view key) {
-    const auto entry = std::partition_point(leaves_.begin(), leaves_.end(),
-                                            [key](const ChainedLeaf* leaf) { return leaf->key() < key; });
-    return {entry != leaves_.begin() ? entry[-1] : nullptr,
-            entry != leaves_.end() && (*entry)->key() == key ? *entry : nullptr, entry};
-  }
-  void insert(const Spot& spot, ChainedLeaf& leaf) { leaves_.insert(spot.entry, &leaf); }
-  void erase(const Spot& spot) { leaves_.erase(spot.entry); }
-
- private:
-  std::vector<ChainedLeaf*> leaves_;
-};
-
-// A browser uses a LeafMap only to prepare changes, so it takes the smaller code.
-#ifdef SYNCLINE_WITHOUT_FILES
-using ChosenLeafDirectory = ArrayDirectory;
-#else
-using ChosenLeafDirectory = BlockDirectory;
-#endif
-class LeafDirectory : public ChosenLeafDirectory {};
 
 }  // namespace syncline::detail

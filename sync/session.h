@@ -94,7 +94,7 @@ struct SessionOptions {
   // That halves the packets of a large mesh. A Node sets it, unless `ack_delay` was changed.
   bool acks_ride = false;
   // On a device: asks the hub to gather changes for this long; see NodeOptions::push_interval. Keep it within
-  // `tick_interval`. Browsers and older hubs ignore it.
+  // `tick_interval`. Older hubs ignore it.
   std::chrono::milliseconds push_interval{0};
 };
 SYNCLINE_DEPRECATED_USE_END
@@ -110,7 +110,7 @@ enum class Pace : std::uint8_t {
 struct PeerGreeted {
   std::array<std::uint8_t, 16> node;
   std::string address;
-  bool attached;  // It is a device, and takes this replica for one of its hubs.
+  bool attached;           // It is a device, and takes this replica for one of its hubs.
   bool ephemeral = false;  // It ends with its process.
 };
 // The peer sent addresses of other nodes.

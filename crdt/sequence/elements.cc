@@ -101,15 +101,6 @@ const ElementDot* Elements::shown(ElementId id) const {
   return is_shown(last, !first->is_position) ? &last : nullptr;
 }
 
-#ifdef SYNCLINE_WITHOUT_FILES
-// A browser saves the code that makes the ranks needless.
-std::vector<const ElementDot*> Elements::all_shown() const {
-  std::vector<const ElementDot*> found;
-  for (const auto& [dot, element] : dots_)
-    if (shown(element.id) == &element) found.push_back(&element);
-  return found;
-}
-#else
 std::vector<const ElementDot*> Elements::all_shown() const {
   std::vector<const ElementDot*> dots(dots_.size());
   std::vector<KeyedPlace> ids(dots_.size());
@@ -134,6 +125,5 @@ std::vector<const ElementDot*> Elements::all_shown() const {
   std::erase(shown, nullptr);
   return shown;
 }
-#endif
 
 }  // namespace syncline::sequence

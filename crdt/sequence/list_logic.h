@@ -28,13 +28,8 @@ ListItem with_set_value(R& reader, Place list, ListItem item) {
   return item;
 }
 
-// A read of at least so many elements takes them at once. A browser saves the code for that.
+// A read of at least so many elements takes them at once.
 inline constexpr std::size_t long_range_min = 16;
-#ifdef SYNCLINE_WITHOUT_FILES
-inline constexpr bool reads_long_ranges = false;
-#else
-inline constexpr bool reads_long_ranges = true;
-#endif
 
 using SetValues = std::map<ElementId, Value>;
 
@@ -80,7 +75,7 @@ std::vector<ListItem> list_items(R& reader, Place place, std::size_t at = 0,
                                  std::size_t count = std::string::npos) {
   return with_index(reader, place, Type::list, [&](const Index& index) {
     std::vector<ListItem> items;
-    if (reads_long_ranges && std::min(count, index.size()) >= long_range_min) {
+    if (std::min(count, index.size()) >= long_range_min) {
       items.reserve(std::min(count, index.size() - std::min(at, index.size())));
       read_range(reader, place, index, at, count, [&items](const ElementDot& position, Value&& value) {
         items.push_back({element_name(position.id), std::move(value), position.object_type()});

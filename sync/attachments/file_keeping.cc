@@ -268,14 +268,12 @@ void FileExchange::handle_reference(const FileId& file, Time now) {
   if (entry->record.idle.count() > 0 || (entry->record.is_dropped && entry->takes_room())) self.save(*entry);
   entry->record.idle = {};
   entry->record.is_dropped = false;
-#ifndef SYNCLINE_WITHOUT_FILES
   if (self.role_ == Role::hub && !entry->takes_room() && entry->record.absence == FileRecord::Absence::none) {
     const Impl::Shelf& home = self.shelf(file.keyspace);
     const bool may_be_lost = !home.searched_at && (home.had_records || self.suspects_loss_);
     entry->record.absence = may_be_lost ? FileRecord::Absence::lost : FileRecord::Absence::awaited;
     self.save(*entry);
   }
-#endif
   self.settle();
 }
 

@@ -40,12 +40,10 @@ constexpr ObstacleWords obstacle_words[] = {
      "make room on the device if it is full, or else close the database and open it again"},
     {"needs_login", "the device's token is missing, refused, expired or about to expire",
      "log in again, and give the device the new token"},
-#ifndef SYNCLINE_WITHOUT_FILES  // Only a HealthViewer finds these.
     {"damaged", "the device's own copy is damaged",
      "connect a hub, which repairs the copy, or start over on the device"},
     {"stalled", "the device and its hubs differ, and come no closer",
      "check the link and the hub's health, or start over on the device"},
-#endif
 };
 
 const ObstacleWords& words_about(Obstacle obstacle) {

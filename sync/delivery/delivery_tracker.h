@@ -144,7 +144,7 @@ class SYNCLINE_EXPORT DeliveryTracker {
   const OwnNames& names_;
   const bool stores_pending_;
   std::vector<const HubViewer*> hubs_;
-  const HealthViewer* health_ = nullptr;  // Null in a browser.
+  const HealthViewer* health_ = nullptr;  // Null without a replica.
   bool is_denied_ = false;
   bool is_store_stopped_ = false;
   bool needs_login_ = false;

@@ -99,13 +99,11 @@ void RulesExchange::note_breach(LinkContext& link, const KeyspaceState& keyspace
                                 const std::string& sentence) {
   ++link.reports.metrics().changes_forbidden;
   link.obstacles.set_rule(keyspace.name(), sentence);
-#ifndef SYNCLINE_WITHOUT_FILES              // A browser is no hub.
   constexpr std::size_t reported_max = 16;  // One link must not use up the lines of the log.
   if (++link.breaches_reported > reported_max) return;
   const std::string& name = link.peer.name();
   link.reports.notice(Notice::Kind::change_forbidden, keyspace,
                       (name.empty() ? "a device without a name" : shown_text(name)) + ": " + sentence);
-#endif
 }
 
 void RulesExchange::handle(std::string_view body) {

@@ -7,20 +7,11 @@
 #include "sync/names/names.h"
 
 namespace syncline {
-namespace {
-
-#ifdef SYNCLINE_WITHOUT_FILES
-constexpr bool may_have_devices = false;  // Keeps a hub's part out of a browser's download.
-#else
-constexpr bool may_have_devices = true;
-#endif
-
-}  // namespace
 
 void DeliveryCheck::refresh() {
   if (link_.is_inner() || link_.is_outdated() || !has_delivery(keyspace_.state.name())) return;
   if (link_.peer.is_hub()) return check_hub();
-  if (may_have_devices) check_device();
+  check_device();
 }
 
 // ---- on a device ----
@@ -90,7 +81,6 @@ bool DeliveryCheck::lacks(const Dot& dot) const {
 }
 
 void DeliveryCheck::handle_pushed(const IndexedDot& last, bool is_over_quota) {
-  if (!may_have_devices) return;
   if (link_.admission.holding().is_paused(keyspace_.state.name())) return;  // The change only waits.
   const bool is_strange = is_stranger(last.actor);
   if (keyspace_.believes() || (!is_strange && keyspace_.state.version().contains(last))) return;

@@ -16,12 +16,6 @@ namespace {
 // If more leaves are lost, ask for all leaves instead of naming these.
 constexpr std::size_t lost_named_max = 1'024;
 
-#ifdef SYNCLINE_WITHOUT_FILES
-constexpr bool may_be_hub = false;  // Keeps device_copies.cc out of a browser's download.
-#else
-constexpr bool may_be_hub = true;
-#endif
-
 // Returns how many bytes the entries take in a message.
 std::size_t encoded_bytes(const std::vector<IndexedDot>& entries) {
   std::size_t bytes = 0;
@@ -47,7 +41,7 @@ bool is_new_device(const LinkedKeyspace& keyspace) {
 void PassReceiver::plan(Time now) {
   const bool takes_pass = answer_own_pass(keyspace_, peer_, now) || keyspace_.takes_passes();
   if (link_.admission.takes_nothing(keyspace_.state) || (!takes_pass && !can_mend())) return want_nothing();
-  const bool is_withheld = may_be_hub && keyspace_.state.leaves().is_withheld();
+  const bool is_withheld = keyspace_.state.leaves().is_withheld();
   // Only a state with all our changes can replace withheld leaves. An adopted device may give one.
   const bool can_repair =
       is_withheld ? keyspace_.takes_passes() && peer_.version().known.includes(keyspace_.state.version())
@@ -102,7 +96,7 @@ void PassReceiver::note_lag(Time now) {
 }
 
 bool PassReceiver::can_mend() const {
-  if (may_be_hub && can_device_help()) return peer_.has_version();
+  if (can_device_help()) return peer_.has_version();
   if (judge_.wanted_copy() != nullptr) return true;
   return keyspace_.believes() && keyspace_.state.leaves().lost().waiting() > 0 && peer_.has_version();
 }
@@ -128,11 +122,11 @@ void PassReceiver::begin(Time now) {
     kind = PassKind::repair;
     needs_.begin_repair(now.monotonic);
   } else if (can_mend() && needs_.is_mending_due(now.monotonic)) {
-    if (may_be_hub && !keyspace_.believes()) return begin_device_copy(now);
+    if (!keyspace_.believes()) return begin_device_copy(now);
     kind = PassKind::mend;
     needs_.begin_mending(now.monotonic, link_.options.tick_interval);
   }
-  const bool is_withheld = may_be_hub && keyspace_.state.leaves().is_withheld();
+  const bool is_withheld = keyspace_.state.leaves().is_withheld();
   const bool full = is_withheld || needs_.needs_all() || (kind == PassKind::mend && !can_name_lost());
   std::unique_ptr<StagedPass> wanted;
   const StagedPass* const parked = slot().parked();
@@ -317,7 +311,7 @@ Result<void> PassReceiver::append(const Chunk& chunk, StagedChunk staged, Time n
     ask_again(PassSlot::Chunks::drop, now.monotonic);
     return {};
   }
-  if (may_be_hub && current.is_device_copy) {
+  if (current.is_device_copy) {
     if (!screen_device_copy(chunk, staged, now)) return {};
   } else if (!keyspace_.takes_passes()) {
     const Result<OwnChunk> verdict = check_own_chunk(keyspace_, current, staged, now);

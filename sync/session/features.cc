@@ -53,14 +53,12 @@ FeatureList Session::Impl::served_features() const {
   if (link.peer.rules().write_terms().file()) served.add(Feature::rules);
   if (link.options.files) served.add(Feature::files);
   if (!link.edits.prefixes().empty()) served.add(Feature::judged);
-#ifndef SYNCLINE_WITHOUT_FILES
   // A limited device could keep the hub's cache of pages empty.
   if (link.options.rereads && link.peer.rules().may_introduce()) served.add(Feature::rereads);
-#endif
   return served;
 }
 
-void Session::Impl::begin_features([[maybe_unused]] Time now) {
+void Session::Impl::begin_features(Time now) {
   if (!link.peer.reads(Hello::reads_features)) return link.peer.handle_judged({});
   const FeatureList served = served_features();
   if (!served.empty()) link.outbox.send_feature(FeatureMessage::list, served.body());
@@ -70,10 +68,8 @@ void Session::Impl::begin_features([[maybe_unused]] Time now) {
   if (announcer.scope().chooses() && !link.options.keyspaces.empty())
     link.outbox.send_feature(FeatureMessage::chosen, names_body(link.options.keyspaces));
   grants.begin();
-#ifndef SYNCLINE_WITHOUT_FILES
   pace.follow_joining(parts.delivery.joining(), now);
   if (link.options.tells_health && link.peer.is_hub()) made_health();
-#endif
 }
 
 Result<void> Session::Impl::receive_feature(const FeatureMessage& message, Time now) {
@@ -99,12 +95,10 @@ Result<void> Session::Impl::receive_feature(const FeatureMessage& message, Time 
       if (auto taken = take_judged(link.peer, message.body); !taken) return taken;
       if (link.demands_records()) announcer.announce_news();
       return {};
-#ifndef SYNCLINE_WITHOUT_FILES
     case FeatureMessage::reread:
       return receive_reread(message.body, now);
     case FeatureMessage::health:
       return link.options.tells_health ? made_health().handle(message.body, now) : Result<void>();
-#endif
     default:  // A feature of a later release.
       return {};
   }

@@ -85,7 +85,6 @@ Result<void> GrantExchange::handle(std::string_view body, Time now) {
                                                    .arrived = now});
     grants_.add_call(heard_);
   }
-#ifndef SYNCLINE_WITHOUT_FILES  // A browser is no hub.
   if (kind == GrantMessage::check && link_.peer.is_attached()) {
     if (!checked_.empty()) return failure(Errc::limit, "grants: too much at once");
     auto answer = answer_copy_check(link_, engine_, body);
@@ -99,7 +98,6 @@ Result<void> GrantExchange::handle(std::string_view body, Time now) {
     if (!known || !may_have_rules(known->keyspace)) return failure(Errc::malformed, "grants: a wrong entry");
     grants_.source()->hear_known(engine_, roles->user(), *known, now);
   }
-#endif
   if (!is_device()) return {};  // Only its hubs may make a replica give up data.
   if (kind == GrantMessage::entries) return take_entries(ByteReader(body));
   if (kind == GrantMessage::checked) return take_checked(body);

@@ -78,11 +78,9 @@ Result<void> PaceExchange::handle(std::string_view body, Time now) {
   } else if (*kind == static_cast<std::uint64_t>(Kind::joining)) {
     link_.peer.handle_joining(static_cast<std::uint8_t>(std::min<std::uint64_t>(*number, UINT8_MAX)));
     if (link_.peer.vouches()) shared_.review_first_syncs();
-#ifndef SYNCLINE_WITHOUT_FILES
   } else if (*kind == static_cast<std::uint64_t>(Kind::rounds)) {
     if (link_.peer.is_attached()) rounds_.set_interval(*number);
     rounds_.hurry();  // The first sync isn't over.
-#endif
   } else if (*kind == static_cast<std::uint64_t>(Kind::summary) && shared_.is_ticking()) {
     summary_ = hash;
     handle_timeout(now);
@@ -92,9 +90,7 @@ Result<void> PaceExchange::handle(std::string_view body, Time now) {
 
 // A summary follows its changes at once, so it may fit only when these are on disk here.
 void PaceExchange::handle_timeout(Time now) {
-#ifndef SYNCLINE_WITHOUT_FILES
   rounds_.handle_timeout(now.monotonic);
-#endif
   if (!summary_) return;
   shared_.look_for_changes();
   if (summary_ != shared_.hash()) return;
@@ -122,10 +118,8 @@ bool PaceExchange::take_summary(Time now) {
 
 bool PaceExchange::send(Time now) {
   if (!shared_.is_ticking()) return false;
-#ifndef SYNCLINE_WITHOUT_FILES
   if (std::exchange(owes_interval_, false))
     say(Kind::rounds, static_cast<std::uint64_t>(link_.options.push_interval.count()), now);
-#endif
   overdue_at_.reset();
   if (pace_ == Pace::steady && !owes_joining_ && owed_answer_ == 0 && probes_.sent >= probes_.wanted)
     return link_.outbox.frames() > 0;
@@ -171,7 +165,6 @@ void PaceExchange::follow(Time now, bool needs_ticks) {
 
 // ---- rounds ----
 
-#ifndef SYNCLINE_WITHOUT_FILES
 bool PaceExchange::send_round(Time now) {
   // A call waits for each of these, and the statuses must go out first.
   if (owes_joining_ || owed_answer_ != 0 || probes_.sent < probes_.wanted || link_.questions.must_answer())
@@ -181,9 +174,6 @@ bool PaceExchange::send_round(Time now) {
   has_sent ? rounds_.note_sent() : rounds_.note_nothing_left(now.monotonic);
   return has_sent;
 }
-#else
-bool PaceExchange::send_round(Time now) { return shared_.send_next(now); }
-#endif
 
 // ---- fresh answers ----
 

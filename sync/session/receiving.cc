@@ -7,8 +7,6 @@
 #include "sync/session/session_impl.h"
 
 namespace syncline {
-
-#ifndef SYNCLINE_WITHOUT_FILES
 namespace {
 
 // Returns whether such messages flow all the time. After any other, the peer waits for something.
@@ -19,7 +17,6 @@ bool is_routine(const Message& message) {
 }
 
 }  // namespace
-#endif
 
 // Hands a message to the keyspace that it is about.
 template <class AboutKeyspace>
@@ -42,9 +39,7 @@ Result<void> Session::Impl::receive(const Message& message, Time now) {
   if (!is_open() && !std::holds_alternative<Hello>(message))
     return failure(Errc::malformed, "a message before the greeting");
   pace.handle_other(needs_answer(message));
-#ifndef SYNCLINE_WITHOUT_FILES
   if (!is_routine(message)) pace.hurry();
-#endif
   return std::visit(
       [&](const auto& each) -> Result<void> {
         if constexpr (requires { each.keyspace; }) {

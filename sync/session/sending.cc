@@ -80,10 +80,8 @@ bool Session::Impl::send_next(Time now) {
   if (write_rules.send() || refusals.send()) return true;
   if ((relayed != parts.relayed.end() || !link.requests.empty()) && send_ask(now)) return true;
   if (link.counts.may_have_message() && send_count()) return true;
-#ifndef SYNCLINE_WITHOUT_FILES
   pace.follow_joining(parts.delivery.joining(), now);
   if (link.outbox.frames() > 0 || (health && health->send(now))) return true;
-#endif
   if (pace.is_overdue() && pace.send(now)) return true;
   beacons.look(now);
   if ((beacons.take_turn() && beacons.send(now)) || pace.send_round(now)) return true;

@@ -120,9 +120,8 @@ struct Session::Impl final : KeyspaceUser {
   RefusalExchange refusals{link, shared, announcer, parts.delivery, parts.turned_away, parts.work.changes};
   rules::RulesExchange write_rules{link, parts.write_rules, parts.grants};
   std::unique_ptr<FileMessage> file_message;  // Waits for take_file_message().
-  // Null until the first question. A unique_ptr would bring the destructor into a browser's download.
-  std::shared_ptr<RereadQuestions> rereads;
-  std::shared_ptr<HealthExchange> health;  // Likewise null until it is needed.
+  std::shared_ptr<RereadQuestions> rereads;   // Null until the first question.
+  std::shared_ptr<HealthExchange> health;     // Null until it is needed.
   RelayedRequests::Cursor relayed = parts.relayed.end();
   OpenSessions::Entry in_engine = parts.sessions.add(*this);  // Its entry in the engine's sessions.
 };

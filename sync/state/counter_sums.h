@@ -26,7 +26,7 @@ class CounterSums {
   static constexpr std::size_t counters_max = 4'096;     // In one keyspace.
   static constexpr std::size_t changed_leaves_max = 64;  // Of one counter. Beyond it, its sum is dropped.
 
-  bool empty() const { return !counter::keeps_sums || keyspaces_.empty(); }
+  bool empty() const { return keyspaces_.empty(); }
   // Returns the sum of the keyspace's newest leaves. Returns nothing if none is kept, or if a read fails.
   std::optional<counter::Sum> find(const KeyspaceState& keyspace, std::string_view object);
   // Like find(), but takes the leaves of one owner from `read`.

@@ -19,12 +19,6 @@ tl::unexpected<Error> lost_leaf(std::string_view leaf) {
                  describe_leaf(leaf) + ", whose record was lost, waits for a peer that has it");
 }
 
-#ifdef SYNCLINE_WITHOUT_FILES
-constexpr bool may_withhold = false;  // Keeps the message out of a browser's download.
-#else
-constexpr bool may_withhold = true;
-#endif
-
 tl::unexpected<Error> withheld_leaves(const std::string& keyspace) {
   return failure(Errc::damaged, "keyspace \"" + keyspace +
                                     "\" mixes several states, because its store was copied while it was "
@@ -102,7 +96,7 @@ Result<void> LeafStore::scan_stored(std::string_view from, std::string_view pref
 }
 
 Result<std::optional<std::string_view>> LeafStore::find(std::string_view leaf) const {
-  if (may_withhold && is_withheld()) return withheld_leaves(keyspace_);
+  if (is_withheld()) return withheld_leaves(keyspace_);
   return find_newest(leaf);
 }
 
@@ -115,7 +109,7 @@ Result<std::optional<std::string_view>> LeafStore::find_newest(std::string_view 
 }
 
 Result<FoundLeaf> LeafStore::find_for_write(std::string_view leaf) const {
-  if (may_withhold && is_withheld()) return withheld_leaves(keyspace_);
+  if (is_withheld()) return withheld_leaves(keyspace_);
   return find_for_merge(leaf);
 }
 
@@ -140,7 +134,7 @@ Result<void> LeafStore::scan_all(std::string_view from, std::string_view prefix,
     }
     return gap ? lost_leaf(*gap) : Result<void>();
   }
-  if (may_withhold && is_withheld() && lost != Lost::left_out) return withheld_leaves(keyspace_);
+  if (is_withheld() && lost != Lost::left_out) return withheld_leaves(keyspace_);
   bool going = true;
   const auto visit_overlay = [&] {
     if (const auto value = overlay_value(overlay.value())) going = visit(overlay.key(), *value);
@@ -189,12 +183,12 @@ bool LeafStore::for_each_pending(absl::FunctionRef<void(std::string_view, std::s
 }
 
 Result<std::optional<std::string_view>> LeafStore::find_persisted(std::string_view leaf) const {
-  if (may_withhold && is_withheld_on_disk()) return withheld_leaves(keyspace_);
+  if (is_withheld_on_disk()) return withheld_leaves(keyspace_);
   return in_memory() ? find(leaf) : find_stored(leaf, For::peers);
 }
 
 Result<void> LeafStore::scan_persisted(std::string_view from, Visit visit, std::string_view prefix) const {
-  if (may_withhold && is_withheld_on_disk()) return withheld_leaves(keyspace_);
+  if (is_withheld_on_disk()) return withheld_leaves(keyspace_);
   return in_memory() ? scan(from, visit, prefix)
                      : scan_stored(from, prefix, Lost::unreadable_fail, For::peers, visit);
 }

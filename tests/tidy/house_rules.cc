@@ -381,6 +381,8 @@ class Checker {
         report("this folder may not use threads, files, clocks or random numbers: " + std::string(token));
       }
     }
+    if (is_pure(folder_) && mentions(line, "SYNCLINE_WITHOUT_FILES"))
+      report("remove SYNCLINE_WITHOUT_FILES: in this folder, browsers run the same code as native builds");
     for (const auto token : waits) {
       if ((is_pure(folder_) || folder_ == "tests") && mentions(line, token)) {
         report("wait for a condition instead of sleeping: " + std::string(token));

@@ -133,6 +133,9 @@ INSTANTIATE_TEST_SUITE_P(
         Planted{"wire/codec.cc", "auto* f = fopen(name, mode);", "fopen"},
         Planted{"sync/engine/engine.cc", "std::this_thread::sleep_for(1s);", "instead of sleeping"},
         Planted{"tests/net/node_test.cc", "std::this_thread::sleep_for(1s);", "instead of sleeping"},
+        Planted{"crdt/leaf_map.h", "#ifdef SYNCLINE_WITHOUT_FILES", "the same code"},
+        Planted{"wire/codec.cc", "#if !defined(SYNCLINE_WITHOUT_FILES)", "the same code"},
+        Planted{"sync/session/features.cc", "#ifndef SYNCLINE_WITHOUT_FILES  // Smaller.", "the same code"},
         Planted{"store/file/vote_seal.cc", "#include <sys/stat.h>", "only store/system/"},
         Planted{"store/keyspaces/turn.cc", "#include <filesystem>", "only store/system/"},
         Planted{"net/tcp/dial.cc", "#include <netdb.h>", "only store/system/"},
@@ -206,6 +209,7 @@ TEST(HouseRules, LeaveAloneWhatIsAllowed) {
   EXPECT_THAT(check_file("tests/net/echo_test.cc", "#include <uv.h>\n#include \"net/node.h\"\n"), IsEmpty());
   EXPECT_THAT(check_file("store/system/files.cc", "#include <unistd.h>\nint x = ::fsync(1);\n"), IsEmpty());
   EXPECT_THAT(check_file("store/keyspaces/turn.cc", "auto x = os::exists(Limits<int>::max());\n"), IsEmpty());
+  EXPECT_THAT(check_file("store/calls/replica_calls.cc", "#ifdef SYNCLINE_WITHOUT_FILES\n"), IsEmpty());
   EXPECT_THAT(check_file("bench/echo.cc", "#include <uv.h>\n"), IsEmpty());
   EXPECT_THAT(check_file("wire/codec.cc", "#include <capnp/message.h>\n#include \"wire/schema.capnp.h\"\n"),
               IsEmpty());
