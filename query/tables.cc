@@ -196,12 +196,10 @@ class Tables::Impl final : public Dependent, public Companion {
       if (done) done = database->purge();
     return done;
   }
-#ifndef SYNCLINE_WITHOUT_FILES
   void trim_memory() override {
     main_->trim_memory();
     for (const auto& database : narrow_->all()) database->trim_memory();
   }
-#endif
 
  private:
   Result<void> start() override {

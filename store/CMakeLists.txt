@@ -129,6 +129,7 @@ syncline_library(store UMBRELLA
     calls/open_update_calls.cc
     calls/presence_calls.cc
     calls/purge_calls.cc
+    calls/recovery_calls.cc
     calls/replica_calls.cc
     calls/replica_state.cc
     calls/replica_state.h

@@ -98,7 +98,6 @@ void ReplicaLog::add(LogLevel level, std::string text, Fields fields) {
   if (hook_) lines_.push_back({level, std::move(text), std::move(fields)});
 }
 
-#ifndef SYNCLINE_WITHOUT_FILES  // A browser is no hub.
 bool ReplicaLog::admits_breach(const Notice& notice, std::chrono::milliseconds now) {
   constexpr std::size_t breaches_max = 256;
   if (now >= breaches_until_) {
@@ -112,12 +111,9 @@ bool ReplicaLog::admits_breach(const Notice& notice, std::chrono::milliseconds n
   add(LogLevel::warning, "the rules forbid further changes, which this hour's log leaves out", {});
   return false;
 }
-#endif
 
 void ReplicaLog::add(Notice notice, std::chrono::milliseconds now) {
-#ifndef SYNCLINE_WITHOUT_FILES
   if (notice.kind == Notice::Kind::change_forbidden && !admits_breach(notice, now)) return;
-#endif
   const bool is_about_clock = notice.kind == Notice::Kind::clock_drift;
   const bool is_repeated = is_about_clock && now < next_about_clocks_;
   if (is_about_clock && !is_repeated) next_about_clocks_ = now + std::chrono::minutes(1);

@@ -83,14 +83,12 @@ Result<Request> Agreeing::publish(const WriteAccess& access, Make make) const {
   if (const auto refused = committer_.refusal(access)) return tl::unexpected(*refused);
   if (const auto checked = check_has_voters(council, name_); !checked) return tl::unexpected(checked.error());
   if (const auto checked = check_may_ask(access, name_); !checked) return tl::unexpected(checked.error());
-#ifndef SYNCLINE_WITHOUT_FILES  // A browser doesn't follow a recovery.
   // The former voters may still have a majority, and would give out a name or a fence again.
   if (is_order_replaced(council, links_, name_))
     return failure(Errc::no_peer,
                    fmt::format("a hub has recovered keyspace \"{}\", and this replica is about "
                                "to fetch it: nothing changed, so try again",
                                name_));
-#endif
   const auto self = council.voter(name_, access.now());
   if (!self) return tl::unexpected(self.error());
   if (const auto checked = check_voters(council, links_, name_, *self); !checked)

@@ -7,6 +7,7 @@
 #include <chrono>
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "crdt/export.h"
 #include "store/replica.h"
@@ -33,6 +34,10 @@ class SYNCLINE_EXPORT VoterAdmin {
   Result<void> recover(const std::string& source, const std::string& target) const;
   // Ends the recoveries that were interrupted. On error, tend() tries again.
   void finish_recoveries() const;
+  // Sets aside the copy of each keyspace that a linked hub has recovered, so that the new order can arrive.
+  // Returns the keyspaces that it has emptied, with those of their votes. On error, the next call tries
+  // again.
+  std::vector<std::string> follow_recoveries() const;
 
  private:
   detail::ReplicaHandle state_;

@@ -227,9 +227,7 @@ Result<bool> FileConnector::collect(const WriteAccess& access, const std::string
 bool FileConnector::may_lack_references(const WriteAccess& access, std::string_view keyspace) const {
   if (awaits_references_) return true;
   Engine& engine = access.engine();
-#ifndef SYNCLINE_WITHOUT_FILES
   if (!check_holds_of_others(engine, links_, store_)) return true;
-#endif
   // Only a member ever ends its doubts.
   if (MemberWatch members; engine.doubts().cover(keyspace) &&
                            (!members.look(quorums_.members(), engine).has_value() || members.has_self()))

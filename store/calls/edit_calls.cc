@@ -14,7 +14,6 @@
 namespace syncline {
 namespace {
 
-#ifndef SYNCLINE_WITHOUT_FILES
 // Waiting work moves to each new name, so one user's work would be published as another's.
 Result<void> note_user(Engine& engine, std::string_view name) {
   constexpr std::string_view user_fact = "user";
@@ -29,7 +28,6 @@ Result<void> note_user(Engine& engine, std::string_view name) {
   engine.told().set(user_fact, is_user ? name : std::string_view());
   return {};
 }
-#endif
 
 tl::unexpected<Error> not_judged(std::string_view keyspace) {
   return failure(
@@ -123,10 +121,8 @@ Result<void> Replica::name_writer(std::string_view name) {
   CallTurn turn(state_);
   const auto access = turn.access();
   if (!access) return turn.fail(access.error());
-#ifndef SYNCLINE_WITHOUT_FILES
   if (turn->file.store() != nullptr)
     if (auto noted = note_user(access->engine(), name); !noted) return turn.fail(noted.error());
-#endif
   access->engine().edit_desk().name_writer(name);
   turn->evictions.save(*access);  // The next commit stores the name.
   return turn.finish(Result<void>());

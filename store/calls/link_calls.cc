@@ -21,18 +21,18 @@ Received received_by(const WriteAccess& access) {
   return {metrics.changes_remote, metrics.passes_merged};
 }
 
-#ifndef SYNCLINE_WITHOUT_FILES
 // A store whose file is gone or beyond repair answers like one that drops all keyspaces, until it is closed.
-void disown_if_lost(SqliteStore& store, Engine& engine) {
+void disown_if_lost([[maybe_unused]] SqliteStore& store, [[maybe_unused]] Engine& engine) {
+#ifndef SYNCLINE_WITHOUT_FILES  // Needs the store's file.
   if (store.check_files() && (store.counts().damaged_pages == 0 || store.needs_rebuild())) return;
   for (const std::string& name : engine.keyspace_names())
     if (!engine.holding().is_dropping(name)) engine.holding().begin_dropping(name);
-}
 #endif
+}
 
 // Logs the new findings of a replica, unless it is null. Call it without the lock.
 void review_health([[maybe_unused]] const std::shared_ptr<ReplicaState>& state) {
-#ifndef SYNCLINE_WITHOUT_FILES
+#ifndef SYNCLINE_WITHOUT_FILES  // Needs files to examine the disk, and a thread to look after voters.
   if (state) HealthAdmin(detail::ReplicaHandle(state)).tend();
 #endif
 }
@@ -63,15 +63,11 @@ struct Replica::Link::Impl {
   void close() const;
   // Lets the judge of health see this link's work. Returns the replica if review_health() is due, because a
   // watcher may destroy the link before.
-  std::shared_ptr<ReplicaState> show_health([[maybe_unused]] ReplicaLock& lock,
-                                            [[maybe_unused]] Time now) const {
-#ifndef SYNCLINE_WITHOUT_FILES
+  std::shared_ptr<ReplicaState> show_health(ReplicaLock& lock, Time now) const {
     if (!lock.is_open() || !link->session) return nullptr;
     state->health->handle_work(*link->session, now);
     state->health->finding_log().start(now.monotonic);
-    if (state->health->finding_log().is_due(now.monotonic)) return state;
-#endif
-    return nullptr;
+    return state->health->finding_log().is_due(now.monotonic) ? state : nullptr;
   }
   // Returns the result of fn(Session&), or `otherwise` after the session's end.
   template <class Answer, class Fn>
@@ -102,9 +98,7 @@ std::unique_ptr<Replica::Link> Replica::connect(SessionOptions options, std::fun
     turn->agreements.council(access).attend(options.node);
     if (options.front) turn->links.wake_later();  // The slot's former link ends.
     options.files = !options.front && (turn->files.driver() != nullptr || turn->files.exchange() != nullptr);
-#ifndef SYNCLINE_WITHOUT_FILES
     options.rereads = !options.front && !options.attached && turn->file.store() != nullptr;
-#endif
     link->session.emplace(access.engine(), std::move(options), access.now());
   }
   if (turn.is_open()) turn->links.add(link, turn.open_access().engine());
@@ -128,9 +122,7 @@ void Replica::Link::Impl::close() const {
   if (link->session) link->end_session({Errc::closed, "the link was closed"});
   if (const auto access = turn.access()) turn->quorums.tend_devices(*access, link.get());
   if (const auto access = turn.access()) turn->files.handle_closed(*access, *link);
-#ifndef SYNCLINE_WITHOUT_FILES
   if (const auto access = turn.access()) turn->health->handle_closed(access->now());
-#endif
   link->waker.end(turn.lock().to_release());
   turn->notifier.waits().note_news();
   turn.finish();
@@ -168,9 +160,7 @@ Result<bool> Replica::Link::Impl::receive(std::string_view bytes, bool may_put_o
       .is_asked = link->session && link->session->must_answer(),
       .may_put_off = may_put_off,
       .news_for_relays = link->session ? link->session->take_news_for_relays() : 0};
-#ifndef SYNCLINE_WITHOUT_FILES
   if (arrival.is_asked && turn->file.store()) disown_if_lost(*turn->file.store(), access.engine());
-#endif
   if (arrival.has_changes || arrival.has_pass) turn->notifier.of_app().note_change();
   // Commits everything that arrived at once. If the session reported an error, this still happens. An error
   // of the store comes first, because it can end all sessions.
@@ -222,9 +212,7 @@ void Replica::Link::run() {
     const std::uint64_t news_before = access.engine().news();
     static_cast<void>(turn->committer.refusal(access));  // Checks whether the disk has room again.
     const std::uint64_t ticks_before = link.session->metrics().ticks_equal;
-#ifndef SYNCLINE_WITHOUT_FILES
     if (link.session->owes_reread()) turn->file.reread_slice(*link.session, access.engine(), turn->log);
-#endif
     link.session->handle_timeout(access.now());
     if (link.session->metrics().ticks_equal != ticks_before) turn->notifier.waits().note_news();
     turn->evictions.save(access);
@@ -246,9 +234,7 @@ std::chrono::milliseconds Replica::Link::deadline() const {
   constexpr auto never = std::chrono::milliseconds::max();
   return impl_->ask(never, [&](const Session& s) {
     if (impl_->link->error) return never;
-#ifndef SYNCLINE_WITHOUT_FILES
     if (s.owes_reread()) return impl_->state->keeper.now().monotonic;
-#endif
     return s.poll_deadline();
   });
 }
@@ -413,7 +399,6 @@ std::uint64_t Replica::Link::probe(std::uint64_t number) {
   return confirmed;
 }
 
-#ifndef SYNCLINE_WITHOUT_FILES
 std::uint64_t Replica::Link::begin_probe() {
   auto lock = impl_->state->gate.lock();
   if (!lock.is_open() || !impl_->link->session) return 0;
@@ -435,7 +420,6 @@ std::vector<Standing> HealthAdmin::standings(const Replica::Link& link,
     all[i] = PeerProgress::standing(access.engine(), &*session, keyspaces[i], std::nullopt, now);
   return all;
 }
-#endif
 
 Pace Replica::Link::pace() const {
   return impl_->ask(Pace::steady, [](const Session& s) { return s.pace(); });

@@ -29,7 +29,7 @@ Result<void> draw(Bits& bits) {
 }
 
 Result<std::shared_ptr<SqliteStore>> open_file(const ReplicaOptions& options) {
-#ifdef SYNCLINE_WITHOUT_FILES  // The WebAssembly build leaves out store/file/.
+#ifdef SYNCLINE_WITHOUT_FILES  // SQLite needs files.
   return failure(Errc::unsupported, "this build can't open the file " + options.path + ": pass a store");
 #else
   const std::size_t sixteenth =
@@ -55,7 +55,7 @@ Result<std::shared_ptr<SqliteStore>> open_file(const ReplicaOptions& options) {
 #endif
 }
 
-#ifndef SYNCLINE_WITHOUT_FILES
+#ifndef SYNCLINE_WITHOUT_FILES  // Both functions need files.
 void report_origin(const StoreOrigin& origin, ReplicaLog& log) {
   if (origin.verdict <= StoreOrigin::Verdict::same) return;
   log.add(LogLevel::info, std::string(describe(origin)),
@@ -97,7 +97,7 @@ const detail::ReplicaHandle& moved_state() {
   static const auto* const handle = [] {
     ReplicaOptions none;
     const auto state = std::make_shared<ReplicaState>(none, nullptr, ReplicaState::NodeId{});
-#ifndef SYNCLINE_WITHOUT_FILES
+#ifndef SYNCLINE_WITHOUT_FILES  // The workers need files and threads.
     state->files.set_driver(std::make_unique<FileWorkers>(FileOptions(), true, true, turns_of(state),
                                                           state->files, state->notifier, state->log));
 #endif
@@ -119,10 +119,7 @@ Result<Replica> Replica::open(ReplicaOptions options) {
   ReplicaState::NodeId node{};
   if (auto drawn = draw(node); !drawn) return tl::unexpected(drawn.error());
 
-#ifndef SYNCLINE_WITHOUT_FILES
-  if (dynamic_cast<SqliteStore*>(options.store.get()) == nullptr)
-    options.store = guard_store(std::move(options.store));
-#endif
+  if (as_file(options.store.get()) == nullptr) options.store = guard_store(std::move(options.store));
   std::shared_ptr<SqliteStore> file;
   if (!options.path.empty()) {
     auto opened = open_file(options);
@@ -130,7 +127,7 @@ Result<Replica> Replica::open(ReplicaOptions options) {
     options.store = file = std::move(*opened);
   }
   auto head = options.store ? options.store->load() : Head();
-#ifndef SYNCLINE_WITHOUT_FILES
+#ifndef SYNCLINE_WITHOUT_FILES  // Needs the store's file.
   if (!head && file && file->rebuild(SqliteStore::Passes::unused)) {
     options.store = file = nullptr;
     auto opened = open_file(options);
@@ -154,7 +151,7 @@ Result<Replica> Replica::open(ReplicaOptions options) {
   {
     CallTurn turn(state);  // If this store is a member, announces its current id.
     const auto done = turn->committer.commit(turn.open_access(), Need::exclusive).stored;
-#ifndef SYNCLINE_WITHOUT_FILES
+#ifndef SYNCLINE_WITHOUT_FILES  // Both reports need the store's file.
     report_origin(turn->file.health().origin, turn->log);
     report_lost_votes(turn.open_access(), turn->agreements, turn->file, turn->log);
 #endif
@@ -162,7 +159,7 @@ Result<Replica> Replica::open(ReplicaOptions options) {
     // A full disk must not keep users from reading. The replica writes again when there is room.
     if (!done && done.error().code != Errc::disk_full) return tl::unexpected(done.error());
   }
-#ifndef SYNCLINE_WITHOUT_FILES
+#ifndef SYNCLINE_WITHOUT_FILES  // The workers need files and threads.
   if (auto started = start_file_workers(state, std::move(options.files), has_store, options.scrub_period);
       !started)
     return tl::unexpected(started.error());
@@ -178,19 +175,16 @@ Result<Replica> Replica::open(ReplicaOptions options) {
   if (os::has_threads && options.executor)
     state->log.use_executor(
         [parts = state.get()] { parts->notifier.post([parts] { parts->log.write_kept(); }); });
-#ifndef SYNCLINE_WITHOUT_FILES
   VoterAdmin(replica).finish_recoveries();
   // Closing waits for the thread of the chores, so the state outlives this function.
-  state->chores.set_review(
-      [parts = state.get()] { HealthAdmin(detail::ReplicaHandle(parts->shared_from_this())).tend(); });
-#endif
+  if constexpr (os::has_threads)
+    state->chores.set_review(
+        [parts = state.get()] { HealthAdmin(detail::ReplicaHandle(parts->shared_from_this())).tend(); });
   if (auto started = state->chores.start(turns_of(state)); !started) return tl::unexpected(started.error());
   return replica;
 }
 
-#ifndef SYNCLINE_WITHOUT_FILES
 Result<void> Replica::declare_restored(const std::string& path) { return RestoreMark(path).set(); }
-#endif
 
 Replica::Replica(const detail::ReplicaHandle& state) : state_(state) {}
 Replica::Replica(Replica&& other) noexcept : state_(std::exchange(other.state_, moved_state())) {}
@@ -282,9 +276,7 @@ Result<void> Replica::check_writable() {
   CallTurn turn(state_);
   const auto access = turn.access();
   if (!access) return turn.fail(access.error());
-#ifndef SYNCLINE_WITHOUT_FILES
   if (const auto owned = turn->health->check_store(); !owned) return turn.fail(owned.error());
-#endif
   if (const auto refused = turn->committer.refusal(*access)) return turn.fail(*refused);
   return turn.finish(Result<void>());
 }

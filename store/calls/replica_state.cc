@@ -63,14 +63,12 @@ Result<void> ReplicaState::open(ReplicaOptions& options, Head head) {
   agreements.open(access);
   evictions.restore(access);
   access.engine().restore_name();
-#ifndef SYNCLINE_WITHOUT_FILES
   health = std::make_shared<ReplicaHealth>(access.engine(), file, files, links, notifier.waits());
   const auto is_reached = [this](const std::string& store, Successions::Millis now) {
     return health->reach().find({store}, now).front().way == Reach::Way::through_hub;
   };
   voter_upkeep =
       std::make_shared<VoterUpkeep>(VoterUpkeep{{agreements, file, links, member_id_of(node), is_reached}});
-#endif
   return {};
 }
 
@@ -139,9 +137,7 @@ bool ReplicaState::handle_events(const WriteAccess& access) {
   while (auto event = access.engine().poll_event()) {
     if (auto* notice = std::get_if<Notice>(&*event)) {
       if (notice->kind == Notice::Kind::amnesia) quorums.doubt_everything(access);
-#ifndef SYNCLINE_WITHOUT_FILES
       if (health) health->handle_notice(*notice, access.now());
-#endif
       log.add(std::move(*notice), access.now().monotonic);
     } else if (auto* asked = std::get_if<Asked>(&*event)) {
       requests.push_back(std::move(*asked));

@@ -84,9 +84,9 @@ struct ReplicaState final : private CommitListener, public std::enable_shared_fr
   std::weak_ptr<GrantAuthority> grant_authority;  // Empty unless this is a hub with grants.
   NamedLinks named_links;
   std::string deletion_hold;  // See KeyspaceAdmin::hold_deletions().
-  // Null before open(), and in a browser. A unique_ptr would bring the destructor into its download.
+  // Both are null before open().
   std::shared_ptr<ReplicaHealth> health;
-  std::shared_ptr<VoterUpkeep> voter_upkeep;  // Null when `health` is.
+  std::shared_ptr<VoterUpkeep> voter_upkeep;
 
  private:
   std::function<Time()> guard_clock(std::function<Time()> clock);

@@ -1,6 +1,7 @@
 #include "store/commit/record_writer.h"
 
 #include "store/commit/disk_flight.h"
+#include "store/commit/scrubbed_file.h"
 #include "store/file/sqlite_store.h"
 
 namespace syncline {
@@ -12,9 +13,7 @@ constexpr std::chrono::milliseconds ask_interval = std::chrono::seconds(1);
 
 void RecordWriter::open(std::shared_ptr<RecordStore> store, FairLock* lock) {
   store_ = std::move(store);
-#ifndef SYNCLINE_WITHOUT_FILES
-  file_ = dynamic_cast<SqliteStore*>(store_.get());
-#endif
+  file_ = as_file(store_.get());
   if (file_ != nullptr) file_->pause_on(lock);
 }
 

@@ -18,13 +18,21 @@ constexpr std::chrono::milliseconds slice_rest_min{10};
 constexpr std::size_t digest_slice_leaves = 2'048;
 constexpr std::chrono::milliseconds digest_rest{50};  // A restart forgets how far the digests have come.
 
-#ifdef SYNCLINE_WITHOUT_FILES
-constexpr bool may_have_file = false;  // Keeps the reports out of a browser's download.
+#ifdef SYNCLINE_WITHOUT_FILES  // Scrubbing and its reports need the store's file.
+constexpr bool may_have_file = false;
 #else
 constexpr bool may_have_file = true;
 #endif
 
 }  // namespace
+
+SqliteStore* as_file([[maybe_unused]] RecordStore* store) {
+#ifdef SYNCLINE_WITHOUT_FILES  // SQLite needs files.
+  return nullptr;
+#else
+  return dynamic_cast<SqliteStore*>(store);
+#endif
+}
 
 ScrubbedFile::ScrubbedFile(std::shared_ptr<SqliteStore> store, std::chrono::milliseconds period)
     : store_(std::move(store)), period_(period) {}

@@ -16,8 +16,12 @@
 
 namespace syncline {
 
+class RecordStore;
 class Session;
 class SqliteStore;
+
+// Returns null unless the store is a file.
+SqliteStore* as_file(RecordStore* store);
 
 class ScrubbedFile {
  public:

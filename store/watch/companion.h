@@ -23,10 +23,8 @@ class Companion {
   virtual void run() = 0;
   // Deletes all copies of the replica's data, for Replica::purge(). Runs without the lock.
   virtual Result<void> purge() = 0;
-#ifndef SYNCLINE_WITHOUT_FILES  // WebAssembly can't give memory back.
   // Frees its caches, for Replica::trim_memory(). Runs without the lock.
   virtual void trim_memory() {}
-#endif
 
  protected:
   ~Companion() = default;

@@ -28,10 +28,14 @@ std::string_view tables_file_of(std::string_view path, std::string_view store) {
 }  // namespace
 
 // SQLite knows the absolute path, which still holds after the program has changed its folder.
-std::string store_path_of(const ScrubbedFile& file) {
+std::string store_path_of([[maybe_unused]] const ScrubbedFile& file) {
+#ifdef SYNCLINE_WITHOUT_FILES  // SQLite needs files.
+  return {};
+#else
   if (file.store() == nullptr) return {};
   const char* const path = sqlite3_db_filename(file.store()->database().connection().get(), "main");
   return path != nullptr ? path : "";
+#endif
 }
 
 // Finds the sets that follow the keyspace of a changed leaf.

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "bindings/js/module/boundary.h"
+#include "store/agreed/voter_admin.h"
 #include "store/journal/journal_store.h"
 #include "store/replica.h"
 
@@ -130,16 +131,19 @@ SYNCLINE_CALL(keeper_keyspaces) void keeper_keyspaces(const Replica* keeper) {
   out.end();
 }
 
-// Answer: the keyspaces that the replica has given up by itself since the last call, and how.
+// Follows the recoveries of agreed keyspaces, as the thread of a native replica does. Answer: the keyspaces
+// that the replica has given up by itself since the last call, and how.
 SYNCLINE_CALL(keeper_given_up) void keeper_given_up(Replica* keeper) {
+  const auto recovered = VoterAdmin(*keeper).follow_recoveries();
   const auto notices = keeper->notices();
   Output& out = answer().begin_array();
-  for (const Notice& notice : notices) {
-    const char* const kind = given_up_by(notice.kind);
-    if (kind == nullptr) continue;
+  const auto add = [&out](const char* kind, std::string_view keyspace) {
     out.begin_object().text("kind").text(kind);
-    out.text("keyspace").text(notice.keyspace).end();
-  }
+    out.text("keyspace").text(keyspace).end();
+  };
+  for (const Notice& notice : notices)
+    if (const char* const kind = given_up_by(notice.kind)) add(kind, notice.keyspace);
+  for (const std::string& keyspace : recovered) add("start-over", keyspace);
   out.end();
 }
 

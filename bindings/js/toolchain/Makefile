@@ -28,17 +28,17 @@ write_unit = $(call write,$(patsubst %,'#include "%"',$(1)))
 
 # ---- the sources ----
 
-# The units are large, so that their sources share the work for templates. A browser has no
-# files, so store/file/ and passes on disk are left out, and module/without_files.cc stands in for them.
+# The units are large, so that their sources share the work for templates. The module has all of crdt/, wire/ and
+# sync/. It lacks the parts of store/ that need files or threads, and those that none of its calls reaches.
 rooms   := crdt wire sync store
-native  := store/file% store/async store/attachments/native store/calls/native store/dependents store/expiry store/leases \
-  store/health
+native  := store/file% store/async store/attachments/native store/calls/native store/dependents store/expiry store/leases
 folders := $(filter-out $(native),$(shell cd $(root) && find $(rooms) -name '*.cc' -exec dirname {} + | sort -u))
 unused  := $(addprefix store/,chores/record_backup.cc attachments/attachment_json.cc \
            grants/grant_request.cc \
            journal/journal.cc json/json_writer.cc json/json_outline.cc json/untyped_json.cc \
            operations/json.cc watch/open_waits.cc system/file_lock.cc system/files.cc system/publishing.cc) \
-           sync/pass/sliced_merge.cc sync/state/staging_area.cc
+           $(patsubst %,store/health/%.cc,diagnosis file_findings finding last_sync member_findings origin_words \
+             peer_findings roll_call store_findings sync_point voter_report)
 # The ways of a write and of its events leave their folders, to be compiled for speed.
 writing  := $(addprefix sync/,engine/engine_commit.cc transaction/transaction.cc transaction/run_edits.cc)
 watching := $(addprefix store/,calls/keyspace_calls.cc reading/leaf_group.cc keyspaces/updater.cc \
@@ -48,7 +48,7 @@ watching := $(addprefix store/,calls/keyspace_calls.cc reading/leaf_group.cc key
 # So does the way of each leaf at the start of a page.
 copying := store/journal/packed_leaves.cc bindings/js/module/keyspace_copy.cc
 # These leave their folders to be compiled for size, because no keystroke waits for them.
-apart   := $(patsubst %,sync/state/%.cc,id_source lost_leaves record sketch step_back) \
+apart   := $(patsubst %,sync/state/%.cc,id_source lost_leaves record sketch staging_area step_back) \
            $(patsubst %,crdt/%.cc,causal_context distribution error hidden_leaves leaf_chain leaf_map \
              moved_totals operation) \
            $(patsubst %,crdt/sequence/%.cc,anchor_line base_copies format_history garbage matching moved_sequences \

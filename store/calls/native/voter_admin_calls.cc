@@ -81,13 +81,10 @@ class SeatGrant : public std::enable_shared_from_this<SeatGrant> {
 // Whatever fails here is tried again at the next look, and the findings name it meanwhile.
 void look_after_voters(const detail::ReplicaHandle& state) {
   VoterAdmin(state).finish_recoveries();
+  VoterAdmin(state).follow_recoveries();
   CallTurn turn(state);
-  if (!turn.is_open()) return turn.finish();
-  const std::vector<std::string> names = turn.open_access().engine().keyspace_names_under(agreed_prefix);
-  for (const std::string& name : names)
-    if (turn.is_open() && turn->order_changes().is_replaced(turn.open_access(), name))
-      static_cast<void>(turn->order_changes().follow(turn.lock(), name));
   if (!turn.is_open() || turn->links.all().empty()) return turn.finish();
+  const std::vector<std::string> names = turn.open_access().engine().keyspace_names_under(agreed_prefix);
   VoterUpkeep& upkeep = *turn->voter_upkeep;
   const Council::NodeId node = upkeep.node.value_or(turn->links.all().front()->own_node);
   speak_for_seats(turn.open_access(), upkeep.successions, node, turn->committer, turn->links);
@@ -169,14 +166,6 @@ Result<void> VoterAdmin::check_recovery(const std::string& keyspace,
 Result<void> VoterAdmin::recover(const std::string& source, const std::string& target) const {
   CallTurn turn(state_);
   return turn.finish(turn->order_changes().recover(turn.lock(), source, target));
-}
-
-void VoterAdmin::finish_recoveries() const {
-  CallTurn turn(state_);
-  if (!turn.is_open()) return turn.finish();
-  for (const std::string& name : OrderChanges::unfinished(turn.open_access()))
-    static_cast<void>(turn->order_changes().finish(turn.lock(), name));
-  turn.finish();
 }
 
 Result<void> Replica::recover(std::string_view keyspace, std::chrono::milliseconds timeout) {

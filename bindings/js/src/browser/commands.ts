@@ -22,7 +22,7 @@ export class Commands {
     return this.#givenUp.get(keyspace);
   }
 
-  /** Finds the keyspaces that the keeper has given up by itself, because roles or rules have changed. */
+  /** Finds the keyspaces that the keeper has given up by itself, because of roles, rules or a recovery. */
   followRoles(): void {
     const all = this.#keeper.takeGivenUp();
     for (const { keyspace, kind } of all) this.#givenUp.set(keyspace, kind);

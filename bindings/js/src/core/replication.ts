@@ -330,7 +330,10 @@ export class Keeper extends Device {
     else this.call('start_over', { keyspace: command.keyspace });
   }
 
-  /** Returns the keyspaces that new roles or rules have made the keeper give up. Call it before each takeEntry(). */
+  /**
+   * Returns the keyspaces that new roles, new rules or a hub's recovery have made the keeper give up. Call it before
+   * each takeEntry().
+   */
   takeGivenUp(): readonly GivenUp[] {
     this.grants();
     this.calls.keeper_given_up(this.handle);

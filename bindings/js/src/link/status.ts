@@ -98,6 +98,9 @@ const UNREPORTED = {
   remedy: null,
 } as const;
 
+// With these causes, no hub has refused a change that waits.
+const LETS_CHANGES_LEAVE = new Set<Delivery['cause']>(['store_stopped', 'damaged', 'stalled', 'needs_login']);
+
 /** The keyspaces that a tab has open, with their unsaved changes. */
 type OpenWork = ReadonlyMap<string, { readonly progress: { readonly unsaved: number } }>;
 
@@ -156,7 +159,7 @@ export class StatusBoard {
     if (loaded !== next.loaded && (state === 'sending' || state === 'synced')) state = 'loading';
     if (waiting > 0 && state === 'synced') state = 'sending';
     if (waiting > 0 && state === 'unavailable')
-      state = next.cause === 'store_stopped' ? 'sending' : 'refused';
+      state = LETS_CHANGES_LEAVE.has(next.cause) ? 'sending' : 'refused';
     if (!connected && !next.cause) state = 'offline';
     const former = this.#deliveries.get(keyspace);
     if (progress)
