@@ -69,6 +69,7 @@ syncline_test(link_test
     copies.h
     drop_test.cc
     file_fixture.h
+    golden_link_test.cc
     harness.h
     link_test.cc
     lost_voters_test.cc

@@ -1,0 +1,113 @@
+// The frames of features that release 0.6 has added. The sender must write the bytes of each golden file, and
+// the receiver must act on them. Never change such a file.
+#include <fstream>
+#include <sstream>
+
+#include "sync/delivery/delivery_tracker.h"
+#include "sync/grants/peer_roles.h"
+#include "sync/parts/known_grants.h"
+#include "sync/session.h"
+#include "sync/session/health_exchange.h"
+#include "tests/store/harness.h"
+
+namespace syncline {
+namespace {
+
+class GoldenLink : public ::testing::Test {
+ protected:
+  // A hub's grants, which only note what devices know.
+  struct Listener : GrantSource {
+    bool is_secret(std::string_view) const override { return false; }
+    std::uint64_t deleted_at(Engine&, std::string_view) const override { return 0; }
+    bool went_with_other(Engine&, std::string_view, std::string_view) const override { return false; }
+    void hear_known(Engine&, const std::string& user, const Grant& entry, Time) const override {
+      heard.emplace_back(user, entry);
+    }
+
+    mutable std::vector<std::pair<std::string, Grant>> heard;
+  };
+
+  // Carries frames until both sides are silent. Returns those of `sender` that have this type.
+  std::string carry(Session& sender, Session& receiver, std::uint8_t type) const {
+    std::string frames;
+    for (int turn = 0; turn < 8; ++turn) {
+      while (const auto frame = sender.poll_frame(now)) {
+        if (static_cast<std::uint8_t>(frame->at(3)) == type) frames += *frame;
+        must(receiver.handle_frame(now, *frame));
+      }
+      while (const auto frame = receiver.poll_frame(now)) must(sender.handle_frame(now, *frame));
+    }
+    return frames;
+  }
+  static std::string golden(const std::string& name) {
+    std::ostringstream bytes;
+    bytes << std::ifstream(SYNCLINE_GOLDEN_JOURNAL "/../golden_link/" + name, std::ios::binary).rdbuf();
+    EXPECT_FALSE(bytes.str().empty()) << name;
+    return bytes.str();
+  }
+
+  Time now{.wall = 1'767'225'600'000ms};
+  Engine sending{{.entropy = {1, 2, 3, 4}}};
+  Engine hub{{.entropy = {5, 6, 7, 8}}};
+};
+
+TEST_F(GoldenLink, ADeviceNamesTheGrantThatItsHubLacks) {
+  const Grant editor{"project/bob/1", "editor", Access::write, 1'767'225'600'000, false, true};
+  const auto connect = [this](std::vector<Grant> entries) {
+    AccessRules rules({}, {{1, 2, 3}});
+    rules.set_roles(std::make_shared<PeerRoles>("ada", std::move(entries)));
+    Session up(sending, {.node = {1}, .attached = true}, now), down(hub, {.node = {2}}, now);
+    down.limit_peer(rules);
+    return carry(up, down, FeatureMessage::grants);
+  };
+  const auto listener = std::make_shared<Listener>();
+  hub.grants().use(listener);
+  EXPECT_EQ(connect({editor}), "");
+  EXPECT_EQ(connect({}), golden("known.bin"));
+  EXPECT_THAT(listener->heard, ::testing::ElementsAre(::testing::Pair("ada", editor)));
+}
+
+// The suite Rounds in tests/sync checks what the hub then does.
+TEST_F(GoldenLink, ADeviceAsksForRounds) {
+  SessionOptions options{.node = {1}, .attached = true};
+  options.push_interval = 250ms;
+  Session up(sending, options, now), down(hub, {.node = {2}}, now);
+  EXPECT_EQ(carry(up, down, FeatureMessage::pace), golden("rounds.bin"));
+}
+
+TEST_F(GoldenLink, ANewHubTellsEachStageOfItsFirstSync) {
+  Session joining(sending, {.node = {1}}, now), other(hub, {.node = {2}}, now);
+  std::string frames;
+  for (const std::uint8_t stage : std::initializer_list<std::uint8_t>{1, 2, 3, 4, 0}) {
+    sending.delivery_desk().set_joining(stage);
+    frames += carry(joining, other, FeatureMessage::pace);
+    EXPECT_EQ(other.peer_joining(), stage);
+  }
+  EXPECT_EQ(frames, golden("joining.bin"));
+}
+
+TEST_F(GoldenLink, HubsTellTheirClocksTheirPeersAndThatTheyLeave) {
+  SessionOptions first{.node = {1}}, second{.node = {2}};
+  first.tells_health = second.tells_health = true;
+  Session teller(sending, first, now), hearer(hub, second, now);
+  std::string frames = carry(teller, hearer, FeatureMessage::health);
+  ASSERT_TRUE(teller.health() != nullptr && hearer.health() != nullptr);
+  now.wall += 1min;  // Both compare their clocks again, and this time the teller answers.
+  frames += carry(teller, hearer, FeatureMessage::health);
+  EXPECT_EQ(hearer.health()->clock_at(0ms), now.wall);
+
+  const HealthExchange::Names missed{"10.0.0.7:7946", "0123456789abcdef"};
+  teller.health()->set_missed(missed);
+  teller.health()->set_reached({"10.0.0.8:7946"});
+  for (const bool is_leaving : {true, false}) {
+    teller.health()->set_leaving(is_leaving);
+    frames += carry(teller, hearer, FeatureMessage::health);
+    EXPECT_EQ(hearer.health()->is_peer_leaving(), is_leaving);
+  }
+  EXPECT_EQ(hearer.health()->missed_by_peer(), missed);
+  EXPECT_TRUE(hearer.health()->peer_reaches("10.0.0.8:7946"));
+  EXPECT_EQ(frames, golden("health.bin"));
+}
+
+}  // namespace
+}  // namespace syncline
