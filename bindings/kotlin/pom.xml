@@ -68,6 +68,7 @@
                 <dir>src/test/kotlin</dir>
                 <dir>${project.build.directory}/manual</dir>
                 <dir>../../tests/releases/8b2dff44/bindings/kotlin</dir>
+                <dir>../../tests/releases/22c77f3c/bindings/kotlin</dir>
               </sourceDirs>
             </configuration>
           </execution>

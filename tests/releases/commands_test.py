@@ -141,11 +141,11 @@ class Commands(Case):
 
     def test_no_command_and_no_option_is_missing(self):
         helps = "".join(path.read_text() for path in RELEASE.parent.glob("*/syncline_help.txt"))
-        sections = re.split(r"^\$ syncline help ([\w-]+)\n", helps, flags=re.MULTILINE)[1:]
+        sections = re.split(r"^\$ syncline help ([\w -]+)\n", helps, flags=re.MULTILINE)[1:]
         self.assertGreater(len(sections), 40)
         for command, before in zip(sections[::2], sections[1::2], strict=True):
             with self.subTest(command):
-                now = syncline("help", command)
+                now = syncline("help", *command.split())
                 self.assertEqual(now.returncode, 0, now)
                 self.assertEqual(options_in(before) - options_in(now.stdout), set())
         before, now = (RELEASE / "syncline-keys_help.txt").read_text(), self.bash("syncline-keys --help")

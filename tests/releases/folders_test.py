@@ -1,4 +1,4 @@
-"""Today's daemon with the data folders and the configuration of the releases 0.4 and 0.5.
+"""Today's daemon with the data folders and the configuration of the releases 0.4 to 0.6.
 
 The daemon of each made its folders.tar.gz, and gave the answers in answers.json. The hub was stopped. Bob's
 device was killed while it had work that was set aside, and an unsent issue with a file.
@@ -21,6 +21,7 @@ from secured_cluster import answer_of
 
 RELEASES = Path(__file__).resolve().parent
 PLANS = "project/ada/1"
+PAY = "agreed/pay"
 
 
 def without_new_members(now: Any, before: Any) -> Any:
@@ -118,6 +119,29 @@ class FoldersOf05(Folders):
         self.assertEqual(json.loads(bob.cli("set-aside", "--json"))["items"], [])
 
 
+class FoldersOf06(Folders):
+    """This hub has recovered an agreed keyspace. A misspelt rule has made Bob set a note aside, too."""
+
+    release = RELEASES / "22c77f3c"
+
+    def test_the_recovered_order_goes_on_above_its_fences(self) -> None:
+        self.hub.stop()
+        self.hub.cli("vouch", PAY)
+        self.hub.start()
+        self.hub.update({"counter": "n", "add": 1}, keyspace=PAY, timeout="50s")
+        self.assertEqual(self.hub.value("n", keyspace=PAY), 8)
+        lease = self.hub.ask("POST", "/v1/hold", keyspace=PAY, key="scanner", ttl="1h", timeout="50s").body
+        self.assertGreater(int(lease["fence"]), int((self.release / "last_fence.txt").read_text()))
+
+    def test_the_corrected_rule_brings_the_note_back(self) -> None:
+        self.hub.stop()
+        Path("app.json").write_text((self.release / "app.json").read_text().replace("titel", "title"))
+        self.hub = Daemon(self, "hub", "--dev", "--rules", "app.json")
+        bob = self.device()
+        eventually(lambda: self.hub.value("note/1") == {"title": "Milk"})
+        eventually(lambda: [each["keyspace"] for each in answer_of(bob, "set-aside")["items"]] == [PLANS])
+
+
 class Configuration(Case):
     def test_each_file_is_accepted(self) -> None:
         for name, text in (("pg.password", "example\n"), ("s3.keys", "id\nexample\n")):
@@ -127,13 +151,15 @@ class Configuration(Case):
         for name, *more in (
             ["dd37bd61/demos/postgres/hub.toml"],
             ["8b2dff44/docs/apps.toml"],
+            ["22c77f3c/docs/apps.toml"],
+            ["22c77f3c/docs/instance.toml"],
             ["dd37bd61/docs/bucket.toml"],
             ["dd37bd61/docs/login.toml", "--policy", "policy.txt", "--behind-proxy"],
         ):
             with self.subTest(name):
                 done = syncline("config", "check", shutil.copy(RELEASES / name, "."), "--data", "a", *more)
                 if "built without the bridge" in done.stderr:
-                    self.skipTest("the bridge to PostgreSQL wasn't built")
+                    self.skipTest(done.stderr)
                 self.assertEqual(done.returncode, 0, done)
 
 

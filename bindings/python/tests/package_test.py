@@ -56,6 +56,10 @@ class Package(Case):
         self.assertEqual(self.program(sensor, HUB=self.daemon().split()[-1]), "['sensor/7/2027-03-03']\n")
         self.assertEqual(self.program(features).splitlines(), re.findall(r"# Prints: (.*)", features))
 
+    def test_the_example_of_release_0_6_still_works(self) -> None:
+        features = (ROOT / "tests/releases/22c77f3c/docs/features.py").read_text()
+        self.assertEqual(self.program(features).splitlines(), re.findall(r"# Prints: (.*)", features))
+
     def test_the_tutorial_works_as_written(self):
         follow = runpy.run_path(str(ROOT / "tests/docs/tutorial.py"))["follow"]
         path = f"{sys.prefix}/bin:{BUILD}/service:{os.environ['PATH']}"

@@ -61,6 +61,8 @@ const endings = {
 // The pages of earlier releases must keep working, too.
 endings['tests/releases/8b2dff44/docs/rich_text.txt'] = endings['docs/apps/rich-text.md'];
 endings['tests/releases/8b2dff44/docs/frameworks.txt'] = endings['docs/apps/frameworks.md'];
+endings['tests/releases/22c77f3c/docs/web.txt'] = endings['docs/web.md'];
+endings['tests/releases/22c77f3c/docs/rich_text.txt'] = endings['docs/apps/rich-text.md'];
 
 function programOf(file) {
   const blocks = readFileSync(join(checkout, file), 'utf8').matchAll(/^```tsx?\n(.*?)^```$/gms);

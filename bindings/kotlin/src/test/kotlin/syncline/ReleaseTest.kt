@@ -34,4 +34,8 @@ class ReleaseTest : Case() {
         }
         assertEquals("Done\n".repeat(4) + "milk Task(done=true, votes=2)\n", printed)
     }
+
+    @Test fun `the example of release 0_6 passes its own checks`() = test {
+        release06.features(hub().url)
+    }
 }
