@@ -166,7 +166,7 @@ class RealDaemons(Case):
         merged = {"stock": 6, "title": "*figs*", "votes": [1, 1]}
         eventually(lambda: a.value("both") == b.value("both") == merged)
         with earlier():
-            merges_first_edits = {"0.4.0", "0.5.0"} & set(syncline("--version").stdout.split())
+            merges_first_edits = {"0.4.0", "0.5.0", "0.6.0"} & set(syncline("--version").stdout.split())
         if merges_first_edits:
             eventually(lambda: hub.value("both") == merged)
         elif has_documents:  # docs/types/document.md says what release 0.3 shows.
