@@ -129,10 +129,13 @@ bool Pusher::prefers_pass() const {
 }
 
 // Returns whether that change must wait, because the hub has promised to ask for a pass, or may still do so.
-bool Pusher::awaits_pass(Time now) const {
+bool Pusher::awaits_pass(Time now) {
   constexpr int answer_ticks = 20;
-  return prefers_pass() && (link_.obstacles.of(keyspace_.state.name()).is_pass_agreed() ||
-                            now.monotonic < link_.began + answer_ticks * link_.options.tick_interval);
+  if (!prefers_pass()) return false;
+  const Millis end = link_.began + answer_ticks * link_.options.tick_interval;
+  if (now.monotonic >= end) return link_.obstacles.of(keyspace_.state.name()).is_pass_agreed();
+  push_large_at_ = end;
+  return true;
 }
 
 void Pusher::handle_feed() {
@@ -148,6 +151,20 @@ void Pusher::handle_feed() {
 }
 
 // ---- on a device ----
+
+void Pusher::handle_due(Time now) {
+  checked_ = now.monotonic;
+  look_at_other_hubs(now);
+  tend_deliveries(now);
+}
+
+Pusher::Millis Pusher::due() const {
+  Millis next = must_help() ? redelivery_.due().value_or(Agenda::never) : Agenda::never;
+  // A shut gate may have held up what was due. The session looks at the keyspace again when the gate opens.
+  if (gap_ && gap_->ask_at > checked_) next = std::min(next, gap_->ask_at);
+  if (push_large_at_ > checked_) next = std::min(next, push_large_at_);
+  return next;
+}
 
 void Pusher::tend_deliveries(Time now) {
   if (link_.options.attached && gate_.is_open())
@@ -238,9 +255,12 @@ void Pusher::watch_gap(Time now) {
     keyspace_.wake();
   }
   if (!found || link_.obstacles.of(name).is_pass_agreed()) return gap_.reset();
-  if (!gap_ || gap_->obstacle != *found) gap_ = Gap{*found, now.monotonic};
-  const bool is_due = now.monotonic >= gap_->since + 2 * link_.options.tick_interval;
-  if (!is_due || gap_->question != 0 || *found == Obstacle::hub_lost_data) return;
+  if (!gap_ || gap_->obstacle != *found) {
+    const bool asks = *found != Obstacle::hub_lost_data;
+    gap_ = Gap{*found, asks ? now.monotonic + 2 * link_.options.tick_interval : Agenda::never};
+  }
+  if (now.monotonic < gap_->ask_at) return;
+  gap_->ask_at = Agenda::never;
   gap_->question = link_.questions.ask(keyspace_.terms.number);
   keyspace_.wake();
 }

@@ -56,8 +56,9 @@ class Pusher {
   void handle_feed();
 
   // ---- on a device ----
-  // Looks whether another hub takes the changes. Call it at each tick: no other link wakes this one.
-  void look_at_other_hubs(Time now);
+  // Does what is due, and looks whether another hub takes the changes. Also call it at each tick: no other
+  // link wakes this one.
+  void handle_due(Time now);
   // Notes which of our changes the hub has, and sends those again that it doesn't get in another way.
   void tend_deliveries(Time now);
   // Notes that the hub answered a status that asked. This counts only if it knows no numbered questions.
@@ -69,8 +70,8 @@ class Pusher {
   // Returns whether the peer is the reserve hub of this device, and no hub has the device's newest change.
   // Then the active hub may stand still, so the reserve hub gets the change after `pass_grace`.
   bool must_help() const;
-  // Returns when to call tend_deliveries() if nothing happens before.
-  Millis due() const { return must_help() ? redelivery_.due().value_or(Agenda::never) : Agenda::never; }
+  // Returns when to call handle_due() if nothing happens before.
+  Millis due() const;
   // Returns whether the hub still lacks a change that it got and didn't accept.
   bool is_stuck() const { return redelivery_.is_stuck(); }
 
@@ -85,7 +86,8 @@ class Pusher {
   bool needs_pass(const LogEntry& entry) const;
   bool prefers_pass() const;
   bool leaves_to_active_hub() const;
-  bool awaits_pass(Time now) const;
+  bool awaits_pass(Time now);
+  void look_at_other_hubs(Time now);
   std::optional<Obstacle> find_gap() const;
   void watch_gap(Time now);
   void report_refusal(std::uint64_t place, Obstacle obstacle);
@@ -114,10 +116,13 @@ class Pusher {
   // Something that the hub lacks and that no push can bring.
   struct Gap {
     Obstacle obstacle;
-    Millis since{};
-    std::uint64_t question = 0;  // Asked after another hub has had time to fill the gap.
+    Millis ask_at{};  // Until then, another hub may fill the gap. Agenda::never if no question is planned.
+    std::uint64_t question = 0;
   };
   std::optional<Gap> gap_;
+  Millis push_large_at_ =
+      Agenda::never;                // When a large change stops waiting for the hub's promise of a pass.
+  Millis checked_ = Millis::min();  // The time of the last handle_due().
 };
 
 }  // namespace syncline

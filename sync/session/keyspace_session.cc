@@ -330,8 +330,7 @@ void KeyspaceSession::handle_due(Time now) {
   receiver_.handle_due(now);
   sender_.handle_due(now);
   delivery_.look_for_loss(now);
-  pusher_.look_at_other_hubs(now);
-  pusher_.tend_deliveries(now);
+  pusher_.handle_due(now);
   keyspace_.shown_log_end(now);  // Another session may have begun to wait, and ended since.
   evaluate(now);
 }

@@ -98,7 +98,9 @@ void Session::adopt(std::string_view keyspace, Time now) {
 }
 
 void Session::choose_feed(Feed::Kind kind) {
-  if (established() && impl_->link.peer.choose_feed(kind)) impl_->link.outbox.send(Feed{kind});
+  if (!established() || !impl_->link.peer.choose_feed(kind)) return;
+  impl_->link.outbox.send(Feed{kind});
+  impl_->shared.call_restless();  // A reserve hub gets the changes that it lacks by other rules.
 }
 
 Arrivals Session::take_arrivals() {

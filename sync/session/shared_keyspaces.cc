@@ -130,7 +130,10 @@ KeyspaceSession& SharedKeyspaces::open(std::uint32_t number) {
   if (slot.state == Slot::State::open) return *slot.session;
   const bool must_tell = slot.state == Slot::State::unmet && tells_unmet_;
   KeyspaceSession& each = open_slot(slot);
-  if (must_tell) each.ask_for_status();
+  if (must_tell) {
+    each.ask_for_status();
+    link_.agenda.call(number);  // meet_next() no longer finds it, and the caller may only read it.
+  }
   return each;
 }
 
@@ -336,6 +339,10 @@ void SharedKeyspaces::handle_feed() {
     open(number).handle_feed();
     link_.agenda.call(number);
   }
+}
+
+void SharedKeyspaces::call_restless() {
+  for (const std::uint32_t number : restless_) link_.agenda.call(number);
 }
 
 SharedKeyspaces::Millis SharedKeyspaces::due() {

@@ -85,6 +85,8 @@ class SharedKeyspaces {
   void call_changed();
   // Lets the acknowledgements that ride follow the frame that is leaving.
   void call_riders();
+  // Lets each keyspace that isn't at rest look for something to send.
+  void call_restless();
   // Returns whether a change of a third hub may give a keyspace something to send.
   bool follows_third_hubs();
   void handle_timeout(Time now);
