@@ -26,8 +26,8 @@ ReplicaOptions with_little_memory() {
   return options;
 }
 
-void write_orders(Replica& replica, char filling) {
-  Keyspace shop = replica.keyspace("shop");
+void write_orders(Replica& replica, char filling, std::string_view keyspace = "shop") {
+  Keyspace shop = replica.keyspace(keyspace);
   must(shop.update([&](auto& tx) {
     for (std::size_t i = 0; i < orders; ++i)
       tx.reg("order/" + std::to_string(i)).set(std::string(order_bytes, filling));
@@ -46,6 +46,12 @@ std::size_t count_orders(Replica& replica, char filling) {
 std::optional<Stage> stage_of(const Replica& replica) {
   const auto passes = replica.passes();
   return passes.empty() ? std::nullopt : std::optional(passes.front().stage);
+}
+
+std::vector<Finding> failed_passes(Replica& replica) {
+  std::vector<Finding> found = replica.findings();
+  std::erase_if(found, [](const Finding& each) { return each.code != Finding::Code::pass_failed; });
+  return found;
 }
 
 std::int64_t number_in(const std::string& path, const std::string& query) {
@@ -318,6 +324,29 @@ TEST_F(LargePass, ToAReplicaInMemoryIsReportedAndPausesLongerEachTime) {
   }
 }
 
+// A pass that fails ends its link, so each keyspace needs a link of its own to fail.
+TEST_F(LargePass, ThatExceedTheLimitGiveOneFindingUntilNoPeerOffersThem) {
+  write_orders(hub, 'a', "stock");
+  Replica replica = open_replica(clock, 5, with_little_memory());
+  replica.keyspace("shop");
+  ASSERT_FALSE(Download(clock, hub, replica).finish());
+  replica.keyspace("stock");
+  ASSERT_FALSE(Download(clock, hub, replica).finish());
+
+  const std::vector<Finding> found = failed_passes(replica);
+  ASSERT_EQ(found.size(), 1U);
+  EXPECT_EQ(found[0].what,
+            "The state of shop and 1 more can't be received: the pass is larger than "
+            "EngineOptions::staged_bytes_max: raise it");
+  EXPECT_EQ(found[0].remedy, "Split the keyspace, or don't hold it here.");
+  EXPECT_EQ(found[0].cause, Finding::Cause(Errc::limit));
+
+  clock.advance(60s);
+  EXPECT_EQ(failed_passes(replica), found);
+  clock.advance(3s);
+  EXPECT_EQ(findings_json(failed_passes(replica)), "[]");
+}
+
 // ---- failures ----
 
 // The replica has the orders 'a', and the hub has replaced them by 'b'.
@@ -420,6 +449,34 @@ TEST_F(LargePassOnFaultyDisk, ThatFillsTheDiskIsReportedAndPausesLongerEachTime)
   EXPECT_TRUE(Download(clock, hub, replica).finish());
   EXPECT_EQ(count_orders(replica, 'b'), orders);
   EXPECT_TRUE(replica.passes().empty());
+}
+
+TEST_F(LargePassOnFaultyDisk, ThatFillsTheDiskIsAFindingUntilALaterPassHasArrived) {
+  Replica replica = *open_on_disk();
+  {
+    Download download(clock, hub, replica);
+    ASSERT_TRUE(download.receive_half());
+    EXPECT_EQ(findings_json(failed_passes(replica)), "[]");
+    disk.fail(disk.calls() + 1, Fault::full, true);
+    ASSERT_FALSE(download.finish());
+    disk.heal();
+  }
+  const std::vector<Finding> found = failed_passes(replica);
+  ASSERT_EQ(found.size(), 1U);
+  EXPECT_EQ(to_string(found[0].code), "pass_failed");
+  EXPECT_EQ(found[0].level, Finding::Level::error);
+  EXPECT_EQ(found[0].subject, "shop");
+  EXPECT_EQ(found[0].keyspace, "shop");
+  EXPECT_EQ(found[0].cause, Finding::Cause(Errc::disk_full));
+  EXPECT_THAT(found[0].what, ::testing::StartsWith(
+                                 "The state of shop can't be received: the disk has no room for the pass: "));
+  EXPECT_THAT(found[0].remedy, ::testing::StartsWith("Make room on the disk."));
+
+  Download again(clock, hub, replica);
+  ASSERT_TRUE(again.receive_half());
+  EXPECT_EQ(failed_passes(replica), found);
+  ASSERT_TRUE(again.finish());
+  EXPECT_EQ(findings_json(failed_passes(replica)), "[]");
 }
 
 // The child works on its own copy of the hub. It is killed while it runs, a few steps further each time.
