@@ -183,17 +183,12 @@ class World {
 
   void take(const Step& step) {
     Peer& peer = *peers_[step.who];
-    std::uint64_t event =
-        static_cast<std::uint64_t>(step.act) << 16 | std::uint64_t{step.other} << 8 | step.frames;
     switch (step.act) {
       case Act::meet:
-      case Act::part: {
-        event = sim::mix(event, sim::mix(histories_[step.who], histories_[step.other]));
+      case Act::part:
         meet(clock_, has_prints(), peer, *peers_[step.other],
              step.act == Act::part ? step.frames : ~std::size_t{0});
-        histories_[step.other] = sim::mix(histories_[step.other] + 1, event);
         break;
-      }
       case Act::cut:
         peer.engine->cut_log(*peer.shop, 0, true);
         break;
@@ -209,7 +204,7 @@ class World {
       default:
         write(step);
     }
-    histories_[step.who] = sim::mix(histories_[step.who] + 1, event);
+    histories_ = histories_after(step);
   }
 
   void take(const Race& race) {
@@ -250,9 +245,9 @@ class World {
     return steps;
   }
 
-  std::pair<std::uint64_t, std::uint64_t> hash() const {
+  std::pair<std::uint64_t, std::uint64_t> hash_after(const Step& step) const {
     std::pair<std::uint64_t, std::uint64_t> sum{1, 2};
-    for (const std::uint64_t history : histories_)
+    for (const std::uint64_t history : histories_after(step))
       sum = {sim::mix(sum.first, history), sim::mix(history + 77, sum.second)};
     return sum;
   }
@@ -290,6 +285,18 @@ class World {
     std::uint8_t element;
     bool undone = false;  // A store that had seen this write removed or reset it.
   };
+
+  std::array<std::uint64_t, stores> histories_after(const Step& step) const {
+    std::array<std::uint64_t, stores> after = histories_;
+    std::uint64_t event =
+        static_cast<std::uint64_t>(step.act) << 16 | std::uint64_t{step.other} << 8 | step.frames;
+    if (step.act == Act::meet || step.act == Act::part) {
+      event = sim::mix(event, sim::mix(after[step.who], after[step.other]));
+      after[step.other] = sim::mix(after[step.other] + 1, event);
+    }
+    after[step.who] = sim::mix(after[step.who] + 1, event);
+    return after;
+  }
 
   bool has_prints() const {
     return !scene_.is_older && scene_.defect != Defect::no_prints && scene_.defect != Defect::false_proof;
