@@ -5,6 +5,7 @@ import http.client
 import json
 import os
 import re
+import resource
 import select
 import shutil
 import socket
@@ -54,13 +55,26 @@ class also_on_websockets:
         setattr(owner, name + "_on_websockets", twin)
 
 
+def processor_time() -> float:
+    """Returns the seconds that this thread has used, and all child processes that have ended."""
+    children = resource.getrusage(resource.RUSAGE_CHILDREN)
+    return time.thread_time() + children.ru_utime + children.ru_stime
+
+
 def eventually(condition):
-    """Returns the first true result of `condition`."""
-    until = time.monotonic() + PATIENCE
-    while not (result := condition()):
-        assert time.monotonic() < until, "the condition wasn't met in time"
-        select.select([], [], [], 0.02)
-    return result
+    """Returns the first true result of `condition`.
+
+    Asks every 20 ms. The longer the wait lasts, the less often it asks a costly condition, such as one that
+    starts a command. No pause exceeds half a second.
+    """
+    began = time.monotonic()
+    while True:
+        used = processor_time()
+        if result := condition():
+            return result
+        cost, waited = processor_time() - used, time.monotonic() - began
+        assert waited < PATIENCE, "the condition wasn't met in time"
+        select.select([], [], [], max(0.02, min(20 * cost, waited / 4, 0.5)))
 
 
 def read_line(process):
