@@ -4,6 +4,7 @@ The daemons must be equal and whole, or report something whose remedy makes them
 tests/sim/delivery/audit.h does the same in the simulator.
 """
 
+import itertools
 import json
 import re
 import select
@@ -18,6 +19,9 @@ Finding = dict[str, str]
 Remedy = Callable[[Daemon, Finding], object]
 
 REMEDY_PAUSE = 3  # Seconds before a remedy is tried again.
+# Reading all data takes many commands. Each round that can end the audit does it. The others do it seldom,
+# because a read may show a daemon its damage.
+ROUNDS_PER_READ = 10
 
 
 class AuditFailure(AssertionError):
@@ -137,6 +141,7 @@ def audit(
     choices = [*(remedies or {}).items(), *REMEDIES.items()]
     tried: dict[tuple[str, str], float] = {}
     may_lack = False
+    rounds = itertools.count(1)
     until = time.monotonic() + patience
     while True:
         reports, unequal, faults = [], [], []
@@ -153,11 +158,13 @@ def audit(
                     tried[key] = time.monotonic()
                 if not (tolerated and re.search(tolerated, text)):
                     reports.append(f"{daemon.folder}: {text}")
-        faults += faults_in_keys(daemons, written or {}, may_lack)
-        faults += faults_in_files(daemons, files or {}, may_lack)
+        is_late = time.monotonic() > until
+        if is_late or not (faults or reports or unequal) or next(rounds) % ROUNDS_PER_READ == 0:
+            faults += faults_in_keys(daemons, written or {}, may_lack)
+            faults += faults_in_files(daemons, files or {}, may_lack)
         if not (faults or reports or unequal):
             return [what for _, what in tried]
-        if time.monotonic() > until:
+        if is_late:
             verdict = "no remedy ends these findings" if reports else "nothing is reported"
             raise AuditFailure(f"{verdict}: {reports}; faults: {faults[:10]}; not equal: {unequal}")
         select.select([], [], [], 0.3)
