@@ -1,11 +1,14 @@
 """Daemons in groups that hold different keyspaces, as docs/operate/groups.md describes them."""
 
+import itertools
 import json
 import threading
 import unittest
 
 from harness import IS_SMALL, PATIENCE, Case, Daemon, also_on_websockets, eventually, syncline
 from secured_cluster import SecuredCase, answer_of, await_keys
+
+ADD_ONE = {"counter": "n", "add": 1}
 
 
 def status_of(daemon, **query):
@@ -20,7 +23,7 @@ def hubs_of(device):
 
 
 class Writer(threading.Thread):
-    """Adds to counters without a pause, and counts the writes that were acknowledged."""
+    """Adds to counters all the time, and counts the writes that were acknowledged."""
 
     def __init__(self, daemon, keyspaces):
         super().__init__(daemon=True)
@@ -31,11 +34,16 @@ class Writer(threading.Thread):
         self.start()
 
     def run(self):
-        while not self.ends.is_set() and self.failure is None:
-            for keyspace in self.keyspaces:
-                done = syncline("--data", self.target.folder, "add", keyspace, "n", "1")
-                self.counts[keyspace] += done.returncode == 0
-                self.failure = self.failure or (done.stderr if done.returncode else None)
+        try:
+            for keyspace in itertools.cycle(self.keyspaces):
+                if self.ends.wait(0.03):
+                    return
+                answer = self.target.ask("POST", "/v1/update", [ADD_ONE], keyspace=keyspace)
+                # After `limit`, nothing has changed, and callers try again.
+                assert answer.status == 200 or answer.body["error"] == "limit", answer
+                self.counts[keyspace] += answer.status == 200
+        except Exception as error:
+            self.failure = error
 
     def await_more(self):
         before = sum(self.counts.values())
