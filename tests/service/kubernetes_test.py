@@ -120,7 +120,7 @@ class Pods(Case):
 
     def test_large_queries_need_only_the_data_folder(self) -> None:
         pod = self.pod(0)
-        self.assertRaisesRegex(OSError, "Read-only", (pod.root / "tmp").mkdir)
+        self.assertRaisesRegex(OSError, "Read-only", (pod.root / "tmp/new").mkdir, parents=True)
         tables = {"keyspaces": "sh*", "tables": {"notes": {"columns": ["text"]}}}
         (pod.volume / "all.json").write_text(json.dumps(tables))
         pod.start(**{"tables": f"{IMAGE['VOLUME']}/all.json", "query-timeout": "50s"})
