@@ -159,6 +159,7 @@ add_executable(syncline_program
   cli/serve.cc
   cli/serve_options.cc cli/serve_options.h
   cli/status.cc
+  cli/test_timers.cc cli/test_timers.h
   cli/updates.cc cli/updates.h
   cli/watch.cc
   restore/restore_commands.cc

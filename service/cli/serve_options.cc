@@ -12,6 +12,7 @@
 #include "service/access/gate.h"
 #include "service/cli/commands.h"
 #include "service/cli/login_options.h"
+#include "service/cli/test_timers.h"
 #include "service/data/duration.h"
 #include "service/http/server.h"
 #include "sync/parts/judged_keyspaces.h"
@@ -58,6 +59,7 @@ NodeOptions node_options_of(const CommandLine& line) {
                                 .rules = line.option("rules"),
                                 .grants = line.option("grants")},
                    .proxy = line.option("proxy")};
+  shorten_timers(node);
   node.devices_max += ServerOptions().connections_max;  // Each connection may be a device's WebSocket.
   if (line.has("user") && !line.has("token-file")) throw line.wrong("user", "needs --token-file");
   for (const std::string& host : line.list("join")) node.join.push_back(with_port(host));

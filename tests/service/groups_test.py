@@ -192,6 +192,7 @@ class Groups(Case):
         eventually(lambda: f"{b.address} is away" in status_of(a)["summary"])
 
     def test_a_hub_of_another_group_makes_no_new_hub_ready(self) -> None:
+        self.shorten_timers("tick=250ms")
         a, b = self.hubs("a/", "b/")
         eventually(lambda: not status_of(a)["peers"])
         b.cli("put", "b/shop", "key", "1")
@@ -211,6 +212,7 @@ class LimitedHubs(SecuredCase):
         def peers_of(hub: Daemon) -> set[str]:
             return {peer["address"] for peer in answer_of(hub, "status")["peers"]}
 
+        self.shorten_timers("tick=250ms")
         centre = self.hub("centre")
         centre.cli("put", "menu", "tea", "1")
         east, west = (self.hub(name, "--join", centre.address) for name in ("east", "west"))

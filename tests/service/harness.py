@@ -21,6 +21,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 BUILD = Path(os.environ.get("SYNCLINE_BUILD", ROOT / "build" / "release")).resolve()
 IS_SMALL = os.environ.get("SYNCLINE_TEST_SCALE") == "small"
+HAS_REAL_TIMERS = os.environ.get("SYNCLINE_REAL_TIMERS") == "1"
 PATIENCE = 60  # Seconds. Only a failing test waits so long.
 os.environ["PATH"] = f"{BUILD}/service:{BUILD}/tools:{os.environ['PATH']}"
 os.environ["no_proxy"] = "*"
@@ -203,6 +204,12 @@ class Case(unittest.TestCase):
 
     def setUp(self):
         os.chdir(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def shorten_timers(self, timers: str) -> None:
+        """Concerns the daemons that this test starts from now on; see docs/internals/daemon-tests.md."""
+        if not HAS_REAL_TIMERS:
+            os.environ["SYNCLINE_TEST_TIMERS"] = timers
+            self.addCleanup(os.environ.pop, "SYNCLINE_TEST_TIMERS", None)
 
     def spawn(self, *words, **more):
         process = self.enterContext(subprocess.Popen(words, stdout=subprocess.PIPE, bufsize=0, **more))

@@ -70,6 +70,7 @@ class Ephemeral(Case):
         shutil.rmtree("b")
         a.process.send_signal(signal.SIGSTOP)
         b.listen, b.options = b.address, (*b.options, "--join", b.address)
+        self.shorten_timers("seed-patience=3s")
         b.start()
         self.addCleanup(b.kill)
         with mock.patch("harness.PATIENCE", 60 + PATIENCE):

@@ -113,6 +113,7 @@ class Links(Following):
         seed.process.send_signal(signal.SIGSTOP)
         self.addCleanup(seed.kill)
         hub.listen, hub.options = hub.address, ("--join", f"{seed.address},{hub.address}")
+        self.shorten_timers("seed-patience=3s")
         hub.start()
         with mock.patch("harness.PATIENCE", 60 + PATIENCE):
             self.follow(hub, "its data will be merged", "forget")
