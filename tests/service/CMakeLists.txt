@@ -81,3 +81,12 @@ program_test(service_bridges_test bridges_test.py slow)
 foreach(subject IN ITEMS apps edits operation rows safety)
   program_test(service_postgres_${subject}_test postgres_${subject}_test.py slow)
 endforeach()
+
+# These tests mostly wait for timers and servers. CTest starts the highest COST first, and C++ tests have up to 1800.
+# The longest comes first here.
+set(cost 3000)
+foreach(subject IN ITEMS slow_remedies in_motion bridges health postgres_rows admission operations groups
+    postgres_operation postgres_safety remedies origin agreed removals keyspaces grants instances kubernetes)
+  set_tests_properties(service_${subject}_test PROPERTIES COST ${cost})
+  math(EXPR cost "${cost} - 10")
+endforeach()
