@@ -4,12 +4,15 @@
 #   full     only `make test-full` and `make test-searches` build and run it
 #   slow     builds with sanitizers leave it out
 #
-# `make test` runs each test that isn't `full`. With SYNCLINE_LIGHT_TESTS, which the unoptimised preset `first-run`
+# `make test` runs each test that isn't `full`. With SYNCLINE_LIGHT_TESTS, which the preset `first-run`
 # sets, each test that computes much is `full`, too.
 
 # A program that runs under this script counts as skipped only if it ended with status 0. CTest's own
 # SKIP_REGULAR_EXPRESSION ignores the status, so one skipped case would hide the failure of another.
 set(SYNCLINE_MAY_SKIP "${CMAKE_CURRENT_LIST_DIR}/may-skip")
+
+# Matches the targets that link the engine.
+set(SYNCLINE_ENGINE_OR_ABOVE "syncline(::|_)(sync|store|net|sim|query|service|test_peers|mirror|kafka|etcd|consul|zoo)|gossip")
 
 # The system's Python comes first, because only it finds the packages of the system.
 find_program(SYNCLINE_SYSTEM_PYTHON python3 HINTS /usr/bin)
@@ -42,7 +45,7 @@ endfunction()
 # once for all tests with these compiler options. For a test of the engine or above, they include ours.
 function(syncline_precompile_headers name options links)
   set(ours)
-  if(SYNCLINE_PRECOMPILE AND links MATCHES "syncline(::|_)(sync|store|net|sim|query|service|test_peers|mirror|kafka|etcd|consul|zoo)|gossip")
+  if(SYNCLINE_PRECOMPILE AND links MATCHES "${SYNCLINE_ENGINE_OR_ABOVE}")
     set(ours _with_store)
   endif()
   string(MAKE_C_IDENTIFIER "syncline_test_headers${ours}${options}" headers)
@@ -56,7 +59,7 @@ function(syncline_precompile_headers name options links)
       <gmock/gmock.h> <gtest/gtest.h> <algorithm> <chrono> <filesystem> <fstream> <functional> <future> <map>
       <memory> <optional> <random> <set> <span> <string> <thread> <unordered_map> <variant> <vector>)
     if(ours)
-      target_link_libraries(${headers} PRIVATE syncline::store)
+      target_link_libraries(${headers} PRIVATE syncline::sync)  # It has all options that store.h needs.
       target_precompile_headers(${headers} PRIVATE <store/store.h> <absl/container/flat_hash_map.h>)
     endif()
     syncline_private_flags(${headers})
@@ -67,6 +70,28 @@ function(syncline_precompile_headers name options links)
   # From a precompiled header, g++ 12 warns of overflows in its own std::string that can't happen.
   target_compile_options(${name} PRIVATE
     $<$<CXX_COMPILER_ID:GNU>:-Wno-array-bounds;-Wno-stringop-overflow;-Wno-stringop-overread;-Wno-restrict>)
+endfunction()
+
+# syncline_link_source_root(<program>): defines what tests/support/source_path.h declares. Only this one object
+# depends on where the checkout is, so the compiler's cache can share the others.
+function(syncline_link_source_root program)
+  if(NOT TARGET syncline_source_root)
+    set(source "${PROJECT_BINARY_DIR}/source_root.cc")
+    file(CONFIGURE OUTPUT "${source}" @ONLY
+      CONTENT "namespace syncline {\nconst char* source_root() { return \"@PROJECT_SOURCE_DIR@\"; }\n}\n")
+    add_library(syncline_source_root STATIC EXCLUDE_FROM_ALL "${source}")
+    syncline_private_flags(syncline_source_root)
+  endif()
+  target_link_libraries(${program} PRIVATE syncline_source_root)
+endfunction()
+
+# syncline_link_engine_first(<program>): the linker keeps the first copy of each template. An unoptimised test's
+# copies would otherwise replace those of the engine, which would then be slower than the one that ships.
+function(syncline_link_engine_first program)
+  if(CMAKE_SYSTEM_NAME STREQUAL "Linux" AND NOT BUILD_SHARED_LIBS)
+    target_link_options(${program} PRIVATE LINKER:--whole-archive
+      $<TARGET_FILE:syncline_sync> $<TARGET_FILE:syncline_wire> $<TARGET_FILE:syncline_crdt> LINKER:--no-whole-archive)
+  endif()
 endfunction()
 
 # syncline_join_tests(<program> <tests...>): with SYNCLINE_JOIN_TESTS, these tests of the folder are compiled as one
@@ -83,12 +108,17 @@ endfunction()
 # syncline_add_part(<program> <test> <sources...>): makes the target and the script of a joined test.
 function(syncline_add_part program name)
   list(FILTER ARGN INCLUDE REGEX "_test[.]cc$")
-  list(TRANSFORM ARGN PREPEND "${CMAKE_CURRENT_SOURCE_DIR}/")
+  set(files)
+  foreach(file IN LISTS ARGN)
+    cmake_path(ABSOLUTE_PATH file NORMALIZE)
+    cmake_path(RELATIVE_PATH file BASE_DIRECTORY "${PROJECT_SOURCE_DIR}")
+    list(APPEND files "${file}")
+  endforeach()
   get_property(parts TARGET ${program} PROPERTY SYNCLINE_PARTS)
   get_property(earlier TARGET ${program} PROPERTY SYNCLINE_PART_SOURCES)
-  set_property(TARGET ${parts} APPEND PROPERTY SYNCLINE_OTHER_SOURCES ${ARGN})
+  set_property(TARGET ${parts} APPEND PROPERTY SYNCLINE_OTHER_SOURCES ${files})
   set_property(TARGET ${program} APPEND PROPERTY SYNCLINE_PARTS ${name})
-  set_property(TARGET ${program} APPEND PROPERTY SYNCLINE_PART_SOURCES ${ARGN})
+  set_property(TARGET ${program} APPEND PROPERTY SYNCLINE_PART_SOURCES ${files})
   add_custom_target(${name})
   add_dependencies(${name} ${program})
   set_property(TARGET ${name} PROPERTY SYNCLINE_OTHER_SOURCES ${earlier})
@@ -145,7 +175,7 @@ function(syncline_test name)
   if(NOT TARGET ${program})
     add_executable(${program})
     target_include_directories(${program} PRIVATE "${PROJECT_SOURCE_DIR}")
-    target_compile_definitions(${program} PRIVATE SYNCLINE_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
+    syncline_link_source_root(${program})
     # Many cases check what a call did, and not what it returned.
     target_compile_definitions(${program} PRIVATE SYNCLINE_NO_MISUSE_WARNINGS)
     syncline_private_flags(${program})
@@ -153,6 +183,9 @@ function(syncline_test name)
     target_link_options(${program} PRIVATE ${SYNCLINE_TEST_LINK_FLAGS})
     target_compile_options(${program} PRIVATE ${options})
     syncline_precompile_headers(${program} "${options}" "${arg_LINKS}")
+    if(arg_LINKS MATCHES "${SYNCLINE_ENGINE_OR_ABOVE}")
+      syncline_link_engine_first(${program})
+    endif()
   endif()
   target_sources(${program} PRIVATE ${arg_SOURCES})
   target_link_libraries(${program} PRIVATE ${arg_LINKS} GTest::gmock GTest::gtest_main)

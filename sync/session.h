@@ -110,7 +110,7 @@ enum class Pace : std::uint8_t {
 struct PeerGreeted {
   std::array<std::uint8_t, 16> node;
   std::string address;
-  bool attached;           // It is a device, and takes this replica for one of its hubs.
+  bool attached;  // It is a device, and takes this replica for one of its hubs.
   bool ephemeral = false;  // It ends with its process.
 };
 // The peer sent addresses of other nodes.

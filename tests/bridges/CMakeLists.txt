@@ -1,4 +1,6 @@
 # Tests of bridges/. Each runs against the real system, or against brokers that come with its client.
+syncline_join_tests(mirror_tests mirrored_keyspace_test etcd_test consul_test zookeeper_test)
+
 if(kafka IN_LIST SYNCLINE_BRIDGES)
   syncline_test(kafka_test
     SOURCES binding_checks.h kafka_binding_test.cc kafka_example_test.cc kafka_fixture.h kafka_mock.h

@@ -6,6 +6,8 @@
 #include <fstream>
 #include <string>
 
+#include "tests/support/source_path.h"
+
 namespace syncline {
 
 // Returns the word that an error asks for.
@@ -18,7 +20,7 @@ inline std::string confirmation_in(const std::string& error) {
 
 inline std::string golden_line(const std::string& name) {
   std::string line;
-  std::getline(std::ifstream(SYNCLINE_SOURCE_DIR "/tests/bridges/golden/" + name), line);
+  std::getline(std::ifstream(source_path("tests/bridges/golden/") + name), line);
   return line;
 }
 

@@ -23,8 +23,6 @@ using ::testing::Not;
 using ::testing::StartsWith;
 using Method = bridges::Http::Method;
 
-constexpr auto soon = 60s;  // For what must happen, however slow the machine is.
-
 class Consul : public ::testing::Test {
  protected:
   void SetUp() override {

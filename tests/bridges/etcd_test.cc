@@ -27,8 +27,6 @@ using ::testing::HasSubstr;
 using ::testing::Not;
 using ::testing::StartsWith;
 
-constexpr auto soon = 60s;  // For what must happen, however slow the machine is.
-
 class Etcd : public ::testing::Test {
  protected:
   void SetUp() override {

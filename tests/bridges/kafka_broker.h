@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "tests/support/folder.h"
+#include "tests/support/source_path.h"
 
 namespace syncline::kafka {
 
@@ -67,7 +68,7 @@ class RealKafka {
 
  private:
   static pid_t spawn_rig(std::string folder, const posix_spawn_file_actions_t* actions) {
-    std::string program = SYNCLINE_SOURCE_DIR "/tests/bridges/kafka-rig";
+    std::string program = source_path("tests/bridges/kafka-rig");
     const std::array<char*, 3> words{program.data(), folder.empty() ? nullptr : folder.data(), nullptr};
     pid_t pid = 0;
     if (::posix_spawn(&pid, program.c_str(), actions, nullptr, words.data(), environ) != 0)

@@ -15,6 +15,7 @@
 namespace syncline {
 
 inline constexpr std::chrono::seconds mirror_patience{60};  // Only a failing test waits so long.
+inline constexpr auto soon = mirror_patience;  // For what must happen, however slow the machine is.
 
 // Returns a mirror whose options must be right.
 template <class Mirror>

@@ -18,6 +18,7 @@
 #include "tests/support/answer.h"
 #include "tests/support/eventually.h"
 #include "tests/support/folder.h"
+#include "tests/support/source_path.h"
 
 namespace syncline::postgres {
 namespace {
@@ -119,8 +120,7 @@ void expect_golden_binding(Replica& replica) {
   std::string key;
   std::string generation;
   std::string table;
-  std::ifstream(SYNCLINE_SOURCE_DIR "/tests/bridges/golden/postgres_binding_1.txt") >> key >> generation >>
-      table;
+  std::ifstream(source_path("tests/bridges/golden/postgres_binding_1.txt")) >> key >> generation >> table;
   std::string stored;
   EXPECT_TRUE(replica.keyspace("syncline.bridges")
                   .map(key)
@@ -139,7 +139,7 @@ TEST(PostgresBridge, RunsFromCpp) {
   options.tables = {{.name = "customer", .keyspace = "customer/{id}", .columns = {"city"}}};
   std::ofstream(setup) << PostgresBridge::setup_sql(options).value();
   ASSERT_EQ(::mkfifo(port_file.c_str(), 0600), 0);
-  const std::string demo = "'" SYNCLINE_SOURCE_DIR "/demos/postgres/";
+  const std::string demo = "'" + source_path("demos/postgres/");
   const std::string command = "python3 -B " + demo + "private_postgres.py' " + demo + "shop.sql' '" + setup +
                               "' > '" + port_file + "'";
   // NOLINTNEXTLINE(bugprone-command-processor, cert-env33-c): The server ends when this pipe does.

@@ -1,5 +1,6 @@
 # Tests of crdt/.
-syncline_join_tests(crdt_tests crdt_foundation_test crdt_types_test document_test)
+syncline_join_tests(crdt_tests crdt_foundation_test crdt_types_test document_test adapters_test)
+syncline_join_tests(crdt_searches crdt_exhaustive_test sequence_search_test wrong_clock_search_test document_search_test)
 
 syncline_test(crdt_foundation_test
   SOURCES causal_context_test.cc foundation_test.cc value_test.cc

@@ -7,13 +7,14 @@
 
 #include "crdt/document.h"
 #include "tests/crdt/writers.h"
+#include "tests/support/source_path.h"
 
 namespace syncline {
 namespace {
 
 std::string golden_document_bytes() {
   std::ostringstream bytes;
-  bytes << std::ifstream(SYNCLINE_SOURCE_DIR "/tests/crdt/golden/document.bin", std::ios::binary).rdbuf();
+  bytes << std::ifstream(source_path("tests/crdt/golden/document.bin"), std::ios::binary).rdbuf();
   return bytes.str();
 }
 

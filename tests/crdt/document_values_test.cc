@@ -11,6 +11,7 @@
 #include "tests/crdt/random_json.h"
 #include "tests/crdt/writers.h"
 #include "tests/support/scale.h"
+#include "tests/support/source_path.h"
 
 namespace syncline {
 namespace {
@@ -32,7 +33,7 @@ class DocumentValues : public testing::Test {
   std::size_t leaves() const { return document_.state().leaves().size(); }
   Document& doc() { return document_; }
 
-  static std::filesystem::path public_data() { return SYNCLINE_SOURCE_DIR "/../shared/data"; }
+  static std::filesystem::path public_data() { return source_path("../shared/data"); }
   static std::string content_of(const std::filesystem::path& path) {
     std::ostringstream text;
     text << std::ifstream(path, std::ios::binary).rdbuf();

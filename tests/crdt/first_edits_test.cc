@@ -9,6 +9,7 @@
 #include "crdt/sequence/moved_sequences.h"
 #include "sim/rng.h"
 #include "tests/crdt/writers.h"
+#include "tests/support/source_path.h"
 
 namespace syncline {
 namespace {
@@ -141,7 +142,7 @@ TEST_F(FirstEdit, TheLeavesAreThoseOfTheGoldenFile) {
     });
   EXPECT_EQ(meet(), R"({"body":"*tea*","stock":6,"votes":[1,1]})");
   std::ostringstream golden;
-  golden << std::ifstream(SYNCLINE_SOURCE_DIR "/tests/crdt/golden/first_edits.bin", std::ios::binary).rdbuf();
+  golden << std::ifstream(source_path("tests/crdt/golden/first_edits.bin"), std::ios::binary).rdbuf();
   if (ada.to_bytes() == golden.str()) return;
   const std::string path = testing::TempDir() + "first_edits.bin";
   std::ofstream(path, std::ios::binary) << ada.to_bytes();

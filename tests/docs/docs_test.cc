@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "tests/docs/document.h"
+#include "tests/support/source_path.h"
 
 namespace syncline::docs {
 namespace {
@@ -23,7 +24,7 @@ using ::testing::Contains;
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 
-std::filesystem::path root() { return SYNCLINE_SOURCE_DIR; }
+std::filesystem::path root() { return source_root(); }
 
 std::string read(const std::filesystem::path& path) {
   std::ifstream file(path, std::ios::binary);

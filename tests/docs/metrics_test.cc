@@ -8,11 +8,13 @@
 #include <string>
 #include <vector>
 
+#include "tests/support/source_path.h"
+
 namespace syncline::docs {
 namespace {
 
 std::string text_of(const std::string& path) {
-  std::ifstream file(SYNCLINE_SOURCE_DIR "/" + path, std::ios::binary);
+  std::ifstream file(source_path(path), std::ios::binary);
   EXPECT_TRUE(file) << path;
   return {std::istreambuf_iterator<char>(file), {}};
 }

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "tests/docs/document.h"
+#include "tests/support/source_path.h"
 
 namespace syncline::docs {
 
@@ -22,7 +23,7 @@ inline std::string read(const std::filesystem::path& path) {
 // Returns the messages on the page: the lines of its text blocks.
 inline std::string shown() {
   std::string lines = "\n";
-  for (const auto& block : blocks_of(read(SYNCLINE_SOURCE_DIR "/docs/troubleshooting.md"))) {
+  for (const auto& block : blocks_of(read(source_path("docs/troubleshooting.md")))) {
     if (block.language == "text") lines += block.text;
   }
   return lines;

@@ -16,6 +16,7 @@
 #include "tests/store/faulty_disk.h"
 #include "tests/store/harness.h"
 #include "tests/support/folder.h"
+#include "tests/support/source_path.h"
 
 namespace syncline {
 namespace {
@@ -135,7 +136,7 @@ std::string install(const std::vector<std::pair<std::string, std::string>>& tool
     std::filesystem::permissions(folder / name, std::filesystem::perms::owner_all);
   }
   const std::string command =
-      "PATH=" + (folder / "") + " " SYNCLINE_SOURCE_DIR "/cmake/install-packages build 2>&1";
+      "PATH=" + (folder / "") + " " + source_path("cmake/install-packages") + " build 2>&1";
   FILE* const output = ::popen(command.c_str(), "r");
   std::string text;
   for (int c = ::fgetc(output); c != EOF; c = ::fgetc(output)) text += static_cast<char>(c);

@@ -6,7 +6,6 @@ target_link_libraries(syncline_fuzz_frames PUBLIC syncline_test_messages)
 syncline_private_flags(syncline_fuzz_frames)
 
 syncline_test(fuzz_test SOURCES replay_test.cc target.h LINKS syncline::store)
-target_compile_definitions(fuzz_test PRIVATE SYNCLINE_CORPUS="${CMAKE_CURRENT_SOURCE_DIR}/corpus")
 
 # An object library, because the linker would leave out of an archive what nothing calls.
 add_library(syncline_fuzz_libfuzzer OBJECT EXCLUDE_FROM_ALL libfuzzer.cc target.h)

@@ -12,6 +12,7 @@
 
 #include "tests/fuzz/target.h"
 #include "tests/support/scale.h"
+#include "tests/support/source_path.h"
 
 namespace syncline::fuzz {
 
@@ -75,7 +76,7 @@ TEST_P(EveryTarget, TakesSeedsAndChangedSeeds) {
 }
 
 TEST_P(EveryTarget, TakesWhatTheFuzzerFound) {
-  std::ifstream file(SYNCLINE_CORPUS "/" + GetParam().name + ".bin", std::ios::binary);
+  std::ifstream file(source_path("tests/fuzz/corpus/") + GetParam().name + ".bin", std::ios::binary);
   if (!file) GTEST_SKIP() << "no inputs are kept: run make fuzz ARGS='--keep " << GetParam().name << "'";
   ASSERT_NE(file.peek(), EOF);
   while (file.peek() != EOF) {

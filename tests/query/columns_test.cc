@@ -5,6 +5,7 @@
 #include "tests/query/fixture.h"
 #include "tests/support/random.h"
 #include "tests/support/scale.h"
+#include "tests/support/source_path.h"
 
 namespace syncline::query_tests {
 namespace {
@@ -124,7 +125,7 @@ TEST_F(Columns, AValueAboveTheLimitIsStoredAndOnlyFailsQueriesThatReadIt) {
 }
 
 TEST_F(Columns, TheTableOfKeysHasEachFileOfThePublicJsonTests) {
-  const std::filesystem::path folder = SYNCLINE_SOURCE_DIR "/../shared/data/json-test-suite";
+  const std::filesystem::path folder = source_path("../shared/data/json-test-suite");
   if (!exists(folder)) GTEST_SKIP() << "needs ../shared/data/json-test-suite";
   Rows expected;
   for (const auto& [path, json] : files_at(folder / "y_")) {

@@ -4,6 +4,7 @@
 #include "tests/query/fixture.h"
 #include "tests/store/child.h"
 #include "tests/store/copies.h"
+#include "tests/support/source_path.h"
 
 namespace syncline::query_tests {
 namespace {
@@ -176,7 +177,7 @@ TEST_F(TablesFile, OnlyOneObjectHasTheFileWhichHasThePermissionsOfTheStore) {
 }
 
 TEST_F(TablesFile, OfFormat1AreBuiltAgain) {
-  const std::string golden = SYNCLINE_SOURCE_DIR "/tests/query/golden/format-1.db";
+  const std::string golden = source_path("tests/query/golden/format-1.db");
   restore(path, {{path, bytes_of(golden)}, {tables_path, bytes_of(golden + "-tables-sales")}});
   Replica replica = open(2);
   EXPECT_EQ(sum_up(replica), "3 3");
@@ -185,7 +186,7 @@ TEST_F(TablesFile, OfFormat1AreBuiltAgain) {
 
 // With SYNCLINE_WRITE_GOLDEN set, this test writes the files.
 TEST_F(TablesFile, OfFormat2GoOnWithoutABuild) {
-  const std::string golden = SYNCLINE_SOURCE_DIR "/tests/query/golden/format-2.db";
+  const std::string golden = source_path("tests/query/golden/format-2.db");
   if (std::getenv("SYNCLINE_WRITE_GOLDEN") != nullptr) {
     {
       Replica replica = open();

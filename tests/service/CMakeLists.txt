@@ -1,6 +1,5 @@
 # Tests of service/: first its parts, then the real program as its callers see it.
 syncline_join_tests(service_tests service_parts_test bridge_parts_test)
-add_compile_definitions(SYNCLINE_GOLDEN_ROLL="${CMAKE_CURRENT_SOURCE_DIR}/golden/roll_1.json")
 
 syncline_test(service_parts_test
   SOURCES caller_test.cc edit_readers_test.cc event_stream_test.cc findings_test.cc limits_test.cc whole_events_test.cc

@@ -8,6 +8,7 @@
 #include "service/bridges/topic_keys.h"
 #include "service/config/config_table.h"
 #include "tests/support/folder.h"
+#include "tests/support/source_path.h"
 
 namespace syncline::service {
 namespace {
@@ -62,7 +63,7 @@ TEST(Roll, HasTheFormatOfItsGoldenFile) {
                         {{roll_tag("mirror/config"), Duty::failing}}};
   ASSERT_TRUE(write_roll_entry(keyspace, "00000000000000aa", entry));
   std::string golden;
-  std::getline(std::ifstream(SYNCLINE_GOLDEN_ROLL), golden);
+  std::getline(std::ifstream(source_path("tests/service/golden/roll_1.json")), golden);
   EXPECT_EQ(keyspace.to_json({}, JsonTypes::always).value_or(""), golden);
   EXPECT_EQ(read_roll(keyspace).value_or(Roll()), (Roll{{"00000000000000aa", entry}}));
 }

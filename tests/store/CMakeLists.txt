@@ -1,9 +1,9 @@
 # Tests of store/.
-syncline_join_tests(store_data_tests keyspace_test journal_test stored_document_test records_test)
+syncline_join_tests(store_data_tests keyspace_test journal_test stored_document_test records_test
+  fleet_test expiry_test)
 syncline_join_tests(store_link_tests rules_test link_test delivery_test set_back_test)
 syncline_join_tests(store_file_tests file_test system_files_test shared_commits_test store_parts_test)
 syncline_join_tests(store_fault_tests lease_test disk_faults_test large_pass_test kill_test bundles_test salvage_test mishaps_test)
-add_compile_definitions(SYNCLINE_GOLDEN_JOURNAL="${CMAKE_CURRENT_SOURCE_DIR}/golden_journal")
 
 syncline_test(continuation_test SOURCES continuation_test.cc LINKS syncline::store DEEP)
 # The data types and versions of one replica.

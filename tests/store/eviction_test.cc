@@ -7,16 +7,14 @@
 #include "store/journal.h"
 #include "sync/grants/peer_roles.h"
 #include "tests/store/delivery_fixture.h"
+#include "tests/support/source_path.h"
 
 namespace syncline {
 namespace {
 
 std::string golden_grants(const char* name) {
   std::ostringstream bytes;
-  bytes << std::ifstream(
-               std::filesystem::path(SYNCLINE_GOLDEN_JOURNAL).replace_filename("golden_grants") / name,
-               std::ios::binary)
-               .rdbuf();
+  bytes << std::ifstream(source_path("tests/store/golden_grants/") + name, std::ios::binary).rdbuf();
   return bytes.str();
 }
 

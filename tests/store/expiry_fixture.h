@@ -12,11 +12,12 @@
 #include "store/expiry.h"
 #include "store/expiry/deadlines.h"
 #include "tests/store/harness.h"
+#include "tests/support/source_path.h"
 
 namespace syncline {
 
 inline std::string golden_of_expiry(const std::string& name) {
-  std::ifstream file(SYNCLINE_SOURCE_DIR "/tests/store/golden_expiry/" + name, std::ios::binary);
+  std::ifstream file(source_path("tests/store/golden_expiry/") + name, std::ios::binary);
   return {std::istreambuf_iterator<char>(file), {}};
 }
 

@@ -2,6 +2,7 @@
 #include "store/file/sqlite_store.h"
 #include "tests/store/file_fixture.h"
 #include "tests/store/sample_store.h"
+#include "tests/support/source_path.h"
 
 namespace syncline {
 namespace {
@@ -175,7 +176,7 @@ TEST_F(FileTest, AnInterruptedFirstPassGoesOnAfterReopeningAndLeavesNoChunks) {
 
 TEST_F(FileTest, StoresOfEachFormatOpenAndGoOn_R_UPG_1) {
   std::size_t stores = 0;
-  for (const auto& entry : std::filesystem::directory_iterator(SYNCLINE_SOURCE_DIR "/tests/store/golden")) {
+  for (const auto& entry : std::filesystem::directory_iterator(source_path("tests/store/golden"))) {
     SCOPED_TRACE(entry.path().filename());
     ++stores;
     copy(entry.path(), path);

@@ -10,6 +10,7 @@
 #include "store/keyspaces/open_update.h"
 #include "sync/own/drop_notes.h"
 #include "tests/store/linked_replicas.h"
+#include "tests/support/source_path.h"
 
 namespace syncline {
 namespace {
@@ -157,7 +158,7 @@ TEST(DropNotes, KeepTheirBytes) {
                  absl::BytesToHexString(std::string(live.front().bytes)) + "\n";
         return true;
       });
-  std::ifstream golden(SYNCLINE_GOLDEN_JOURNAL "/drop-notes-1.txt");
+  std::ifstream golden(source_path("tests/store/golden_journal/drop-notes-1.txt"));
   EXPECT_EQ(lines, std::string(std::istreambuf_iterator<char>(golden), {}));
   const std::string bytes = note.to_bytes();
   EXPECT_EQ(DropNote::from_bytes(bytes).value().to_bytes(), bytes);

@@ -9,6 +9,7 @@
 #include "sync/session.h"
 #include "sync/session/health_exchange.h"
 #include "tests/store/harness.h"
+#include "tests/support/source_path.h"
 
 namespace syncline {
 namespace {
@@ -41,7 +42,7 @@ class GoldenLink : public ::testing::Test {
   }
   static std::string golden(const std::string& name) {
     std::ostringstream bytes;
-    bytes << std::ifstream(SYNCLINE_GOLDEN_JOURNAL "/../golden_link/" + name, std::ios::binary).rdbuf();
+    bytes << std::ifstream(source_path("tests/store/golden_link/") + name, std::ios::binary).rdbuf();
     EXPECT_FALSE(bytes.str().empty()) << name;
     return bytes.str();
   }

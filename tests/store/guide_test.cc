@@ -13,6 +13,8 @@
 #include <string_view>
 #include <vector>
 
+#include "tests/support/source_path.h"
+
 namespace {
 
 using ::testing::ElementsAre;
@@ -278,7 +280,7 @@ std::vector<std::string> lines_of(std::istream& in) {
 }
 
 TEST(Guide, IsCompiledHere) {
-  const std::string root = SYNCLINE_SOURCE_DIR;
+  const std::string root = syncline::source_root();
   std::ifstream guide(root + "/docs/guide.md");
   std::ifstream self(root + "/tests/store/guide_test.cc");
   ASSERT_TRUE(guide && self);

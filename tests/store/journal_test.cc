@@ -14,6 +14,7 @@
 #include "sim/rng.h"
 #include "sync/state/digest.h"
 #include "tests/store/sample_journal.h"
+#include "tests/support/source_path.h"
 
 namespace syncline {
 namespace {
@@ -63,8 +64,9 @@ TEST(Journal, BringsBackAllThatItsEntriesAndItsSnapshotHave) {
 // Never change this file. A new format gets another one.
 TEST(Journal, OpensTheGoldenFileOfEachFormat) {
   for (unsigned format = 1; format <= Journal::format; ++format) {
-    std::ifstream file(SYNCLINE_GOLDEN_JOURNAL "/format-" + std::to_string(format) + ".journal",
-                       std::ios::binary);
+    std::ifstream file(
+        source_path("tests/store/golden_journal/format-") + std::to_string(format) + ".journal",
+        std::ios::binary);
     const std::string bytes(std::istreambuf_iterator<char>(file), {});
     ASSERT_FALSE(bytes.empty()) << "format " << format;
     expect_sample(bytes);

@@ -9,6 +9,7 @@
 #include "tests/store/harness.h"
 #include "tests/support/folder.h"
 #include "tests/support/scale.h"
+#include "tests/support/source_path.h"
 
 namespace syncline {
 namespace {
@@ -263,7 +264,7 @@ TEST_F(LargePass, ThatIsShownSurvivesARestart) {
 TEST_F(LargePass, ThatAnEarlierReleaseShowedOpensWhole) {
   for (const std::string name : {"format-1005.db", "format-6.db"}) {
     path = folder / name;
-    std::filesystem::copy_file(SYNCLINE_SOURCE_DIR "/tests/store/golden_passes/" + name, path);
+    std::filesystem::copy_file(source_path("tests/store/golden_passes/") + name, path);
     {
       Replica replica = open(path);
       EXPECT_EQ(stage_of(replica), Stage::moving);

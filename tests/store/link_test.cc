@@ -7,6 +7,7 @@
 
 #include "sync/session.h"
 #include "tests/store/harness.h"
+#include "tests/support/source_path.h"
 
 namespace syncline {
 namespace {
@@ -526,8 +527,8 @@ TEST(QuietLink, ProbesAndChosenKeyspacesAreTheGoldenFrames) {
     while (const auto frame = down.poll_frame({})) must(up.handle_frame({}, *frame));
   }
   std::ostringstream golden;
-  golden << std::ifstream(SYNCLINE_GOLDEN_JOURNAL "/../golden_link/chosen_and_probe.bin", std::ios::binary)
-                .rdbuf();
+  golden
+      << std::ifstream(source_path("tests/store/golden_link/chosen_and_probe.bin"), std::ios::binary).rdbuf();
   EXPECT_EQ(first_frames[FeatureMessage::chosen] + first_frames[FeatureMessage::pace], golden.str());
   EXPECT_EQ(up.confirmed_probe(), 7U);
 }

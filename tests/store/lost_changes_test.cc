@@ -6,6 +6,7 @@
 #include "store/journal.h"
 #include "sync/grants/peer_roles.h"
 #include "tests/store/delivery_fixture.h"
+#include "tests/support/source_path.h"
 
 namespace syncline {
 namespace {
@@ -59,7 +60,7 @@ TEST_F(LostChanges, ADropSetsThemAside) {
 }
 
 TEST_F(LostChanges, AreKnownOfflineAndAfterARestartOfThisReleaseAndOfTheFirstOne) {
-  const std::string file = SYNCLINE_GOLDEN_JOURNAL "/lost-changes-1.journal";
+  const std::string file = source_path("tests/store/golden_journal/lost-changes-1.journal");
   const std::string now = saved();
   if (std::getenv("SYNCLINE_WRITE_GOLDEN_LOSS") != nullptr) std::ofstream(file, std::ios::binary) << now;
   std::ostringstream golden;

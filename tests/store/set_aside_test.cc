@@ -4,6 +4,7 @@
 
 #include "store/journal.h"
 #include "tests/store/delivery_fixture.h"
+#include "tests/support/source_path.h"
 
 namespace syncline {
 namespace {
@@ -69,7 +70,8 @@ TEST_F(SettingAside, IsReadFromAJournalOfThisReleaseAndOfTheFirstOne) {
   put(*device, "late");
   connect(may(Access::read));
   std::ostringstream golden;
-  golden << std::ifstream(SYNCLINE_GOLDEN_JOURNAL "/delivery-1.journal", std::ios::binary).rdbuf();
+  golden << std::ifstream(source_path("tests/store/golden_journal/delivery-1.journal"), std::ios::binary)
+                .rdbuf();
   for (const std::string& saved : {journal->take_entry(true)->bytes, golden.str()}) {
     journal = must(Journal::open(saved));
     start_device();

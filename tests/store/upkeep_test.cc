@@ -6,15 +6,16 @@
 #include "tests/store/child.h"
 #include "tests/store/faulty_disk.h"
 #include "tests/support/scale.h"
+#include "tests/support/source_path.h"
 
 namespace syncline {
 namespace {
 
-constexpr const char* golden_folder = SYNCLINE_SOURCE_DIR "/tests/store/golden_records/";
+const std::string golden_folder = source_path("tests/store/golden_records/");
 
 class Migration : public RecordsInFile {
  protected:
-  Migration() { copy(std::string(golden_folder) + "format-5.db", path); }
+  Migration() { copy(golden_folder + "format-5.db", path); }
 
   Result<std::unique_ptr<SqliteStore>> open_store(const std::string& vfs) const {
     return SqliteStore::open(
@@ -46,7 +47,7 @@ TEST_F(Migration, EachGoldenFileOpensWholeAndEndsInBundles_R_UPG_1) {
   for (const char* const name :
        {"format-5.db", "format-5-killed.db", "format-6-migrating.db", "format-6.db"}) {
     SCOPED_TRACE(name);
-    const std::string golden = std::string(golden_folder) + name;
+    const std::string golden = golden_folder + name;
     copy(golden, path);
     if (std::filesystem::exists(golden + "-wal")) copy(golden + "-wal", path + "-wal");
     {

@@ -1,10 +1,25 @@
 // The main() of a program that several tests share: see syncline_join_tests() in cmake/SynclineTests.cmake.
-// It leaves out the cases whose files are in SYNCLINE_OTHER_SOURCES, each between two semicolons.
+// It leaves out the cases whose files are in SYNCLINE_OTHER_SOURCES, each between two semicolons, and by its
+// path from the root.
 #include <gtest/gtest.h>
 
 #include <cstdlib>
+#include <filesystem>
 #include <string>
 #include <string_view>
+
+namespace {
+
+// The compiler may have named the file by an absolute path, or by one from the folder of the build.
+bool is_among_sources(const char* file, std::string_view sources) {
+  const std::string path = "/" + std::filesystem::path(file).lexically_normal().generic_string() + ";";
+  for (auto slash = path.find('/'); slash != std::string::npos; slash = path.find('/', slash + 1)) {
+    if (sources.find(";" + path.substr(slash + 1)) != std::string_view::npos) return true;
+  }
+  return false;
+}
+
+}  // namespace
 
 int main(int argc, char** argv) {
   testing::InitGoogleTest(&argc, argv);
@@ -17,7 +32,7 @@ int main(int argc, char** argv) {
     const testing::TestSuite& suite = *all.GetTestSuite(i);
     for (int k = 0; k < suite.total_test_count(); ++k) {
       const testing::TestInfo& test = *suite.GetTestInfo(k);
-      if (others.find(std::string(";").append(test.file()).append(";")) != std::string_view::npos)
+      if (is_among_sources(test.file(), others))
         filter.append(":").append(suite.name()).append(".").append(test.name());
     }
   }

@@ -2,6 +2,8 @@
 syncline_join_tests(sync_inner_tests sync_parts_test sketch_test)
 syncline_join_tests(sync_tests engine_test seed_test)
 syncline_join_tests(sync_long_tests sliced_merge_test order_sim_test runs_test)
+syncline_join_tests(sync_engine_searches
+  engine_search_test adoption_test own_work_search_test seed_search_test order_search_test outside_order_search_test)
 syncline_join_tests(sync_model_searches
   model_search_test stability_search_test waits_search_test doubts_search_test safe_search_test)
 

@@ -14,7 +14,7 @@
 #include "tests/sync/planted_defect.h"
 #include "tests/sync/search_worlds.h"
 
-namespace syncline {
+namespace syncline::adoption_search {
 namespace {
 
 using std::chrono::seconds;
@@ -280,4 +280,4 @@ TEST(OwnPassSearch, AHubTakesAllOwnWorkOfAWriterAndNoOtherChange_R_SEC_3) {
 }
 
 }  // namespace
-}  // namespace syncline
+}  // namespace syncline::adoption_search

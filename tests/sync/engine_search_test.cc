@@ -24,7 +24,7 @@
 #include "tests/sync/planted_defect.h"
 #include "tests/sync/search_worlds.h"
 
-namespace syncline {
+namespace syncline::engine_search {
 namespace {
 
 using std::chrono::milliseconds;
@@ -300,4 +300,4 @@ TEST(EngineSearch, PassesAfterConcurrentWritesHold) {
 }
 
 }  // namespace
-}  // namespace syncline
+}  // namespace syncline::engine_search

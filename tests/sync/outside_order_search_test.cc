@@ -10,7 +10,7 @@
 #include "tests/sync/outside_order_world.h"
 #include "tests/sync/state_search.h"
 
-namespace syncline {
+namespace syncline::outside_order_search {
 namespace {
 
 using World = OutsideOrderWorld;
@@ -97,4 +97,4 @@ TEST(OutsideOrder, NoLongScheduleBreaksIt_R_ORD_1) {
 }
 
 }  // namespace
-}  // namespace syncline
+}  // namespace syncline::outside_order_search

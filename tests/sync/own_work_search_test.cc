@@ -32,7 +32,7 @@
 #include "tests/sync/planted_defect.h"
 #include "tests/sync/search_worlds.h"
 
-namespace syncline {
+namespace syncline::own_work_search {
 namespace {
 
 using std::chrono::milliseconds;
@@ -503,4 +503,4 @@ TEST(OwnWorkSearch, CopiesThatMeetLoseNothing_R_ID_4) {
 }
 
 }  // namespace
-}  // namespace syncline
+}  // namespace syncline::own_work_search

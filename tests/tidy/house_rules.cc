@@ -6,6 +6,7 @@
 #include <filesystem>
 #include <optional>
 
+#include "tests/support/source_path.h"
 #include "tests/tidy/source_text.h"
 
 namespace syncline::tidy {
@@ -217,7 +218,7 @@ class Checker {
   // Returns whether the include has the form that public headers use.
   bool is_relative(const Include& include) const {
     if (!include.quoted || !path_.ends_with(".h")) return false;
-    return std::filesystem::exists(std::filesystem::path(SYNCLINE_SOURCE_DIR) / beside(path_, include.name));
+    return std::filesystem::exists(std::filesystem::path(source_root()) / beside(path_, include.name));
   }
 
   void check_header_name() {

@@ -31,7 +31,7 @@ bool is_text(const std::filesystem::path& path) {
 }
 
 TEST(HouseRules, HoldInTheSourceTree) {
-  const std::filesystem::path root(SYNCLINE_SOURCE_DIR);
+  const std::filesystem::path root(source_root());
   std::size_t sources = 0;
   TypeNames type_names;
   std::vector<std::string> found;
@@ -65,7 +65,7 @@ TEST(HouseRules, PublicHeadersFindEachOtherWithoutTheIncludePath) {
   std::ifstream list(SYNCLINE_PUBLIC_HEADERS);
   const std::set<std::string> headers(std::istream_iterator<std::string>(list), {});
   ASSERT_TRUE(headers.contains("store/event.h"));
-  const std::filesystem::path root(SYNCLINE_SOURCE_DIR);
+  const std::filesystem::path root(source_root());
   for (const std::string& path : headers)
     EXPECT_THAT(check_public_header(path, read(root / path), headers), IsEmpty());
 
@@ -193,6 +193,7 @@ TEST(HouseRules, LeaveAloneWhatIsAllowed) {
   EXPECT_THAT(check_file("sync/session/session.cc", R"cc(
 #include "crdt/dot.h"
 #include "sync/session.h"
+#include "tests/support/source_path.h"
 #include "wire/codec.h"
 #include <absl/container/btree_map.h>
                 // A std::thread in a comment, and std::chrono::steady_clock::now() too.

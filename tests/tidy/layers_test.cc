@@ -7,6 +7,8 @@
 #include <fstream>
 #include <iterator>
 
+#include "tests/support/source_path.h"
+
 namespace syncline::tidy {
 namespace {
 
@@ -20,7 +22,7 @@ Layers two_layers() {
 }
 
 TEST(Layers, HoldInTheSourceTree) {
-  const std::filesystem::path root(SYNCLINE_SOURCE_DIR);
+  const std::filesystem::path root(source_root());
   const auto text_of = [](const std::filesystem::path& path) {
     std::ifstream file(path);
     return std::string(std::istreambuf_iterator<char>(file), {});

@@ -10,6 +10,7 @@
 #include <sstream>
 
 #include "crdt/leaf_key.h"
+#include "tests/support/source_path.h"
 #include "tests/wire/message_checks.h"
 #include "tests/wire/random_message.h"
 #include "wire/codec.h"
@@ -27,9 +28,7 @@ std::string file(const std::string& path) {
   return {std::istreambuf_iterator<char>(in), std::istreambuf_iterator<char>()};
 }
 
-std::string golden_path(const std::string& name) {
-  return SYNCLINE_SOURCE_DIR "/tests/wire/golden/" + name + ".hex";
-}
+std::string golden_path(const std::string& name) { return source_path("tests/wire/golden/") + name + ".hex"; }
 
 // Returns the bytes as text, with 16 bytes on each line.
 std::string to_hex(std::string_view bytes) {
@@ -321,7 +320,7 @@ TEST(Golden, ALaterPushDependsOnEarlierOnes) {
 }
 
 TEST(Golden, TheProtocolPageExplainsTheGoldenPush) {
-  EXPECT_NE(file(SYNCLINE_SOURCE_DIR "/docs/protocol.md").find(file(golden_path("push"))), std::string::npos);
+  EXPECT_NE(file(source_path("docs/protocol.md")).find(file(golden_path("push"))), std::string::npos);
 }
 
 }  // namespace

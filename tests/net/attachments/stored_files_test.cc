@@ -12,6 +12,7 @@
 #include "store/store.h"
 #include "tests/net/attachments/file_world.h"
 #include "tests/support/folder.h"
+#include "tests/support/source_path.h"
 
 namespace syncline::test {
 namespace {
@@ -130,7 +131,7 @@ TEST_F(StoredFiles, AnotherKeyspaceNeedsACopy) {
 TEST_F(StoredFiles, TheGoldenFolderOpensWholeAndIsUnsentWithoutItsDatabase) {
   const std::string reference = FileReference{Sha256::of("abc"), 3, "text/plain"}.text();
   ASSERT_TRUE(shop().update([&](Update& tx) { tx.reg("note").set(reference); }));
-  std::filesystem::copy(SYNCLINE_SOURCE_DIR "/tests/net/attachments/golden", folder / "shop.db-files",
+  std::filesystem::copy(source_path("tests/net/attachments/golden"), folder / "shop.db-files",
                         std::filesystem::copy_options::recursive);
   reopen();
   const AttachmentStatus golden{

@@ -6,12 +6,13 @@
 
 #include "sync/rules/write_check.h"
 #include "tests/store/delivery_fixture.h"
+#include "tests/support/source_path.h"
 
 namespace syncline {
 
 inline std::string golden_of_rules(const std::string& name) {
   std::ostringstream text;
-  text << std::ifstream(SYNCLINE_GOLDEN_JOURNAL "/../golden_rules/" + name, std::ios::binary).rdbuf();
+  text << std::ifstream(source_path("tests/store/golden_rules/") + name, std::ios::binary).rdbuf();
   return text.str();
 }
 
