@@ -95,6 +95,19 @@ class Lint(ScratchCase):
         self.write("net/b.cc", f"#ifdef WITH_B\n{UNTIDY}#endif\n")
         self.assertRegex(self.call(".ci/lint")[1], "net/b.cc:2:.*modernize-use-using")
 
+    def test_sources_that_share_precompiled_headers_keep_their_findings(self):
+        names = [f"demos/{letter}.cc" for letter in "abcde"]
+        self.write("CMakeLists.txt", f"{PROJECT}add_library(new {' '.join(names)})\n")
+        for name in names:
+            self.write(name, "int main() { return from_common_header; }\n")
+        # Only the precompiled header declares that name. It replaces the real ones, which take long.
+        for name in "filesystem", "fstream", "future", "random", "thread", "fmt/format.h":
+            self.write(f"build/lint/include/{name}", "")
+        self.write("build/lint/include/syncline/net.h", "const int from_common_header = 0;\n")
+        self.assertEqual(self.must(".ci/lint"), "lint: 5 C++ files, clean\n")
+        self.write("demos/c.cc", UNTIDY + "int main() {}\n")
+        self.assertRegex(self.call(".ci/lint")[1], "demos/c.cc:1:.*modernize-use-using")
+
     def test_checks_only_the_named_files(self):
         self.write("good.py", "NUMBER = 1\n")
         self.write("tests/bad.py", "import os\n")
