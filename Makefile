@@ -18,7 +18,8 @@ PRESET ?= $(if $(wildcard build/release/net/libsyncline_net.a)$(filter --peers% 
 help:
 	@echo "make demo       eight peers sync through a partition and a crash (ARGS=--help)"
 	@echo "make test       builds and runs the tests"
-	@echo "make try-daemon builds the daemon quickly, on top of the demo, without optimisation"
+	@echo "make check      builds, tests and lints what the changed files concern"
+	@echo "make try-daemon builds the daemon quickly, on top of the demo, with little optimisation"
 	@echo "                try-cpp, try-python, try-kotlin and try-web add what a tutorial needs"
 	@echo "make syncline   builds the daemon and the demo, optimised, in build/release"
 	@echo "make web        builds the npm package: build/syncline-$(VERSION).tgz (needs micromamba)"
@@ -35,7 +36,7 @@ demo: deps build/$(PRESET)/build.ninja
 
 test: deps-test build/$(PRESET)/build.ninja
 	@$(BUILD) build/$(PRESET) -j $(JOBS) --target syncline_small_tests
-	@[ $(PRESET) != first-run ] || echo "This unoptimised build leaves out the longest tests. For all: make test PRESET=release"
+	@[ $(PRESET) != first-run ] || echo "This quick build leaves out the longest tests. For all: make test PRESET=release"
 	@SYNCLINE_TEST_SCALE=$${SYNCLINE_TEST_SCALE:-small} \
 	  cmake/run-tests --test-dir build/$(PRESET) -j $(TEST_JOBS) -LE '^full$$'
 
@@ -55,7 +56,7 @@ deps-lint:
 build/%/build.ninja: CMakePresets.json | deps
 	@cmake --preset $*
 	@touch $@
-# Without optimisation, clang needs half the time of g++.
+# With little optimisation, clang needs half the time of g++.
 build/first-run/build.ninja: CMakePresets.json | deps
 	@cmake/install-packages package=clang-14 || true
 	@if printf '#include <chrono>\nint main() {}' | clang++-14 -std=c++20 -xc++ - -o /dev/null 2>/dev/null; then \

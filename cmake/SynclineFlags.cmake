@@ -71,16 +71,17 @@ endif()
 # There are over a hundred test programs, and lld links each in a fraction of the time.
 syncline_probe_flags(SYNCLINE_TEST_LINK_FLAGS LINKER -fuse-ld=lld)
 
-# Those of SYNCLINE_OUTER_OPTIONS and SYNCLINE_TOP_OPTIONS that hold for the current folder, in `out`.
+# Those of SYNCLINE_OUTER_OPTIONS and SYNCLINE_COLD_OPTIONS that hold for the current folder, in `out`.
 function(syncline_outer_options out)
   cmake_path(RELATIVE_PATH CMAKE_CURRENT_SOURCE_DIR BASE_DIRECTORY "${PROJECT_SOURCE_DIR}" OUTPUT_VARIABLE folder)
   set(options)
-  if(folder MATCHES "^(bench|bindings|bridges|demos|net|query|service|store|tools)")
+  if(folder MATCHES "^(bench|bindings|bridges|calls|demos|net|query|service|store|tools)")
     list(APPEND options ${SYNCLINE_OUTER_OPTIONS})
   endif()
-  if(folder MATCHES "^(bindings|bridges|calls|demos|query|service|tests|tools)")
-    list(APPEND options ${SYNCLINE_TOP_OPTIONS})
+  if(syncline_is_cold OR folder MATCHES "^(bridges|demos|service/bridges|tests|tools)")
+    list(APPEND options ${SYNCLINE_COLD_OPTIONS})
   endif()
+  list(REMOVE_DUPLICATES options)
   set(${out} "${options}" PARENT_SCOPE)
 endfunction()
 
@@ -97,6 +98,8 @@ function(syncline_private_flags target)
   endif()
   syncline_outer_options(outer)
   target_compile_options(${target} PRIVATE ${outer})
+  # Unoptimised objects have a section for each of their many functions, and GNU ld is slow with those.
+  target_link_options(${target} PRIVATE $<$<CONFIG:Debug>:${SYNCLINE_TEST_LINK_FLAGS}>)
   if(SYNCLINE_WERROR)
     target_compile_options(${target} PRIVATE -Werror)
   endif()

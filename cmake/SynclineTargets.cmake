@@ -1,5 +1,18 @@
 # How a room of the house becomes a target: libraries and the schema.
 
+# syncline_forward(<file> <header>): writes a file that only includes the header. For the launcher, the path is
+# relative, so that the compiler's cache finds the same text in each checkout.
+function(syncline_forward file header)
+  if(SYNCLINE_LAUNCHER)
+    cmake_path(GET file PARENT_PATH folder)
+    file(MAKE_DIRECTORY "${folder}")
+    file(REAL_PATH "${folder}" folder)
+    file(REAL_PATH "${header}" header)
+    cmake_path(RELATIVE_PATH header BASE_DIRECTORY "${folder}")
+  endif()
+  file(CONFIGURE OUTPUT "${file}" CONTENT "#include \"@header@\"\n" @ONLY)
+endfunction()
+
 # syncline_library(<room>
 #   HEADERS <public headers...>     installed as include/syncline/<room>/...
 #   SOURCES <sources...>            private headers may stand here too
@@ -55,7 +68,7 @@ function(syncline_library room)
   foreach(header IN LISTS arg_HEADERS)
     cmake_path(ABSOLUTE_PATH header NORMALIZE)
     cmake_path(RELATIVE_PATH header BASE_DIRECTORY "${PROJECT_SOURCE_DIR}" OUTPUT_VARIABLE name)
-    file(CONFIGURE OUTPUT "${forwarders}/syncline/${name}" CONTENT "#include \"@header@\"\n" @ONLY)
+    syncline_forward("${forwarders}/syncline/${name}" "${header}")
     set_property(GLOBAL APPEND PROPERTY SYNCLINE_PUBLIC_HEADERS "${name}")
   endforeach()
 
@@ -119,7 +132,7 @@ function(syncline_precompile_library_headers target)
   set(layer store)
   set(ours <store/store.h> <nlohmann/json.hpp> <filesystem> <future> <thread>)
   # A precompiled header gives no warnings, so the core reads its own headers.
-  if(target MATCHES "^syncline_(crdt|sync|store|net|sim)$")
+  if(target MATCHES "^syncline_(crdt|sync|store|net|sim)(_cold)?$")
     set(layer standard)
     set(ours)
   endif()
@@ -172,10 +185,33 @@ function(syncline_compile_alone target regex)
   endif()
 endfunction()
 
+# syncline_compile_cold(<library> <regexes...>): the matching sources run rarely, and get SYNCLINE_COLD_OPTIONS. They
+# become the target <library>_cold, because a batch has only one set of options.
+function(syncline_compile_cold library)
+  if(NOT SYNCLINE_COLD_OPTIONS OR NOT SYNCLINE_PRECOMPILE)
+    return()
+  endif()
+  list(JOIN ARGN "|" regex)
+  get_target_property(hot ${library} SOURCES)
+  set(cold ${hot})
+  list(FILTER cold INCLUDE REGEX "^(${regex}).*cc$")
+  list(REMOVE_ITEM hot ${cold})
+  set_property(TARGET ${library} PROPERTY SOURCES ${hot} $<TARGET_OBJECTS:${library}_cold>)
+
+  set(syncline_is_cold ON)
+  add_library(${library}_cold OBJECT EXCLUDE_FROM_ALL ${cold})
+  get_target_property(links ${library} LINK_LIBRARIES)
+  target_link_libraries(${library}_cold PRIVATE ${links})
+  syncline_private_flags(${library}_cold)
+  syncline_compile_together(${library}_cold)
+  syncline_precompile_library_headers(${library}_cold)
+endfunction()
+
 # syncline_compile_quickly(<program>): for examples and helpers of tests, which run for a moment. They get
 # SYNCLINE_TEST_OPTIONS, and share one precompiled <syncline/net.h>.
 function(syncline_compile_quickly target)
   target_compile_options(${target} PRIVATE ${SYNCLINE_TEST_OPTIONS})
+  target_link_options(${target} PRIVATE ${SYNCLINE_TEST_LINK_FLAGS})
   if(NOT SYNCLINE_PRECOMPILE)
     return()
   endif()

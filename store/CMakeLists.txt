@@ -486,6 +486,15 @@ syncline_library(store UMBRELLA
     # Header-only and used only inside, so users of the installed library don't need it.
     $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
 syncline_compile_alone(syncline_store "/(bundle|keyspace_calls|notifier)[.]")
+# No ordinary read, write or sync spends its time in these.
+syncline_compile_cold(syncline_store
+  "(agreed|attachments|delivery|dependents|dropping|edits|grants|health|leases|quorum|slots)/"
+  "calls/(admin|agree|ask|chore|cluster|delivery|drop|edit|erasing|file_host|grant|guarded_drop|hand_over)_"
+  "calls/(member|offer|purge|rules|seed|voting)_"
+  "calls/native/(async_voter|attach|attachment|backup|damage|grant|health|hold|lease|memory|voter_admin)_"
+  "chores/(purging|record_backup)"
+  "file/(backup_reader|denied_files|disk_reserve|draft|making_room|origin_check|restore_mark|sqlite_backup|vote_|wiping)"
+  "file/damage/(copy_check|mixed_store|salvage|store_damage|table_walk)")
 # The macros of windows.h must reach no other source.
 set_source_files_properties(system/files_windows.cc system/machine_windows.cc PROPERTIES
   SKIP_UNITY_BUILD_INCLUSION ON)

@@ -421,3 +421,11 @@ syncline_library(sync
 syncline_compile_alone(syncline_sync "^state/(digest|keyspace_(state|version)|leaf_|log_|open_|persistence|r.*_|sketch)")
 syncline_compile_alone(syncline_sync "/(change_applier|engine(_commit)?|intake|run_edits|transaction)[.]")
 syncline_compile_alone(syncline_sync "^pass/(digest_pass|leaf_symbols|merging|outbound_pass|sliced_merge|staged_)")
+# No ordinary read, write or sync spends its time in these.
+syncline_compile_cold(syncline_sync
+  "(agreed|beacons|edits|refused)/" "attachments/(file_|references)" "delivery/delivery[.]"
+  "link/(health_message|rules_exchange|stall_probe)"
+  "own/(delivery_facts|drop_notes|lent_actors|offered_changes|offline_prints|own_work)"
+  "rules/rules_file"
+  "session/(beacon|grant|health|refusal)_exchange"
+  "session/(copy_check|file_messages|requests|rereads|rival_orders|role_changes)")

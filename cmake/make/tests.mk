@@ -15,6 +15,17 @@ define preset-test
 	@cmake/run-tests --preset $(1) -j $(JOBS)
 endef
 
+# The programs that the tests of the Python, JavaScript and Kotlin packages talk to.
+partners-build: deps build/release/build.ninja
+	@$(BUILD) --preset release -j $(JOBS) --target syncline_program syncline-keys syncline_c gossip scenario_driver
+tests-build: deps build/release/build.ninja
+	@$(BUILD) --preset release -j $(JOBS)
+# cmake/compile keeps what the compiler has said about each object.
+warnings:
+	@found=$$(find $(wildcard build/release build/asan-core build/tsan-quick) /dev/null -name '*.warnings' \
+	  -exec tail -v -n 40 {} +); \
+	[ -z "$$found" ] || { echo "$$found"; echo "failed check: the compiler has warned of the objects above"; exit 1; }
+
 # cmake/SynclineTests.cmake explains the labels. These targets use one build, so nothing is compiled twice.
 test-searches: deps-test build/release/build.ninja
 	@$(BUILD) --preset release -j $(JOBS)
@@ -46,9 +57,9 @@ asan-quick: deps-clang build/asan-clang/build.ninja
 CORE_TESTS = crdt_types_test document_test wire_test engine_test keyspace_test watch_test large_pass_test \
   lifetime_test \
   bundles_test shared_commits_test disk_faults_test fuzz_test net_node_test net_security_test query_test \
-  service_parts_test bindings_test http_test mirrored_keyspace_test postgres_test
-# Under the sanitizers, these take longer than CI can afford on a slow machine. asan-wide has them.
-LONG_TESTS = kafka_test etcd_test consul_test zookeeper_test
+  service_parts_test bindings_test http_test mirrored_keyspace_test postgres_test \
+  kafka_test etcd_test consul_test zookeeper_test
+# Under the sanitizers, these cases take longer than CI can afford on a slow machine. asan-wide has them.
 LONG_CASES = Hostile.BitFlipsWithCorrectChecksums* HostileSession.MutatedConversations* ManyKeyspaces.ALink* \
   ManyKeyspaces.ASessionMissesNothing* CCalls.EachArgumentOfEachCall* Codec.DecodesWhatWasCompressed \
   RandomRuns.EachLiveResult* Reading.EndsWithThePresentData*
@@ -63,9 +74,9 @@ asan-core: deps-clang
 asan-wide: deps-test deps-clang build/asan-core/build.ninja
 	@$(BUILD) build/asan-core -j $(JOBS) --target syncline_small_tests
 	@$(SANITIZED) GTEST_FILTER='-OwnWorkSearch.*' cmake/run-tests --test-dir build/asan-core -j $(TEST_JOBS) \
-	  -LE '^(slow|full)$$' -E $(call named,$(CORE_TESTS) $(LONG_TESTS) $(CORE_DAEMON_TESTS) drops_search_test succession_search_test) $(ARGS)
+	  -LE '^(slow|full)$$' -E $(call named,$(CORE_TESTS) $(CORE_DAEMON_TESTS) drops_search_test succession_search_test) $(ARGS)
 	@$(SANITIZED) cmake/run-tests --test-dir build/asan-core -j $(TEST_JOBS) \
-	  -R $(call named,$(CORE_TESTS) $(LONG_TESTS)) $(ARGS)
+	  -R $(call named,$(CORE_TESTS)) $(ARGS)
 THREAD_TESTS = net_attachments_test \
   expiry_test keyspace_test watch_test link_test file_test bundles_test store_parts_test net_node_test \
   net_security_test query_test bindings_test http_test etcd_test
@@ -132,6 +143,7 @@ same-trace: deps deps-clang build/release/build.ninja build/release-clang/build.
 	@$(BUILD) --preset release-clang -j $(JOBS) --target sim_run
 	@tests/sim/same_trace build/release/tests/sim/sim_run build/release-clang/tests/sim/sim_run
 
-.PHONY: test-java-servers test-searches test-full asan tsan tsan-quick shared clang asan-clang asan-quick asan-core-build \
+.PHONY: partners-build tests-build warnings \
+  test-java-servers test-searches test-full asan tsan tsan-quick shared clang asan-clang asan-quick asan-core-build \
   tsan-quick-build asan-core asan-wide tsan-wide test-all release-check test-newest test-earlier upgrade-from-0.1 deep \
   damage soak fuzz mutants cluster upgrade same-trace

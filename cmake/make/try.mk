@@ -1,10 +1,10 @@
-# What each tutorial needs, in build/try. These targets go on in the build of `make demo`, which isn't optimised.
+# What each tutorial needs, in build/try. These targets go on in the build of `make demo`, which is only partly optimised.
 # `. build/try/activate` makes a shell find the results.
 TRY = $(CURDIR)/build/try
 TRY_LIBRARY = build/$(PRESET)/bindings/libsyncline.so
 
 try-daemon: deps build/$(PRESET)/build.ninja
-	@[ $(PRESET) != first-run ] || echo "This build isn't optimised. For real speed, see docs/start/install.md"
+	@[ $(PRESET) != first-run ] || echo "This build is only partly optimised. For real speed, see docs/start/install.md"
 	@$(BUILD) build/$(PRESET) -j $(JOBS) --target syncline_program syncline-keys
 	@mkdir -p "$(TRY)/bin"
 	@install build/$(PRESET)/service/syncline build/$(PRESET)/tools/syncline-keys "$(TRY)/bin"

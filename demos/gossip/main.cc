@@ -205,7 +205,7 @@ int run(const std::string& program, const std::vector<std::string>& arguments) {
   }
   const int status = replay(*options, *plan, *seed, program);
 #ifndef __OPTIMIZE__
-  fmt::print("This build isn't optimised. For real speed, run: make syncline && make demo\n");
+  fmt::print("This build isn't fully optimised. For real speed, run: make syncline && make demo\n");
 #endif
   return status;
 }

@@ -19,10 +19,11 @@ class Count(ScratchCase):
         super().setUp()
         self.copy(".ci/run", "cmake/run-tests")
         installers = ("cmake/install-packages", "cmake/install-java-server", ".ci/install-linters")
-        for program in (*installers, "bin/cmake", "bin/g++", "bin/micromamba"):
+        for program in (*installers, "bindings/js/toolchain/install", "bin/micromamba"):
             self.write(program, "#!/bin/sh\n")
         packages = ("python-test", "web-test", "kotlin-test", "scenarios")
-        for step in ("asan-core-build", "tsan-quick-build", "tsan-quick", "web-build", *packages, "lint"):
+        builds = ("partners-build", "tests-build", "asan-core-build", "tsan-quick-build", "web-build")
+        for step in (*builds, "tsan-quick", *packages, "lint", "warnings"):
             self.write(f"steps/{step}", "#!/bin/sh\n")
         self.write("bin/make", '#!/bin/sh\nexec "steps/$1"\n')
         for step in ("test", "test-searches", "asan-core"):
@@ -58,6 +59,13 @@ class Count(ScratchCase):
         skips = [line for line in ending.splitlines() if line.startswith("skipped: ")]
         self.assertEqual(skips, ["skipped: no reason given (5 cases of t0, t1, t2 and 2 more)"])
 
+    def test_background_steps_run_one_after_the_other(self):
+        order = ["tests-build", "asan-core-build", "tsan-quick-build", "lint"]
+        for step in order:
+            self.write(f"steps/{step}", f"#!/bin/sh\necho {step} >>order; cmake --help; echo end >>order\n")
+        self.must(".ci/run")
+        self.assertEqual((self.root / "order").read_text().split()[::2], order)
+
     def test_adds_up_the_steps(self):
         self.give_tests("test", "passes", "passes")
         self.assertEqual(self.ending(), (0, "0 skipped", "4 passed, 0 failed"))
@@ -78,7 +86,10 @@ class Count(ScratchCase):
     def test_a_step_that_fails_without_a_test_is_a_failure(self):
         passed_despite = {
             "cmake/install-packages": 0,
-            "bin/cmake": 0,
+            "cmake/install-java-server": 3,
+            "steps/partners-build": 3,
+            "steps/tests-build": 3,
+            "steps/warnings": 3,
             "steps/asan-core-build": 3,
             "steps/test": 2,
             "steps/test-searches": 2,

@@ -18,8 +18,9 @@ all: $(out)/$(if $(QUICK),linked,syncline).wasm
 
 bin := $(tools)/emscripten/bin
 export PATH := $(PATH):$(bin)
-export EM_COMPILER_WRAPPER := $(shell command -v ccache)
-export CCACHE_SLOPPINESS ?= pch_defines,time_macros
+export EM_COMPILER_WRAPPER := $(root)/cmake/compile
+# Each checkout installs the compiler anew, so the cache knows it by its packages and not by its date.
+export CCACHE_COMPILERCHECK := string:$(notdir $(wildcard $(addprefix $(tools)/emscripten/conda-meta/,clang-* emscripten-*)))
 
 # Writes its arguments as lines of the target, which stays untouched if it has them already. So a unit is
 # compiled again when its list of sources or its options change.
@@ -99,7 +100,7 @@ headers_Os := store/replica.h sync/keyspace/open_keyspace.h
 pch         = $(out)/headers-$(subst Oz,Os,$(call level,$(1))).pch
 
 $(out)/headers-Os.hpp $(out)/headers-O2.hpp: $(out)/headers-%.hpp: always
-	@$(call write,$(patsubst %,'#include <%>',$(headers) $(headers_$*)) '// $(ours)')
+	@$(call write,$(patsubst %,'#include <%>',$(headers) $(headers_$*)) '// $(subst $(root),,$(ours))')
 $(out)/headers-%.pch: $(out)/headers-%.hpp
 	@$(bin)/em++ $(ours) -$* $(no_cleanup) -fpch-instantiate-templates -Xclang -fno-pch-timestamp \
 	  -MD -MF $@.d -MP -x c++-header -c $< -o $@
@@ -111,7 +112,7 @@ $(units:%=$(out)/%.cc): $(out)/%.cc: always
 	@$(call write,$(patsubst %,'#include "%"',$(sources_$*)) '// $(call level,$*)')
 $(objects): $(out)/%.o: $(out)/%.cc
 	@echo "compiling $*"
-	@$(bin)/em++ $(ours) $(call options,$*) -MMD -MP -c $< -o $@
+	@$(bin)/em++ $(ours) $(call options,$*) -MD -MP -c $< -o $@
 
 $(out)/wire.o: $(out)/wire/schema.capnp.h
 $(out)/wire/schema.capnp.h: $(root)/wire/schema.capnp

@@ -1,4 +1,4 @@
-// Gives g++ huge pages, with which it needs a tenth less time. .ci/run preloads this library into it.
+// Gives g++ huge pages, with which it needs a tenth less time. SynclineLauncher.cmake preloads it.
 //
 // g++ takes most of its memory from mmap(), where no option of an allocator reaches it.
 #include <sys/mman.h>
