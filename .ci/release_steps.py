@@ -76,6 +76,11 @@ STEPS = {
         (*NEVER_BUILT, "!CHANGELOG.md", "bench/*", *tests_except("packaging", "releases")),
         not_run=("bindings/*", "tests/releases/*"),
     ),
+    "test-types-only": Step(
+        ("*", "!CMakeLists.txt", "!version.txt", "!README.md", "!docs/start/install.md", "!cmake/*", "!crdt/*")
+        + ("!tests/consumer/types_only", "!tests/packaging/types_in_root", "!tests/packaging/make_root"),
+        not_run=("*",),
+    ),
     "python-test-git": Step(
         (*NEVER_BUILT, *JAVASCRIPT, *KOTLIN, "bench/*", "demos/*", *tests_except("releases")),
         not_run=("tests/releases/*",),

@@ -34,4 +34,5 @@ if(SYNCLINE_BENCH AND NOT BUILD_SHARED_LIBS)
   syncline_find_package(libbenchmark-dev benchmark)
 endif()
 
-syncline_report_missing("With SYNCLINE_SERVICE, SYNCLINE_TESTS and SYNCLINE_BENCH turned off, the library needs fewer.")
+syncline_report_missing("With SYNCLINE_SERVICE, SYNCLINE_TESTS and SYNCLINE_BENCH turned off, the library needs fewer. \
+With SYNCLINE_TYPES_ONLY, the data types need only tl::expected and utf8proc.")

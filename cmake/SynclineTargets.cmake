@@ -126,7 +126,7 @@ endfunction()
 # Above net/, the public headers of store/ and JSON are among them.
 # Sources must still include what they use: the preset `shared` builds without this.
 function(syncline_precompile_library_headers target)
-  if(NOT SYNCLINE_PRECOMPILE)
+  if(NOT SYNCLINE_PRECOMPILE OR SYNCLINE_TYPES_ONLY)
     return()
   endif()
   set(layer store)

@@ -8,6 +8,10 @@ test-packages: packages
 	@cmake/install-packages packaging-test
 	@tests/packaging/run build/packages
 
+test-types-only:
+	@cmake/install-packages package=mmdebstrap
+	@tests/packaging/types_in_root
+
 # All that users install, in one folder.
 dist: packages wheel web kotlin
 	@rm -rf build/dist
@@ -42,5 +46,5 @@ bundled-arm64: deps
 	@$(BUILD) build/$@ -j $(JOBS)
 	@python3 -B tests/ports/bundled_test.py build/$@
 
-.PHONY: packages test-packages dist test-dist port-partner port-armhf port-arm64 port-windows port-musl \
-  port-macos port-ios port-android bundled-arm64
+.PHONY: packages test-packages test-types-only dist test-dist port-partner port-armhf port-arm64 port-windows \
+  port-musl port-macos port-ios port-android bundled-arm64

@@ -64,6 +64,9 @@ endif()
 # What an app builds if it contains Syncline's sources.
 if(PROJECT_IS_TOP_LEVEL)
   syncline_python_test(embedding_test embedding_test.py slow)
+  add_test(NAME types_only_test COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/types_only")
+  set_tests_properties(types_only_test PROPERTIES
+    LABELS "slow;full" TIMEOUT 900 ENVIRONMENT "CXX=${CMAKE_CXX_COMPILER}")
 endif()
 
 if(SYNCLINE_DEMOS AND NOT BUILD_SHARED_LIBS AND CMAKE_SYSTEM_NAME STREQUAL "Linux")

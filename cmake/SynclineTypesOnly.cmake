@@ -1,0 +1,15 @@
+# The whole build with SYNCLINE_TYPES_ONLY: the data types, without the database and the network.
+if(SYNCLINE_BUNDLED)
+  message(FATAL_ERROR "SYNCLINE_TYPES_ONLY builds no C library, but SYNCLINE_BUNDLED builds only that: turn one off")
+endif()
+set(SYNCLINE_HAS_TYPES_ONLY ON)
+include(SynclineDependencies)
+syncline_report_missing()
+
+add_subdirectory(crdt)
+add_custom_target(libraries)
+add_dependencies(libraries syncline_crdt)
+add_subdirectory(docs)
+if(SYNCLINE_INSTALL)
+  include(SynclineInstall)
+endif()
