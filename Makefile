@@ -63,7 +63,7 @@ build/first-run/build.ninja: CMakePresets.json | deps
 	  cmake --preset first-run; \
 	else \
 	  echo "syncline: clang 14 doesn't work here, so g++ compiles, which takes twice as long"; \
-	  cmake --preset first-run -DCMAKE_C_COMPILER=gcc -DCMAKE_CXX_COMPILER=g++; \
+	  cmake --preset first-run -DCMAKE_C_COMPILER=gcc -DCMAKE_CXX_COMPILER=g++ -DCMAKE_CXX_FLAGS_DEBUG=-O0; \
 	fi
 	@touch $@
 build/%-clang/build.ninja: CMakePresets.json | deps-clang
