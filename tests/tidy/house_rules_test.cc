@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "tests/support/source_path.h"
 #include "tests/tidy/type_names.h"
 
 namespace syncline::tidy {
@@ -193,7 +194,6 @@ TEST(HouseRules, LeaveAloneWhatIsAllowed) {
   EXPECT_THAT(check_file("sync/session/session.cc", R"cc(
 #include "crdt/dot.h"
 #include "sync/session.h"
-#include "tests/support/source_path.h"
 #include "wire/codec.h"
 #include <absl/container/btree_map.h>
                 // A std::thread in a comment, and std::chrono::steady_clock::now() too.
