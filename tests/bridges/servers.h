@@ -125,7 +125,8 @@ class ZooKeeperServer : public DataServer {
     // The first of these jars prints the log.
     constexpr const char* jars = "/usr/share/java/slf4j-simple.jar:/usr/share/java/*";
     return {
-        find_program("java"), "-Xmx128m", "-cp", jars, "org.apache.zookeeper.server.quorum.QuorumPeerMain",
+        find_program("java"), "-Xmx128m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", jars,
+        "org.apache.zookeeper.server.quorum.QuorumPeerMain",
         folder_ / "zoo.cfg"};
   }
 };
