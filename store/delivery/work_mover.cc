@@ -72,7 +72,8 @@ void WorkMover::tend(ReplicaLock& lock) {
 void WorkMover::tend_returns(ReplicaLock& lock) {
   while (lock.is_open() && returns_.find_due(lock.open_access())) {
     auto access = committer_.await_idle(lock);
-    const auto due = access && !committer_.refusal(*access) ? returns_.find_due(*access) : std::nullopt;
+    if (!access || committer_.refusal(*access)) return;
+    const auto due = returns_.find_due(*access);
     if (!due) return;
     if (due->is_replaced) {
       keep(std::move(*access), due->id);
