@@ -77,7 +77,8 @@ STEPS = {
         not_run=("bindings/*", "tests/releases/*"),
     ),
     "test-types-only": Step(
-        ("*", "!CMakeLists.txt", "!version.txt", "!README.md", "!docs/start/install.md", "!cmake/*", "!crdt/*")
+        ("*", "!CMakeLists.txt", "!version.txt", "!README.md", "!docs/start/install.md")
+        + ("!cmake/*", "!crdt/*")
         + ("!tests/consumer/types_only", "!tests/packaging/types_in_root", "!tests/packaging/make_root"),
         not_run=("*",),
     ),
