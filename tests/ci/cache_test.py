@@ -13,7 +13,7 @@ project(scratch LANGUAGES CXX)
 find_program(SYNCLINE_CCACHE ccache)
 include(cmake/SynclineLauncher.cmake)
 add_executable(app main.cc other.cc)
-target_include_directories(app PRIVATE .)
+target_include_directories(app PRIVATE "${PROJECT_SOURCE_DIR}")
 target_precompile_headers(app PRIVATE <common.h>)
 set_target_properties(app PROPERTIES UNITY_BUILD ON)
 """
