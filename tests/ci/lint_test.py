@@ -46,6 +46,7 @@ class Lint(ScratchCase):
             "net/broken.cc": ("int number = unknown;\n", "clang-diagnostic-error"),
             "tests/unused_test.py": ("import os\n", "F401"),
             "tools/untyped": ("#!/usr/bin/env python3\ndef run(x):\n    return x\n", "no-untyped-def"),
+            "tools/also_untyped": ("#!/usr/bin/env python3\ndef run(x):\n    pass\n", "no-untyped-def"),
         }
         for name, (text, _) in faults.items():
             self.write(name, text)
@@ -96,17 +97,30 @@ class Lint(ScratchCase):
         self.assertRegex(self.call(".ci/lint")[1], "net/b.cc:2:.*modernize-use-using")
 
     def test_sources_that_share_precompiled_headers_keep_their_findings(self):
-        names = [f"demos/{letter}.cc" for letter in "abcde"]
+        names = [f"{folder}/a.cc" for folder in ("bench", "calls", "demos", "query", "tools")]
         self.write("CMakeLists.txt", f"{PROJECT}add_library(new {' '.join(names)})\n")
         for name in names:
-            self.write(name, "int main() { return from_common_header; }\n")
+            self.write(name, "int number() { return from_common_header; }\n")
         # Only the precompiled header declares that name. It replaces the real ones, which take long.
         for name in "filesystem", "fstream", "future", "random", "thread", "fmt/format.h":
             self.write(f"build/lint/include/{name}", "")
         self.write("build/lint/include/syncline/net.h", "const int from_common_header = 0;\n")
         self.assertEqual(self.must(".ci/lint"), "lint: 5 C++ files, clean\n")
-        self.write("demos/c.cc", UNTIDY + "int main() {}\n")
-        self.assertRegex(self.call(".ci/lint")[1], "demos/c.cc:1:.*modernize-use-using")
+        self.write("demos/a.cc", UNTIDY)
+        self.assertRegex(self.call(".ci/lint")[1], "demos/a.cc:1:.*modernize-use-using")
+
+    def test_programs_are_read_once_although_their_names_clash(self):
+        self.write("CMakeLists.txt", f"{PROJECT}add_library(new bench/a.cc demos/b.cc)\n")
+        program = "namespace app {\nint run() { return 0; }\n}  // namespace app\n"
+        program += "int main() { return app::run(); }\n"
+        self.write("bench/a.cc", program)
+        self.write("demos/b.cc", program)
+        real = shutil.which("clang-tidy-22")
+        self.write("bin/clang-tidy-22", f'#!/bin/sh\necho >>runs\nexec {real} "$@"\n')
+        self.assertEqual(self.must(".ci/lint", "bench", "demos"), "lint: 2 C++ files, clean\n")
+        self.assertEqual((self.root / "runs").read_text(), "\n")
+        self.write("demos/b.cc", UNTIDY + program)
+        self.assertRegex(self.call(".ci/lint")[1], "demos/b.cc:1:.*modernize-use-using")
 
     def test_checks_only_the_named_files(self):
         self.write("good.py", "NUMBER = 1\n")
