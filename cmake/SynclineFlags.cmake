@@ -68,6 +68,13 @@ if(MINGW)
   list(APPEND SYNCLINE_PORT_FLAGS -Wa,-mbig-obj -DWIN32_LEAN_AND_MEAN -DNOGDI)
 endif()
 
+# Ninja compiles in the folder of the build. With a path from there, checkouts share their objects.
+set(SYNCLINE_SANITIZER_FLAGS)
+if(SYNCLINE_SANITIZER_IGNORELIST)
+  configure_file("${SYNCLINE_SANITIZER_IGNORELIST}" "${CMAKE_BINARY_DIR}/ignorelist.txt" COPYONLY)
+  set(SYNCLINE_SANITIZER_FLAGS -fsanitize-ignorelist=ignorelist.txt)
+endif()
+
 # There are over a hundred test programs, and lld links each in a fraction of the time.
 syncline_probe_flags(SYNCLINE_TEST_LINK_FLAGS LINKER -fuse-ld=lld)
 
@@ -91,7 +98,7 @@ function(syncline_private_flags target)
     target_include_directories(${target} BEFORE PRIVATE "${PROJECT_SOURCE_DIR}")
   endif()
   target_compile_options(${target} PRIVATE ${SYNCLINE_WARNINGS} ${SYNCLINE_CALL_FLAGS} ${SYNCLINE_HARDENING_COMPILE_FLAGS})
-  target_compile_options(${target} PRIVATE ${SYNCLINE_PORT_FLAGS})
+  target_compile_options(${target} PRIVATE ${SYNCLINE_PORT_FLAGS} ${SYNCLINE_SANITIZER_FLAGS})
   # From fmt 12.2 on, fmt/core.h declares fmt::format() only with this.
   if(SYNCLINE_fmt_VERSION VERSION_GREATER_EQUAL 12)
     target_compile_definitions(${target} PRIVATE FMT_DEPRECATED_HEAVY_CORE)
