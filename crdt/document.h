@@ -157,8 +157,9 @@ class BasicDocumentWriter : public BasicDocumentView<WriteHome<A>> {
   // of the old and the new JSON).
   void put(std::string_view json) { Call(*this)->put(json); }
   // Writes only what differs from `base`, which the caller read earlier. What peers have changed since then
-  // stays, as if both had written at the same time. An empty object or array as the base creates an absent
-  // place. Prefer save(), which reports an edit that has lost.
+  // stays, as if both had written at the same time. Where both changed a value, the caller's wins, and
+  // conflicts() has the other. An empty object or array as the base creates an absent place. Prefer save(),
+  // which reports an edit that has lost.
   void put(std::string_view json, std::string_view base) { Call(*this)->put(json, base); }
   // Saves a form, like put() with a base. Pass no base if the place was absent. Returns false if the place,
   // or a part that the caller has edited, was erased since. That stays erased, and the rest is written.

@@ -380,6 +380,15 @@ void LeafEdit::put(const Slot& slot, std::uint64_t stamp, std::string_view bytes
   state_.put(delta_, self_, slot.leaf, {stamp, std::string(bytes)});
 }
 
+void LeafEdit::put_beside(const Slot& slot, std::uint64_t stamp, std::string_view bytes,
+                          std::span<const Dot> kept) {
+  std::vector<Dot> removed;
+  for (const LiveDot& live : state_.dots_to_change(slot.leaf))
+    if (std::find(kept.begin(), kept.end(), live.dot) == kept.end()) removed.push_back(live.dot);
+  begin_rows(slot.leaf, 1);
+  add_row(slot.leaf, removed, Payload{stamp, std::string(bytes)});
+}
+
 bool LeafEdit::remove(const Slot& slot) {
   if (state_.dots_to_change(slot.leaf).empty()) return false;
   begin_rows(slot.leaf, 1);

@@ -301,6 +301,8 @@ class SYNCLINE_EXPORT LeafEdit {
     state_.scan_from(prefix, from, visit);
   }
   void put(const Slot& slot, std::uint64_t stamp, std::string_view bytes);
+  // Like put(), but the given live dots of earlier changes stay.
+  void put_beside(const Slot& slot, std::uint64_t stamp, std::string_view bytes, std::span<const Dot> kept);
   bool remove(const Slot& slot);
   std::uint64_t next_counter() const { return state_.context().next_counter(self_); }
   void append(const Slot& slot, PayloadView payloads, std::uint64_t count);

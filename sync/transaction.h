@@ -84,6 +84,8 @@ class SYNCLINE_EXPORT Transaction {
   void for_each_live(std::string_view leaf, Fn&& fn) const;
   // Replaces everything at the leaf with the payload, under a new dot.
   void put(Slot slot, std::uint64_t stamp, std::string_view bytes);
+  // Like put(), but the given live dots of earlier changes stay, as if they had come after this one.
+  void put_beside(Slot slot, std::uint64_t stamp, std::string_view bytes, std::span<const Dot> kept);
   // Removes everything at the leaf. Returns false if there was nothing.
   bool remove(Slot slot);
   // Makes remove() leave what other writers than these wrote. Call it before the first write.
@@ -157,9 +159,10 @@ class SYNCLINE_EXPORT Transaction {
   bool refuse_edit();
   bool begin_edit(Slot slot, bool is_valid);
   void remove_runs(Slot slot, std::string_view value);
-  void scan_values(std::string_view prefix, std::string_view from,
-                   absl::FunctionRef<bool(std::string_view leaf, std::string_view value)> stored,
-                   absl::FunctionRef<bool(std::string_view leaf, const LiveDotView& live)> pending) const;
+  void scan_values(
+      std::string_view prefix, std::string_view from,
+      absl::FunctionRef<bool(std::string_view leaf, std::string_view value)> stored,
+      absl::FunctionRef<bool(std::string_view leaf, std::span<const LiveDotView> live)> pending) const;
   void each_live(Slot slot, absl::FunctionRef<void(const LiveDotView&)> fn) const;
   void each_live(std::string_view leaf, absl::FunctionRef<void(const LiveDotView&)> fn) const;
 

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <optional>
+#include <span>
+#include <utility>
 #include <vector>
 
 #include "crdt/counter_logic.h"
@@ -71,17 +73,30 @@ std::string derived_marker(const Sink& sink, const Replaced& origin, Form form) 
   return marker;
 }
 
-void remove_leaves_below(Sink& sink, std::string_view path) {
+// The writes of a register that stay beside a new one, and lose to it.
+struct Losers {
+  std::vector<Dot> dots;
+  bool has_object = false;
+  std::vector<std::string> content_ids;
+
+  bool own(const PathStep& step) const {
+    if (step.type != Type::document) return false;
+    return step.is_member() ? has_object : std::ranges::count(content_ids, step.name.substr(1)) > 0;
+  }
+};
+
+void remove_leaves_below(Sink& sink, std::string_view path, const Losers& losers = {}) {
   std::vector<std::string> leaves;
   sink.scan(path, [&](std::string_view leaf, std::span<const LiveDotView>) {
-    if (leaf.size() > path.size()) leaves.emplace_back(leaf);
+    const auto step = losers.dots.empty() ? std::nullopt : PathStep::at(leaf, path.size());
+    if (leaf.size() > path.size() && !(step && losers.own(*step))) leaves.emplace_back(leaf);
     return true;
   });
   for (const std::string& leaf : leaves) sink.remove(leaf);
 }
 
-// Writes the register with a stamp that beats what it replaces, as lww_put() does.
-void write_register(Sink& sink, const Spot& spot, std::string_view payload) {
+// Returns a stamp that beats what the register holds, as lww_put() does.
+std::uint64_t winning_stamp(Sink& sink, const Spot& spot) {
   std::uint64_t stamp = sink.hlc();
   if (spot.form() != Form::absent) {
     sink.for_each_live(spot.path(), [&](const LiveDotView& seen) {
@@ -89,7 +104,36 @@ void write_register(Sink& sink, const Spot& spot, std::string_view payload) {
       stamp = seen.dot.counter == pending_counter ? seen.stamp : sequence::stamp_above(stamp, seen.stamp);
     });
   }
-  sink.put(spot.path(), stamp, payload);
+  return stamp;
+}
+
+void write_register(Sink& sink, const Spot& spot, std::string_view payload, std::span<const Dot> kept = {}) {
+  const std::uint64_t stamp = winning_stamp(sink, spot);
+  kept.empty() ? sink.put(spot.path(), stamp, payload) : sink.put_beside(spot.path(), stamp, payload, kept);
+}
+
+// Returns the writes that must stay when `wanted`, which is JSON or a marker, replaces what the caller took
+// for `seen`. Two objects would share their members, so none stays beside another.
+Losers unseen_writes(Sink& sink, const Spot& spot, std::string_view wanted, std::string_view seen) {
+  constexpr std::size_t own_max = 8;  // An app may save again and again with its first base.
+  const std::uint64_t stamp = winning_stamp(sink, spot);
+  std::vector<std::pair<Dot, std::string>> writes;
+  sink.for_each_live(spot.path(), [&](const LiveDotView& live) {
+    const Form form = Held::from(live.bytes).form;
+    if (form == Form::absent || (form == Form::object && wanted.starts_with('{'))) return;
+    if (live.stamp < stamp && !sink.has_written(live.dot) && live.bytes != seen && live.bytes != wanted)
+      writes.emplace_back(live.dot, live.bytes);
+  });
+  Losers losers;
+  std::size_t own = 0;
+  for (auto write = writes.rbegin(); write != writes.rend(); ++write) {  // Each actor's newest comes first.
+    if (write->first.actor == sink.self() && ++own > own_max) continue;
+    losers.dots.push_back(write->first);
+    const Held held = Held::from(write->second);
+    if (held.form == Form::object) losers.has_object = true;
+    if (held.form != Form::object && held.form != Form::value) losers.content_ids.emplace_back(held.bytes);
+  }
+  return losers;
 }
 
 // Leaves below a lone value are garbage at most, so replacing it by another value needn't look for them.
@@ -238,11 +282,12 @@ class Creator {
   std::optional<std::uint64_t> budget_;  // For the rows inside the next value. Empty if all of them fit.
 };
 
-void overwrite_within(Sink& sink, const Spot& spot, const JsonNode& json, std::uint64_t budget) {
+void overwrite_within(Sink& sink, const Spot& spot, const JsonNode& json, std::uint64_t budget,
+                      std::span<const Dot> kept = {}) {
   Creator creator(sink, spot.path(), spot.depth(), json, budget);
   const Form form = creator.form_for(json, spot.path().size(), spot.depth(), spot.is_element());
   std::string marker;
-  write_register(sink, spot, creator.payload_for(form, json, spot.form() == Form::absent, marker));
+  write_register(sink, spot, creator.payload_for(form, json, spot.form() == Form::absent, marker), kept);
   creator.fill(form, marker, json);
 }
 
@@ -267,6 +312,15 @@ void overwrite_whole(Sink& sink, const Spot& spot, const JsonNode& json) {
   overwrite_within(sink, spot, json, 0);
 }
 
+void overwrite_unseen(Sink& sink, const Spot& spot, const JsonNode& json, std::string_view seen,
+                      bool is_whole) {
+  const Losers losers = unseen_writes(sink, spot, json.text(), seen);
+  remove_leaves_below(sink, spot.path(), losers);
+  if (json.levels() == 0 && json.text().size() <= piece_bytes_max)
+    return write_register(sink, spot, json.text(), losers.dots);
+  overwrite_within(sink, spot, json, is_whole ? 0 : row_budget(sink), losers.dots);
+}
+
 std::string convert_spot(Sink& sink, const Spot& spot, Form form, const JsonNode* base) {
   if (!check_depth(sink, spot.depth())) return Place().path();
   const std::optional<Replaced> origin = shared_origin(sink, spot);
@@ -274,7 +328,11 @@ std::string convert_spot(Sink& sink, const Spot& spot, Form form, const JsonNode
   const std::string marker = is_shared
                                  ? derived_marker(sink, *origin, form)
                                  : marker_for(form, fresh_number(sink, base != nullptr ? base->text() : ""));
-  replace_register(sink, spot, marker, form);
+  // Other languages write a text or a counter by a save and a conversion, so the save's conflicts stay.
+  const bool follows_save = spot.has_losers() && sink.has_written(spot.write());
+  const Losers losers = follows_save ? unseen_writes(sink, spot, marker, {}) : Losers();
+  remove_leaves_below(sink, spot.path(), losers);
+  write_register(sink, spot, marker, losers.dots);
   std::string content = spot.path();
   append_content(content, std::string_view(marker).substr(1));
   const Place place = Place::at(content);

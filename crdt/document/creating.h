@@ -13,6 +13,11 @@ namespace syncline::document {
 void overwrite(Sink& sink, const Spot& spot, const JsonNode& json);
 // Like overwrite(), but an array or object is stored as one value.
 void overwrite_whole(Sink& sink, const Spot& spot, const JsonNode& json);
+// Like overwrite() or, with `is_whole`, overwrite_whole(), for a caller that hasn't seen what the place
+// holds. That stays as a conflict, with all that is below it. `seen` is the JSON that the caller has seen
+// instead.
+void overwrite_unseen(Sink& sink, const Spot& spot, const JsonNode& json, std::string_view seen,
+                      bool is_whole);
 // Like overwrite(), but for an edit that needs a text or a counter, which begins with `base` unless that is
 // null. Concurrent edits that replace the same write all count. Returns the path of the content.
 std::string convert_spot(Sink& sink, const Spot& spot, Form form, const JsonNode* base);

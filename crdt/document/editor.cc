@@ -96,8 +96,10 @@ void Editor::put(Steps steps, const JsonNode& json, const JsonNode& base) {
       reached.rest.front() != "-")
     return sink_.note_dropped_edit();
   const Respelled spelled(sink_, {root_of(current), &base, &json}, integers_);
-  if (const auto merged = tree_of(updated_json(sink_, spelled.revision())))
-    edit_beyond(reached, steps, Edit::put, &merged->root());
+  const auto merged = tree_of(updated_json(sink_, spelled.revision()));
+  if (!merged) return;
+  const bool is_unseen = replaces_unseen(sink_, {root_of(current), spelled.revision().base, &merged->root()});
+  edit_beyond(reached, steps, is_unseen ? Edit::put_over_unseen : Edit::put, &merged->root());
 }
 
 void Editor::assign(Steps steps, const JsonNode& json) {
@@ -241,8 +243,13 @@ bool Editor::edit_beyond(const Reach& reached, Steps steps, Edit edit, const Jso
            false;
   const auto edited =
       tree_of(spliced(value->root(), steps, first, edit, json != nullptr ? json->text() : ""));
-  if (edited) update(sink_, reached.spot, {root_of(value), root_of(value), root_of(edited)});
-  return edited.has_value();
+  if (!edited) return false;
+  if (edit == Edit::put_over_unseen && is_one_value(reached.spot)) {
+    overwrite_unseen(sink_, reached.spot, edited->root(), {}, false);
+  } else {
+    update(sink_, reached.spot, {root_of(value), root_of(value), root_of(edited)});
+  }
+  return true;
 }
 
 // Returns the text of `value` after an edit inside it. The steps from `first` on lead from `value` to the

@@ -61,7 +61,8 @@ class Editor {
   bool failed() const { return sink_.failed(); }
 
  private:
-  enum class Edit { put, add, erase };
+  // `put_over_unseen` replaces a part of a value that the caller never saw, so the value becomes a conflict.
+  enum class Edit { put, put_over_unseen, add, erase };
 
   bool check_levels(Steps steps, const JsonNode& json);
   bool replace_element(const Spot& spot, Steps steps, const JsonNode& json, const JsonNode* base = nullptr);

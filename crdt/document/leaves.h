@@ -5,6 +5,7 @@
 #include <chrono>
 #include <functional>
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -87,6 +88,11 @@ class SYNCLINE_EXPORT Sink : public Source {
   virtual bool remove(std::string_view leaf) = 0;
   virtual void append(std::string_view leaf, const PayloadView& payloads, std::uint64_t count) = 0;
   virtual void remove(std::string_view leaf, const Dot& first, std::uint64_t count) = 0;
+  // Like put(), but the given live dots of earlier changes stay, if the home can keep them.
+  virtual void put_beside(std::string_view leaf, std::uint64_t stamp, std::string_view bytes,
+                          std::span<const Dot> /*kept*/) {
+    put(leaf, stamp, bytes);
+  }
 
   static Slot open(std::string_view leaf) { return {std::string(leaf)}; }
   using Source::for_each_live;
@@ -174,6 +180,14 @@ class SinkOf final : public Sink {
   }
   void put(std::string_view leaf, std::uint64_t stamp, std::string_view bytes) override {
     access_.put(open_row(leaf, bytes.size()), stamp, bytes);
+  }
+  void put_beside(std::string_view leaf, std::uint64_t stamp, std::string_view bytes,
+                  [[maybe_unused]] std::span<const Dot> kept) override {
+    if constexpr (requires { access_.put_beside(access_.open(leaf), stamp, bytes, kept); }) {
+      access_.put_beside(open_row(leaf, bytes.size()), stamp, bytes, kept);
+    } else {
+      put(leaf, stamp, bytes);
+    }
   }
   bool remove(std::string_view leaf) override { return access_.remove(open_row(leaf)); }
   void append(std::string_view leaf, const PayloadView& payloads, std::uint64_t count) override {

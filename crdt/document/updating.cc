@@ -1,5 +1,8 @@
 #include "crdt/document/updating.h"
 
+#include <algorithm>
+#include <set>
+
 #include "crdt/counter_logic.h"
 #include "crdt/document/costs.h"
 #include "crdt/document/creating.h"
@@ -29,13 +32,48 @@ bool drops_edit(Sink& sink, const Revision& revision) {
   return true;
 }
 
+bool has_concurrent_writes(const Sink& sink) { return !sink.is_seed() && sink.can_append(); }
+
+bool lacks_unseen_part(const JsonNode& current, const JsonNode* base, const JsonNode* wanted) {
+  if (are_same(&current, base) || are_same(&current, wanted)) return false;
+  if (current.levels() == 0 || !is_like(wanted, current)) return true;
+  const auto parts = current.children();
+  if (!is_like(base, current)) base = wanted;
+  if (current.is_object()) {
+    return std::any_of(parts.begin(), parts.end(), [&](const JsonNode& part) {
+      return lacks_unseen_part(part, base->member(part.name()), wanted->member(part.name()));
+    });
+  }
+  std::set<std::string_view> known;
+  for (const JsonNode* const array : {base, wanted})
+    for (const JsonNode& element : array->children()) known.insert(element.text());
+  const bool is_aligned =
+      base->children().size() == parts.size() && wanted->children().size() == parts.size();
+  for (std::size_t at = 0; at < parts.size(); ++at) {
+    if (known.contains(parts[at].text())) continue;
+    if (!is_aligned || lacks_unseen_part(parts[at], &base->children()[at], &wanted->children()[at]))
+      return true;
+  }
+  return false;
+}
+
+// An erasure removes only what its caller has seen. So a member stays if a peer has replaced it since the
+// base, but not if the peer has edited inside it.
+void erase_member(Sink& sink, const Spot& member, const JsonNode& base, const JsonNode& current) {
+  const bool is_one_value = member.form() == Form::value || member.form() == Form::pieces;
+  const bool is_replaced = !are_same(&base, &current) && (is_one_value || !is_like(&base, current));
+  if (!is_replaced || !has_concurrent_writes(sink)) erase_spot(sink, member);
+}
+
 // Without a base, the caller has created the object while a peer did. Such objects merge by member.
 void update_object(Sink& sink, const Spot& object, const Revision& revision) {
   const auto [current, base, wanted, is_large] = revision;
   if (is_like(base, *wanted)) {
-    for (const JsonNode& member : base->children())
-      if (wanted->member(member.name()) == nullptr && current->member(member.name()) != nullptr)
-        erase_spot(sink, object.member(sink, member.name()));
+    for (const JsonNode& member : base->children()) {
+      if (wanted->member(member.name()) != nullptr) continue;
+      if (const JsonNode* const now = current->member(member.name()))
+        erase_member(sink, object.member(sink, member.name()), member, *now);
+    }
   }
   for (const JsonNode& member : wanted->children()) {
     const JsonNode* const was = base != nullptr ? base->member(member.name()) : nullptr;
@@ -81,10 +119,15 @@ void replace_value(Sink& sink, const Spot& spot, const Revision& revision) {
                                  !are_same(revision.base, revision.current);
   const bool stays_whole = revision.is_large && (spot.form() == Form::value || spot.form() == Form::pieces) &&
                            is_like(revision.current, *revision.wanted);
-  const auto write = stays_whole ? overwrite_whole : overwrite;
-  if (!has_edits_of_peer) return write(sink, spot, *revision.wanted);
+  const auto write = [&](const JsonNode& json) {
+    if (replaces_unseen(sink, {revision.current, revision.base, &json}))
+      return overwrite_unseen(sink, spot, json, revision.base != nullptr ? revision.base->text() : "",
+                              stays_whole);
+    stays_whole ? overwrite_whole(sink, spot, json) : overwrite(sink, spot, json);
+  };
+  if (!has_edits_of_peer) return write(*revision.wanted);
   const auto merged = JsonTree::parse(updated_json(sink, revision).value_or(""));
-  if (merged) return write(sink, spot, merged->root());
+  if (merged) return write(merged->root());
   sink.fail(
       {Errc::too_large, "the value is too large to merge with its base: read it again, and repeat the edit"});
 }
@@ -112,6 +155,11 @@ void update(Sink& sink, const Spot& spot, const Revision& revision) {
       update_inside(sink, spot, revision) || are_same(revision.current, revision.wanted))
     return;
   replace_value(sink, spot, revision);
+}
+
+bool replaces_unseen(const Sink& sink, const Revision& revision) {
+  return revision.current != nullptr &&
+         lacks_unseen_part(*revision.current, revision.base, revision.wanted) && has_concurrent_writes(sink);
 }
 
 // Does the update in a document of its own, where the value has leaves.

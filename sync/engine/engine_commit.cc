@@ -90,7 +90,9 @@ void order_by_leaf(TransactionScratch& scratch) {
 std::uint32_t add_removed(TransactionScratch& scratch, const OpenKeyspace& keyspace, const Op& op) {
   const std::size_t before = scratch.removed.size();
   const bool spares = scratch.removes_of && op.write == TransactionScratch::Write::remove;
+  const bool keeps = op.keeps && op.write == TransactionScratch::Write::put;
   const auto add = [&](const IndexedLive& live) {
+    if (keeps && std::ranges::count(scratch.kept[op.edit], live.dot, &IndexedLive::dot) > 0) return;
     if (spares && !scratch.removes_of->begins(keyspace.actors()[live.dot.actor])) return;
     IndexedRange& range = scratch.removed.emplace_back();
     range.actor = live.dot.actor, range.counter = live.dot.counter, range.count = live.count;

@@ -35,6 +35,17 @@ void each_in_order(std::string_view value, const ActorTable& actors,
   });
 }
 
+// Returns the live dots of a leaf after put_beside(), in dot order.
+[[gnu::noinline]] std::vector<LiveDotView> views_beside(const LiveDotView& pending,
+                                                        std::span<const IndexedLive> kept,
+                                                        const ActorTable& actors) {
+  std::vector<LiveDotView> views{pending};
+  for (const IndexedLive& live : kept) views.push_back(view_of(live, actors));
+  std::sort(views.begin(), views.end(),
+            [](const LiveDotView& a, const LiveDotView& b) { return a.dot < b.dot; });
+  return views;
+}
+
 // Adds the operations that `scratch.index` lacks.
 void complete_index(TransactionScratch& scratch) {
   for (auto i = static_cast<std::uint32_t>(scratch.index.size()); i < scratch.ops.size(); ++i)
@@ -257,6 +268,7 @@ void Transaction::put(Slot slot, std::uint64_t stamp, std::string_view bytes) {
     return fail({Errc::invalid_argument, "put() can't follow append() at one leaf"});
   if (!scratch_->empty_ranges.empty()) scratch_->empty_ranges.remove(op.leaf);
   op.write = Write::put;
+  op.keeps = false;
   op.stamp = stamp;
   if (bytes.size() <= op.payload_capacity) {
     // It points into our arena.
@@ -267,6 +279,20 @@ void Transaction::put(Slot slot, std::uint64_t stamp, std::string_view bytes) {
     op.payload = scratch_->arena.copy(bytes);
     op.payload_capacity = static_cast<std::uint32_t>(bytes.size());
   }
+}
+
+void Transaction::put_beside(Slot slot, std::uint64_t stamp, std::string_view bytes,
+                             std::span<const Dot> kept) {
+  put(slot, stamp, bytes);
+  Op& op = scratch_->ops[slot.index];
+  if (op.write != Write::put || scratch_->reads) return;  // An agreed row replaces all.
+  op.keeps = true;
+  op.edit = static_cast<std::uint32_t>(scratch_->kept.size());
+  std::vector<IndexedLive>& stay = scratch_->kept.emplace_back();
+  for_each_run_in(op.known.value, [&](const IndexedLive& live) {
+    const Dot dot = view_of(live, keyspace_->actors()).dot;
+    if (live.count == 1 && std::find(kept.begin(), kept.end(), dot) != kept.end()) stay.push_back(live);
+  });
 }
 
 bool Transaction::remove(Slot slot) {
@@ -386,7 +412,8 @@ const sequence::Index* Transaction::written_index(std::string_view object) const
           visit(leaf, runs);
           return true;
         };
-        scan_values(prefix, prefix, stored, [](std::string_view, const LiveDotView&) { return true; });
+        scan_values(prefix, prefix, stored,
+                    [](std::string_view, std::span<const LiveDotView>) { return true; });
       });
 }
 
@@ -407,7 +434,10 @@ void Transaction::for_each_logged(const ActorPrefix& writers,
 void Transaction::each_live(Slot slot, absl::FunctionRef<void(const LiveDotView&)> fn) const {
   const Op& op = scratch_->ops[slot.index];
   if (op.write == Write::put) {
-    fn({{self_, pending_counter}, op.stamp, op.payload});
+    const LiveDotView pending{{self_, pending_counter}, op.stamp, op.payload};
+    if (!op.keeps) return fn(pending);
+    for (const LiveDotView& view : views_beside(pending, scratch_->kept[op.edit], keyspace_->actors()))
+      fn(view);
   } else if (op.write == Write::none && op.known.only.count == 1) {
     fn(view_of(op.known.only, keyspace_->actors()));
   } else if (op.write == Write::none && !op.known.value.empty()) {
@@ -445,20 +475,21 @@ void Transaction::scan_from(
     return with_views(value, keyspace_->actors(),
                       [&](std::span<const LiveDotView> views) { return visit(leaf, views); });
   };
-  scan_values(prefix, std::max(from, prefix), stored, [&](std::string_view leaf, const LiveDotView& live) {
-    return visit(leaf, {&live, 1});
-  });
+  scan_values(prefix, std::max(from, prefix), stored, visit);
 }
 
 // Calls `pending` for leaves that put() wrote, and `stored` for all others.
-void Transaction::scan_values(std::string_view prefix, std::string_view from,
-                              absl::FunctionRef<bool(std::string_view, std::string_view)> stored,
-                              absl::FunctionRef<bool(std::string_view, const LiveDotView&)> pending) const {
+void Transaction::scan_values(
+    std::string_view prefix, std::string_view from,
+    absl::FunctionRef<bool(std::string_view, std::string_view)> stored,
+    absl::FunctionRef<bool(std::string_view, std::span<const LiveDotView>)> pending) const {
   scratch_->has_looked = true;
   if (scratch_->reads) scratch_->reads->add_range(from, prefix_end(prefix));
   if (scratch_->vacant.contains(prefix)) return;
   const auto put = [&](const Op& op) {
-    return pending(op.leaf, {{self_, pending_counter}, op.stamp, op.payload});
+    const LiveDotView written{{self_, pending_counter}, op.stamp, op.payload};
+    if (!op.keeps) return pending(op.leaf, {&written, 1});
+    return pending(op.leaf, views_beside(written, scratch_->kept[op.edit], keyspace_->actors()));
   };
   const auto scanned = may_have_opened(*scratch_, prefix)
                            ? MergedScan(*scratch_, prefix, stored, put).run(keyspace_->leaves(), from)

@@ -48,11 +48,13 @@ struct TransactionScratch {
     std::uint32_t payload_capacity = 0;
     std::uint32_t edit = 0;  // With Write::edit, its number in `edits`.
     Write write = Write::none;
+    bool keeps = false;  // With Write::put, the dots in `kept[edit]` stay.
   };
 
   Arena arena;
   std::vector<Op> ops;
   RunEdits edits;
+  std::vector<std::vector<IndexedLive>> kept;  // See Transaction::put_beside(). They borrow from Op::known.
   absl::flat_hash_map<std::string_view, std::uint32_t> index;  // Places in `ops`, once there are many.
   std::map<std::string_view, std::uint32_t> by_leaf;           // Places in `ops`, sorted. Only scans fill it.
   // The keys of the first `keyed_ops` operations, each with its first place in `ops`. Only scans fill it.
@@ -86,6 +88,7 @@ struct TransactionScratch {
     arena.clear();
     ops.clear();
     if (!edits.empty()) edits.clear();
+    kept.clear();
     // erase() keeps a small table's memory. That is cheaper than to let it grow again after clear().
     constexpr std::size_t kept_max = 4096;
     if (index.size() > kept_max) index.clear();

@@ -2,6 +2,7 @@
 // record or none.
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <set>
 #include <unordered_set>
 
@@ -19,6 +20,7 @@ using document::JsonNode;
 struct DocumentStory {
   std::vector<std::string> records;
   std::function<bool(const JsonNode&)> is_whole;
+  bool has_forms = false;  // Writers also save forms that began with the first record.
 };
 
 class DocumentSearch {
@@ -49,6 +51,8 @@ class DocumentSearch {
       const LeafMap& mine = world.copies[me];
       for (const std::string& record : story_.records)
         write(world, me, "puts " + record, record, [&](LeafEdit& edit) { writer(edit).put(record); });
+      if (story_.has_forms)
+        for (const std::string& record : story_.records) save(world, me, record);
       write(world, me, "erases", std::nullopt, [](LeafEdit& edit) { writer(edit).erase(); });
       write(world, me, "collects", read(mine), [&mine](LeafEdit& edit) {
         document::SourceOf source(mine);
@@ -67,6 +71,14 @@ class DocumentSearch {
 
   static Document::Writer<LeafEdit> writer(LeafEdit& edit) {
     return Document::Writer<LeafEdit>(WriteHome<LeafEdit>(edit, {}));
+  }
+
+  void save(const World& world, std::size_t me, const std::string& record) {
+    const auto change = [&](LeafEdit& edit) { writer(edit).save(record, story_.records.front()); };
+    LeafMap trial = world.copies[me];
+    LeafEdit edit(trial, actor(static_cast<std::uint8_t>(me + 1)), 1);
+    change(edit);
+    write(world, me, "saves " + record, read(trial), change);
   }
 
   void write(const World& world, std::size_t me, const std::string& step,
@@ -160,6 +172,61 @@ TEST(DocumentSearch, ElementsStayWhole) {
 
 TEST(DocumentSearch, ConcurrentCreationsOfArraysNeverAddUp) {
   search_documents(tuples_story(), 2, depth(5, 5, 7));
+}
+
+TEST(DocumentSearch, RecordsStayWholeIfFormsKeepTheirConflicts) {
+  DocumentStory story = objects_story();
+  story.records.back() = R"({"a":[7],"n":1})";
+  story.is_whole = [](const JsonNode& record) {
+    const JsonNode* const part = record.member("a");
+    return part == nullptr || !part->is_object() || has_members(*part, "x", "y");
+  };
+  story.has_forms = true;
+  search_documents(story, 2, depth(4, 4, 6));
+}
+
+// Ada and Bob save forms with one base. Bob is later. If he is online, he has Ada's change before he saves.
+Document after_two_saves(const std::string& base, const std::string& hers, const std::string& his,
+                         bool is_online) {
+  Document ada, bob;
+  bob.merge(ada.update(actor(1), 1, [&](auto& doc) { doc.put(base); }).value());
+  const Document first = ada.update(actor(1), 10, [&](auto& doc) { doc.save(hers, base); }).value();
+  if (is_online) bob.merge(first);
+  ada.merge(bob.update(actor(2), 20, [&](auto& doc) { doc.save(his, base); }).value());
+  bob.merge(first);
+  EXPECT_EQ(ada.json(), bob.json());
+  return ada;
+}
+
+std::set<std::string> lost_values(const Document& document) {
+  std::set<std::string> lost;
+  for (const DocumentConflict& conflict : document.view().conflicts())
+    lost.insert(conflict.pointer + conflict.json);
+  return lost;
+}
+
+TEST(DocumentSearch, AFormLosesNoMoreOnlineThanOffline) {
+  std::vector<std::string> records{"{}"};
+  for (const std::string& value :
+       std::vector<std::string>{"null", "1", "2", R"("gas")", R"({"x":1})", R"({"x":2})", R"({"x":3})", "[7]",
+                                '"' + std::string(20'000, 'x') + '"'})
+    records.push_back(R"({"a":)" + value + "}");
+  int clashes = 0;
+  for (const std::string& base : records) {
+    for (const std::string& hers : records) {
+      for (const std::string& his : records) {
+        SCOPED_TRACE(base.substr(0, 20) + hers.substr(0, 20) + his.substr(0, 20));
+        const Document offline = after_two_saves(base, hers, his, false);
+        const Document online = after_two_saves(base, hers, his, true);
+        const std::set<std::string> lost = lost_values(online);
+        ASSERT_EQ(online.json(), offline.json());
+        ASSERT_TRUE(std::ranges::includes(lost, lost_values(offline)));
+        ASSERT_TRUE(lost.empty() || (hers != base && his != base && hers != his));
+        clashes += lost.empty() ? 0 : 1;
+      }
+    }
+  }
+  EXPECT_GT(clashes, 300);
 }
 
 // The search finds it if the rule is too strict for what merging really does.

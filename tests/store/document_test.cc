@@ -24,6 +24,65 @@ class Documents : public TwoReplicas {
   }
 };
 
+class SavedForms : public Documents {
+ protected:
+  static void save(Keyspace& shop, const std::string& json, const std::string& base,
+                   const char* pointer = "") {
+    must(shop.update([&](Update& tx) { EXPECT_TRUE(tx.doc("d").at(pointer).save(json, base)); }));
+  }
+  static std::vector<std::string> lost(const Keyspace& shop) {
+    std::vector<std::string> values;
+    for (const DocumentConflict& each : must(shop.doc("d").conflicts())) values.push_back(each.json);
+    return values;
+  }
+};
+
+TEST_F(SavedForms, KeepAValueThatTheUserNeverSawUntilSomeoneDecides) {
+  const std::string base = R"({"note":""})";
+  put(adas, base);
+  save(adas, R"({"note":"Gas leak"})", base);
+  ASSERT_TRUE(Wire(clock, ada, bob).sync());
+  Wire wire(clock, ada, bob);
+  ASSERT_TRUE(wire.sync());
+
+  must(bobs.update([&](Update& tx) {
+    EXPECT_TRUE(tx.doc("d").save(R"({"note":"All fine"})", base));
+    EXPECT_EQ(tx.doc("d").conflicts().size(), 1U);
+  }));
+  ASSERT_TRUE(wire.sync());
+  EXPECT_EQ(read(adas), R"({"note":"All fine"})");
+  EXPECT_THAT(lost(adas), ElementsAre(R"("Gas leak")"));
+  EXPECT_EQ(lost(bobs), lost(adas));
+
+  save(adas, R"({"note":"Checked"})", read(adas));
+  EXPECT_THAT(lost(adas), testing::IsEmpty());
+}
+
+TEST_F(SavedForms, KeepItIfTheNewValueBecomesAText) {
+  put(adas, R"({"note":"Gas leak"})");
+  must(adas.update([](Update& tx) {
+    tx.doc("d").save(R"({"note":"All fine"})", R"({"note":""})");
+    tx.doc("d").at("/note").text();
+  }));
+  EXPECT_THAT(lost(adas), ElementsAre(R"("Gas leak")"));
+}
+
+TEST_F(SavedForms, KeepAPointOnlyIfBothChangedTheSameNumber) {
+  put(adas, R"({"line":[[1,2.5],[3,4.5]]})");
+  save(adas, "9", "1", "/line/0/0");
+  save(adas, "[1,8.5]", "[1,2.5]", "/line/0");
+  EXPECT_THAT(lost(adas), testing::IsEmpty());
+  save(adas, "7", "1", "/line/0/0");
+  EXPECT_EQ(read(adas), R"({"line":[[7,8.5],[3,4.5]]})");
+  EXPECT_THAT(lost(adas), ElementsAre("[9,8.5]"));
+}
+
+TEST_F(SavedForms, WithOneBaseForEverKeepEightDraftsOfAWriter) {
+  put(adas, "0");
+  for (int draft = 1; draft <= 12; ++draft) save(adas, std::to_string(draft), "0");
+  EXPECT_THAT(lost(adas), ElementsAre("4", "5", "6", "7", "8", "9", "10", "11"));
+}
+
 TEST_F(Documents, EventsNameThePlacesThatChanged) {
   std::vector<std::string> patches;
   const Subscription watching = note_patches(adas, patches);

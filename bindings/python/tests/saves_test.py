@@ -63,6 +63,14 @@ class Saves(Case):
         self.assertTrue(doc.save({"n": 2}, {}))
         self.assertEqual(doc.get(), {"n": 2})
 
+    def test_a_save_keeps_a_value_that_its_base_lacks_as_a_conflict(self):
+        for number, note in enumerate(["All fine", syncline.text("All fine")]):
+            doc = self.shop.doc(f"check/{number}")
+            doc.put({"note": "Gas leak"})
+            self.assertTrue(doc.save({"note": note}, {"note": ""}))
+            self.assertEqual(doc.get(), {"note": "All fine"})
+            self.assertEqual([each["value"] for each in doc.conflicts()], ["Gas leak"])
+
     def test_a_text_field_keeps_what_was_typed_since_its_base(self):
         self.shop["order"] = {}
         for text in self.shop.text("note"), self.shop.doc("order").at("/note").text():

@@ -156,6 +156,23 @@ test('save() returns false if an edit has lost to an erasure, and writes the res
   assert.equal(doc.exists(), false);
 });
 
+test('save() keeps a value that its base lacks as a conflict', async () => {
+  const keyspace = await newKeyspace();
+  for (const [key, note] of Object.entries({ plain: 'All fine', text: text('All fine') })) {
+    const doc = keyspace.doc(key);
+    doc.put({ title: 'Boiler', note: '' });
+    const base = doc.get();
+    assert.equal(doc.save({ ...base, note: 'Gas leak' }, base), true);
+    assert.deepEqual(doc.conflicts(), []);
+    assert.equal(doc.save({ ...base, note }, base), true);
+    assert.equal(doc.get().note, 'All fine');
+    assert.deepEqual(
+      doc.conflicts().map(({ value }) => value),
+      ['Gas leak'],
+    );
+  }
+});
+
 test('merge() and patch() keep a small change of a long integer', async () => {
   const doc = (await newKeyspace()).doc('k');
   const [odd, even] = [2n ** 53n + 1n, 2n ** 53n];
