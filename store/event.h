@@ -108,7 +108,7 @@ class Events {
 };
 
 // The effect of one change, made here or by a peer, on the keys that the watcher watches. It has
-// events unless it `is_too_large`.
+// events unless it `is_too_large` or `is_snapshot`.
 //
 // A replica that is new or far behind gets state from a peer instead of changes. This comes as one batch with
 // the effect of many changes by many replicas. So the batch has no origin and no time, but its events may.
@@ -125,6 +125,9 @@ struct EventBatch {
   Events events;  // Sorted by key. Each place comes once.
   // The batch has no events, because of WatchOptions::leaves_max. Any watched key may have changed.
   bool is_too_large = false;
+  // The replayed batch has all that is there now, and perhaps no events. Clear what you mirror, and then
+  // apply it. Only Keyspace::watch_or_snapshot() gives such a batch.
+  bool is_snapshot = false;
 };
 
 // Lets a watcher do without events that are expensive to make. It may still get them if another watcher of

@@ -212,11 +212,15 @@ class SYNCLINE_EXPORT Keyspace {
   // removed values. An event with neither means that nothing is left of this element, field or object. For an
   // MvRegister, it also comes before the present values: the earlier ones are gone.
   //
-  // Fails with `version_too_old` if the log doesn't reach back so far, and with `invalid_argument` if this
-  // replica lacks a part of `since`. In both cases, start again with read_and_watch(). Otherwise fails like
-  // read(). O(leaves that changed since).
+  // Fails with `invalid_argument` if this replica lacks a part of `since`, and else with `version_too_old`
+  // like changes_since(). In both cases, start again with read_and_watch(), or use watch_or_snapshot().
+  // Otherwise fails like read(). O(leaves that changed since), or O(leaves) beyond the log.
   Result<Subscription> watch(std::string_view prefix, const Version& since,
                              std::function<void(const EventBatch&)> notify);
+  // Like watch() from a version. But if it can't tell what changed since then, the first batch `is_snapshot`.
+  // Fails like read().
+  Result<Subscription> watch_or_snapshot(std::string_view prefix, const Version& since,
+                                         std::function<void(const EventBatch&)> notify);
   // Calls `look` like read(), then watches like watch(). `notify` gets exactly the changes that `look` didn't
   // see, so you can mirror the keyspace somewhere else. Fails like read(), or if an earlier commit fails;
   // then nothing is watched.
@@ -241,13 +245,19 @@ class SYNCLINE_EXPORT Keyspace {
   // own format and at most 64 bytes. Returns at once, and the request may get lost. Fails like
   // BasicBoundedView::request().
   Result<void> ask(std::string_view leaf, std::string_view request) const;
-  // Returns the keys that changed since `version`, sorted. This includes removed keys. Fails with
-  // `version_too_old` if the log doesn't reach back so far; then read everything.
+  // Returns the keys that changed since `version`, sorted. This includes removed keys. Where the log doesn't
+  // reach back so far, it reads all keys. Then it fails with `version_too_old` if something may have been
+  // erased in that time, unless `version` is empty. It also fails so if `version` is ahead in this store's
+  // own actor, as after a rollback. In both cases, read everything. After a restore, see repairs().
   Result<std::vector<std::string>> changes_since(const Version& version) const;
-  // Returns how often this replica has changed data in a way that versions don't show. It does so to repair
-  // damage, and after a copy of its store wrote under its id. Watchers get such changes, but
-  // changes_since() and a watch() from a version miss them. So store this number with your version, and read
-  // everything again if it differs. It survives a restart.
+  // Like changes_since(), but never reads all keys: fails with `version_too_old` wherever the log doesn't
+  // reach back so far. Ignores the part of `version` that this replica lacks.
+  Result<std::vector<std::string>> logged_changes_since(const Version& version) const;
+  // Returns a number that grows when this replica changes data in a way that versions don't show. It does so
+  // to repair damage, and after a copy of its store wrote under its id. Watchers get such changes, but
+  // changes_since() and a watch() from a version miss them. A file that was restored or copied gets a new
+  // number, too. So store this number with your version, and read everything again if it differs. It survives
+  // a restart.
   std::uint64_t repairs() const;
   // Returns nothing. The state of a peer takes effect at once when it is complete.
   [[deprecated("a keyspace is always usable; see version()")]] std::optional<JoinProgress> joining() const {
@@ -478,6 +488,8 @@ class SYNCLINE_EXPORT Keyspace {
   Keyspace(const detail::ReplicaHandle& state, KeyspaceSlot& slot);
   template <class Fn>
   auto look(Fn&& fn) const;
+  Result<Subscription> resume(std::string_view prefix, const Version& since,
+                              std::function<void(const EventBatch&)> notify, bool takes_snapshot);
   Result<Version> write(const std::string_view* token, absl::FunctionRef<void(Update&)> write);
 
   detail::ReplicaHandle state_;

@@ -50,10 +50,11 @@ class Reader {
   bool is_judged() const { return engine_.records_edits(keyspace_name()); }
   // Returns what the replica has at this moment.
   Version version() const { return engine_.version(keyspace_); }
-  // Like Keyspace::changes_since() and Keyspace::repairs(), at this moment. After a restart, the log only
-  // reaches back before it once the replica has written, connected, or run Keyspace::changes_since().
+  // Like these three calls of Keyspace, at this moment. After a restart, the log only reaches back before it
+  // once the replica has written, connected, or run Keyspace::changes_since().
   SYNCLINE_EXPORT Result<std::vector<std::string>> changes_since(const Version& version) const;
-  std::uint64_t repairs() const { return engine_.repairs(keyspace_); }
+  SYNCLINE_EXPORT Result<std::vector<std::string>> logged_changes_since(const Version& version) const;
+  std::uint64_t repairs() const { return engine_.repairs(keyspace_) + engine_.restore_number(); }
 
   // Calls see(const LiveDotView&) for each live dot of the leaf.
   template <class See>

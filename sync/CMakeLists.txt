@@ -88,6 +88,7 @@ syncline_library(sync
     engine/engine.cc
     engine/engine_commit.cc
     engine/engine_features.cc
+    engine/engine_history.cc
     engine/engine_impl.h
     engine/engine_records.cc
     engine/engine_restore.cc
@@ -345,6 +346,8 @@ syncline_library(sync
     state/dot_ranges.h
     state/early_changes.cc
     state/early_changes.h
+    state/erasures.cc
+    state/erasures.h
     state/id_source.cc
     state/id_source.h
     state/key_head.h

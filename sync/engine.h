@@ -277,9 +277,9 @@ class SYNCLINE_EXPORT Engine {
   std::optional<counter::Sum> kept_sum(const KeyspaceState& keyspace, std::string_view object) const;
   void keep_sum(const KeyspaceState& keyspace, std::string_view object) const;
 
-  // While `on`, find(), scan(), index(), version(), digests(), touched_since() and repairs() show only what
-  // is on disk. They may then also be called while a transaction waits for LeafSource::find(). Write nothing
-  // meanwhile.
+  // While `on`, find(), scan(), index(), version(), digests(), touched_since(), changed_since() and repairs()
+  // show only what is on disk. They may then also be called while a transaction waits for LeafSource::find().
+  // Write nothing meanwhile.
   void show_persisted(bool on);
   // Returns whether all changes of the keyspace are on disk.
   bool is_persisted(const KeyspaceState& keyspace) const;
@@ -345,8 +345,14 @@ class SYNCLINE_EXPORT Engine {
   // Returns the leaves touched by dots that `since` lacks, sorted. Fails as `version_too_old` if the log
   // doesn't reach back that far.
   Result<std::vector<std::string>> touched_since(const KeyspaceState& keyspace, const Version& since) const;
+  // Like touched_since(), but where the log doesn't reach, finds the leaves by their live dots. That reads
+  // all leaves. Fails as `version_too_old` only if the log may lack an erasure and `since` isn't empty, or if
+  // `since` is ahead in this replica's own actor.
+  Result<std::vector<std::string>> changed_since(const KeyspaceState& keyspace, const Version& since) const;
   // Returns how often leaves changed in a way that versions and the log don't show; see Keyspace::repairs().
   std::uint64_t repairs(const KeyspaceState& keyspace) const;
+  // Returns Head::restore_number.
+  std::uint64_t restore_number() const;
   // Notes that an empty keyspace replaces one that had so many repairs. The replacement counts as one more.
   void note_replaced(KeyspaceState& keyspace, std::uint64_t repairs);
   // Computes the digests from all leaves. This is slow; it is meant for tests and checks.

@@ -62,6 +62,8 @@ struct KeyspaceRecord {
 
   // Waiting changes leave after this record. It must survive a power failure, even if others needn't.
   bool must_sync = false;
+
+  std::optional<std::string> writes{};  // Replaces KeyspaceHead::writes, if set.
 };
 
 // Marks an update as done, so that a retry doesn't apply it again: see Keyspace::update(). Only the replica
@@ -128,6 +130,10 @@ struct KeyspaceHead {
   // The actors that are lent to fronts, and how far peers have acknowledged this store's changes. Only the
   // engine understands these bytes. A store may leave them out; then its fronts start over after a restart.
   std::string writers{};
+
+  // Dots that are known to be no erasures. Only the engine understands these bytes. A store may leave them
+  // out; then more versions are `version_too_old` after a restart.
+  std::string writes{};
 };
 
 // A log that was left out of the keyspace's head, oldest entry first.
@@ -148,6 +154,9 @@ struct Head {
   // The store adds to `doubts` by itself if it may be an older copy. Otherwise the replica takes it for one
   // unless some keyspace has `self`.
   bool notices_copies = false;
+  // A store draws a greater number whenever it finds that it may be an older copy. Keyspace::repairs() adds
+  // it.
+  std::uint64_t restore_number = 0;
 };
 
 // Returns whether the store has written the keyspace as a device with a name, or with a hub.

@@ -168,6 +168,9 @@ Result<void> take_push(std::string_view body, Push& push, MessageStorage& storag
 // With `may_split`, writes the headers of texts apart.
 BodyContent put_chunk(std::string& out, const Chunk& chunk, KeyspaceStreams& streams,
                       const WireLimits& limits, bool may_split);
+// Write and read Chunk::erasures, which stand beside the body.
+std::string erasures_to_bytes(std::span<const IndexedRange> erasures);
+Result<std::vector<IndexedRange>> erasures_from_bytes(std::string_view bytes);
 // `budget` is that of the body as it was received, compressed or not.
 Result<void> take_chunk(std::string_view body, const Budget& budget, bool has_frontier, Chunk& chunk,
                         MessageStorage& storage, KeyspaceStreams& streams, const WireLimits& limits);

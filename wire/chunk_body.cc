@@ -407,6 +407,32 @@ BodyContent put_chunk(std::string& out, const Chunk& chunk, KeyspaceStreams& str
   return Budget(out.size(), limits).take(content) ? content : put_as(ColumnForm::literal);
 }
 
+std::string erasures_to_bytes(std::span<const IndexedRange> erasures) {
+  std::string bytes;
+  for (const IndexedRange& dots : erasures) {
+    put_varint(bytes, dots.actor);
+    put_varint(bytes, dots.counter);
+    put_varint(bytes, dots.count);
+  }
+  return bytes;
+}
+
+Result<std::vector<IndexedRange>> erasures_from_bytes(std::string_view bytes) {
+  std::vector<IndexedRange> erasures;
+  for (ByteReader in(bytes); in.left() > 0;) {
+    if (erasures.size() == Chunk::erasures_max) return failure(Errc::limit, "chunk: too many erasures");
+    const auto index = in.varint();
+    const auto first = in.varint();
+    const auto count = in.varint();
+    if (!index || !first || !count || !are_counters(*first, *count))
+      return failure(Errc::malformed, "chunk: bad erasures");
+    const auto actor = to_index(*index, "chunk");
+    if (!actor) return tl::unexpected(actor.error());
+    erasures.push_back({*actor, *first, *count});
+  }
+  return erasures;
+}
+
 Result<void> take_chunk(std::string_view body, const Budget& budget, bool has_frontier, Chunk& chunk,
                         MessageStorage& storage, KeyspaceStreams& streams, const WireLimits& limits) {
   const auto stream = stream_of(chunk.keyspace, streams, limits);

@@ -150,7 +150,7 @@ struct Decoder::State {
       case MessageType::want:
         return take(reader.getRoot<schema::Want>(), message.emplace<Want>(), whole);
       case MessageType::chunk:
-        return take(reader.getRoot<schema::Chunk>(), message.emplace<Chunk>(), whole);
+        return take(reader.getRoot<schema::ChunkWithErasures>(), message.emplace<Chunk>(), whole);
       case MessageType::refuse:
         return take(reader.getRoot<schema::Refuse>(), message.emplace<Refuse>());
       case MessageType::addresses:
@@ -314,7 +314,7 @@ struct Decoder::State {
     return take_want(view(root.getBody()), want, streams, limits);
   }
 
-  Result<void> take(schema::Chunk::Reader root, Chunk& chunk, MessageStorage& whole) {
+  Result<void> take(schema::ChunkWithErasures::Reader root, Chunk& chunk, MessageStorage& whole) {
     chunk.keyspace = root.getKeyspace();
     chunk.pass = root.getPass();
     chunk.number = root.getNumber();
@@ -323,6 +323,11 @@ struct Decoder::State {
     chunk.closing = root.getClosing();
     chunk.by_digests = root.getByDigests();
     chunk.round_size = root.getRoundSize();
+    if (root.hasErasures()) {
+      auto erasures = erasures_from_bytes(view(root.getErasures()));
+      if (!erasures) return tl::unexpected(erasures.error());
+      chunk.erasures = std::move(*erasures);
+    }
     const bool frontier = root.getHasFrontier();
     const std::string_view body = view(root.getBody());
     if (root.getCoding() == static_cast<std::uint8_t>(BodyCoding::none))

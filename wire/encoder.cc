@@ -315,9 +315,16 @@ struct Encoder::State {
   }
 
   std::vector<std::string> encode(const Chunk& chunk) {
+    return chunk.erasures ? encode_chunk<schema::ChunkWithErasures>(chunk, erasures_to_bytes(*chunk.erasures))
+                          : encode_chunk<schema::Chunk>(chunk, {});
+  }
+
+  template <class Root>
+  std::vector<std::string> encode_chunk(const Chunk& chunk, const std::string& erasures) {
     const BodyContent content = put_chunk(body, chunk, streams, limits, splits_headers);
     const bool compressed = compresses && compress_body(content);
-    return build<schema::Chunk>(MessageType::chunk, words_for(body.size()), [&](schema::Chunk::Builder root) {
+    const std::size_t words = words_for(body.size()) + (erasures.empty() ? 0 : words_for(erasures.size()));
+    return build<Root>(MessageType::chunk, words, [&](typename Root::Builder root) {
       root.setKeyspace(chunk.keyspace);
       root.setPass(chunk.pass);
       root.setNumber(chunk.number);
@@ -329,6 +336,7 @@ struct Encoder::State {
       root.setRoundSize(chunk.round_size);
       root.setHasFrontier(!chunk.frontier.empty());
       root.setBody(as_data(body));
+      if constexpr (std::is_same_v<Root, schema::ChunkWithErasures>) root.setErasures(as_data(erasures));
     });
   }
 

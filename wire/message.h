@@ -357,6 +357,10 @@ struct Chunk {
   // About how many leaves the round has: the low 11 bits, shifted left by the high 5. It only serves to show
   // progress. 0 says nothing.
   std::uint16_t round_size = 0;
+  // In the closing chunk: ranges with all missing dots whose rows only remove. They may have other dots, too.
+  // Without the list, any missing dot may be such an erasure.
+  std::optional<std::vector<IndexedRange>> erasures{};
+  static constexpr std::size_t erasures_max = 65'536;
 };
 
 // The sender can't give the requested pass. The receiver should send a new Want without `resume`. The reason

@@ -133,6 +133,22 @@ struct Chunk {
   roundSize @10 :UInt16;  # About how many leaves the round has, or 0.
 }
 
+# Extends Chunk, for a closing one. Older peers read this message as Chunk and ignore the erasures.
+struct ChunkWithErasures {
+  keyspace @0 :UInt32;
+  pass @1 :UInt32;
+  number @2 :UInt32;
+  newRound @3 :Bool;
+  full @4 :Bool;
+  closing @5 :Bool;
+  body @6 :Data;
+  byDigests @7 :Bool;
+  coding @8 :UInt8;
+  hasFrontier @9 :Bool;
+  roundSize @10 :UInt16;
+  erasures @11 :Data;  # Three varints for each range: actor, first counter, count. Null means unknown.
+}
+
 struct Refuse {
   keyspace @0 :UInt32;
   pass @1 :UInt32;

@@ -290,7 +290,7 @@ Result<Version> TopicTable::write_changes() {
   // The changes since the empty version may omit erased keys, which a broken round can have written.
   auto keys =
       *saved && !(*saved)->entries().empty() && continues(now, **saved) && contents_ == Contents::whole
-          ? source_.changes_since(**saved)
+          ? source_.logged_changes_since(**saved)
           : failure(Errc::version_too_old, "no saved version tells what the topic lacks");
   if (!keys && keys.error().code != Errc::version_too_old) return tl::unexpected(keys.error());
   const Result<void> written = keys ? write(std::move(*keys), nullptr) : write_all();

@@ -14,6 +14,7 @@ inline std::string batch_json(const EventBatch& batch, const Events& events,
   json["version"] = version_to_text(batch.version);
   json["local"] = batch.local;
   json["replayed"] = batch.replayed;
+  if (batch.is_snapshot) json["snapshot"] = true;
   json["events"] = Json::array();
   for (const Event& event : events)
     json["events"].push_back(operations::event_to_json(event, operations::Dialect::library, positions));
@@ -30,6 +31,8 @@ inline Result<Subscription> watch_changes(const Call& call, const Emit& emit) {
     if (!has_events)
       return failure(Errc::invalid_argument,
                      "a watch without events takes no `since`: read the keys instead");
+    if (call.flag("or_snapshot"))
+      return call.keyspace().watch_or_snapshot(call.text("prefix"), call.version("since"), watcher);
     return call.keyspace().watch(call.text("prefix"), call.version("since"), watcher);
   }
   // With a limit of 0, each change would wake the watchers of all prefixes.
@@ -139,7 +142,8 @@ inline void add_data_calls(CallTable& table) {
                {open_keyspace,
                 {"prefix", Takes::text, R"("")"},
                 {"since", Takes::version, R"("")"},
-                {"events", Takes::flag, "true"}},
+                {"events", Takes::flag, "true"},
+                {"or_snapshot", Takes::flag, "false"}},
                "object"},
               watch_changes);
   table.watch(

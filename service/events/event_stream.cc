@@ -124,7 +124,7 @@ void EventStream::start_over() {
 // known, or too many.
 bool EventStream::add_changed(Reader& reader, const std::optional<std::string>& last, std::string& members) {
   if (reader.repairs() != read_at_.repairs || !reader.version().includes(read_at_.version)) return false;
-  const auto keys = reader.changes_since(read_at_.version);
+  const auto keys = reader.logged_changes_since(read_at_.version);
   if (!keys) return false;
   for (const std::string& key : *keys) {
     if (!key.starts_with(options_.prefix) || (last && key > *last)) continue;

@@ -129,7 +129,7 @@ std::optional<std::vector<std::string>> Journal::keys_after(const Cursor& cursor
   lock.unlock();
   const std::optional<Keyspace> keyspace = replica_.find_keyspace(name_);
   if (!since || !keyspace || !keyspace->version().includes(*since)) return std::nullopt;
-  auto keys = keyspace->changes_since(*since);
+  auto keys = keyspace->logged_changes_since(*since);
   return keys && keyspace->repairs() == repairs ? std::optional(std::move(*keys)) : std::nullopt;
 }
 

@@ -142,7 +142,7 @@ std::vector<std::shared_ptr<const JournalEntry>> entries_of(Reader& reader, cons
     if (keys.empty() || keys.back() != event.key) keys.push_back(event.key);
   std::vector<std::shared_ptr<const JournalEntry>> entries;
   if (shown != now) {
-    const auto later = reader.changes_since(shown);
+    const auto later = reader.logged_changes_since(shown);
     if (!later || !now.includes(shown)) {  // The log is too short, or changes were undone.
       shown = now;
       return {nullptr};

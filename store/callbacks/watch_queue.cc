@@ -126,7 +126,7 @@ struct WatchQueue::Delivery {
     batch.version = std::move(told->version);  // Moved instead of copied, because it may be large.
     for (const auto& hearer : hearers) {
       batch.events = Events(events, hearer.second);
-      batch.is_too_large = hearer.second.empty();
+      batch.is_too_large = hearer.second.empty() && !batch.is_snapshot;
       hearer.first->call([&] { hearer.first->notify(batch); });
     }
     told->version = std::move(batch.version);
@@ -163,7 +163,8 @@ void WatchQueue::queue(Watchers& watchers, TypedChange change,
       std::span<const Event> events =
           heard(is_reserved_for_edits(watcher->prefix) ? all : all.first(listed), watcher->prefix);
       // Only a watcher that began after the change can have a higher limit than the change had.
-      if (events.empty() && !(next.batch.is_too_large && watcher->options.leaves_max != SIZE_MAX)) continue;
+      const bool is_too_large = next.batch.is_too_large && watcher->options.leaves_max != SIZE_MAX;
+      if (events.empty() && !is_too_large && !next.batch.is_snapshot) continue;
       // The change was kept for another watcher, which didn't need these details.
       if (change.leaves > watcher->options.leaves_max && std::ranges::any_of(events, &Event::lacks_details))
         events = {};

@@ -20,9 +20,9 @@ Result<void> need_logs(ReplicaGate& gate, Committer& committer) {
   return lock.is_open() ? committer.need_logs(lock.open_access()) : Result<void>();
 }
 
-Result<std::vector<std::string>> keys_changed_since(const Engine& engine, const KeyspaceState& keyspace,
-                                                    const Version& version) {
-  auto leaves = engine.touched_since(keyspace, version);
+// With `hides_reserved`, leaves out the keys of edit records.
+Result<std::vector<std::string>> keys_of_leaves(Result<std::vector<std::string>> leaves,
+                                                bool hides_reserved) {
   if (!leaves) return leaves;
   std::vector<std::string> keys;
   LeafGroup group;
@@ -30,6 +30,7 @@ Result<std::vector<std::string>> keys_changed_since(const Engine& engine, const 
     if (parse_group(leaf, group) != 0 && (keys.empty() || keys.back() != group.key))
       keys.push_back(group.key);
   }
+  if (hides_reserved) std::erase_if(keys, is_reserved_for_edits);
   return keys;
 }
 
@@ -153,9 +154,18 @@ Result<std::vector<std::string>> Keyspace::changes_since(const Version& version)
 }
 
 Result<std::vector<std::string>> Reader::changes_since(const Version& version) const {
-  auto keys = keys_changed_since(engine_, keyspace_, version);
-  if (keys && is_judged()) std::erase_if(*keys, is_reserved_for_edits);
-  return keys;
+  return keys_of_leaves(engine_.changed_since(keyspace_, version), is_judged());
+}
+
+Result<std::vector<std::string>> Keyspace::logged_changes_since(const Version& version) const {
+  if (auto logs = need_logs(state_->gate, state_->committer); !logs) return tl::unexpected(logs.error());
+  auto answer = look([&](const ReadAccess&, Reader& reader) { return reader.logged_changes_since(version); });
+  if (!answer) return tl::unexpected(std::move(answer.error()));
+  return std::move(*answer);
+}
+
+Result<std::vector<std::string>> Reader::logged_changes_since(const Version& version) const {
+  return keys_of_leaves(engine_.touched_since(keyspace_, version), is_judged());
 }
 
 Result<std::vector<std::string>> JudgeAccess::changes_since(const Keyspace& keyspace,
@@ -163,7 +173,7 @@ Result<std::vector<std::string>> JudgeAccess::changes_since(const Keyspace& keys
   if (auto logs = need_logs(keyspace.state_->gate, keyspace.state_->committer); !logs)
     return tl::unexpected(logs.error());
   auto answer = keyspace.look([&](const ReadAccess&, Reader& reader) {
-    return keys_changed_since(reader.engine_, reader.keyspace_, version);
+    return keys_of_leaves(reader.engine_.changed_since(reader.keyspace_, version), false);
   });
   if (!answer) return tl::unexpected(std::move(answer.error()));
   return std::move(*answer);
@@ -173,7 +183,7 @@ std::uint64_t Keyspace::repairs() const {
   const ReadAccess reading(state_->gate, slot_->view);
   const KeyspaceState* keyspace = slot_->find(reading);
   if (keyspace == nullptr) return 0;
-  return reading.engine().repairs(*keyspace);
+  return reading.engine().repairs(*keyspace) + reading.engine().restore_number();
 }
 
 Version Keyspace::version() const {

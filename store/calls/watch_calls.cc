@@ -56,13 +56,21 @@ tl::unexpected<Error> fail_reading(Turn& turn, Chores& chores, const Error& erro
 }
 
 Result<TypedChange> missed_since(const WriteAccess& access, const KeyspaceState& keyspace,
-                                 std::string_view prefix, const Version& since) {
+                                 std::string_view prefix, const Version& since, bool takes_snapshot) {
   const ReadAccess start = view_of_start(access, &keyspace);
+  const auto snapshot = [&] {
+    auto all = typed_replay(start.engine(), keyspace, prefix, {});
+    if (all) all->batch.is_snapshot = true;
+    return all;
+  };
   if (!start.engine().version(keyspace).includes(since)) {
+    if (takes_snapshot) return snapshot();
     return failure(Errc::invalid_argument,
                    "this replica lacks a part of the version: call wait_for() first, or read_and_watch()");
   }
-  return typed_replay(start.engine(), keyspace, prefix, since);
+  auto missed = typed_replay(start.engine(), keyspace, prefix, since);
+  if (!missed && takes_snapshot && missed.error().code == Errc::version_too_old) return snapshot();
+  return missed;
 }
 
 std::optional<Error> read_start(const WriteAccess& access, const KeyspaceState& keyspace,
@@ -112,6 +120,16 @@ Subscription Keyspace::watch(std::string_view prefix, Notify notify, WatchOption
 }
 
 Result<Subscription> Keyspace::watch(std::string_view prefix, const Version& since, Notify notify) {
+  return resume(prefix, since, std::move(notify), false);
+}
+
+Result<Subscription> Keyspace::watch_or_snapshot(std::string_view prefix, const Version& since,
+                                                 Notify notify) {
+  return resume(prefix, since, std::move(notify), true);
+}
+
+Result<Subscription> Keyspace::resume(std::string_view prefix, const Version& since, Notify notify,
+                                      bool takes_snapshot) {
   if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
   const auto watcher = make_watcher(state_, prefix, std::move(notify), {});
   CallTurn turn(state_);
@@ -120,7 +138,7 @@ Result<Subscription> Keyspace::watch(std::string_view prefix, const Version& sin
   if (const auto logs = turn->committer.need_logs(*access); !logs) return turn.fail(logs.error());
   const auto prepared = prepare_open(turn.lock(), turn->notifier, *slot_, *watcher);
   if (!prepared) return turn.fail(prepared.error());
-  auto missed = missed_since(*prepared, slot_->keyspace(*prepared), prefix, since);
+  auto missed = missed_since(*prepared, slot_->keyspace(*prepared), prefix, since, takes_snapshot);
   if (!missed) return fail_reading(turn, turn->chores, missed.error());
   Subscription watch = subscribe(*prepared, state_, *slot_, watcher);
   turn->notifier.replay(*slot_, watcher, std::move(*missed));

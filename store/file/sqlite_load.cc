@@ -20,6 +20,7 @@ Result<std::int64_t> load_facts(SqliteDatabase& database, Head& head) {
     const std::string_view name = rows->bytes(0);
     if (name == "hlc") head.hlc = unsigned_of(rows->integer(1));
     if (name == "store") head.store_id = unsigned_of(rows->integer(1));
+    if (name == "restored") head.restore_number = unsigned_of(rows->integer(1));
     if (name == "scrubbed") scrubbed = rows->integer(1);
     if (name == "doubts") head.doubts = rows->bytes(1);
     if (name == "cluster") head.cluster = std::string(rows->bytes(1));
@@ -123,6 +124,22 @@ Result<void> load_repairs(SqliteDatabase& database, const RowNumbers& numbers, H
   });
 }
 
+// Skips values that fail their checksum. More versions are too old then.
+Result<void> load_known_writes(SqliteDatabase& database, const RowNumbers& numbers, Head& head) {
+  auto rows =
+      database.connection().prepare("SELECT substr(name, 8), value FROM meta WHERE name GLOB 'writes *'");
+  if (!rows) return tl::unexpected(rows.error());
+  return rows->each([&]() -> Result<void> {
+    const auto id = rows->integer(0);
+    KeyspaceHead* const keyspace = head_of(numbers, head, id);
+    ByteReader in(rows->bytes(1));
+    const auto checksum = in.varint();
+    if (keyspace != nullptr && checksum == unsigned_of(record_checksum(in.rest(), id)))
+      keyspace->writes = in.rest();
+    return {};
+  });
+}
+
 // Skips prints that fail their checksum. They only help to tell copies of a store apart.
 Result<void> load_prints(SqliteDatabase& database, const RowNumbers& numbers, Head& head) {
   auto rows = database.connection().prepare("SELECT keyspace, actor, prints, checksum FROM prints");
@@ -179,6 +196,7 @@ Result<void> load_contents(SqliteDatabase& database, RowNumbers& numbers, Quaran
                            Head& head) {
   auto done = load_actors(database, numbers, head);
   if (done) done = load_repairs(database, numbers, head);
+  if (done) done = load_known_writes(database, numbers, head);
   if (done) done = load_prints(database, numbers, head);
   if (done) done = load_quarantine(database, numbers, quarantine, head);
   if (done) done = load_log_end(database, numbers, head);

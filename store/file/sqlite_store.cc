@@ -11,6 +11,7 @@
 #include "store/file/restore_mark.h"
 #include "store/file/side_files.h"
 #include "store/file/sqlite_load.h"
+#include "store/system/machine.h"
 #include "sync/engine.h"
 #include "sync/names/names.h"
 #include "sync/rules/rules_file.h"
@@ -151,7 +152,7 @@ Result<void> SqliteStore::take_up_writers(Head& head, std::vector<WrittenHead> w
     const bool keeps_votes = origin_.verdict == StoreOrigin::Verdict::same;
     const auto saved = save_origin(std::any_of(written.begin(), written.end(), is_voter));
     if (!saved && saved.error().code != Errc::disk_full) return saved;
-    if (!keeps_votes && (has_lost || was_opened || !head.keyspaces.empty()))
+    if (!keeps_votes)
       if (auto done = doubt_everything(head); !done) return done;
     std::set<std::int64_t> kept;
     for (KeyspaceHead& keyspace : head.keyspaces) {
@@ -238,14 +239,23 @@ Result<void> SqliteStore::finish_opening() {
 }
 
 // The doubts must be on disk before this run can be proven, or the next one would take an old copy for
-// current.
+// current. So must the number of a restore. It is random, because one backup may be restored twice.
 Result<void> SqliteStore::doubt_everything(Head& head) {
-  const std::string doubts = Doubts::about_everything().to_bytes();
-  if (std::exchange(head.doubts, doubts) == doubts) return {};
-  if (transact([&] {
-        return (*database_)[Sql::put_meta].bind(SqlText{"doubts"}, std::string_view(doubts)).run();
-      }))
-    return {};
+  const bool has_past = !origin_facts_.is_new || origin_facts_.has_lost_commits || !head.keyspaces.empty();
+  const std::string doubts = has_past ? Doubts::about_everything().to_bytes() : head.doubts;
+  const bool is_restore = origin_.may_be_old();
+  if (std::exchange(head.doubts, doubts) == doubts && !is_restore) return {};
+  if (is_restore) {
+    std::uint32_t step = 0;
+    if (auto drawn = os::draw_random(&step, sizeof step); !drawn) return drawn;
+    head.restore_number += std::uint64_t{step} + 1;
+  }
+  const auto save = [&] {
+    Statement& put = (*database_)[Sql::put_meta];
+    auto done = has_past ? put.bind(SqlText{"doubts"}, std::string_view(doubts)).run() : Result<void>();
+    return done && is_restore ? put.bind(SqlText{"restored"}, signed_of(head.restore_number)).run() : done;
+  };
+  if (transact(save)) return {};
   seal_.give_up();
   return proven_.give_up();
 }

@@ -3,6 +3,7 @@
 #include <set>
 #include <utility>
 
+#include "crdt/bytes.h"
 #include "fmt/core.h"
 #include "store/file/record_sums.h"
 #include "store/file/sqlite_staging.h"
@@ -68,6 +69,15 @@ Result<void> write_repairs(SqliteDatabase& database, std::int64_t id, const Keys
   return database[Sql::put_meta].bind(SqlText{name}, signed_of(*part.repairs)).run();
 }
 
+Result<void> write_known_writes(SqliteDatabase& database, std::int64_t id, const KeyspaceRecord& part) {
+  if (!part.writes) return {};
+  std::string value;
+  put_varint(value, unsigned_of(record_checksum(*part.writes, id)));
+  value.append(*part.writes);
+  const std::string name = fmt::format("writes {}", id);
+  return database[Sql::put_meta].bind(SqlText{name}, std::string_view(value)).run();
+}
+
 // `number` is that of the next log entry.
 Result<void> write_log(SqliteDatabase& database, const KnownKeyspace& known, const KeyspaceRecord& part,
                        std::int64_t& number) {
@@ -129,8 +139,9 @@ Result<void> drop_head(SqliteDatabase& database, ProvenState& state, std::int64_
     if (auto done = connection.execute(fmt::format("DELETE FROM {} WHERE keyspace = {}", table, id)); !done)
       return done;
   state.set_head(id, std::nullopt);
-  return connection.execute(
-      fmt::format("DELETE FROM meta WHERE name = 'repairs {0}'; DELETE FROM keyspaces WHERE id = {0}", id));
+  return connection.execute(fmt::format(
+      "DELETE FROM meta WHERE name IN ('repairs {0}', 'writes {0}'); DELETE FROM keyspaces WHERE id = {0}",
+      id));
 }
 
 Result<void> write_facts(SqliteDatabase& database, const Record& record) {
@@ -204,6 +215,7 @@ Result<void> write_record(const Record& record, const RowNumbers& numbers, Sqlit
     auto done = write_head(database, state, known.id, stored == nullptr, part, record.hlc);
     if (done) done = write_actors(database, known, part);
     if (done) done = write_repairs(database, known.id, part);
+    if (done) done = write_known_writes(database, known.id, part);
     if (done) done = write_prints(database, known.id, part);
     if (done)
       done =

@@ -312,7 +312,7 @@ std::vector<TypedChange> typed_changes(const Engine& engine, const KeyspaceState
 
 Result<TypedChange> typed_replay(const Engine& engine, const KeyspaceState& keyspace, std::string_view prefix,
                                  const Version& since) {
-  auto touched = engine.touched_since(keyspace, since);
+  auto touched = engine.changed_since(keyspace, since);
   if (!touched) return tl::unexpected(std::move(touched.error()));
   LeavesChanged change;
   LeafGroup group;

@@ -19,8 +19,7 @@ std::vector<TypedChange> typed_changes(const Engine& engine, const KeyspaceState
                                        const KeyspaceSlot& slot, std::span<LeavesChanged> changes,
                                        WatchedIndexes& indexes);
 // Returns what changed after `since` under keys that start with `prefix`, as one change with the values of
-// now. A ReadAccess must hide newer changes. Fails as `version_too_old` if the log doesn't reach
-// back so far, and if the disk does.
+// now. A ReadAccess must hide newer changes. Fails like Engine::changed_since().
 Result<TypedChange> typed_replay(const Engine& engine, const KeyspaceState& keyspace, std::string_view prefix,
                                  const Version& since);
 

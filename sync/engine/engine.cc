@@ -198,48 +198,6 @@ std::optional<std::uint64_t> Engine::made_at(const KeyspaceState& keyspace, cons
   return entry && entry->whole ? std::optional(entry->hlc) : std::nullopt;
 }
 
-namespace {
-
-Result<std::vector<std::string>> all_leaves(const Engine& engine, const KeyspaceState& keyspace) {
-  std::vector<std::string> leaves;
-  const auto scanned = engine.scan(keyspace, {}, [&](std::string_view leaf, std::string_view) {
-    leaves.emplace_back(leaf);
-    return true;
-  });
-  if (!scanned) return tl::unexpected(scanned.error());
-  return leaves;
-}
-
-// Returns whether a first sync may have brought the actor's dots without their history. For a hub, it also
-// demands that there aren't more leaves than a pass may log.
-bool may_lack_history(const OpenKeyspace& keyspace, std::uint32_t actor) {
-  constexpr std::size_t leaves_max = 65'536;
-  return keyspace.delivery.has_met_hub() || (actor != keyspace.self() && !keyspace.log().expects_older() &&
-                                             keyspace.leaves().count() <= leaves_max);
-}
-
-}  // namespace
-
-Result<std::vector<std::string>> Engine::touched_since(const KeyspaceState& keyspace,
-                                                       const Version& since) const {
-  const LocalVersion& last = impl_->persisted.is_on ? keyspace.persisted_version() : keyspace.version();
-  std::vector<std::string> leaves;
-  for (std::uint32_t actor = 0; actor < keyspace.actors().size(); ++actor) {
-    const std::uint64_t from = since.counter(keyspace.actors()[actor]);
-    if (!keyspace.log().covers(actor, from + 1, last[actor])) {
-      // A reader that has seen nothing needs no removals.
-      if (since.entries().empty() && may_lack_history(impl_->keyspaces.of(keyspace), actor))
-        return all_leaves(*this, keyspace);
-      return failure(Errc::version_too_old, "the log doesn't reach back to that version: read all keys");
-    }
-    keyspace.log().for_each_name(actor, from + 1, last[actor],
-                                 [&](const RowName& name) { leaves.emplace_back(name.leaf); });
-  }
-  std::sort(leaves.begin(), leaves.end());
-  leaves.erase(std::unique(leaves.begin(), leaves.end()), leaves.end());
-  return leaves;
-}
-
 Doubts& Engine::doubts() { return impl_->doubts; }
 
 bool Engine::holds(std::string_view name) const { return impl_->admission.holding().covers(name); }
@@ -262,6 +220,7 @@ Result<DigestPair> Engine::recompute_digests(const KeyspaceState& keyspace) cons
 std::uint64_t Engine::repairs(const KeyspaceState& keyspace) const {
   return impl_->persisted.is_on ? keyspace.persisted_repairs() : keyspace.repairs();
 }
+std::uint64_t Engine::restore_number() const { return impl_->restore_number; }
 void Engine::note_replaced(KeyspaceState& keyspace, std::uint64_t repairs) {
   keyspace.set_repairs(repairs + 1);
 }

@@ -57,6 +57,7 @@ struct Engine::Impl : EngineParts {
   } trial;                   // See Engine::begin_trial().
   PendingRecords records;
   PersistedReads persisted;
+  std::uint64_t restore_number = 0;
   TransactionScratch scratch;
 };
 

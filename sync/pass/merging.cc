@@ -298,7 +298,7 @@ Result<MergeOutcome> PassMerge::run(Mender& mender) {
     keyspace_.indexes().forget(keyspace_);  // They may know what was lost.
   if (restores) keyspace_.end_repair(sum_before, pass_.version().includes(before));
   if (!is_first) log_pass(before);
-  return finish(pass_.frontier, mended);
+  return finish(pass_, mended);
 }
 
 void PassMerge::log_pass(const LocalVersion& before) {
@@ -327,10 +327,10 @@ void PassMerge::forget(absl::FunctionRef<bool(const std::string&)> is_outdated) 
   removed_by_log_.reset();
 }
 
-MergeOutcome PassMerge::finish(const std::vector<std::uint32_t>& their_frontier, std::size_t mended) {
+MergeOutcome PassMerge::finish(const StagedPass& sent, std::size_t mended) {
   outcome_.mended = mended;
   const bool has_repaired = mended > 0 || (changed_ && (pass_.is_repair() || outcome_.reused > 0));
-  keyspace_.end_merge(pass_.version(), their_frontier, has_repaired);
+  keyspace_.end_merge(pass_.version(), sent.frontier, has_repaired, sent.erasures);
   return std::move(outcome_);
 }
 

@@ -78,8 +78,8 @@ class PassMerge {
   void note_changed() { changed_ = true; }
   // Forgets what the merge found at these leaves, because they were written since.
   void forget(absl::FunctionRef<bool(const std::string&)> is_outdated);
-  // Raises the version, after all leaves were written.
-  MergeOutcome finish(const std::vector<std::uint32_t>& their_frontier, std::size_t mended);
+  // Raises the version, after all leaves were written. `sent` has the facts of the closing chunk.
+  MergeOutcome finish(const StagedPass& sent, std::size_t mended);
 
  private:
   Result<void> check_digests() const;

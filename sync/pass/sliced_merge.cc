@@ -430,7 +430,7 @@ Result<MergeOutcome> SlicedMerge::finish(Mender& mender) {
   merging.write_edits();
   const std::size_t mended = mender.mend(*mending);
   if (restores) keyspace.end_repair(sum_before, version().includes(keyspace.version()));
-  return merging.finish(pass_.frontier, mended);
+  return merging.finish(pass_, mended);
 }
 
 }  // namespace syncline

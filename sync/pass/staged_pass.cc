@@ -243,6 +243,9 @@ void StagedPass::use_actors_of(ActorTable& keyspace) {
   }
   for (std::uint32_t& actor : frontier)
     if (actor >= known) actor = (*indices)[actor - known];
+  if (!erasures) return;
+  for (IndexedRange& dots : *erasures)
+    if (dots.actor >= known) dots.actor = (*indices)[dots.actor - known];
 }
 
 void StagedPass::stage(StagedChunk chunk) {

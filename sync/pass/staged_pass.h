@@ -108,6 +108,8 @@ struct StagedPass {
   bool is_device_copy = false;              // See sync/roles/device_copies.cc. Not stored.
   std::shared_ptr<LostCopies> copy;         // The lost leaves that such a pass has brought.
 
+  std::optional<std::vector<IndexedRange>> erasures;  // See Chunk::erasures. Not stored.
+
   bool is_repair() const { return kind == PassKind::repair; }
   bool is_spilled() const { return !spilled.empty(); }
   // Returns whether any peer may continue the pass, for any reason. The sender's digest checks such a pass.

@@ -20,6 +20,8 @@ class ChunkReader {
   Result<StagedChunk> read(const Chunk& chunk, PassActors& actors);
   // Gives the pass the sender's frontier.
   Result<void> read_frontier(const Chunk& chunk, StagedPass& pass) const;
+  // Gives the pass the sender's erasures.
+  Result<void> read_erasures(const Chunk& chunk, StagedPass& pass) const;
 
  private:
   bool stage_left_out(const LeafView& leaf, PassActors& actors, LeafValueWriter& staged) const;

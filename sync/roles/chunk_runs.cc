@@ -174,4 +174,15 @@ Result<void> ChunkReader::read_frontier(const Chunk& chunk, StagedPass& pass) co
   return {};
 }
 
+Result<void> ChunkReader::read_erasures(const Chunk& chunk, StagedPass& pass) const {
+  pass.erasures = chunk.erasures;
+  if (!pass.erasures) return {};
+  for (IndexedRange& dots : *pass.erasures) {
+    const auto dot = staged_dot(dots.first(), pass.actors);
+    if (!dot) return tl::unexpected(dot.error());
+    dots.actor = dot->actor;
+  }
+  return {};
+}
+
 }  // namespace syncline

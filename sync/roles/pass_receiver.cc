@@ -277,6 +277,7 @@ Result<void> PassReceiver::stage(const Chunk& chunk, Time now) {
   link_.metrics.leaves_in += chunk.leaves.size();
   slot().renew(ticket_, now.monotonic);
   if (auto read = reader_.read_frontier(chunk, pass()); !read) return read;
+  if (auto read = reader_.read_erasures(chunk, pass()); !read) return read;
   return append(chunk, std::move(*staged), now);
 }
 

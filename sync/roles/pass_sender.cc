@@ -1,5 +1,6 @@
 #include "sync/roles/pass_sender.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace syncline {
@@ -15,7 +16,7 @@ double sum_of_counters(const LocalVersion& version) {
 // Returns whether the peer is new, and should get all leaves without a look at the log. Reading them in order
 // is twice as fast, and costs nothing for what was replaced or erased.
 //
-// The peer's log then lacks the names of dead dots, so it can't serve those who stand before this pass. That
+// The peer's log then lacks the names of dead dots, so peers that stand before this pass cost it more. That
 // is only worth it if the history is long, and if the peer has little data of its own.
 bool skips_history(const LocalVersion& ours, const LinkVersion& peer) {
   constexpr double short_history_dots = 1'024;
@@ -154,8 +155,19 @@ Chunk PassSender::chunk_of(OutboundPass::Chunk& read, std::vector<IndexedLiveDot
   } else {
     chunk.version = names.named(read.version.since(version_));
   }
+  if (read.closing) add_erasures(read.version, chunk);
   chunk.definitions = names.take_definitions();
   return chunk;
+}
+
+// Leaves out a list that would take much of the message. The peer then takes each new dot for an erasure.
+void PassSender::add_erasures(const LocalVersion& version, Chunk& chunk) {
+  constexpr std::size_t share_max = 8;
+  std::vector<IndexedRange> erasures = keyspace_.state.erasures().between(asked_, version);
+  const std::size_t fitting = link_.options.limits.message_bytes_max / share_max / sizeof(IndexedRange);
+  if (erasures.size() > std::min(fitting, Chunk::erasures_max)) return;
+  for (IndexedRange& dots : erasures) dots.actor = keyspace_.names.name(dots.actor);
+  chunk.erasures = std::move(erasures);
 }
 
 // Sends the closing chunk. Holds it back, and returns false, if the peer may not see yet what the pass brings

@@ -74,6 +74,7 @@ class PassSender {
   Chunk chunk_of(OutboundPass::Chunk& read, std::vector<IndexedLiveDot>& live);
   // In chunk_runs.cc.
   void fill_chunk(const OutboundPass::Chunk& read, Chunk& chunk, std::vector<IndexedLiveDot>& live) const;
+  void add_erasures(const LocalVersion& version, Chunk& chunk);
   bool send_end(const Chunk& chunk, Time now);
 
   LinkContext& link_;

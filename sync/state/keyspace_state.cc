@@ -114,7 +114,10 @@ void KeyspaceState::apply_rows(std::uint32_t actor, std::span<const NumberedRow>
                               [&](const IndexedLive& gone) { change -= leaf_digests_.hash_of(leaf, gone); });
   }
   for (const auto& [row, counter] : rows) {
-    if (!row->has_payload) continue;
+    if (!row->has_payload) {
+      erasures_.add({actor, counter, row->count});
+      continue;
+    }
     const IndexedLive live{{actor, counter}, {row->stamp, row->payload}, row->count};
     change += leaf_digests_.hash_of(leaf, live);
     work_.editor.add(live);
@@ -147,8 +150,9 @@ Result<void> KeyspaceState::write_change(const ChangeView& change, Source source
     const auto apply_to = [&](const FoundLeaf& leaf) {
       if (source.may_move && MovedTotals::concern(row.leaf)) append_before(work_.befores, number, leaf.value);
       // Only TakingBack gets here with a lost leaf. The repair of the leaf takes the rows from the log.
-      leaves_.lost().waits(row.leaf) ? forget_what_was_lost()
-                                     : apply_rows(change.actor, rows, row.leaf, leaf);
+      if (!leaves_.lost().waits(row.leaf)) return apply_rows(change.actor, rows, row.leaf, leaf);
+      forget_what_was_lost();
+      erasures_.add({change.actor, change.first, change.last() - change.first + 1});
     };
     if (!known.empty()) return apply_to(*known[number]);
     apply_to(in_memory() ? leaves_.find_in_memory(row.leaf) : FoundLeaf{*next_from_disk++, {}});
@@ -198,8 +202,11 @@ void KeyspaceState::load_leaf(std::string_view leaf, std::string_view value) {
 }
 
 void KeyspaceState::end_merge(const LocalVersion& theirs, const std::vector<std::uint32_t>& their_frontier,
-                              bool has_repaired) {
+                              bool has_repaired,
+                              const std::optional<std::vector<IndexedRange>>& their_erasures) {
   const LocalVersion before = version();
+  their_erasures ? erasures_.add_between(before, theirs, *their_erasures)
+                 : erasures_.add_between(before, theirs);
   for (const IndexedDot& entry : theirs.since(before)) raise_version(entry.actor, entry.counter);
   version_.merge_frontier(before, theirs, their_frontier);
   if (has_repaired) ++repairs_;

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "sync/state/change_feed.h"
+#include "sync/state/erasures.h"
 #include "sync/state/keyspace_records.h"
 #include "sync/state/keyspace_version.h"
 #include "sync/state/keyspace_work.h"
@@ -43,6 +44,7 @@ class KeyspaceState : public ChangeOrder::Item {
   const LeafStore& leaves() const { return leaves_; }
   const LeafDigests& leaf_digests() const { return leaf_digests_; }
   const RecentLog& log() const { return log_; }
+  const Erasures& erasures() const { return erasures_; }
   const ActorTable& actors() const { return actors_; }
   const LocalVersion& version() const { return version_.get(); }
   DigestPair digests() const { return {version_.digest(), leaf_digests_.shown()}; }
@@ -85,8 +87,9 @@ class KeyspaceState : public ChangeOrder::Item {
   void put_counted(std::string_view leaf, const FoundLeaf& found, std::string_view value) {
     leaves_.put(leaf, found, value);
   }
+  // Without `their_erasures`, each new dot may be an erasure.
   void end_merge(const LocalVersion& theirs, const std::vector<std::uint32_t>& their_frontier,
-                 bool has_repaired);
+                 bool has_repaired, const std::optional<std::vector<IndexedRange>>& their_erasures = {});
   // Sets actors back to these counters. `followed` are the actors on which their later changes depended.
   void begin_rewind(const std::map<std::uint32_t, std::uint64_t>& counters,
                     const std::vector<std::uint32_t>& followed);
@@ -216,6 +219,7 @@ class KeyspaceState : public ChangeOrder::Item {
   RecentLog log_;
   std::size_t log_counted_ = 0;
   const std::shared_ptr<const void> log_pin_ = std::make_shared<char>();
+  Erasures erasures_;
   KeyspaceRecords records_;
   ChangeFeed feed_;
   WriteObserver* observer_ = nullptr;

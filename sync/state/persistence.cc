@@ -1,9 +1,32 @@
 // How a keyspace gets onto disk, and back.
 #include <algorithm>
+#include <utility>
 
 #include "sync/state/keyspace_state.h"
 
 namespace syncline {
+namespace {
+
+// Returns the dots of all rows that write. Entries with only names don't tell.
+std::vector<IndexedRange> writes_among(std::span<const LogEntry> entries, ChangeReader& reader) {
+  std::vector<IndexedRange> writes;
+  for (const LogEntry& entry : entries) {
+    if (!entry.whole) continue;
+    std::uint64_t counter = entry.first;
+    for (const RowView& row : reader.read(entry).rows) {
+      const IndexedRange dots{entry.actor, std::exchange(counter, counter + row.count), row.count};
+      if (!row.has_payload) continue;
+      if (!writes.empty() && writes.back().actor == dots.actor && writes.back().end() == dots.counter) {
+        writes.back().count += dots.count;
+      } else {
+        writes.push_back(dots);
+      }
+    }
+  }
+  return writes;
+}
+
+}  // namespace
 
 // ---- restoring ----
 
@@ -20,6 +43,7 @@ Result<void> KeyspaceState::restore_head(const KeyspaceHead& head) {
     return failure(Errc::limit, "a keyspace has more leaves than a 32-bit system can count");
   leaves_.set_count(static_cast<std::size_t>(head.leaf_count));
   repairs_ = head.repairs;
+  erasures_.restore(version(), head.writes);
   log_.expect_older(std::max<std::uint64_t>(head.log_later_max, head.log.size()));
   records_.restore(snapshot());
   remember_pair();
@@ -39,6 +63,7 @@ Result<void> KeyspaceState::prepend_log(std::vector<LogRecord>& records,
   }
   if (!log_.is_older(entries)) return failure(Errc::damaged, "a log entry of dots out of turn");
   for (const LogEntry& entry : entries) visit(entry);
+  if (!entries.empty()) erasures_.rule_out(writes_among(entries, reader()));
   log_.prepend(entries);
   records = std::vector<LogRecord>();
   return {};
@@ -70,6 +95,8 @@ KeyspaceRecord KeyspaceState::begin_record(std::uint64_t sequence) {
   record.frontier = flight.snapshot.frontier;
   record.leaf_count = leaves_.count();
   if (repairs_ != before.repairs) record.repairs = repairs_;
+  // The log tells the erasures of changes, but not those of passes. A repair may use dots again.
+  if (record.repairs || merged_passes_ != before.passes) record.writes = erasures_.to_bytes(version());
   for (std::uint64_t number = std::max(log_.begin(), before.log_end); number < log_.end(); ++number)
     record.log.push_back(log_[number].to_record());
   records_.begin(record, std::move(flight));

@@ -70,6 +70,7 @@ void apply(const Record& record, Head& head) {
     stored.frontier = keyspace.frontier;
     stored.leaf_count = keyspace.leaf_count;
     stored.repairs = keyspace.repairs.value_or(stored.repairs);
+    if (keyspace.writes) stored.writes = *keyspace.writes;
     cut(stored.log, keyspace.log_cut);
     stored.log.insert(stored.log.end(), keyspace.log.begin(), keyspace.log.end());
     stored.shows_merged = keyspace.shows_merged.value_or(stored.shows_merged);

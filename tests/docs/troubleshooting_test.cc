@@ -381,6 +381,7 @@ TEST(Troubleshooting, BelowTheLog) {
   Keyspace shop = replica.keyspace("shop");
   const auto first = shop.update([](Update& tx) { tx.counter("c").add(1); });
   ASSERT_TRUE(first);
+  ASSERT_TRUE(shop.update([](Update& tx) { tx.erase("c"); }));
   for (int i = 0; i < 100; ++i) {
     ASSERT_TRUE(
         shop.update([&](Update& tx) { tx.map("m").set(std::to_string(i), "a value of some length"); }));

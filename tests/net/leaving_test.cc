@@ -228,7 +228,7 @@ TEST(Ephemeral, HasALogThatItsDataBounds) {
   Peer instance(ephemeral());
   const Version first = instance.put("route", "1");
   for (int i = 0; i < 40; ++i) instance.put("route", std::string(50'000, 'x') + std::to_string(i));
-  EXPECT_FALSE(instance.shop.changes_since(first));
+  EXPECT_FALSE(instance.shop.logged_changes_since(first));
 }
 
 TEST(Ephemeral, ManyLivesAreAFindingUntilTheKeyspaceIsReplaced) {

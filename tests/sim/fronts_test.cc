@@ -59,12 +59,13 @@ TEST(Fronts, OfflineWorkOutlastsTheLogAndLeavesItAfterwards) {
   const Version early = world.hub().keyspace("shop").version();
   browser.take_over();
   EXPECT_EQ(browser.keeper().keyspace("shop").pending_changes(), 40U);
-  EXPECT_TRUE(browser.keeper().keyspace("shop").changes_since(early));
+  EXPECT_TRUE(browser.keeper().keyspace("shop").logged_changes_since(early));
 
   ASSERT_EQ(world.verdict(), "");
   browser.take_over();
   EXPECT_EQ(browser.keeper().keyspace("shop").pending_changes(), 0U);
-  EXPECT_EQ(browser.keeper().keyspace("shop").changes_since(early).error().code, Errc::version_too_old);
+  EXPECT_EQ(browser.keeper().keyspace("shop").logged_changes_since(early).error().code,
+            Errc::version_too_old);
 }
 
 TEST(Fronts, StartOverWithAnotherJournalAndKeepTheirHandles) {

@@ -357,7 +357,7 @@ TEST_F(DamageTest, ALogEntryThatFailsItsChecksumIsSkipped_R_DUR_6) {
 
   Replica replica = open();
   Keyspace shop = replica.keyspace("shop");
-  EXPECT_EQ(code_of(shop.changes_since({})), "version_too_old");
+  EXPECT_EQ(code_of(shop.logged_changes_since({})), "version_too_old");
   Replica other = open_replica(clock, 100);
   Keyspace theirs = other.keyspace("shop");
   Wire wire(clock, replica, other);

@@ -41,16 +41,20 @@ TEST_F(KeyspaceTest, TellsWhatChangedSinceAVersion) {
   EXPECT_THAT(must(shop.changes_since({})), ElementsAre("a", "b", "old"));
 }
 
-TEST_F(KeyspaceTest, BelowTheLogChangesSinceSaysSo) {
+TEST_F(KeyspaceTest, BelowTheLogChangesSinceFailsOnlyAcrossAnErasure) {
   ReplicaOptions options;
   options.engine.log_bytes_max = options.engine.log_unsent_bytes_max = 2'000;
   Replica small = open_replica(clock, 2, options);
   Keyspace notes = small.keyspace("notes");
   must(notes.update([](auto& tx) { tx.reg("first").set(1); }));
-  const Version then = notes.version();
+  const Version before_erasure = notes.version();
+  const Version then = must(notes.update([](auto& tx) { tx.erase("first"); }));
   for (int i = 0; i < 200; ++i)
     must(notes.update([&](auto& tx) { tx.reg("n" + std::to_string(i)).set(std::string(100, 'x')); }));
-  EXPECT_EQ(code_of(notes.changes_since(then)), "version_too_old");
+  EXPECT_EQ(code_of(notes.changes_since(before_erasure)), "version_too_old");
+  EXPECT_EQ(code_of(notes.logged_changes_since(then)), "version_too_old");
+  EXPECT_EQ(must(notes.changes_since(then)).size(), 200U);
+  EXPECT_EQ(must(notes.changes_since({})).size(), 200U);
   EXPECT_THAT(must(notes.changes_since(notes.version())), IsEmpty());
 }
 

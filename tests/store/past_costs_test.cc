@@ -42,10 +42,11 @@ TEST_F(TrimmedLogs, KeepOnlyWhatNoPeerHas) {
   const Version first = overwrite(adas, 1);
   overwrite(adas, 5);
   must(ada.trim_memory());
-  EXPECT_TRUE(adas.changes_since(first));
+  EXPECT_TRUE(adas.logged_changes_since(first));
   ASSERT_TRUE(Wire(clock, ada, bob).sync());
   must(ada.trim_memory());
-  EXPECT_FALSE(adas.changes_since(first));
+  EXPECT_FALSE(adas.logged_changes_since(first));
+  EXPECT_THAT(must(adas.changes_since(first)), testing::ElementsAre("r"));
 }
 
 TEST(FirstPass, NamesNoErasedKeyToAHubOrADeviceEvenIfThatHasWritten) {
@@ -94,7 +95,9 @@ TEST(FirstPass, LeavesOutALongHistoryUnlessThePeerHasOneOfItsOwn) {
     ASSERT_TRUE(Wire(clock, old, peer).sync());
 
     EXPECT_EQ(must(peer.keyspace("shop").reg("1").value()), Value(each.writes - 1));
-    EXPECT_EQ(peer.keyspace("shop").changes_since(before).has_value(), each.has_history) << each.writes;
+    EXPECT_EQ(peer.keyspace("shop").logged_changes_since(before).has_value(), each.has_history)
+        << each.writes;
+    EXPECT_THAT(must(peer.keyspace("shop").changes_since(before)), testing::ElementsAre("1"));
   }
 }
 

@@ -1,4 +1,7 @@
 // Random changes of all types: their events must add up to what is read.
+#include <filesystem>
+#include <set>
+
 #include "crdt/reading.h"
 #include "store/reading/leaf_group.h"
 #include "tests/store/watch_fixture.h"
@@ -303,6 +306,140 @@ TEST_F(WatchTest, AWatcherThatGoesOnMissesNothingAndGetsNothingTwice) {
   }
   EXPECT_GT(replayed, 20);
   EXPECT_LT(too_old, replayed / 4);
+}
+
+// Replicas that come and go, and a list of all their changes, which tells what each answer must be.
+class ResumeSearch {
+ public:
+  ResumeSearch(TestClock& clock, std::uint64_t seed) : clock_(clock), random_(seed), id_(1'000 * seed) {
+    for (std::size_t at = 0; at < replicas_.size(); ++at) renew(at);
+  }
+
+  void step() {
+    const std::size_t at = random_.below(replicas_.size());
+    const std::size_t act = random_.below(20);
+    if (act < 9) write(at, act == 0);
+    if (act >= 9 && act < 14) meet(at, (at + 1 + random_.below(2)) % replicas_.size());
+    if (act == 14) must(replicas_[at]->trim_memory());
+    if (act == 15) renew(at), meet(at, (at + 1) % replicas_.size());
+    if (act == 16) open_file();
+    if (act == 17 && !shop(0).version().empty()) must(replicas_[0]->backup(backup_ = new_path()));
+    if (act == 18 && !backup_.empty()) restore();
+    seen_.push_back(shop(at).version());
+    for (int i = 0; i < 3; ++i) check(shop(at), seen_[random_.below(seen_.size())]);
+  }
+
+  std::map<std::string, int> counts;
+
+ private:
+  struct Written {
+    Dot dot;
+    std::string key;
+    bool erases;
+    bool is_unknown = false;
+  };
+
+  Keyspace shop(std::size_t at) { return replicas_[at]->keyspace("shop"); }
+  std::string new_path() { return folder_ / (std::to_string(id_ += 4) + ".db"); }
+
+  void open_file() {
+    replicas_[0].reset();
+    replicas_[0] = open_replica(clock_, id_ += 4, {.path = path_, .durability = Durability::relaxed});
+  }
+
+  // The first replica has a file, the second a short log, and the third little memory.
+  void renew(std::size_t at) {
+    if (at == 0) return path_ = new_path(), open_file();
+    ReplicaOptions options;
+    if (at == 1) options.engine.log_bytes_max = options.engine.log_unsent_bytes_max = 500;
+    if (at == 2) options.memory_bytes = 1 << 20;
+    replicas_[at] = open_replica(clock_, id_ += 4, std::move(options));
+  }
+
+  void restore() {
+    const std::uint64_t repairs = shop(0).repairs();
+    std::filesystem::copy_file(backup_, path_ = new_path());
+    open_file();
+    EXPECT_NE(shop(0).repairs(), repairs);
+    // A backup has no log, so the restored store must take its changes for erasures.
+    for (Written& each : written_) each.is_unknown = each.is_unknown || shop(0).version().contains(each.dot);
+  }
+
+  void meet(std::size_t one, std::size_t other) {
+    shop(one), shop(other);
+    EXPECT_TRUE(Wire(clock_, *replicas_[one], *replicas_[other]).sync());
+  }
+
+  void write(std::size_t at, bool erases) {
+    const std::string key = std::to_string(random_.below(4));
+    const std::string value(random_.chance(1, 4) ? 50'000 : 1, 'x');
+    const Version before = shop(at).version();
+    const Version after = must(shop(at).update([&](Update& tx) {
+      if (erases) tx.erase(key);
+      if (!erases) tx.reg(key).set(value);
+    }));
+    if (before.includes(after)) return;
+    written_.push_back({{after.entries().front().first, after.entries().front().second}, key, erases});
+  }
+
+  void check(Keyspace keyspace, const Version& since) {
+    const Version here = keyspace.version();
+    std::set<std::string> changed;
+    bool has_erasure = false, has_unknown = false;
+    for (const Written& each : written_) {
+      if (!here.contains(each.dot) || since.contains(each.dot)) continue;
+      changed.insert(each.key);
+      has_erasure = has_erasure || each.erases;
+      has_unknown = has_unknown || each.is_unknown;
+    }
+    const auto keys = keyspace.changes_since(since);
+    const bool is_ahead = !here.includes(since);
+    if (!keys) {
+      EXPECT_EQ(keys.error().code, Errc::version_too_old);
+      EXPECT_TRUE((has_erasure || has_unknown) && !since.empty()) << to_string(keys.error());
+    } else if (!since.empty() || !has_erasure) {
+      EXPECT_THAT(*keys, testing::ElementsAreArray(changed));
+    }
+    const bool is_logged = keyspace.logged_changes_since(since).has_value();
+    ++counts[!keys         ? "refused"
+             : is_ahead    ? "ahead"
+             : is_logged   ? "logged"
+             : has_erasure ? "both"
+                           : "scanned"];
+
+    std::vector<std::string> told;
+    bool is_snapshot = false;
+    const auto watch = must(keyspace.watch_or_snapshot("", since, [&](const EventBatch& batch) {
+      is_snapshot = batch.is_snapshot;
+      for (const Event& event : batch.events) told.push_back(event.key);
+    }));
+    await_watchers(keyspace);
+    EXPECT_EQ(is_snapshot, !keys || is_ahead);
+    EXPECT_EQ(told, is_snapshot ? must(keyspace.changes_since({})) : *keys);
+  }
+
+  TestClock& clock_;
+  Random random_;
+  std::uint64_t id_;
+  const Folder folder_;
+  std::string path_, backup_;
+  std::array<std::optional<Replica>, 3> replicas_;
+  std::vector<Written> written_;
+  std::vector<Version> seen_;
+};
+
+TEST_F(WatchTest, OnlyAnErasureOrARestoreKeepsAReplicaFromTellingWhatChanged) {
+  std::map<std::string, int> counts;
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+    ResumeSearch search(clock, seed);
+    for (int step = 0; step < 60; ++step) {
+      search.step();
+      ASSERT_FALSE(HasFailure()) << "seed " << seed << ", step " << step;
+    }
+    for (const auto& [kind, count] : search.counts) counts[kind] += count;
+  }
+  for (const char* const kind : {"refused", "ahead", "logged", "scanned", "both"})
+    EXPECT_GT(counts[kind], 5) << kind;
 }
 
 }  // namespace

@@ -1,5 +1,8 @@
 // Watching from an earlier version.
+#include <filesystem>
+
 #include "tests/store/watch_fixture.h"
+#include "tests/support/folder.h"
 
 namespace syncline {
 namespace {
@@ -73,8 +76,83 @@ TEST_F(WatchSince, FailsWithoutTheWholeHistory) {
   options.engine.log_unsent_bytes_max = 1'000;
   Replica forgetful = open_replica(clock, 3, std::move(options));
   Keyspace keyspace = forgetful.keyspace("shop");
+  const Version since = must(keyspace.update([](Update& tx) { tx.reg("gone").set(1); }));
+  must(keyspace.update([](Update& tx) { tx.erase("gone"); }));
   for (int i = 0; i < 100; ++i) must(keyspace.update([&](Update& tx) { tx.set("cart").insert(i); }));
-  EXPECT_EQ(code_of(keyspace.watch("", {}, note())), "version_too_old");
+  EXPECT_EQ(code_of(keyspace.watch("", since, note())), "version_too_old");
+}
+
+TEST_F(WatchSince, GivesEvenAnEmptySnapshotIfAskedTo) {
+  const Version since = count("apples");
+  Replica other = open_replica(clock, 2);
+  std::vector<EventBatch> batches;
+  const auto keep = [&](const EventBatch& batch) { batches.push_back(batch); };
+
+  const auto level = must(shop.watch_or_snapshot("", since, keep));
+  const auto behind = must(other.keyspace("shop").watch_or_snapshot("", since, keep));
+
+  ASSERT_EQ(batches.size(), 1U);
+  EXPECT_TRUE(batches[0].is_snapshot && batches[0].replayed && batches[0].events.empty());
+  EXPECT_FALSE(batches[0].is_too_large);
+}
+
+TEST_F(WatchSince, ResumesOnANewHubAfterItsRestartAndOnTheHubThatItFills) {
+  const Folder folder;
+  const Version before_erasure = count("gone");
+  must(shop.update([](Update& tx) { tx.erase("gone"); }));
+  const Version since = must(shop.update([](Update& tx) {
+    for (int i = 0; i < 1'100; ++i) tx.map("prices").set(std::to_string(i), i);
+  }));
+  count("apples"), count("apples");
+  std::optional<Replica> second = open_replica(clock, 10, {.path = folder / "second.db"});
+  second->keyspace("shop");
+  ASSERT_TRUE(Wire(clock, replica, *second).sync());
+  second.reset();
+  second = open_replica(clock, 20, {.path = folder / "second.db"});
+  Replica third = open_replica(clock, 30);
+  third.keyspace("shop");
+  ASSERT_TRUE(Wire(clock, *second, third).sync());
+
+  for (Replica* const hub : {&*second, &third}) {
+    Keyspace keyspace = hub->keyspace("shop");
+    const auto watch = must(keyspace.watch("", since, note()));
+    await_watchers(keyspace);
+    EXPECT_THAT(take(), testing::ElementsAre("apples -->2!"));
+    EXPECT_EQ(code_of(keyspace.changes_since(before_erasure)), "version_too_old");
+  }
+}
+
+TEST_F(WatchSince, AStoreThatWasRolledBackUnnoticedRefusesItsLaterVersions) {
+  const Version now = count("apples");
+  const Version later = Version::up_to({*shop.actor(), now.size() + 1});
+  EXPECT_EQ(code_of(shop.changes_since(later)), "version_too_old");
+}
+
+TEST_F(WatchSince, EachRestoreOfOneBackupShowsThatChangesAreLost) {
+  const Folder folder;
+  std::optional<Replica> store = open_replica(clock, 10, {.path = folder / "shop.db"});
+  const auto set_price = [&](int price) {
+    return must(store->keyspace("shop").update([&](Update& tx) { tx.reg("price").set(price); }));
+  };
+  set_price(10);
+  must(store->backup(folder / "monday.db"));
+  set_price(12);
+  std::uint64_t repairs = store->keyspace("shop").repairs();
+
+  for (const std::uint64_t run : {20U, 30U}) {
+    const std::string path = folder / (std::to_string(run) + ".db");
+    std::filesystem::copy_file(std::string(folder / "monday.db"), path);
+    store = open_replica(clock, run, {.path = path});
+    EXPECT_NE(store->keyspace("shop").repairs(), repairs);
+    repairs = store->keyspace("shop").repairs();
+    store.reset();
+    store = open_replica(clock, run + 5, {.path = path});
+    EXPECT_EQ(store->keyspace("shop").repairs(), repairs) << "a restart is no restore";
+    Version ahead = count("ahead");
+    ahead.merge(store->keyspace("shop").version());
+    set_price(11);
+    EXPECT_THAT(must(store->keyspace("shop").changes_since(ahead)), testing::ElementsAre("price"));
+  }
 }
 
 }  // namespace

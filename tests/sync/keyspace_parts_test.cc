@@ -10,6 +10,7 @@
 #include "crdt/leaf_key.h"
 #include "sync/stability/stability.h"
 #include "sync/state/change_feed.h"
+#include "sync/state/erasures.h"
 #include "sync/state/keyspace_records.h"
 #include "sync/state/keyspace_version.h"
 #include "sync/state/leaf_digests.h"
@@ -328,6 +329,25 @@ TEST(Stability, IgnoresAcknowledgementsOfMoreMembersThanThereAre) {
   theirs.by = "\xff\xff\xff";
   stability.merge(theirs, members, std::chrono::milliseconds(0));
   EXPECT_EQ(stability.acknowledgements().epoch, 7U);
+}
+
+TEST(Erasures, JoinTheClosestRangesAndKeepTheirBytes) {
+  LocalVersion version;
+  version.raise(1, 1'000);
+  Erasures erasures;
+  for (std::uint64_t counter = 2; counter <= 40; counter += 2) erasures.add({1, counter, 1});
+  erasures.add({1, 900, 3});
+  const std::vector<IndexedRange> all = erasures.between({}, version);
+  ASSERT_EQ(all.size(), Erasures::ranges_per_actor_max);
+  EXPECT_EQ(all.front(), (IndexedRange{1, 2, 27}));
+  EXPECT_EQ(all.back(), (IndexedRange{1, 900, 3}));
+
+  const std::string stored = "\x01\x01\x04\x01\x06\x7f";
+  erasures.restore(version, stored);
+  EXPECT_THAT(erasures.between({}, version), ElementsAre(IndexedRange{1, 5, 1}, IndexedRange{1, 133, 868}));
+  EXPECT_EQ(erasures.to_bytes(version), stored);
+  erasures.restore(version, stored.substr(0, 5));
+  EXPECT_THAT(erasures.between({}, version), ElementsAre(IndexedRange{1, 1, 1'000}));
 }
 
 }  // namespace

@@ -160,6 +160,10 @@ class Describer {
     dots("version", chunk.version);
     digests(chunk.digests);
     for (const std::uint32_t actor : chunk.frontier) add("frontier", actor);
+    if (chunk.erasures) {
+      add("erasures");
+      for (const IndexedRange& dots : *chunk.erasures) add(dots.actor, dots.counter, dots.count);
+    }
     for (const LeafView& leaf : chunk.leaves) {
       add("\nleaf", leaf.leaf);
       for (const IndexedLiveDot& live : leaf.dots) {

@@ -37,6 +37,7 @@ class Batch:
     local: bool = False
     replayed: bool = False
     dropped: bool = False
+    snapshot: bool = False  # The events tell all that is there: clear what you mirror first.
 
 
 def _event_of(parsed: dict[str, Any]) -> Event:
@@ -63,6 +64,7 @@ def _event_of(parsed: dict[str, Any]) -> Event:
 def batch_of(parsed: dict[str, Any]) -> Batch:
     if parsed.get("dropped"):
         return Batch([], dropped=True)
+    events = list(map(_event_of, parsed["events"]))
     return Batch(
-        list(map(_event_of, parsed["events"])), parsed["version"], parsed["local"], parsed["replayed"]
+        events, parsed["version"], parsed["local"], parsed["replayed"], snapshot=parsed.get("snapshot", False)
     )

@@ -344,15 +344,23 @@ class Keyspace(Scope, MutableMapping[str, Any]):
         await call_async(self._target, "catch_up", timeout_ms=in_ms(timeout))
 
     def watch(
-        self, prefix: str = "", *, since: str = "", queue_bytes: int = QUEUE_BYTES, events: bool = True
+        self,
+        prefix: str = "",
+        *,
+        since: str = "",
+        queue_bytes: int = QUEUE_BYTES,
+        events: bool = True,
+        or_snapshot: bool = False,
     ) -> Stream[Batch]:
         """Reports each change under keys with this prefix, from now on or after the version `since`.
 
         Without `events`, a batch only says that such a key may have changed, which costs far less.
+        With `or_snapshot`, a `since` that can't be served gives a `snapshot` instead of an error.
         """
         mailbox = Mailbox(queue_bytes)
         drops = subscribe(self._target, "watch_drop", mailbox)
-        changes = subscribe(self._target, "watch", mailbox, prefix=prefix, since=since, events=flag(events))
+        flags = {"events": flag(events), "or_snapshot": flag(or_snapshot)}
+        changes = subscribe(self._target, "watch", mailbox, prefix=prefix, since=since, **flags)
         return Stream(mailbox, [drops, changes], batch_of)
 
     # ---- files; see docs/apps/attachments.md ----

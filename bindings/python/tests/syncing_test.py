@@ -28,6 +28,13 @@ class Watches(Case):
         missed, drop = changes
         self.assertEqual((missed.replayed, missed.events[0].after, drop.dropped), (True, b"\xff", True))
 
+    def test_a_watch_that_cannot_resume_may_begin_with_a_snapshot(self):
+        foreign = self.db.keyspace("other").write(lambda tx: tx.counter("a").add())
+        self.shop.register("b").set(1)
+        with self.shop.watch(since=foreign, or_snapshot=True) as changes:
+            batch = changes.next(10)
+        self.assertEqual((batch.snapshot, [event.key for event in batch.events]), (True, ["b"]))
+
     def test_a_watch_without_events_reports_small_and_large_changes(self):
         changes = self.shop.watch("site/", events=False)
         self.shop["other"] = 1
