@@ -84,9 +84,15 @@ Result<void> KeyspaceSweep::sweep(const SweepRound& round) {
   }
   // Among members, the others leave the keys to the first one for a while.
   const seconds delay = others_.empty() ? seconds(0) : 2 * mark_pause;
+  const seconds unwitnessed =
+      needs_grace(marks) ? remains_.oldest.timed : std::min(remains_.oldest.timed, remains_.oldest.renewable);
   wants_roll_call_ =
       (role_ != Role::bystander && role_ != Role::alone && remains_.oldest.timed <= now - delay) ||
+      (witnessed(marks).has_value() && unwitnessed <= least_mark(marks, now)) ||
       (needs_grace(marks) && remains_.oldest.renewable <= now - round.grace);
+  const bool is_outnumbered = wants_roll_call_ && witnessed_.by_most == seconds::min();
+  outnumbered_since_ =
+      is_outnumbered ? std::optional(outnumbered_since_.value_or(time.monotonic)) : std::nullopt;
   describe(round, marks, time);
   return mark(round, marks, time);
 }
@@ -104,13 +110,16 @@ void KeyspaceSweep::take_role(const SweepRound& round, const ClockMarks& marks) 
       others_.push_back(member.id);
     }
   }
+  knows_outsider_ = round.has_transport && std::ranges::any_of(round.hubs, [&](const std::string& store) {
+                      return std::ranges::count(*round.members, store, &Member::id) == 0;
+                    });
   if (role_ == Role::bystander && !admin.is_device(name)) {
     if (!others_.empty()) {
       role_ = Role::outsider;
     } else if (round.is_ephemeral) {
       role_ = Role::ephemeral;
     } else {
-      role_ = marks.empty() && !round.knows_hubs && !admin.is_on_hub(name) ? Role::alone : Role::unlisted;
+      role_ = marks.empty() && round.hubs.empty() && !admin.is_on_hub(name) ? Role::alone : Role::unlisted;
     }
   }
   if (keyspace_.access() != Access::carry || !admin.check_whole(name)) role_ = Role::bystander;
@@ -119,20 +128,33 @@ void KeyspaceSweep::take_role(const SweepRound& round, const ClockMarks& marks) 
 // docs/internals/expiry.md gives the reason for each condition.
 void KeyspaceSweep::handle_turnout(const SweepRound& round, const RollCall::Turnouts& turnouts) {
   called_ = {seconds::min(), seconds::min()};
+  witnessed_ = {};
   const auto found = turnouts.find(report_.keyspace);
   lacks_witness_ = wants_roll_call_ && (found == turnouts.end() || found->second.answered == 0);
   if (found == turnouts.end()) return;
-  const RollCall::Turnout& turnout = found->second;
+  RollCall::Turnout turnout = found->second;
+  // After a restart, a lasting hub hasn't met the hubs beyond a partition, but it dials them.
+  if (!round.is_ephemeral && !turnout.has_ephemeral)
+    turnout.silent = std::max(turnout.silent, round.unanswered);
   const seconds clock = std::chrono::floor<seconds>(turnout.slowest_clock);
-  if (turnout.answered > 0 || (role_ != Role::unlisted && others_.empty() && turnout.silent == 0))
-    called_.timed = clock;
-  if (turnout.has_majority() && (turnout.has_ephemeral || round.has_waited))
-    called_.renewable = clock - round.grace;
+  if (turnout.has_half()) witnessed_.by_half = clock;
+  if (!turnout.has_majority()) return;
+  witnessed_.by_most = clock;
+  if (turnout.answered > 0 || (role_ != Role::unlisted && others_.empty())) called_.timed = clock;
+  if (turnout.has_ephemeral || round.has_waited) called_.renewable = clock - round.grace;
 }
 
 seconds KeyspaceSweep::least_mark(const ClockMarks& marks, seconds now) const {
   for (const std::string& member : others_) now = std::min(now, marks.of(member));
   return now;
+}
+
+// The members may be a minority of the hubs. Among lasting hubs they break a tie, so that one of two goes on
+// after the other was removed.
+std::optional<seconds> KeyspaceSweep::witnessed(const ClockMarks& marks) const {
+  if (needs_grace(marks)) return witnessed_.by_most;
+  if (role_ == Role::first_member && knows_outsider_) return witnessed_.by_half;
+  return std::nullopt;
 }
 
 bool KeyspaceSweep::needs_grace(const ClockMarks& marks) const {
@@ -141,10 +163,9 @@ bool KeyspaceSweep::needs_grace(const ClockMarks& marks) const {
 
 KeyspaceSweep::Times KeyspaceSweep::horizons(const ClockMarks& marks, seconds now) const {
   if (role_ == Role::bystander) return {seconds::min(), seconds::min()};
-  const seconds marked = least_mark(marks, now);
+  const seconds marked = least_mark(marks, std::min(witnessed(marks).value_or(now), now));
   const seconds timed = std::min(called_.timed, now);
-  if (needs_grace(marks))
-    return {std::min(marked, called_.renewable), others_.empty() ? timed : std::max(marked, timed)};
+  if (needs_grace(marks)) return {std::min(marked, called_.renewable), std::max(marked, timed)};
   if (role_ == Role::alone || role_ == Role::first_member) return {marked, std::max(marked, timed)};
   return {seconds::min(), timed};
 }

@@ -26,11 +26,13 @@ struct SweepRound {
   const std::atomic<bool>& stops;
   std::string self;
   Result<std::vector<Member>> members;
-  bool knows_hubs = false;  // The replica has the address of another hub.
-  bool may_rest = false;    // A large keyspace may leave this round out.
+  bool may_rest = false;  // A large keyspace may leave this round out.
   bool is_ephemeral = false;
-  seconds grace{0};         // For the renewals of ephemeral hubs that are away.
-  bool has_waited = false;  // The sweeps have run for that long, and a lasting hub misses no seed.
+  seconds grace{0};                 // For the renewals of ephemeral hubs that are away.
+  bool has_waited = false;          // The sweeps have run for that long, and a lasting hub misses no seed.
+  std::vector<std::string> hubs{};  // The stores of the other hubs that it has met, or has an address of.
+  std::size_t unanswered = 0;       // The addresses that it dials in vain.
+  bool has_transport = false;       // Otherwise there is no roll call.
 };
 
 class KeyspaceSweep {
@@ -44,6 +46,8 @@ class KeyspaceSweep {
   // Returns whether keys wait that a roll call could let this hub erase.
   bool wants_roll_call() const { return wants_roll_call_; }
   void handle_turnout(const SweepRound& round, const RollCall::Turnouts& turnouts);
+  // Returns since when keys wait because too few hubs answer, on the monotonic clock.
+  std::optional<std::chrono::milliseconds> outnumbered_since() const { return outnumbered_since_; }
 
  private:
   enum class Role {
@@ -62,6 +66,11 @@ class KeyspaceSweep {
 
     seconds of(const ExpiryRule& rule) const { return rule.at.empty() ? timed : renewable; }
   };
+  // What the clocks of a share of the hubs had reached at the last roll call.
+  struct Witnessed {
+    seconds by_half = seconds::min();
+    seconds by_most = seconds::min();
+  };
   // The keys that a walk has left in place.
   struct Remains {
     std::uint64_t keys = 0;
@@ -76,6 +85,8 @@ class KeyspaceSweep {
   Result<void> sweep(const SweepRound& round);
   void take_role(const SweepRound& round, const ClockMarks& marks);
   seconds least_mark(const ClockMarks& marks, seconds now) const;
+  // Returns up to which time the marks count, or nothing if they need no roll call.
+  std::optional<seconds> witnessed(const ClockMarks& marks) const;
   bool needs_grace(const ClockMarks& marks) const;
   // Returns up to which deadlines this hub may erase.
   Times horizons(const ClockMarks& marks, seconds now) const;
@@ -90,6 +101,8 @@ class KeyspaceSweep {
   std::vector<std::string> others_;  // The other members that count for the keyspace.
   Remains remains_;
   Times called_{seconds::min(), seconds::min()};  // The horizons that the last roll call allows.
+  Witnessed witnessed_;
+  bool knows_outsider_ = false;  // Another hub is no member, so no mark has its clock.
   bool wants_roll_call_ = false;
   bool lacks_witness_ = false;        // No other hub has told its clock in the last roll call.
   std::optional<DigestPair> walked_;  // The keyspace at the start of that walk.
@@ -97,6 +110,7 @@ class KeyspaceSweep {
   std::chrono::milliseconds next_walk_ = std::chrono::milliseconds::min();
   std::chrono::milliseconds next_mark_ = std::chrono::milliseconds::min();
   std::optional<std::chrono::milliseconds> waiting_since_;
+  std::optional<std::chrono::milliseconds> outnumbered_since_;
 };
 
 }  // namespace syncline::expiring

@@ -12,6 +12,7 @@ namespace {
 
 constexpr std::chrono::milliseconds round_pause{1'000};
 constexpr std::chrono::seconds roll_call_pause{10};
+constexpr std::chrono::minutes lateness_max{5};
 constexpr std::size_t keyspaces_per_ms = 5;  // Many keyspaces make the pause longer.
 
 }  // namespace
@@ -55,23 +56,27 @@ Result<std::uint64_t> Sweeper::sweep(bool may_rest) {
   if (!lock) return failure(Errc::invalid_argument, "a watcher of a sweep can't begin another");
   if (stops_) return tl::unexpected(stopped_error());
   const std::string self = replica()->member_id();
-  const auto is_other = [&](const NodeAddress& each) { return each.store != self; };
   const HealthAdmin health(*replica());
   const bool is_ephemeral = health.is_ephemeral();
-  const Surroundings around = health.surroundings().value_or(Surroundings());
-  return sweep_all(
-      {.replica = *replica(),
-       .host = host_,
-       .rules = rules_,
-       .stops = stops_,
-       .self = self,
-       .members = replica()->members(),
-       .knows_hubs = !around.met.empty() || std::ranges::any_of(replica()->addresses(), is_other),
-       .may_rest = may_rest,
-       .is_ephemeral = is_ephemeral,
-       .grace = std::chrono::ceil<seconds>(around.forget_after),
-       .has_waited =
-           host_.now() - started_ >= around.forget_after && (is_ephemeral || around.unanswered.empty())});
+  const std::optional<Surroundings> transport = health.surroundings();
+  const Surroundings around = transport.value_or(Surroundings());
+  std::vector<std::string> hubs = around.met;
+  for (const NodeAddress& each : replica()->addresses())
+    if (each.store != self) hubs.push_back(each.store);
+  return sweep_all({.replica = *replica(),
+                    .host = host_,
+                    .rules = rules_,
+                    .stops = stops_,
+                    .self = self,
+                    .members = replica()->members(),
+                    .may_rest = may_rest,
+                    .is_ephemeral = is_ephemeral,
+                    .grace = std::chrono::ceil<seconds>(around.forget_after),
+                    .has_waited = host_.now() - started_ >= around.forget_after &&
+                                  (is_ephemeral || around.unanswered.empty()),
+                    .hubs = std::move(hubs),
+                    .unanswered = around.unanswered.size(),
+                    .has_transport = transport.has_value()});
 }
 
 void Sweeper::call_roll(const SweepRound& round) {
@@ -93,6 +98,7 @@ Result<std::uint64_t> Sweeper::sweep_all(const SweepRound& round) {
   std::erase_if(keyspaces_, [&](const auto& each) { return !std::ranges::binary_search(names, each.first); });
   call_roll(round);
   std::vector<ExpiryReport> reports;
+  std::vector<std::string> outnumbered;
   Result<std::uint64_t> erased = 0;
   for (const std::string& name : names) {
     if (stops_ || !rules_.covers(name)) continue;
@@ -102,12 +108,17 @@ Result<std::uint64_t> Sweeper::sweep_all(const SweepRound& round) {
     const std::uint64_t before = each.report().erased;
     each.run(round);
     const ExpiryReport& report = reports.emplace_back(each.report());
+    const std::optional<std::chrono::milliseconds> since = each.outnumbered_since();
+    if (since && round.has_transport && !report.needs_members &&
+        replica()->now().monotonic >= *since + lateness_max)
+      outnumbered.push_back(name);
     if (erased) *erased += report.erased - before;
     if (erased && report.error) erased = tl::unexpected(*report.error);
   }
   due_ms_ = (host_.now() + round_pause + std::chrono::milliseconds(names.size() / keyspaces_per_ms)).count();
   const std::lock_guard lock(mutex_);
   reports_ = std::move(reports);
+  outnumbered_ = std::move(outnumbered);
   return erased;
 }
 
@@ -116,12 +127,12 @@ void Sweeper::diagnose(Diagnosis& diagnosis) const {
   std::vector<ExpiryReport> all = stops_ ? std::vector<ExpiryReport>() : reports();
   std::erase_if(all, [&](const ExpiryReport& each) { return !diagnosis.shows(each.keyspace); });
   const auto warn = [&](Finding::Code code, const ExpiryReport& report, const std::string& why,
-                        const char* remedy) {
-    diagnosis
-        .add(code, Finding::Level::warning, report.keyspace,
-             fmt::format("Expired keys in \"{}\" are hidden, but not erased: {}", report.keyspace, why),
-             remedy)
-        .keyspace = report.keyspace;
+                        const char* remedy) -> Finding& {
+    Finding& finding = diagnosis.add(
+        code, Finding::Level::warning, report.keyspace,
+        fmt::format("Expired keys in \"{}\" are hidden, but not erased: {}", report.keyspace, why), remedy);
+    finding.keyspace = report.keyspace;
+    return finding;
   };
   if (const auto unlisted = std::ranges::find_if(all, &ExpiryReport::needs_members); unlisted != all.end()) {
     const char* const remedy = "Add each lasting hub as a member, and start the others as ephemeral nodes.";
@@ -144,7 +155,7 @@ void Sweeper::diagnose(Diagnosis& diagnosis) const {
     break;
   }
   const auto late = std::ranges::find_if(all, [](const ExpiryReport& each) {
-    return !each.waiting_for.empty() && each.horizon_age >= std::chrono::minutes(5);
+    return !each.waiting_for.empty() && each.horizon_age >= lateness_max;
   });
   if (late != all.end())
     warn(Finding::Code::expiry_late, *late,
@@ -152,6 +163,17 @@ void Sweeper::diagnose(Diagnosis& diagnosis) const {
                      absl::StrJoin(late->waiting_for, ", ")),
          "Check that they run, with the same rules and a correct clock. If one is gone for good, remove the "
          "member.");
+  const auto alone =
+      std::ranges::find_if(all, [this](const ExpiryReport& each) { return is_outnumbered(each.keyspace); });
+  if (late == all.end() && alone != all.end())
+    warn(Finding::Code::expiry_late, *alone, "too few hubs have confirmed the time",
+         "Check the network. If the others are gone for good, start new hubs, or forget their addresses.")
+        .cause = Errc::no_peer;
+}
+
+bool Sweeper::is_outnumbered(const std::string& keyspace) const {
+  const std::lock_guard lock(mutex_);
+  return std::ranges::binary_search(outnumbered_, keyspace);
 }
 
 std::vector<ExpiryReport> Sweeper::reports() const {

@@ -43,6 +43,7 @@ class Sweeper : public Dependent, public Companion, public FindingSource {
   void shut_down() override;
   Result<std::uint64_t> sweep_all(const SweepRound& round);
   void call_roll(const SweepRound& round);
+  bool is_outnumbered(const std::string& keyspace) const;
 
   const CompanionHost host_;
   const ExpiryRules rules_;
@@ -59,6 +60,7 @@ class Sweeper : public Dependent, public Companion, public FindingSource {
   mutable std::mutex mutex_;  // Guards everything below. Never take the replica's lock under it.
   std::condition_variable stopped_;
   std::vector<ExpiryReport> reports_;
+  std::vector<std::string> outnumbered_;  // The keyspaces that have long waited for a majority, sorted.
 };
 
 }  // namespace syncline::expiring

@@ -30,6 +30,7 @@ class RollCall {
     std::chrono::milliseconds slowest_clock{0};  // Of this hub and those that have answered.
 
     bool has_majority() const { return answered + 1 > silent; }
+    bool has_half() const { return answered + 1 >= silent; }
   };
   using Turnouts = std::map<std::string, Turnout>;
 

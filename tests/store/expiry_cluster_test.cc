@@ -1,7 +1,9 @@
 // Expiry among hubs whose clocks differ, and their devices.
 #include <algorithm>
 #include <array>
+#include <list>
 
+#include "store/health/health_admin.h"
 #include "tests/store/delivery_fixture.h"
 #include "tests/store/expiry_fixture.h"
 
@@ -163,6 +165,129 @@ TEST_F(ExpiringHubs, WithoutMembersEraseNothingEvenWhileApart) {
   EXPECT_TRUE(one.report().needs_members);
   must(one.replica.add_member(one.replica.member_id()));
   EXPECT_EQ(sweep_at(one, 20s), 1U);
+}
+
+// ---- the search for a minority of clocks that erases a live key ----
+
+// The first hubs have clocks that are days ahead. A partition leaves the first `side` hubs by themselves.
+struct ClockScene {
+  enum class Others { lasting, restarted, ephemeral };
+
+  std::size_t hubs = 0;
+  std::size_t fast = 0;
+  std::size_t side = 0;
+  std::size_t members = 0;  // The first hubs.
+  Others others = Others::lasting;
+};
+
+class ClockedCluster {
+ public:
+  explicit ClockedCluster(const ClockScene& scene) : scene_(scene) {
+    for (std::size_t i = 0; i < scene.hubs; ++i) {
+      ExpiringHub& hub = hubs_.emplace_back(clock_, 10 * (i + 1), ReplicaOptions());
+      hub.replica.declare_hub();
+      if (scene.others == ClockScene::Others::ephemeral && i >= scene.members)
+        must(HealthAdmin(hub.replica).declare_ephemeral());
+      if (i < scene.members) must(hubs_[0].replica.add_member(hub.replica.member_id()));
+    }
+    hubs_[0].put("session/1", 10min);
+    must(hubs_[0].count("rate/1800000600/ada"));
+    link(scene.hubs);
+    run(2);
+  }
+
+  // Returns how many keys the hubs before the partition erase, once `fast` clocks are ahead.
+  std::uint64_t erased_within(std::size_t side, std::size_t fast) {
+    for (std::size_t i = 0; i < fast; ++i) hubs_[i].wall = 100h;
+    link(side);
+    run(6);
+    std::uint64_t erased = 0;
+    for (std::size_t i = 0; i < side; ++i) erased += hubs_[i].report().erased;
+    return erased;
+  }
+  void run(int rounds, std::chrono::seconds length = 11s) {
+    for (int round = 0; round < rounds; ++round) {
+      clock_.advance(length);
+      for (std::size_t i = 0; i < side_; ++i) must(hubs_[i].expiry.sweep());
+      for (Wire& wire : wires_) EXPECT_TRUE(wire.sync());
+    }
+  }
+  Replica& first() { return hubs_[0].replica; }
+
+ private:
+  void link(std::size_t side) {
+    wires_.clear();
+    side_ = side;
+    for (std::size_t i = 0; i < side; ++i) {
+      Surroundings around{.forget_after = 1s};
+      std::vector<NodeAddress> addresses;
+      for (std::size_t other = 0; other < hubs_.size(); ++other) {
+        if (other == i) continue;
+        const std::string store = hubs_[other].replica.member_id();
+        addresses.push_back({"hub-" + std::to_string(other) + ":7946", store, true});
+        if (other < side || scene_.others != ClockScene::Others::restarted) around.met.push_back(store);
+        if (other >= side) around.unanswered.push_back(addresses.back().address);
+        if (other < i)
+          wires_.emplace_back(clock_, hubs_[i].replica, hubs_[other].replica,
+                              SessionOptions{.tells_health = true});
+      }
+      must(hubs_[i].replica.keep_addresses(addresses, {}));
+      HealthAdmin(hubs_[i].replica).begin_transport({}, std::move(around), false);
+    }
+    for (Wire& wire : wires_) EXPECT_TRUE(wire.sync());
+  }
+
+  ClockScene scene_;
+  TestClock clock_;
+  std::deque<ExpiringHub> hubs_;
+  std::list<Wire> wires_;
+  std::size_t side_ = 0;
+};
+
+std::vector<ClockScene> clock_scenes() {
+  using enum ClockScene::Others;
+  std::vector<ClockScene> scenes;
+  for (const std::size_t hubs : {3U, 5U})
+    for (std::size_t fast = 1; 2 * fast < hubs; ++fast)
+      for (const std::size_t side : {fast, fast + 1})
+        for (std::size_t members = 0; members <= fast + 1; ++members)
+          for (const ClockScene::Others others : {lasting, restarted, ephemeral})
+            scenes.push_back({hubs, fast, side, members, others});
+  return scenes;
+}
+
+TEST(ClockSearch, AMinorityOfClocksErasesNothingAndAllTogetherDo) {
+  const std::vector<ClockScene> scenes = clock_scenes();
+  ASSERT_EQ(scenes.size(), 60U);
+  for (const ClockScene& scene : scenes) {
+    SCOPED_TRACE(testing::Message() << scene.fast << " fast of " << scene.hubs << ", side " << scene.side
+                                    << ", " << scene.members << " members, others "
+                                    << static_cast<int>(scene.others));
+    ClockedCluster cluster(scene);
+    EXPECT_EQ(cluster.erased_within(scene.side, scene.fast), 0U);
+    if (scene.side > scene.fast) continue;
+    const std::size_t most = std::max(scene.hubs / 2 + 1, scene.members);
+    EXPECT_GT(cluster.erased_within(most, most), 0U) << "a majority must go on without the others";
+  }
+}
+
+TEST(ClockSearch, ALoneHubErasesAndSoDoesTheMemberOfTwo) {
+  EXPECT_EQ(ClockedCluster({.hubs = 1}).erased_within(1, 1), 2U);
+  EXPECT_EQ(ClockedCluster({.hubs = 1, .others = ClockScene::Others::ephemeral}).erased_within(1, 1), 2U);
+  EXPECT_EQ(ClockedCluster({.hubs = 2, .members = 1}).erased_within(1, 1), 2U);
+}
+
+TEST(ClockSearch, AHubThatWaitsForAMajoritySaysSo) {
+  ClockedCluster cluster({.hubs = 3, .members = 1});
+  const auto is_late = [&] {
+    return std::ranges::count(cluster.first().findings(), Finding::Code::expiry_late, &Finding::code) > 0;
+  };
+  EXPECT_EQ(cluster.erased_within(1, 1), 0U);
+  EXPECT_FALSE(is_late());
+  cluster.run(5, 1min);
+  EXPECT_TRUE(is_late());
+  EXPECT_GT(cluster.erased_within(2, 2), 0U);
+  EXPECT_FALSE(is_late());
 }
 
 class ExpiryOfDevices : public DeviceAndHub {
