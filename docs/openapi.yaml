@@ -2250,7 +2250,10 @@ components:
                   properties:
                     id: {type: string}
                     label: {type: string}
-                    answered: {type: boolean}
+                    answered: {type: boolean, description: Whether the member has ever answered.}
+                    connected:
+                      type: boolean
+                      description: Whether it has a link to this daemon or to a linked hub. Not for users.
     NotModified:
       description: The data still has a tag of `If-None-Match`.
     NotFound:

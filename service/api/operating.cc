@@ -9,6 +9,7 @@
 #include "service/api/backup_file.h"
 #include "service/api/call.h"
 #include "service/attachments/file_report.h"
+#include "store/health/health_admin.h"
 
 namespace syncline::service {
 namespace {
@@ -78,11 +79,20 @@ void check_may_change_members(const Daemon& daemon) {
 }  // namespace
 
 Response get_members(Call& call) {
+  const std::vector<Member> listed = or_refuse(call.daemon.replica.members());
+  std::vector<std::string> ids;
+  ids.reserve(listed.size());
+  for (const Member& member : listed) ids.push_back(member.id);
+  const std::vector<Reach> reach = HealthAdmin(call.daemon.replica).reach(ids);
   Json members = Json::array();
-  for (const Member& member : or_refuse(call.daemon.replica.members()))
+  for (std::size_t i = 0; i < listed.size(); ++i) {
+    const Member& member = listed[i];
     members.push_back({{"id", member.id},
                        {"label", call.caller.is_user() ? std::string() : member.label},
                        {"answered", member.self || !member.incarnations.empty()}});
+    // A user must not learn who else is online.
+    if (!call.caller.is_user()) members.back()["connected"] = member.self || reach[i].way != Reach::Way::none;
+  }
   return json_response({{"self", call.daemon.replica.member_id()}, {"members", members}});
 }
 

@@ -92,9 +92,11 @@ int run_members(const CommandLine& line) {
   }
   const Json answer = Client(line).ask(ask);
   Table table = {{"MEMBER", "ANSWERED", "LABEL"}};
-  for (const Json& member : answer.at("members"))
+  for (const Json& member : answer.at("members")) {
+    const char* const when = member.value("connected", true) ? "yes" : "earlier";
     table.push_back(
-        {member.value("id", ""), member.at("answered") ? "yes" : "never", member.value("label", "")});
+        {member.value("id", ""), member.at("answered") ? when : "never", member.value("label", "")});
+  }
   return show(line, answer,
               table_text(table) + "The id of this store is " + answer.value("self", "") + ".\n");
 }

@@ -86,32 +86,41 @@ void Diagnosis::check_members() {
   const std::vector<NodeAddress> addresses = replica_.addresses();
 
   std::vector<const Member*> hubs;
+  std::vector<const Member*> others;  // Devices, and members of which this hub knows no address.
+  std::size_t unanswered = 0;
   for (std::size_t i = 0; i < members.size(); ++i) {
     const Member& member = members[i];
-    if (reach[i].way != Reach::Way::none || member.incarnations.empty()) continue;
+    if (reach[i].way != Reach::Way::none) continue;
     const bool is_hub = reach[i].kind == Reach::Kind::hub ||
                         std::ranges::count(addresses, member.id, &NodeAddress::store) > 0 ||
                         (has_newcomer && reach[i].kind == Reach::Kind::unknown);
-    if (is_hub) {
-      hubs.push_back(&member);
-      continue;
+    if (member.incarnations.empty()) {
+      ++unanswered;
+    } else {
+      (is_hub ? hubs : others).push_back(&member);
     }
-    add(Code::member_away, Level::notice, member.id,
-        fmt::format("The member {} isn't connected", member_text(member)),
-        "Confirmed writes and expiry may wait for it. If it is gone for good, remove the member.")
-        .store = member.id;
   }
   const char* const remedy =
       "If it is gone for good or has a new store, remove the member, and add its successor.";
-  if (!hubs.empty() && 2 * (total - hubs.size()) <= total) {
+  const auto leaves_majority = [&](std::size_t away) { return 2 * (total - unanswered - away) > total; };
+  std::vector<const Member*> away = hubs;
+  away.insert(away.end(), others.begin(), others.end());
+  if (!away.empty() && !leaves_majority(away.size())) {
     const auto append = [](std::string* text, const Member* member) { *text += member_text(*member); };
-    add(Code::members_missing, Level::error, hubs.front()->id,
-        fmt::format("No majority can confirm a write, because {} of {} members {} away: {}", hubs.size(),
-                    total, hubs.size() == 1 ? "is" : "are", absl::StrJoin(hubs, ", ", append)),
+    // A device may only be asleep, but confirmed writes and fresh reads fail all the same.
+    const Level level = hubs.empty() || leaves_majority(hubs.size()) ? Level::warning : Level::error;
+    add(Code::members_missing, level, away.front()->id,
+        fmt::format("No majority can confirm a write, because {} of {} members {} away: {}", away.size(),
+                    total, away.size() == 1 ? "is" : "are", absl::StrJoin(away, ", ", append)),
         std::string("Start each of them. ") + remedy)
-        .store = hubs.front()->id;
+        .store = away.front()->id;
     return;
   }
+  for (const Member* member : others)
+    add(Code::member_away, Level::notice, member->id,
+        fmt::format("The member {} isn't connected", member_text(*member)),
+        "Confirmed writes and expiry may wait for it. If it is gone for good, remove the member.")
+        .store = member->id;
   for (const Member* member : hubs) {
     const auto names_it = [&](const Finding& each) {
       return each.code == Code::hub_away && each.store == member->id;

@@ -195,6 +195,22 @@ TEST_F(InMotion, ReplacedMembersAreReportedUntilTheListIsCorrect) {
   EXPECT_THAT(alarms_of(0), IsEmpty());
 }
 
+TEST(Members, ThatLeaveNoMajorityAreAnAlarmWhateverTheyAre) {
+  Fleet fleet({.on_login = [](Fleet::Host, Fleet::Host, AccessRules& rules) { rules = {}; }});
+  const Fleet::Host phone = fleet.add_device();
+  fleet.set_online(phone, true);
+  for (const Fleet::Host host : {0U, phone})
+    ASSERT_TRUE(fleet.replica(0).add_member(fleet.replica(host).member_id()));
+  fleet.set_online(fleet.add_device(), true);  // A hub without any link can't tell who is away.
+  fleet.run_for(10 * second);
+  EXPECT_EQ(false_alarm(fleet, 0), "");
+  fleet.set_online(phone, false);
+  fleet.run_for(second);
+  EXPECT_THAT(false_alarm(fleet, 0), testing::HasSubstr("1 of 2 members is away"));
+  ASSERT_TRUE(fleet.replica(0).remove_member(fleet.replica(phone).member_id()));
+  EXPECT_EQ(false_alarm(fleet, 0), "");
+}
+
 // A new hub hears of the quiet keyspace from both peers, and gets it from one. No tick is ever equal.
 TEST(NewHubs, FindAQuietKeyspaceEqualWhileAnotherIsBusy) {
   for (std::uint64_t seed = 1; seed <= 4; ++seed) {
