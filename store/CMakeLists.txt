@@ -160,6 +160,7 @@ syncline_library(store UMBRELLA
     commit/committer.h
     commit/disk_flight.h
     commit/disk_wait.h
+    commit/disputed_keyspaces.h
     commit/link_commits.cc
     commit/log_budget.cc
     commit/log_budget.h

@@ -137,6 +137,7 @@ syncline_library(sync
     names/holding.cc
     names/holding.h
     names/keyspace_prefixes.h
+    names/lineage.h
     names/name_quotas.h
     names/names.h
     names/seed_id.cc

@@ -297,6 +297,9 @@ class SYNCLINE_EXPORT Session {
   // Returns the peer's oldest open question, which the next answer_reread() ends.
   std::optional<OwedReread> next_reread();
   void answer_reread(bool is_sound);
+  // Returns once the keyspaces in which one side has rejected a pass, or equal versions had unequal data.
+  // Either side may be the damaged one, so call Engine::scrub() for them. Works also after the session's end.
+  std::vector<std::string> take_disputed();
   // Returns whether the peer has listed a keyspace of this name.
   bool peer_lists(std::string_view keyspace) const;
   // Returns 0 until the peer's first list has arrived. Then it grows whenever this replica opens or drops a

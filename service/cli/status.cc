@@ -164,12 +164,17 @@ int run_doctor(const CommandLine& line) {
   const Json status = Client(line).ask({Client::Method::get, "/v1/status"});
   std::string text;
   bool is_well = true;
+  const char* verdict = "Nothing is wrong. ";
   for (const Json& finding : status.at("findings")) {
+    // For a user's device, these are only notices.
+    for (const char* const code : {"peer_stalled", "peer_differs", "work_refused", "files_held_up"})
+      if (finding.value("code", "") == code)
+        verdict = "This daemon is healthy, but a device needs attention. ";
     is_well = is_well && finding.at("level") == "info";
     text += fmt::format("{}: {}.\n  {}\n", finding.value("level", ""), printable(finding.value("what", "")),
                         printable(finding.value("advice", "")));
   }
-  show(line, status, text + (is_well ? "Nothing is wrong. " + summary_text(status) : ""));
+  show(line, status, text + (is_well ? verdict + summary_text(status) : ""));
   return is_well ? done : answer_is_no;
 }
 

@@ -191,6 +191,11 @@ Result<void> Health::check_mark() const {
   // Maintenance must not go on to the next hub while a voter is about to return.
   if (auto seated = is_user ? Result<void>() : VoterAdmin(daemon_.replica).check_seats(); !seated)
     return seated;
+  for (const VoterReport& report : voters_)
+    if (!is_user && diagnosis_.facts().is_hub && report.lacks_votes())
+      return failure(
+          Errc::timeout,
+          fmt::format("a voter of \"{}\" runs without its vote: see syncline doctor", report.keyspace()));
   // The library's wait leaves out a keyspace that the hub denies altogether.
   if (call_.has("strict") && !survey_.refused_work.empty())
     return failure(Errc::timeout, refusal_text(survey_.refused_work.front()));

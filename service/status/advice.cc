@@ -104,7 +104,8 @@ const char* advice_for_link(LinkFault fault, bool was_dialled) {
     case LinkFault::other_protocol:
       return "The peer speaks another version of the protocol. Upgrade the older daemon.";
     case LinkFault::malformed:
-      return "The peer isn't a Syncline daemon, or its data was damaged on the way. Check the address.";
+      return "The peer isn't a Syncline daemon, or its data was damaged. Check the address. If that is "
+             "right, run on the peer: syncline doctor";
     case LinkFault::no_greeting:
       return "A program listens there, but not as a daemon does for peers. Check the address.";
     case LinkFault::unknown_name:
@@ -168,14 +169,18 @@ std::string advice_for_refusal(Obstacle obstacle, Reading reading) {
   }
 }
 
+// No hub adopts decisions from a device. A recovery comes first, because the device then keeps them.
+constexpr const char* advice_for_lost_decisions =
+    "Connect the hub that has them. If it is lost, run syncline recover KEYSPACE on one hub, and each device "
+    "sets them aside. If the voters can still decide, the device must drop the keyspace instead, or run "
+    "there "
+    "if it is a daemon: syncline rejoin KEYSPACE";
+
 std::string advice_for_lost_changes(const Finding& finding) {
   if (finding.keyspace == members_keyspace)
     return "With a device that you trust, run: syncline adopt NAME syncline.members. Then check: syncline "
            "members";
-  if (is_agreed(finding.keyspace))
-    return "Connect the hub that has them. If it is lost, the device must drop the keyspace, or run there if "
-           "it is "
-           "a daemon: syncline rejoin KEYSPACE";
+  if (is_agreed(finding.keyspace)) return advice_for_lost_decisions;
   const bool only_reads = finding.cause == Finding::Cause(Obstacle::read_only);
   return (only_reads ? "The device may only read, so give it write access before you adopt it. " : "") +
          advice_for_refusal(Obstacle::hub_lost_data, Reading::on_hub);
@@ -308,12 +313,36 @@ std::string advice_by_cause(const Finding& finding) {
   const auto* const obstacle = std::get_if<Obstacle>(&finding.cause);
   if (obstacle == nullptr || (finding.code == sync_hindered && *obstacle != Obstacle::needs_login))
     return finding.remedy;
+  if (*obstacle == Obstacle::hub_lost_data && is_agreed(finding.keyspace)) return advice_for_lost_decisions;
   return advice_for_refusal(*obstacle, finding.code == work_refused ? Reading::on_hub : Reading::on_device);
+}
+
+std::string advice_for_missing_voters(const Finding& finding, bool is_device) {
+  const std::string word = shell_word(finding.subject);
+  const bool needs_recovery = finding.level == Finding::Level::error && !is_device;
+  const std::string end =
+      needs_recovery
+          ? ". If most are lost for good or were restored, run on one hub: syncline recover " + word
+          : ".";
+  if (finding.code == Finding::Code::voters_silent)
+    return "A voter's daemon runs, but doesn't vote. Run there: syncline doctor" + end;
+  if (finding.cause != Finding::Cause(Errc::no_peer))
+    return "Start the voters that are away, or check the links to them" + end;
+  const std::string unknown = "No known hub has the store of a missing voter. ";
+  if (needs_recovery) return unknown + "Connect the voters that still exist" + end;
+  return unknown +
+         fmt::format(
+             "If it is a device or only stopped, connect it. If it has a new disk or was restored, get "
+             "the id of each hub with `syncline voters {0}`, and run on a voter: syncline voters {0} "
+             "ID ID ID",
+             word);
 }
 
 std::string advice_with_placeholders(const Finding& finding, bool is_device) {
   using enum Finding::Code;
   if (const char* const advice = advice_for_unsound(finding)) return advice;
+  if (finding.code == expiry_late && finding.cause == Finding::Cause(Errc::no_peer))
+    return advice_for_code(cut_off);
   if (const char* const advice = advice_for_code(finding.code)) return advice;
   const std::string word = shell_word(finding.subject);
   switch (finding.code) {
@@ -321,7 +350,8 @@ std::string advice_with_placeholders(const Finding& finding, bool is_device) {
       return std::string("Check the disk; syncline scrub names the data. ") +
              (is_agreed(finding.keyspace) || has_votes(finding.keyspace)
                   ? "Connect another hub, or restore a backup."
-                  : "Connect a hub or device that has it. If none does, run: syncline give-up KEYSPACE");
+                  : "Adopt a device that differs, or connect a hub or device that has the data. If none "
+                    "does, run: syncline give-up KEYSPACE");
     case changes_lost:
       return advice_for_lost_changes(finding);
     case pass_failed:
@@ -338,12 +368,7 @@ std::string advice_with_placeholders(const Finding& finding, bool is_device) {
                    "two hubs. A browser gets only the keyspaces of the hub whose URL it opens.";
     case voters_missing:
     case voters_silent:
-      return std::string(finding.code == voters_silent
-                             ? "A voter's daemon runs, but doesn't vote. Run there: syncline doctor"
-                             : "Start the voters that are away, or check the links to them") +
-             (finding.level == Finding::Level::error && !is_device
-                  ? ". If most are lost for good or were restored, run on one hub: syncline recover " + word
-                  : ".");
+      return advice_for_missing_voters(finding, is_device);
     case voters_undecided:
       return is_device
                  ? "Run `syncline doctor` on the hubs. If they can write, run here: syncline rejoin " + word

@@ -35,8 +35,8 @@ class SYNCLINE_EXPORT VoterAdmin {
   // Ends the recoveries that were interrupted. On error, tend() tries again.
   void finish_recoveries() const;
   // Sets aside the copy of each keyspace that a linked hub has recovered, so that the new order can arrive.
-  // Returns the keyspaces that it has emptied, with those of their votes. On error, the next call tries
-  // again.
+  // Once that has come, dismisses a copy of which nothing was undone. Returns the keyspaces that it has
+  // emptied, with those of their votes. On error, the next call tries again.
   std::vector<std::string> follow_recoveries() const;
 
  private:

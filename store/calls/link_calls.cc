@@ -143,6 +143,8 @@ Result<bool> Replica::Link::Impl::receive(std::string_view bytes, bool may_put_o
   const std::uint64_t answered_before = was_in_sync ? link->session->answered_probe() : 0;
   const Time now = access.now();
   const Result<void> handled = handle(access, bytes, now);
+  if (link->session)
+    for (const std::string& name : link->session->take_disputed()) turn->chores.note_disputed(name);
   turn->evictions.save(access);
   const bool has_tick = handled && link->session && link->session->metrics().ticks_equal != ticks_before;
   // The ticks of an idle link can't end a wait, unless they answer a probe.

@@ -25,6 +25,9 @@ std::vector<std::string> VoterAdmin::follow_recoveries() const {
     if (turn.is_open() && turn->order_changes().is_replaced(turn.open_access(), name) &&
         turn->order_changes().follow(turn.lock(), name))
       emptied.insert(emptied.end(), {name, votes_about(name)});
+  if (!turn.is_open()) return turn.finish(std::move(emptied));
+  for (const std::string& name : turn->order_changes().followed(turn.open_access()))
+    static_cast<void>(turn->order_changes().review_aside(turn.lock(), name));
   return turn.finish(std::move(emptied));
 }
 

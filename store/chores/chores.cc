@@ -42,6 +42,7 @@ bool Chores::wait_until_due(ReplicaGate& gate) {
 std::chrono::milliseconds Chores::next_due(ReplicaLock& lock) const {
   const bool is_untidy = lock.is_open() && (lock.open_access().engine().is_untidy() || file_.needs_upkeep());
   return std::min({committer_.due().value_or(Timekeeper::never), file_.due().value_or(Timekeeper::never),
+                   file_.disputed_due().value_or(Timekeeper::never),
                    is_untidy ? tidying_.due() : Timekeeper::never,
                    os::has_threads ? async_.due() : Timekeeper::never});
 }
@@ -55,6 +56,11 @@ void Chores::run(ReplicaLock& lock) {
   if (lock.is_open() && file_.due() && *file_.due() <= time) {
     static_cast<void>(scrub(lock.open_access()));  // On error, the next read or write reports it.
     file_.schedule(keeper_.chore_time());
+  }
+  if (lock.is_open() && file_.disputed_due().value_or(Timekeeper::never) <= time) {
+    file_.check_disputed_slice(lock.open_access().engine(), log_, time);
+    // If the store has failed, the next write reports it, too.
+    static_cast<void>(committer_.commit(lock.open_access(), Need::soon));
   }
   if (auto access = lock.access(); access && access->engine().is_untidy() && tidying_.due() <= time) {
     const bool has_tidied = !committer_.refusal(*access) && access->engine().tidy();
@@ -90,6 +96,10 @@ Result<FileHealth> Chores::scrub_all(const std::shared_ptr<Turns>& turns) {
 void Chores::note_failed_read(const Error& error) {
   if ((error.code == Errc::damaged || file_.needs_rebuild()) && file_.hurry(keeper_.chore_time()))
     keeper_.reconsider();
+}
+
+void Chores::note_disputed(const std::string& keyspace) {
+  if (file_.note_disputed(keyspace, keeper_.chore_time())) keeper_.reconsider();
 }
 
 }  // namespace syncline

@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <functional>
 #include <memory>
+#include <string>
 #include <utility>
 
 #include "store/async/async_work.h"
@@ -47,6 +48,8 @@ class Chores {
   Result<FileHealth> scrub_all(const std::shared_ptr<Turns>& turns);
   // Makes a check of the file due if a read has found damage.
   void note_failed_read(const Error& error);
+  // Makes a check of this keyspace due; see Session::take_disputed().
+  void note_disputed(const std::string& keyspace);
   void note_untidy() { keeper_.reconsider(tidying_.due()); }
 
   // Collects markers in one keyspace; see Keyspace::collect(). The slot's keyspace must exist.

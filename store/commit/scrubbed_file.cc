@@ -139,6 +139,23 @@ void ScrubbedFile::reread_slice(Session& session, Engine& engine, ReplicaLog& lo
   }
 }
 
+bool ScrubbedFile::note_disputed(const std::string& keyspace, std::chrono::milliseconds now) {
+  return may_have_file && store_ && period_.count() != 0 && disputed_.add(keyspace, now);
+}
+
+void ScrubbedFile::check_disputed_slice(Engine& engine, ReplicaLog& log, std::chrono::milliseconds now) {
+  if (!may_have_file) return;
+  report_damage(engine, log);
+  disputed_.note_slice(now);
+  for (std::size_t room = digest_slice_leaves; room > 0 && disputed_.due(); disputed_.end_oldest(now)) {
+    const std::string& name = disputed_.oldest();
+    if (store_->counts().damaged_pages > 0 || store_->unsound().contains(name)) continue;  // That is known.
+    const Result<bool> has_ended = check_digest(engine, name, room);
+    if (has_ended == false) return;
+    if (!has_ended) error_ = has_ended.error().detail;
+  }
+}
+
 // The engine forgets an unsound keyspace at a restart, and would then pass the loss on to its peers.
 void ScrubbedFile::follow_unsound(Engine& engine) {
   const bool is_opening = !std::exchange(has_recalled_, true);

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "store/access/replica_log.h"
+#include "store/commit/disputed_keyspaces.h"
 #include "store/file_health.h"
 #include "sync/engine.h"
 
@@ -52,6 +53,12 @@ class ScrubbedFile {
   // Reads a slice of the keyspaces that the session's peer has asked about, and answers for those that end.
   void reread_slice(Session& session, Engine& engine, ReplicaLog& log);
 
+  // Plans a check of one keyspace; see Session::take_disputed(). Returns whether disputed_due() may have
+  // changed. Has no effect if the file isn't checked by itself.
+  bool note_disputed(const std::string& keyspace, std::chrono::milliseconds now);
+  std::optional<std::chrono::milliseconds> disputed_due() const { return disputed_.due(); }
+  void check_disputed_slice(Engine& engine, ReplicaLog& log, std::chrono::milliseconds now);
+
   // Returns whether the file is to be migrated or shrunk (store/file/upkeep.h).
   bool needs_upkeep() const;
   // Does a slice of that, and logs its progress. Returns false if it failed.
@@ -77,6 +84,7 @@ class ScrubbedFile {
   bool has_recalled_ = false;  // The engine knows what an earlier run found unsound.
   FileHealth reported_;        // The counts that the log knows.
   int reported_tenths_ = -1;   // Of the migration.
+  DisputedKeyspaces disputed_;
 };
 
 }  // namespace syncline

@@ -2,16 +2,17 @@
 #include "store/delivery.h"
 #include "store/json/json.h"
 #include "store/reading/members.h"
+#include "sync/delivery/delivery_tracker.h"
 
 namespace syncline {
 namespace {
 
-Json json_about(std::optional<Obstacle> obstacle, const std::string& rule) {
+Json json_about(std::string_view keyspace, std::optional<Obstacle> obstacle, const std::string& rule) {
   Json json;
   json["cause"] = obstacle ? Json(cause_of(*obstacle)) : Json();
   json["reason"] = obstacle ? Json(reason_of(*obstacle)) : Json();
   if (!rule.empty()) json["reason"] = rule;
-  json["remedy"] = obstacle ? Json(remedy_of(*obstacle)) : Json();
+  json["remedy"] = obstacle ? Json(remedy_in(keyspace, *obstacle)) : Json();
   return json;
 }
 
@@ -27,7 +28,7 @@ Json json_about(const PassProgress& progress) {
 
 Json json_about(const Delivery& delivery) {
   constexpr std::string_view accesses[] = {"none", "read", "write", "carry"};
-  Json json = json_about(delivery.obstacle, delivery.rule);
+  Json json = json_about(delivery.keyspace, delivery.obstacle, delivery.rule);
   json["keyspace"] = delivery.keyspace;
   json["state"] = to_string(delivery.state);
   json["loaded"] = delivery.loaded;
@@ -55,7 +56,7 @@ Json json_about(const SetAside& item) {
 }
 
 Json json_about(const RefusedWork& work) {
-  Json json = json_about(work.obstacle, work.rule);
+  Json json = json_about(work.keyspace, work.obstacle, work.rule);
   json["device"] = work.device;
   json["store"] = member_id_of(work.node);
   json["keyspace"] = work.keyspace.empty() ? Json() : Json(work.keyspace);

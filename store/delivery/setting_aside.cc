@@ -15,9 +15,9 @@ Result<void> SettingAside::drop(WriteAccess access, std::string_view name) {
   if (is_local_keyspace(name)) return tl::unexpected(aside_error());
   const KeyspaceState* const keyspace = access.engine().find_keyspace(name);
   const DeliveryTracker& tracker = access.engine().delivery_desk();
-  const bool has_work = keyspace != nullptr && has_delivery(name) && !is_agreed(name) &&
+  const bool has_work = keyspace != nullptr && has_delivery(name) &&
                         (tracker.is_device(*keyspace) || access.engine().options().has_one_hub) &&
-                        tracker.has_last_copy(*keyspace);
+                        (is_agreed(name) ? tracker.knows_loss(*keyspace) : tracker.has_last_copy(*keyspace));
   if (keyspace == nullptr) return drops_.drop(std::move(access), std::array{std::string(name)}).stored;
   auto values = has_work ? read_waiting_work(access, committer_, links_, name) : std::string("{}");
   if (!values) return tl::unexpected(values.error());

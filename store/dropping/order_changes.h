@@ -41,9 +41,13 @@ class OrderChanges {
   bool is_replaced(const WriteAccess& access, const std::string& name) const;
   // If is_replaced(), sets the copy here aside, so that the hub's order arrives.
   Result<void> follow(ReplicaLock& lock, const std::string& name);
+  // Returns the keyspaces in which that order has arrived, and which await review_aside().
+  std::vector<std::string> followed(const WriteAccess& access) const;
+  // Dismisses the copy that follow() has set aside, if the recovery has undone nothing of it.
+  Result<void> review_aside(ReplicaLock& lock, const std::string& name);
 
  private:
-  Result<void> store_plan(WriteAccess access, const std::string& name, std::string_view plan);
+  Result<void> store_fact(WriteAccess access, const std::string& key, std::string_view bytes);
 
   Agreements& agreements_;
   AsideList& aside_;

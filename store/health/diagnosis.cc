@@ -124,8 +124,33 @@ const std::vector<VoterReport>& Diagnosis::voters() {
 void Diagnosis::check_voters() {
   // A replica that was opened without a transport, such as by a tool, can't know where its voters are.
   if (!facts_.around && !facts_.has_links) return;
-  for (const VoterReport& report : voters())
-    for (Finding& each : report.findings()) found_.push_back(std::move(each));
+  for (const VoterReport& report : voters()) {
+    for (Finding& each : report.findings()) {
+      if (each.code == Code::voters_missing && facts_.is_hub) explain_replaced_voters(report, each);
+      found_.push_back(std::move(each));
+    }
+  }
+}
+
+// A new disk has a new store. Its hub runs at the old address, so it would be no use to start that voter.
+void Diagnosis::explain_replaced_voters(const VoterReport& report, Finding& missing) const {
+  const std::vector<NodeAddress> addresses = replica_.addresses();
+  for (std::size_t i = 0; i < report.reach().size(); ++i) {
+    const std::string& store = report.voting().voters[i].store;
+    if (report.reach()[i] != VoterReport::Reach::away || store.empty() ||
+        std::ranges::count(addresses, store, &NodeAddress::store) > 0)
+      continue;
+    missing.store = store;
+    missing.cause = Errc::no_peer;
+    missing.remedy = "No known hub has the store of a missing voter. ";
+    missing.remedy +=
+        missing.level == Level::error
+            ? "Connect the voters that still exist. If most are lost for good or were restored, "
+              "recover the keyspace on one hub."
+            : "If it is a device or only stopped, connect it. If it has a new disk or was "
+              "restored, get its new id as a voter, and set all voters on another one.";
+    return;
+  }
 }
 
 // ---- by keyspace ----

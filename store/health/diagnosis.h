@@ -88,6 +88,7 @@ class SYNCLINE_EXPORT Diagnosis {
   void find_unheld();
   std::vector<std::string> connected_among(const std::vector<std::string>& stores) const;
   void check_voters();
+  void explain_replaced_voters(const VoterReport& report, Finding& missing) const;
   // store_findings.cc
   void check_store(const FileHealth& file);
   void check_damage(const FileHealth& file);

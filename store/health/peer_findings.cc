@@ -9,14 +9,15 @@
 #include "store/health/peer_names.h"
 #include "store/health/words.h"
 #include "sync/delivery/delivery_tracker.h"
+#include "sync/names/names.h"
 
 namespace syncline {
 namespace {
 
 constexpr std::size_t unheld_named_max = 10;
 
-std::string remedy_for_obstacle(Obstacle obstacle) {
-  return fmt::format("To end that, {}.", remedy_of(obstacle));
+std::string remedy_for_obstacle(std::string_view keyspace, Obstacle obstacle) {
+  return fmt::format("To end that, {}.", remedy_in(keyspace, obstacle));
 }
 
 // Returns whether the hub has caused the obstacle. Then it is an error for a user's device, too.
@@ -42,6 +43,8 @@ Finding stall_finding(std::span<const Stall> stalls, const std::string& label) {
         "Connect a hub that has them. If there is none and you trust the device, adopt its data.";
     finding.cause = first.only_reads ? Obstacle::read_only : Obstacle::hub_lost_data;
     if (first.only_reads) finding.remedy += " It may only read, so give it write access first.";
+    if (is_agreed(first.keyspace))
+      finding.remedy = remedy_for_obstacle(first.keyspace, Obstacle::hub_lost_data);
     return finding;
   }
   if (first.kind == PeerGap::Kind::diverged) {
@@ -132,8 +135,10 @@ void Diagnosis::check_stalls() {
     found_.push_back(
         {Code::changes_lost, Level::warning, name,
          fmt::format("{} is offline, and has changes in \"{}\" that this hub has lost", name, each.keyspace),
-         "Connect a hub that has them, or adopt the device's data when it returns. If it is gone for good, "
-         "open this replica again.",
+         std::string("Connect a hub that has them, or ") +
+             (is_agreed(each.keyspace) ? "recover the keyspace."
+                                       : "adopt the device's data when it returns.") +
+             " If the device is gone for good, open this replica again.",
          each.keyspace, each.store, each.only_reads ? Obstacle::read_only : Obstacle::hub_lost_data});
   }
 }
@@ -142,7 +147,7 @@ void Diagnosis::check_deliveries() {
   const auto add_obstacle = [&](Code code, Level level, const Delivery& first, const std::string& what) {
     const Obstacle obstacle = first.obstacle.value_or(Obstacle::not_accepted);
     Finding& finding = add(code, level, first.keyspace, fmt::format("{} ({})", what, cause_of(obstacle)),
-                           remedy_for_obstacle(obstacle));
+                           remedy_for_obstacle(first.keyspace, obstacle));
     finding.keyspace = first.keyspace;
     finding.cause = obstacle;
   };
@@ -174,7 +179,8 @@ void Diagnosis::check_refusals() {
     found_.push_back({Code::work_refused, is_users_own ? Level::notice : Level::error,
                       each.device.empty() ? store : each.device,
                       fmt::format("{} ({})", refusal_text(each), cause_of(each.obstacle)),
-                      remedy_for_obstacle(each.obstacle), each.keyspace, store, each.obstacle});
+                      remedy_for_obstacle(each.keyspace, each.obstacle), each.keyspace, store,
+                      each.obstacle});
   }
 }
 

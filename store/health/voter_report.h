@@ -38,6 +38,9 @@ class SYNCLINE_EXPORT VoterReport {
   bool is_voter() const;
   // Returns false if a majority is known to be missing, or if a call has just waited in vain.
   bool can_decide() const { return has_majority() && !is_stalled_; }
+  // Returns whether this store has lost its vote, or whether voters that run without theirs leave no
+  // majority.
+  bool lacks_votes() const { return has_lost_vote() || (count(Reach::silent) > 0 && !has_majority()); }
   std::vector<Finding> findings() const;
 
  private:

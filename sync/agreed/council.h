@@ -36,6 +36,7 @@
 #include "sync/agreed/request.h"
 #include "sync/agreed/vote_book.h"
 #include "sync/engine.h"
+#include "sync/names/lineage.h"
 #include "sync/time.h"
 
 namespace syncline {
@@ -115,8 +116,8 @@ class SYNCLINE_EXPORT Council {
   bool object(std::string_view keyspace, const ActorId& self, Time now);
 
   // ---- a new order with the data of one whose voters are lost (order_copy.cc) ----
-  static constexpr std::uint64_t recovered_position_min = std::uint64_t{1} << 40;
-  // Returns all data of the keyspace as rows, with its order as the maker.
+  static constexpr std::uint64_t recovered_position_min = recovered_counter_min;
+  // Returns all data of the keyspace as rows, with its order as the maker. One row has its last dot.
   Result<Decision> copy_order(std::string_view keyspace) const;
   // Returns a position beyond `known`, and beyond all that any order has reached by now.
   static std::uint64_t first_position_after(std::uint64_t known, Time now);
@@ -124,6 +125,8 @@ class SYNCLINE_EXPORT Council {
   Result<void> found_copy(std::string_view keyspace, const Decision& copy, std::uint64_t first, Time now);
   // Returns whether the order with this last dot comes from the same founding, and was recovered later.
   bool is_replaced_by(std::string_view keyspace, const Dot& last) const;
+  // Returns whether the order here was recovered from a copy that had this decision.
+  bool was_recovered_with(std::string_view keyspace, const Dot& decision) const;
 
   // ---- keyspaces whose order is kept outside (outside_order.cc) ----
   // How far such a keyspace has come on this replica.

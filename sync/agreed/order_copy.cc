@@ -13,9 +13,6 @@
 namespace syncline {
 namespace {
 
-// All orders that come from one founding have so many bytes of their ids in common.
-constexpr std::size_t lineage_bytes = 12;
-
 // Counters and some other types keep a leaf for each actor, and believe only that actor's dots there.
 std::string with_owner(std::string leaf, const ActorId& former, const ActorId& order) {
   std::string from, to;
@@ -30,10 +27,21 @@ std::string with_owner(std::string leaf, const ActorId& former, const ActorId& o
 
 bool Council::is_replaced_by(std::string_view name, const Dot& last) const {
   const auto order = order_of(name);
-  if (!order || order->voters.empty() || last.counter < recovered_position_min) return false;
-  const ActorId& own = order->keyspace->actors()[order->common];
-  return last.actor != own && last.counter > order->position &&
-         last.actor.view().starts_with(own.view().substr(0, lineage_bytes));
+  return order && !order->voters.empty() &&
+         replaces_order(last, {order->keyspace->actors()[order->common], order->position});
+}
+
+bool Council::was_recovered_with(std::string_view name, const Dot& decision) const {
+  const auto order = order_of(name);
+  if (!order) return false;
+  const auto found = engine_.find(*order->keyspace, origin_leaf());
+  if (!found || !*found) return false;
+  bool had_it = false;
+  engine_.for_each_live(*order->keyspace, **found, [&](const LiveDotView& live) {
+    ByteReader origin(live.bytes);
+    had_it = origin.take(ActorId::size_bytes) == decision.actor.view() && origin.varint() >= decision.counter;
+  });
+  return had_it;
 }
 
 Result<Decision> Council::copy_order(std::string_view name) const {
@@ -41,16 +49,20 @@ Result<Decision> Council::copy_order(std::string_view name) const {
   if (!order) return failure(Errc::no_peer, fmt::format("keyspace \"{}\" isn't here: fetch it first", name));
   Decision copy;
   copy.maker = order->keyspace->actors()[order->common];
-  const std::string voters = voters_leaf(), maker = maker_leaf();
+  const std::string voters = voters_leaf(), maker = maker_leaf(), origin = origin_leaf();
   const auto read = engine_.scan(*order->keyspace, {}, [&](std::string_view leaf, std::string_view value) {
     // Each decision replaces whole leaves, so a leaf has one live dot.
-    if (leaf != voters && leaf != maker)
+    if (leaf != voters && leaf != maker && leaf != origin)
       engine_.for_each_live(*order->keyspace, value, [&](const LiveDotView& live) {
         copy.rows.push_back({std::string(leaf), true, live.stamp, std::string(live.bytes)});
       });
     return true;
   });
   if (!read) return tl::unexpected(read.error());
+  std::string last(copy.maker.view());
+  put_varint(last, order->position);
+  copy.rows.insert(std::ranges::upper_bound(copy.rows, origin, {}, &WantedRow::leaf),
+                   {origin, true, 0, std::move(last)});
   return copy;
 }
 

@@ -21,6 +21,7 @@ namespace syncline {
 inline std::string order_leaf(std::string_view element) { return leaf_key(Place(), order_type, element); }
 inline std::string voters_leaf() { return order_leaf("voters"); }
 inline std::string maker_leaf() { return order_leaf("maker"); }  // Of the last decision.
+inline std::string origin_leaf() { return order_leaf("origin"); }  // The last dot that a recovery has copied.
 inline std::string settled_leaf(const ActorId& replica) { return order_leaf(replica.view()); }
 inline std::string vote_leaf(const ActorId& voter) { return leaf_key(Place(), vote_type, voter.view()); }
 // Says where the voter runs. Its payload is too short for a vote, so VoteBook ignores it.

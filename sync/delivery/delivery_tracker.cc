@@ -36,6 +36,13 @@ bool has_delivery(std::string_view keyspace) {
   return !keyspace.starts_with("syncline.") && !has_votes(keyspace);
 }
 
+std::string_view remedy_in(std::string_view keyspace, Obstacle obstacle) {
+  // No hub adopts decisions from a device.
+  if (obstacle != Obstacle::hub_lost_data || !is_agreed(keyspace)) return remedy_of(obstacle);
+  return "connect the hub that has them, or else recover the keyspace on a hub; if its voters can decide, "
+         "rejoin or drop it on the device";
+}
+
 HubView DeliveryTracker::view_of_all(const OpenKeyspace& keyspace) const {
   HubView all;
   for (const HubViewer* const hub : hubs_) {
@@ -119,6 +126,10 @@ Version DeliveryTracker::delivered(const KeyspaceState& state) const {
 bool DeliveryTracker::has_last_copy(const KeyspaceState& state) const {
   const DeliveryFacts& facts = keyspaces_.of(state).delivery;
   return facts.knows_loss() || !facts.waiting().empty();
+}
+
+bool DeliveryTracker::knows_loss(const KeyspaceState& state) const {
+  return keyspaces_.of(state).delivery.knows_loss();
 }
 
 bool DeliveryTracker::has_met_hub(const KeyspaceState& state) const {

@@ -32,6 +32,8 @@ struct OwnNames;
 
 // Returns false for the keyspaces that belong to Syncline.
 SYNCLINE_EXPORT bool has_delivery(std::string_view keyspace);
+// Like remedy_of(), but names only what works in this keyspace.
+SYNCLINE_EXPORT std::string_view remedy_in(std::string_view keyspace, Obstacle obstacle);
 
 // What one link knows of its hub in one keyspace.
 struct HubView {
@@ -85,6 +87,8 @@ class SYNCLINE_EXPORT DeliveryTracker {
   Version delivered(const KeyspaceState& state) const;
   // Returns whether this device has changes that wait, or that its hubs are known to have lost.
   bool has_last_copy(const KeyspaceState& state) const;
+  // Returns whether the device has seen that its hubs lack changes of other writers.
+  bool knows_loss(const KeyspaceState& state) const;
   // Returns whether a hub has served or refused the keyspace, with this replica as its device.
   bool has_met_hub(const KeyspaceState& state) const;
   // Returns whether this replica is known to be a device, and isn't a front in the keyspace.

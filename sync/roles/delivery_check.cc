@@ -4,8 +4,6 @@
 #include <utility>
 #include <vector>
 
-#include "sync/names/names.h"
-
 namespace syncline {
 
 void DeliveryCheck::refresh() {
@@ -50,7 +48,7 @@ void DeliveryCheck::look_for_loss(Time now) {
   if (link_.is_outdated() || !link_.options.attached || !link_.peer.is_hub() || !gate_.is_open()) return;
   const OpenKeyspace& state = keyspace_.state;
   if (keyspace_.terms.here == Access::carry || !peer_.has_version()) return;
-  if (!has_delivery(state.name()) || is_agreed(state.name())) return;
+  if (!has_delivery(state.name())) return;
   const LocalVersion& hub = peer_.version().known;
   const std::vector<IndexedRange> own = state.delivery.own_beyond(hub);
   for (const IndexedDot& last : state.persisted_version().since(hub)) {

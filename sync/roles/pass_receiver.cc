@@ -43,9 +43,8 @@ void PassReceiver::plan(Time now) {
   if (link_.admission.takes_nothing(keyspace_.state) || (!takes_pass && !can_mend())) return want_nothing();
   const bool is_withheld = keyspace_.state.leaves().is_withheld();
   // Only a state with all our changes can replace withheld leaves. An adopted device may give one.
-  const bool can_repair =
-      is_withheld ? keyspace_.takes_passes() && peer_.version().known.includes(keyspace_.state.version())
-                  : keyspace_.state.leaf_digests().is_distrusted() && keyspace_.believes();
+  const bool can_repair = keyspace_.takes_passes() && keyspace_.state.leaf_digests().is_distrusted() &&
+                          (!is_withheld || peer_.version().known.includes(keyspace_.state.version()));
   if (is_withheld && !can_repair) needs_.set_repaired();
   if (can_repair && peer_.has_version() && !needs_.wants_repair() && is_idle())
     needs_.want_repair(link_.options.tick_interval);
@@ -85,7 +84,8 @@ void PassReceiver::note_lag(Time now) {
   const LocalVersion& version = keyspace_.state.version();
   if (peer_.version().is_within(version)) {
     needs_.set_level();
-    if (peer_.has_version() && keyspace_.names.knows_peer() && is_idle()) end_adoption(false);
+    if (peer_.has_version() && keyspace_.names.knows_peer() && is_idle() && !needs_.wants_repair())
+      end_adoption(false);
   } else if (!needs_.is_behind() || needs_.has_caught_up(version)) {
     // On first contact, ask at once. Later, pushes may still bring the newest changes, so ask only for what
     // is missing after `pass_grace`.

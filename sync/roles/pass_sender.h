@@ -43,6 +43,8 @@ class PassSender {
       : link_(keyspace.link), sent_rounds_(sent_rounds), keyspace_(keyspace), peer_(peer), gate_(gate) {}
 
   State state() const;
+  // Returns our version in the last chunk that we sent. It is empty before the first chunk of a pass.
+  const LocalVersion& last_version() const { return version_; }
   bool holds_up_pushes() const { return state() == State::sending || state() == State::holding_end; }
 
   // Begins the pass that the peer wants, or refuses it if this replica's leaves can't be trusted.

@@ -395,6 +395,11 @@ bool KeyspaceSession::follows_third_hubs() const {
           is_receiving_pass() || keyspace_.state.delivery.has_met_hub());
 }
 
+bool KeyspaceSession::is_disputed() const {
+  const PassPause* const pause = keyspace_.state.passes.pause();
+  return peer_.differs() || (pause != nullptr && pause->why().code == Errc::malformed);
+}
+
 bool KeyspaceSession::is_at_rest() const {
   const OpenKeyspace& state = keyspace_.state;
   return is_equal_ && receiver_.is_content() && status_.is_idle() &&

@@ -130,6 +130,9 @@ class KeyspaceSession {
   bool is_stuck() const { return pusher_.is_stuck(); }
   bool has_compared() const { return delivery_.has_compared(); }
   bool has_hub_lost_data() const { return delivery_.has_hub_lost_data(); }
+  // Returns whether the peer has other data at one version, or a large pass didn't fit its digest.
+  bool is_disputed() const;
+  const LocalVersion& last_sent_by_pass() const { return sender_.last_version(); }
   bool is_sending_pass() const { return sender_.state() != PassSender::State::idle; }
   bool is_receiving_pass() const { return receiver_.state() != PassReceiver::State::idle; }
   // Returns whether the link carries no changes of this keyspace, because the peer follows a rival order.
@@ -150,6 +153,7 @@ class KeyspaceSession {
 
   // ---- agreed keyspaces that were founded twice (rival_orders.cc) ----
   bool has_rival() const;
+  bool is_rival_a_fault() const;
   void report_rival();
 
   LinkContext& link_;

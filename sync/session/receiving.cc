@@ -52,8 +52,29 @@ Result<void> Session::Impl::receive(const Message& message, Time now) {
 }
 
 Result<void> Session::Impl::on(KeyspaceSession& each, const Status& status, Time now) {
-  if (status.has_digests) shared.note_answer();
-  return each.handle(status, now);
+  if (!status.has_digests) return each.handle(status, now);
+  shared.note_answer();
+  // A busy peer's digests arrive before its changes, so the last ones can be judged only now.
+  const bool was_disputed = each.is_disputed();
+  auto handled = each.handle(status, now);
+  if (!is_void() && (was_disputed || each.is_disputed())) disputed.insert(each.keyspace().state.name());
+  return handled;
+}
+
+// A peer that rejects a large pass doesn't say so. It only asks for the same changes again.
+Result<void> Session::Impl::on(KeyspaceSession& each, const Want& want, Time now) {
+  const LocalVersion sent = each.last_sent_by_pass();
+  auto handled = each.handle(want, now);
+  if (!is_void() && !each.peer().version().known.includes(sent))
+    disputed.insert(each.keyspace().state.name());
+  return handled;
+}
+
+Result<void> Session::Impl::on(KeyspaceSession& each, const Chunk& chunk, Time now) {
+  auto handled = each.handle(chunk, now);
+  if (!handled && handled.error().code == Errc::malformed && !is_void())
+    disputed.insert(each.keyspace().state.name());
+  return handled;
 }
 
 Result<void> Session::Impl::on(KeyspaceSession& each, const AskCount& ask, Time) {
@@ -139,6 +160,9 @@ Result<void> Session::Impl::on(const Presence& presence, Time) {
 
 Result<void> Session::Impl::on(const Bye& bye, Time) {
   if (bye.leaves) link.outbox.emit(PeerLeft{});
+  // A peer that rejects a small pass ends the link, and doesn't name the keyspace.
+  if (bye.code == static_cast<std::uint16_t>(Errc::malformed) && link.metrics.passes_out > 0)
+    shared.for_each_unequal([this](const std::string& name, const PeerLag&) { disputed.insert(name); });
   state = State::closed;
   refusals.end();
   const bool is_denied = bye.code == static_cast<std::uint16_t>(Errc::denied) && announcer.lists_heard() == 0;

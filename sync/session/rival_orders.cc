@@ -5,6 +5,7 @@
 // carrying all other keyspaces.
 #include <algorithm>
 
+#include "sync/names/lineage.h"
 #include "sync/names/names.h"
 #include "sync/session/shared_keyspaces.h"
 
@@ -31,9 +32,24 @@ bool KeyspaceSession::has_rival() const {
   return siblings_.has_rival(is_agreed(name) ? &keyspace_.state : link_.keyspaces.find(agreed_by(name)));
 }
 
+// An empty keyspace has just given its order up. After a recovery, one side gives up its order by itself.
+bool KeyspaceSession::is_rival_a_fault() const {
+  const OpenKeyspace& state = keyspace_.state;
+  const std::vector<IndexedDot> here = state.version().since({});
+  if (here.empty()) return false;
+  const Dot own{state.actors()[here.front().actor], here.front().counter};
+  const bool would_follow = link_.peer.is_hub() && keyspace_.believes();
+  const Version there = peer_.version_with_ids();
+  return std::ranges::none_of(there.entries(), [&](const Version::Entry& last) {
+    const Dot rival{last.first, last.second};
+    return replaces_order(own, rival) || (would_follow && replaces_order(rival, own));
+  });
+}
+
 void KeyspaceSession::report_rival() {
   receiver_.want_nothing();
-  if (!is_agreed(keyspace_.state.name()) || std::exchange(is_rival_reported_, true)) return;
+  if (!is_agreed(keyspace_.state.name()) || is_rival_reported_ || !is_rival_a_fault()) return;
+  is_rival_reported_ = true;
   link_.reports.notice(
       Notice::Kind::founded_twice, keyspace_.state,
       "a peer follows another order, and gets no changes of this keyspace: call Replica::rejoin() or "

@@ -272,6 +272,11 @@ bool Session::send_proposal(const EarlyVote& proposal) {
 
 std::optional<EarlyVote> Session::take_proposal() { return impl_->link.outbox.take_proposal(); }
 
+std::vector<std::string> Session::take_disputed() {
+  const std::set<std::string> names = std::exchange(impl_->disputed, {});
+  return {names.begin(), names.end()};
+}
+
 bool Session::established() const { return impl_->is_open() && !impl_->is_void(); }
 
 bool Session::in_sync() const {

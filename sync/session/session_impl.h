@@ -17,6 +17,7 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -82,6 +83,8 @@ struct Session::Impl final : KeyspaceUser {
   Result<void> on(KeyspaceSession& each, const Status& status, Time now);
   Result<void> on(KeyspaceSession& each, const AskCount& ask, Time now);
   Result<void> on(KeyspaceSession& each, const Beacon& beacon, Time now);
+  Result<void> on(KeyspaceSession& each, const Want& want, Time now);
+  Result<void> on(KeyspaceSession& each, const Chunk& chunk, Time now);
   // All other messages concern only their keyspace.
   template <class AboutKeyspace>
   static Result<void> on(KeyspaceSession& each, const AboutKeyspace& message, Time now) {
@@ -124,6 +127,7 @@ struct Session::Impl final : KeyspaceUser {
   std::shared_ptr<HealthExchange> health;     // Null until it is needed.
   RelayedRequests::Cursor relayed = parts.relayed.end();
   OpenSessions::Entry in_engine = parts.sessions.add(*this);  // Its entry in the engine's sessions.
+  std::set<std::string> disputed;  // See take_disputed().
 };
 
 }  // namespace syncline

@@ -183,6 +183,9 @@ class Agreed(Case):
         eventually(lambda: a.states() == ["away", "connected", "silent"])
         self.assertIn(f'error: No change of "{PAY}" can be decided', a.doctor())
         self.assertIn(f"No change of {PAY} can be decided", a.run("status").stdout)
+        for hub in a, b:
+            hub.cli("forget", c.address)
+            self.assertIn("runs without its vote", hub.cli("status", "--wait-equal", "2s", status=1))
         metrics = a.ask("GET", "/metrics").body
         for name, value in {"voters": 3, "voters_connected": 1, "is_voter": 1, "can_decide": 0}.items():
             self.assertIn(f'syncline_{name}{{keyspace="{PAY}"}} {value}\n', metrics)

@@ -19,7 +19,7 @@ from grants_test import GRANTS, PLANS, RULES, Hub, mine
 from harness import IS_SMALL, PATIENCE, ROOT, Daemon, eventually, needs, syncline
 from origin_test import roll_back_unnoticed
 from remedies import FOLLOWED, Finding, Following, advised, findings, follows, main, run
-from secured_cluster import SecuredCase, await_keys, make_keys, store_of
+from secured_cluster import SecuredCase, answer_of, await_keys, make_keys, store_of
 from source_texts import texts_in
 
 # The sources of the doctor's advice. A part of a text stands for all of it.
@@ -34,7 +34,6 @@ FOLLOWED_ELSEWHERE = {
 }
 NOT_FOLLOWED = {
     "Run: syncline scrub": "begins after two days",
-    "so keep the peer's data": "is followed after a mixed copy, but adopt doesn't repair a wrong digest",
 }
 NO_ADVICE = "this hub's restore is unfinished", "this hub has lost commits: let"
 # These commands only show something.
@@ -327,6 +326,28 @@ class Voters(Following):
         self.assertEnds(a, lost)
         b.cli("join", a.address)
         self.follow(b, "Choose the data to keep", "rejoin")
+
+    @follows("If it has a new disk or was restored")
+    def test_name_a_voter_with_a_new_disk(self) -> None:
+        a = Daemon(self, "a")
+        b, c = (Daemon(self, name, "--join", a.address) for name in "bc")
+        a.cli("voters", "agreed/pay", "--found")
+        for hub in b, c:
+            hub.cli("status", "--wait-equal", "50s")
+        a.cli("voters", "agreed/pay", *(answer_of(hub, "voters", "agreed/pay")["self"] for hub in (a, b, c)))
+        a.cli("members", "add", store_of(c))
+        eventually(lambda: " yes" in a.cli("members"))
+        c.keep_ports()
+        c.kill()
+        advised(a, "Start the voters that are away")
+        shutil.rmtree("c")
+        c.start()
+        c.cli("status", "--wait-equal", "50s")
+        self.assertIn(" earlier", a.cli("members"))
+        replaced = advised(a, "If it has a new disk or was restored")
+        ids = [json.loads(run(hub, replaced, "voters", "--json"))["self"] for hub in (a, b, c)]
+        run(a, replaced, "voters agreed/pay ID", "--timeout", "50s", ID=ids)
+        self.assertEnds(a, replaced)
 
     @follows("In a new cluster, run once", "If most voters are lost for good", "Add a third hub")
     def test_found_spread_and_recover_the_grants(self) -> None:

@@ -122,12 +122,14 @@ class Devices(Following, SecuredCase):
         overwrite(store, page, before[page:page + 4096])
         hub.start()
         hub.cli("put", "shop", "k150", "3")  # This takes the wrong value out of the digest.
-        differing = advised_after(30, hub, "here, and on the peer if it is a daemon")
+        differing = advised_after(30, ada, "here, and on the peer if it is a daemon")
         whole = ada.cli("export", "shop")
+        damaged = advised(hub, "Adopt a device that differs")  # The hub has checked itself.
         run(hub, differing, "scrub", status=1)
         run(ada, differing, "scrub")
-        self.follow(hub, "If none does, run", "give-up")  # The scrub has named the damage.
-        self.assertEnds(hub, differing)
+        self.follow(hub, "so keep the peer's data", "adopt")
+        self.assertEnds(hub, damaged)
+        self.assertEnds(ada, differing)
         hub.cli("scrub")
         self.assertEqual(hub.cli("export", "shop"), whole)
 

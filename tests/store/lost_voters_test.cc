@@ -7,9 +7,11 @@
 #include "crdt/bounded_counter.h"
 #include "store/agreed/successions.h"
 #include "store/agreed/voter_admin.h"
+#include "store/journal.h"
 #include "store/leases/lease_table.h"
 #include "sync/names/names.h"
 #include "tests/store/file_fixture.h"
+#include "tests/support/source_path.h"
 
 namespace syncline {
 namespace {
@@ -289,6 +291,42 @@ TEST_F(RecoveredOrder, AFormerVoterSetsItsHistoryAsideAndFollows) {
   }
   EXPECT_THAT(must(former.set_aside()).at(0).values, testing::HasSubstr("only in the former"));
   EXPECT_THAT(must(second.set_aside()), testing::IsEmpty());
+}
+
+// The golden device has just emptied the keyspace. The golden hub has decided more since its recovery.
+TEST_F(RecoveredOrder, AReplicaThatLostNothingKeepsNoCopyAlsoAfterARestart) {
+  const auto golden = [](const char* name) { return source_path("tests/store/golden_journal/") + name; };
+  const auto hub_disk = must(Journal::open({})), device_disk = must(Journal::open({}));
+  Replica hub = open_hub({}, hub_disk), device = open_hub({}, device_disk);
+  must(hub.found(registry));
+  change(hub, [](Update& tx) { tx.reg("name").set("Ada"); });
+  link(hub, device);
+  pass(1s, {&hub});
+  wires.clear();
+  must(VoterAdmin(hub).recover(registry, registry));
+  change(hub, [](Update& tx) { tx.reg("name").set("Bob"); });
+  link(hub, device);
+  pass(1s, {&hub});
+  ASSERT_THAT(VoterAdmin(device).follow_recoveries(), testing::SizeIs(2));
+  wires.clear();
+  const std::string at_hub = hub_disk->take_entry(true)->bytes,
+                    at_device = device_disk->take_entry(true)->bytes;
+  if (std::getenv("SYNCLINE_WRITE_GOLDEN_ORIGIN") != nullptr) {
+    std::ofstream(golden("recovered-origin-1.journal"), std::ios::binary) << at_hub;
+    std::ofstream(golden("former-order-1.journal"), std::ios::binary) << at_device;
+  }
+  for (const auto& saved :
+       {std::pair(at_hub, at_device),
+        std::pair(read(golden("recovered-origin-1.journal")), read(golden("former-order-1.journal")))}) {
+    Replica recovered = open_hub({}, must(Journal::open(saved.first)));
+    Replica follower = open_hub({}, must(Journal::open(saved.second)));
+    EXPECT_THAT(must(follower.set_aside()), testing::SizeIs(1));
+    link(recovered, follower);
+    pass(3s, {&follower});
+    wires.clear();
+    EXPECT_EQ(must(follower.keyspace(registry).to_json()), R"({"name":"Bob"})");
+    EXPECT_THAT(must(follower.set_aside()), testing::IsEmpty());
+  }
 }
 
 TEST_F(RecoveredOrder, AFormerVoterDecidesNothingOnceItHasMetIt) {

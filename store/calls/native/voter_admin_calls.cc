@@ -115,6 +115,7 @@ void VoterAdmin::tend() const {
   const std::size_t work = names.size() * (5 + turn->links.all().size() / 100);
   upkeep.due = now + milliseconds(250 + static_cast<milliseconds::rep>(work));
   const bool has_work = !OrderChanges::unfinished(turn.open_access()).empty() ||
+                        !turn->order_changes().followed(turn.open_access()).empty() ||
                         (!turn->links.all().empty() && std::ranges::any_of(names, needs_look));
   turn.finish();
   if (!has_work) return;

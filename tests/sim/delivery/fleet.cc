@@ -168,7 +168,8 @@ std::unique_ptr<End> Fleet::connect(Host host, Host peer) {
                                     [] {});
   if (!is_hub(peer)) {
     // A device without access still gets a link, as most policies have some keyspace for everyone.
-    AccessRules rules({{"shop*", access(peer)}, {"menu", Access::read}}, prefix_of(peer));
+    AccessRules rules({{"shop*", access(peer)}, {"agreed/*", access(peer)}, {"menu", Access::read}},
+                      prefix_of(peer));
     if (options_.on_login) options_.on_login(host, peer, rules);
     link->limit_peer(std::move(rules));
     link->name_peer((machines_[peer].is_of_user ? "user:" : "") + name_of(peer));

@@ -224,5 +224,105 @@ TEST_F(DamagedDelivery, AHubThatCannotSendItsChangesIsStalled) {
   EXPECT_EQ(shop().digests(), hub->keyspace("shop").digests());
 }
 
+// The hub's disk has lost the write of a page. Only the device has "NEWER" in two neighbouring keys.
+class LostWrite : public DamagedDelivery {
+ protected:
+  LostWrite() {
+    must(hub->keyspace("shop").update([](Update& tx) {
+      for (int i = 100; i < 400; ++i) tx.reg("k" + std::to_string(i)).set(text("value", i));
+    }));
+    const std::string before = closed_file();
+    start_hub_in_file();
+    for (const int i : {250, 251}) put(*hub, "k" + std::to_string(i), text("NEWER", i));
+    connect();
+    const std::size_t page = before.find("value 250") / 4'096 * 4'096;
+    EXPECT_EQ(closed_file().find("NEWER 251") / 4'096 * 4'096, page);
+    std::fstream(folder / "hub.db", std::ios::binary | std::ios::in | std::ios::out)
+            .seekp(static_cast<std::streamoff>(page))
+        << before.substr(page, 4'096);
+    start_hub_in_file();
+  }
+  static std::string text(const std::string& word, int number) {
+    return word + " " + std::to_string(number) + std::string(100, '.');
+  }
+  std::string closed_file() {
+    line.reset();
+    must(hub->purge());
+    hub.reset();
+    std::ifstream file(folder / "hub.db", std::ios::binary);
+    return {std::istreambuf_iterator<char>(file), {}};
+  }
+  void run_with_chores(std::chrono::milliseconds time) {
+    for (; time > 0ms; time -= 50ms) {
+      hub->run();
+      device->run();
+      run(50ms);
+    }
+  }
+  // Returns the error with which the second replica ends the link, if it does so within six seconds.
+  std::string carry(Wire& wire) {
+    for (int step = 0; step < 120 && !wire.b().error(); ++step, clock.advance(50ms)) {
+      wire.a().run();
+      wire.b().run();
+      static_cast<void>(wire.drain());
+    }
+    while (const auto last_words = wire.b().send()) static_cast<void>(wire.a().receive(*last_words));
+    return wire.b().error().value_or(Error{}).detail;
+  }
+  std::string load_into(Replica& fresh) {
+    fresh.keyspace("shop");
+    Wire wire(clock, *hub, fresh);
+    return carry(wire);
+  }
+  bool hub_reports_damage() {
+    return std::ranges::count(hub->findings(), Finding::Code::values_damaged, &Finding::code) > 0;
+  }
+};
+
+TEST_F(LostWrite, ARejectedPassMakesTheHubCheckItself) {
+  Replica fresh = open_replica(clock, 900, {.host_runs = true});
+  ASSERT_EQ(load_into(fresh), "a full pass that doesn't add up to its digest");
+  run_with_chores(1s);
+  EXPECT_TRUE(hub_reports_damage());
+  connect();
+  run_with_chores(1s);
+  EXPECT_FALSE(hub_reports_damage()) << "the device has repaired it";
+  EXPECT_EQ(load_into(fresh), "");
+  EXPECT_EQ(must(fresh.keyspace("shop").to_json()), must(shop().to_json()));
+}
+
+TEST_F(LostWrite, SoDoesALargePassThatIsRejectedWithoutAWord) {
+  Replica fresh = open_replica(
+      clock, 900, {.path = folder / "fresh.db", .engine = {.pass_memory_bytes = 4'096}, .host_runs = true});
+  ASSERT_EQ(load_into(fresh), "");
+  run_with_chores(1s);
+  EXPECT_TRUE(hub_reports_damage());
+}
+
+TEST_F(LostWrite, UnequalDigestsMakeBothSidesCheckAndAnAdoptionKeepsTheGoodCopy) {
+  put(*hub, "k250", 3);  // This takes the wrong value out of the digest.
+  {
+    Wire wire(clock, *hub, *device);
+    wire.a().limit_peer(may(Access::write));
+    carry(wire);
+  }
+  start_device();  // It forgets the dispute, so that only the digests can begin its check.
+  run_with_chores(1s);
+  EXPECT_TRUE(hub_reports_damage());
+  connect();
+  run_with_chores(1s);
+  const std::uint64_t checked = device->metrics().leaves_scrubbed;
+  EXPECT_GT(checked, 300U);
+  run_with_chores(20s);
+  EXPECT_EQ(device->metrics().leaves_scrubbed, checked) << "the keyspace rests";
+  const std::string good = must(shop().to_json());
+  ASSERT_THAT(good, HasSubstr("NEWER 251"));
+  line->at_hub().adopt("shop");
+  run_with_chores(40s);
+  EXPECT_FALSE(hub_reports_damage());
+  EXPECT_EQ(must(hub->keyspace("shop").to_json()), good);
+  EXPECT_EQ(shop().digests(), hub->keyspace("shop").digests());
+}
+
 }  // namespace
 }  // namespace syncline
