@@ -41,10 +41,10 @@ Result<void> HealthExchange::handle(std::string_view body, Time now) {
 // A wall clock that was set moves against the monotonic one. Two clocks also drift apart, but slowly.
 bool HealthExchange::must_compare_clocks(Time now) const {
   constexpr std::chrono::seconds step_min{30};
-  if (!link_.peer.is_hub()) return false;
-  if (!clock_told_) return true;
+  // A device asks by itself, but it can't know that the clock here was set since.
+  if (!clock_told_) return link_.peer.is_hub();
   const Millis elapsed = now.monotonic - clock_told_->monotonic;
-  return elapsed >= std::chrono::hours(24) ||
+  return (link_.peer.is_hub() && elapsed >= std::chrono::hours(24)) ||
          std::chrono::abs(now.wall - clock_told_->wall - elapsed) >= step_min;
 }
 

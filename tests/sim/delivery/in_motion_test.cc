@@ -195,6 +195,17 @@ TEST_F(InMotion, ReplacedMembersAreReportedUntilTheListIsCorrect) {
   EXPECT_THAT(alarms_of(0), IsEmpty());
 }
 
+TEST(Clocks, ADeviceHearsThatItsHubHasCorrectedItsClock) {
+  Fleet fleet({});
+  fleet.clock_of(0).step(1h);
+  const Fleet::Host phone = fleet.add_device();
+  fleet.set_online(phone, true);
+  fleet.run_for(5 * second);
+  EXPECT_THAT(false_alarm(fleet, phone), testing::HasSubstr("The clock here"));
+  fleet.clock_of(0).step(0h);
+  EXPECT_TRUE(fleet.run_until([&] { return false_alarm(fleet, phone).empty(); }, 120 * second));
+}
+
 TEST(Members, ThatLeaveNoMajorityAreAnAlarmWhateverTheyAre) {
   Fleet fleet({.on_login = [](Fleet::Host, Fleet::Host, AccessRules& rules) { rules = {}; }});
   const Fleet::Host phone = fleet.add_device();
