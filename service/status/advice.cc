@@ -37,7 +37,7 @@ std::string with_names(std::string advice, const Finding& finding, bool names_ke
   if (code == hub_away || code == hub_indirect || code == seed_missing) fill("forget ", "ADDRESS", subject);
   if (code == member_away || code == members_missing) fill("remove ", "ID", subject);
   if (code == deletion_held) fill("delete-user ", "USER", subject);
-  if (code == work_refused || code == changes_lost) {
+  if (code == work_refused || code == changes_lost || code == peer_differs || code == peer_stalled) {
     fill("adopt ", "NAME", subject);
     if (subject.starts_with(user_prefix)) fill("KEYSPACE ", "USER", subject.substr(user_prefix.size()));
   }
