@@ -677,7 +677,8 @@ void sl_node_stop(sl_node* node);
 // "connected", "encrypted", "in_sync", "lacks_changes" and "last_error".
 sl_code sl_node_peers(sl_node* node, sl_bytes* json);
 // Waits until a peer is connected, and all connected peers are in sync. Fails with sl_timeout. A keyspace
-// that a peer lacks or denies doesn't count, even if changes wait in it; see sl_delivery().
+// that a peer lacks or denies doesn't count, even if changes wait in it. For that, make the call "node_wait"
+// with "strict".
 sl_code sl_node_wait(sl_node* node, uint32_t timeout_ms);
 // Gives the device of a user a new token, such as a JWT. Doesn't wait for hubs: "last_error" shows a refusal.
 sl_code sl_node_log_in(sl_node* node, sl_text token);

@@ -1560,11 +1560,31 @@ paths:
       tags: [Operating]
       x-needs: operating
       summary: Hand the data to the other hubs, and stop the daemon for good
-      description: The hub also ends its membership. If the request fails, the daemon goes on.
+      description: >-
+        The hub also ends its membership, and takes no more writes. If the request fails, the daemon goes on.
+        Without a timeout, it waits as long as another hub may need to check the data.
+      parameters:
+        - $ref: '#/components/parameters/timeout'
+        - name: force
+          in: query
+          allowEmptyValue: true
+          description: Leaves although data or a majority is lost.
+          schema: {$ref: '#/components/schemas/Flag'}
+      responses:
+        '200': {$ref: '#/components/responses/LastCopies'}
+        4XX: {$ref: '#/components/responses/Refused'}
+        5XX: {$ref: '#/components/responses/Failed'}
+
+  /v1/last-copies:
+    get:
+      operationId: listLastCopies
+      tags: [Operating]
+      x-needs: operating
+      summary: Ask the other hubs, and list what would be lost with this daemon
       parameters:
         - $ref: '#/components/parameters/timeout'
       responses:
-        '200': {$ref: '#/components/responses/Done'}
+        '200': {$ref: '#/components/responses/LastCopies'}
         4XX: {$ref: '#/components/responses/Refused'}
         5XX: {$ref: '#/components/responses/Failed'}
 
@@ -1962,6 +1982,11 @@ paths:
         - $ref: '#/components/parameters/keyspace'
         - $ref: '#/components/parameters/dryRun'
         - $ref: '#/components/parameters/really'
+        - name: force
+          in: query
+          allowEmptyValue: true
+          description: Goes on although the hub's data differs at equal versions, and sets all values aside.
+          schema: {$ref: '#/components/schemas/Flag'}
       responses:
         '200':
           description: The data that only this device had.
@@ -2173,6 +2198,15 @@ components:
           example: {type: or_set, value: [apples]}
 
   responses:
+    LastCopies:
+      description: What no other hub is proven to keep. A keyspace that the caller may not read has no name.
+      content:
+        application/json:
+          schema:
+            type: object
+            required: [last_copies]
+            properties:
+              last_copies: {type: array, items: {$ref: '#/components/schemas/LastCopy'}}
     Done:
       description: The request took effect.
       content:
@@ -2782,6 +2816,15 @@ components:
       properties:
         code: {"type": "string", "description": "Hubs keep only its hash, so they can't show it again."}
         expires_ms: {"type": "integer", "description": "In milliseconds since 1970."}
+    LastCopy:
+      description: "Data of one keyspace that no other replica is proven to keep."
+      type: object
+      required: [keyspace, cause, reason, remedy]
+      properties:
+        keyspace: {"type": "string"}
+        cause: {"type": "string"}
+        reason: {"type": "string", "description": "What would be lost, for people. It may change."}
+        remedy: {"type": "string", "description": "What to do, for people. It may change."}
     OpenInvitation:
       description: "An invitation that can still be accepted."
       type: object

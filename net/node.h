@@ -275,6 +275,11 @@ struct NodeOptions {
 };
 SYNCLINE_DEPRECATED_USE_END
 
+struct LeaveOptions {
+  // Leaves although data or a majority is lost with this replica. The log then names what is lost.
+  bool force = false;
+};
+
 class SYNCLINE_EXPORT Node {
  public:
   // Starts a node for `replica`. Doesn't wait for any peer.
@@ -300,18 +305,25 @@ class SYNCLINE_EXPORT Node {
   void stop();
   // Like stop(), but says goodbye for good. So the others take this node off their lists at once and forget
   // its address, unless it is in their NodeOptions::join. Otherwise, they expect it back, and dial it for
-  // ever. A hub waits until the others have all its data. A replica in memory also ends its membership.
+  // ever. A replica in memory also ends its membership. The call can't fail, so it is like leave_within()
+  // with a second and LeaveOptions::force.
   void leave();
-  // Like stop() and leave(), but wait up to `timeout`, also for a link. Succeed if another hub has what those
-  // wait for. Attached files count only if the node leaves.
+  // Like stop(), but waits up to `timeout`, also for a link. Succeeds if a hub has this replica's writes. An
+  // ephemeral node needs the proof of leave_within().
   //
-  // Fail with `timeout`, with `no_peer` if no hub holds a keyspace, and with `denied` if the hubs refuse
-  // changes. The node has stopped even then, and the replica still has the changes for a new node. Fail with
+  // Fails with `timeout`, with `no_peer` if no fit hub holds a keyspace, and with `denied` if the hubs refuse
+  // changes. The node has stopped even then, and the replica still has the changes for a new node. Fails with
   // `closed` if it had stopped before.
   //
-  // The node's thread can't wait. On the caller's loop, call these when wait_until_synced_async() has ended.
+  // The node's thread can't wait, and takes what the hubs said last. On the caller's loop, call this when
+  // wait_until_synced_async() or Replica::last_copies_async() has ended.
   Result<void> stop_within(std::chrono::milliseconds timeout);
+  // Like stop_within(), but says goodbye for good if other hubs keep all that this replica has; see
+  // Replica::last_copies(). A hub waits for each linked hub. Also fails with `denied` if work is set aside,
+  // and with `invalid_argument` if the voters or the members would lose their majority. After a failure, the
+  // node has only stopped, and its peers expect it back.
   Result<void> leave_within(std::chrono::milliseconds timeout);
+  Result<void> leave_within(std::chrono::milliseconds timeout, LeaveOptions options);
 
   // Returns the port on which the node listens, or 0 if it doesn't.
   std::uint16_t port() const;
@@ -371,8 +383,8 @@ class SYNCLINE_EXPORT Node {
   bool is_attaching() const;
   // Waits until each connected peer has what this replica had at the call, and this replica has what the peer
   // had at its first answer. Later writes don't delay it. It needs at least one peer, and a new replica needs
-  // its cluster's data. A keyspace that a peer lacks or denies doesn't count, even if changes wait in it; see
-  // Keyspace::delivery(). docs/operate/health.md has the details.
+  // its cluster's data. A keyspace that a peer lacks or denies counts only with SyncOptions::strict, even if
+  // changes wait in it. docs/operate/health.md has the details.
   //
   // Fails with `timeout`, which names the peer, the keyspace and the cause. Fails with `closed` if the node
   // stops, with `storage` if the store is gone, and with `invalid_argument` on the node's own thread.
@@ -380,8 +392,11 @@ class SYNCLINE_EXPORT Node {
   // A call right after a timeout on the same thread takes the answers that the peers have given since that
   // call. Any other call without time only looks at the last answers.
   Result<void> wait_until_synced(std::chrono::milliseconds timeout);
+  Result<void> wait_until_synced(std::chrono::milliseconds timeout, SyncOptions options);
   // Like wait_until_synced(), but returns at once and gives the result to `done`. Works on every thread.
   PendingCall wait_until_synced_async(std::chrono::milliseconds timeout, Completion<void> done);
+  PendingCall wait_until_synced_async(std::chrono::milliseconds timeout, SyncOptions options,
+                                      Completion<void> done);
   // Compares with all peers now instead of at the next tick.
   void sync_now();
   // Tells a device that its links may be dead, because the network has changed. It probes them, and dials its

@@ -61,6 +61,7 @@ add_library(syncline_service STATIC
   api/small_writes.cc api/small_writes.h
   api/web_peer.cc
   api/workers.cc api/workers.h
+  api/write_gate.cc api/write_gate.h
   api/writes.cc api/writes.h
   service.cc service.h
   access/dev_login.cc access/dev_login.h

@@ -116,6 +116,7 @@ syncline_library(store UMBRELLA
     calls/native/backup_calls.cc
     calls/native/blocking_calls.cc
     calls/native/damage_calls.cc
+    calls/native/departure_calls.cc
     calls/native/grant_hub_calls.cc
     calls/native/grant_request_calls.cc
     calls/native/health_calls.cc
@@ -190,7 +191,8 @@ syncline_library(store UMBRELLA
     dependents/network_event.cc
     dependents/network_event.h
     dependents/progress_waits.h
-    dropping/copy_questions.h
+    dropping/copy_proof.cc
+    dropping/copy_proof.h
     dropping/drops.cc
     dropping/drops.h
     dropping/order_changes.cc
@@ -317,6 +319,8 @@ syncline_library(store UMBRELLA
     grants/grant_request.cc
     grants/grant_request.h
     grants/replica_grants.h
+    health/departure.cc
+    health/departure.h
     health/diagnosis.cc
     health/diagnosis.h
     health/file_findings.cc
@@ -325,8 +329,6 @@ syncline_library(store UMBRELLA
     health/first_sync.cc
     health/first_sync.h
     health/health_admin.h
-    health/last_sync.cc
-    health/last_sync.h
     health/member_findings.cc
     health/origin_words.cc
     health/peer_findings.cc
@@ -343,6 +345,8 @@ syncline_library(store UMBRELLA
     health/surroundings.h
     health/sync_point.cc
     health/sync_point.h
+    health/unsent_work.cc
+    health/unsent_work.h
     health/voter_report.cc
     health/voter_report.h
     health/words.h
@@ -394,6 +398,8 @@ syncline_library(store UMBRELLA
     leases/holder.h
     leases/lease_table.cc
     leases/lease_table.h
+    links/hub_doubts.cc
+    links/hub_doubts.h
     links/known_cluster.h
     links/links.cc
     links/links.h
@@ -489,10 +495,11 @@ syncline_library(store UMBRELLA
 syncline_compile_alone(syncline_store "/(bundle|keyspace_calls|notifier)[.]")
 # No ordinary read, write or sync spends its time in these.
 syncline_compile_cold(syncline_store
+  "links/hub_doubts"
   "(agreed|attachments|delivery|dependents|dropping|edits|grants|health|leases|quorum|slots)/"
   "calls/(admin|agree|ask|chore|cluster|delivery|drop|edit|erasing|file_host|grant|guarded_drop|hand_over)_"
   "calls/(member|offer|purge|rules|seed|voting)_"
-  "calls/native/(async_voter|attach|attachment|backup|damage|grant|health|hold|lease|memory|voter_admin)_"
+  "calls/native/(async_voter|attach|attachment|backup|damage|departure|grant|health|hold|lease|memory|voter_admin)_"
   "chores/(purging|record_backup)"
   "file/(backup_reader|denied_files|disk_reserve|draft|making_room|origin_check|restore_mark|sqlite_backup|vote_|wiping)"
   "file/damage/(copy_check|mixed_store|salvage|store_damage|table_walk)")

@@ -7,6 +7,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "../crdt/export.h"
@@ -36,10 +37,37 @@ struct RestoreOptions {
   bool even_if_uncertain = false;  // Accepts that a change counts twice if it arrives after all.
 };
 
+struct StartOverOptions {
+  // Starts over although the hub's data differs at equal versions. All values are then set aside.
+  bool force = false;
+};
+
+// Data of one keyspace that no other replica is proven to keep; see Replica::last_copies().
+struct LastCopy {
+  enum class Cause : std::uint8_t {
+    unsent,       // The hubs lack changes.
+    unconfirmed,  // No hub is known to lack anything, but none has confirmed its copy now.
+    unheld,       // No linked hub that stays, and lasts as long as this replica, replicates the keyspace.
+    refused,      // The hubs don't take the changes, or deny the keyspace.
+    damaged,      // A hub's copy is damaged, or differs at equal versions.
+    files,        // The hubs lack attached files.
+    set_aside,    // Work was set aside.
+  };
+
+  std::string keyspace;
+  Cause cause = Cause::unsent;
+  std::string reason;  // For people. It may change.
+  std::string remedy;  // For people. It may change.
+};
+
+// Returns the name of the value, such as "unsent".
+SYNCLINE_EXPORT std::string_view to_string(LastCopy::Cause cause);
+
 // Return a JSON object, or an array of them.
 SYNCLINE_EXPORT std::string delivery_json(const Delivery& delivery);
 SYNCLINE_EXPORT std::string delivery_json(std::span<const Delivery> deliveries);
 SYNCLINE_EXPORT std::string set_aside_json(std::span<const SetAside> items);
+SYNCLINE_EXPORT std::string last_copies_json(std::span<const LastCopy> copies);
 SYNCLINE_EXPORT std::string refused_work_json(std::span<const RefusedWork> refusals);
 
 }  // namespace syncline

@@ -67,6 +67,12 @@ struct Purged {
   std::uint64_t files_kept = 0;
 };
 
+struct SyncOptions {
+  // Also waits for own changes in keyspaces that the peers lack or deny. Fails with `denied` if the hubs
+  // refuse such changes, or if work is set aside meanwhile.
+  bool strict = false;
+};
+
 struct ReplicaOptions {
   // The file of the store, created if it doesn't exist. The names of its side files start with this path. If
   // it is empty, the data is in memory and ends with the process.
@@ -176,7 +182,8 @@ class SYNCLINE_EXPORT Replica {
   // keyspace. ReplicaOptions::hold doesn't bring it back while this replica is open.
   //
   // A device puts the work that waits there into set_aside(), with the same commit. It also adds what its
-  // hubs are known to have lost. Fails with `limit` if that list is full, and nothing changes then.
+  // hubs are known to have lost, and all values if a hub's data differs or the hubs have lost the user's
+  // role. Fails with `limit` if that list is full, and nothing changes then.
   Result<void> drop_keyspace(std::string_view name);
   // Returns what this device has in a keyspace and its active hub lacks, as a JSON object. It has the whole
   // value of each key that differs so, or null if the key was removed here. Removals are found only as far as
@@ -191,8 +198,17 @@ class SYNCLINE_EXPORT Replica {
   // see docs/apps/delivery.md.
   //
   // Links go on as after drop_keyspace(). Handles on the keyspace stay valid. Fails like only_here(), and
-  // nothing changes then. Also fails like drop_keyspace().
+  // with `damaged` if the hub's data differs at equal versions, because this copy may be the only good one.
+  // Nothing changes then. Also fails like drop_keyspace().
   Result<std::string> start_over(std::string_view name);
+  Result<std::string> start_over(std::string_view name, StartOverOptions options);
+  // Returns what would be lost with this replica. If that is nothing, other hubs keep all its changes, also
+  // those of other writers, and its attached files. See docs/operate/deletion.md.
+  //
+  // Asks the hubs, and waits up to `timeout` for their proofs. Later writes don't delay it. Without time, it
+  // takes what the linked hubs said last. Fails only like set_aside(). The hubs read their copies again, so
+  // don't poll it; deliveries() costs less.
+  Result<std::vector<LastCopy>> last_copies(std::chrono::milliseconds timeout);
 
   // Returns the names of keyspaces that connected peers have and this replica doesn't, sorted. To get the
   // data of one, open it with keyspace(). Empty without links. O(names that peers offer).
@@ -244,7 +260,10 @@ class SYNCLINE_EXPORT Replica {
   // Like Node::wait_until_synced(), for all links of this replica. Use it with a transport of your own, on
   // another thread than the one that moves the bytes.
   Result<void> wait_until_synced(std::chrono::milliseconds timeout);
+  Result<void> wait_until_synced(std::chrono::milliseconds timeout, SyncOptions options);
   PendingCall wait_until_synced_async(std::chrono::milliseconds timeout, Completion<void> done);
+  PendingCall wait_until_synced_async(std::chrono::milliseconds timeout, SyncOptions options,
+                                      Completion<void> done);
   // Succeeds if this replica has its cluster's data, and takes writes. Fails with `no_peer` while a new
   // replica awaits its first sync, with `storage` if the disk hangs, with `damaged` if the store is a copy
   // that has failed its check (docs/operate/backup.md), and otherwise like check_writable().
@@ -267,7 +286,7 @@ class SYNCLINE_EXPORT Replica {
   // changes from peers. Leaves agreed keyspaces and their votes alone. Returns how many keyspaces it dropped.
   //
   // Each of those hubs also reads its file's copy again. If that takes longer than `timeout`, call again: an
-  // answer counts for a minute.
+  // answer counts for a minute. Hubs that are leaving don't count, nor do ephemeral ones for a lasting copy.
   //
   // Fails with `invalid_argument` if `hold` is empty or covers `prefix`, and with `timeout`, which names what
   // is missing. Nothing is dropped then. Also fails like drop_keyspace().
@@ -321,7 +340,8 @@ class SYNCLINE_EXPORT Replica {
                           std::chrono::milliseconds timeout);
   // Gives up this replica's copy of an agreed keyspace, and gets the keyspace from peers again. Use it on
   // each replica with the wrong order after the keyspace was founded twice, and on a device whose requests no
-  // hub accepts. Returns the data that it gave up, like Keyspace::to_json() with all types.
+  // hub accepts. Returns the data that it gave up, like Keyspace::to_json() with all types. Unless a linked
+  // hub is known to keep all of it, also puts that data into set_aside().
   //
   // Links go on as after drop_keyspace(). Handles stay valid. Watchers hear of no removals, but
   // Keyspace::watch_drop() reports the drop, and Keyspace::repairs() grows. The replica gets a new
@@ -362,6 +382,7 @@ class SYNCLINE_EXPORT Replica {
   PendingCall catch_up_async(std::string_view name, std::chrono::milliseconds timeout,
                              Completion<std::optional<Keyspace>> done);
   // These take turns on one thread.
+  PendingCall last_copies_async(std::chrono::milliseconds timeout, Completion<std::vector<LastCopy>> done);
   PendingCall hand_over_async(std::string_view prefix, std::chrono::milliseconds timeout,
                               Completion<std::size_t> done);
   PendingCall set_voters_async(std::string_view keyspace, const std::vector<ActorId>& voters,

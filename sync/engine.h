@@ -318,6 +318,8 @@ class SYNCLINE_EXPORT Engine {
   // Notes that this replica ends with its process. Its logs are then bounded by its data, like a device's.
   void declare_ephemeral();
   bool is_ephemeral() const;
+  // Returns whether the engine was made by restore().
+  bool has_store() const;
   // Returns what hubs let this replica do in the keyspace. `carry` if none said anything yet.
   Access access(const KeyspaceState& keyspace) const;
   // Returns the last dots of own changes that hubs refuse, because this replica may only read.

@@ -312,6 +312,8 @@ class SYNCLINE_EXPORT Session {
   bool is_attached() const;
   // Returns Hello::ephemeral of the peer.
   bool is_to_ephemeral() const;
+  // Returns whether the peer says that it is a hub without a store. Older releases don't say so.
+  bool is_to_memory() const;
   // Returns whether the peer is a hub that has sent its first list, and doesn't await its own first sync.
   bool peer_vouches() const;
   // Returns the peer's DeliveryTracker::joining().
@@ -381,6 +383,9 @@ class SYNCLINE_EXPORT Session {
   Version peer_version(std::string_view keyspace) const;
   // Returns whether the peer is known to have all of `version` on disk. O(entries of `version`).
   bool peer_has(std::string_view keyspace, const Version& version) const;
+  // Returns whether the peer's copy is damaged, or was unlike this one when both last had the same version.
+  // Known damage here doesn't count.
+  bool peer_differs(std::string_view keyspace) const;
   // Returns the id that the peer told in its greeting.
   const std::array<std::uint8_t, 16>& peer_node() const;
   // Returns how far the peer is behind, in keyspaces whose versions were compared. O(missing changes).

@@ -47,6 +47,13 @@ void add_delivery_calls(Table& table) {
        {"uncertain", "bool", "Whether some changes were sent, and may still take effect."},
        {"arrived", "bool", "Whether the changes that were sent have taken effect."},
        {"files?", "[string]", "The references of the files that no hub had."}});
+  table.choice("LastCopyCause", "Why no other replica is proven to keep some data.", Values::growing,
+               {"unsent", "unconfirmed", "unheld", "refused", "damaged", "files", "set_aside"});
+  table.record("LastCopy", "Data of one keyspace that no other replica is proven to keep.",
+               {{"keyspace", "string"},
+                {"cause", "LastCopyCause"},
+                {"reason", "string", "What would be lost, for people. It may change."},
+                {"remedy", "string", "What to do, for people. It may change."}});
   table.record("RefusedWork", "Changes of a device that this hub doesn't take.",
                {{"device", "string"},
                 {"store", "string"},
@@ -85,9 +92,14 @@ void add_delivery_calls(Table& table) {
       [](const auto& call) { return call.replica().only_here(call.text("keyspace")); });
   table.portable_answer({"start_over",
                          "Sets `only_here` aside, returns it, and gets the hub's state.",
-                         {any_keyspace},
+                         {any_keyspace, {"force", Takes::flag, "false"}},
                          "object"},
-                        [](const auto& call) { return call.replica().start_over(call.text("keyspace")); });
+                        [](const auto& call) {
+                          return call.replica().start_over(call.text("keyspace"), {call.flag("force")});
+                        });
+  table.wait(
+      {"last_copies", "Asks the hubs, and returns what would be lost with this replica.", {}, "[LastCopy]"},
+      [](const auto& call) { return call.replica().last_copies(call.timeout()).map(last_copies_json); });
   table.answer({"rejoin",
                 "Returns this copy of an agreed keyspace, and gets that of peers.",
                 {any_keyspace},

@@ -42,10 +42,10 @@ inline void add_node_calls(CallTable& table) {
   table.wait(
       {"node_wait",
        "Waits until this replica and its peers have exchanged what they had at the call.",
-       {node}},
-      [](const Call& call) { return call.node().wait_until_synced(call.timeout()); },
+       {node, {"strict", Takes::flag, "false"}}},
+      [](const Call& call) { return call.node().wait_until_synced(call.timeout(), {call.flag("strict")}); },
       [](const Call& call, const Done& done) {
-        return call.node().wait_until_synced_async(call.timeout(), done);
+        return call.node().wait_until_synced_async(call.timeout(), {call.flag("strict")}, done);
       });
   table.answer({"node_log_in", "Gives the device of a user a new token.", {node, {"token"}}},
                [](const Call& call) { return call.node().log_in(call.text("token")); });
@@ -79,9 +79,11 @@ inline void add_node_calls(CallTable& table) {
                 {node, patience}},
                [](const Call& call) { return call.node().stop_within(call.duration("within_ms")); });
   table.answer({"node_leave",
-                "Stops the node for good. Fails unless another hub has its data in time.",
-                {node, patience}},
-               [](const Call& call) { return call.node().leave_within(call.duration("within_ms")); });
+                "Stops the node for good. Fails if data or a majority would be lost, unless it is forced.",
+                {node, patience, {"force", Takes::flag, "false"}}},
+               [](const Call& call) {
+                 return call.node().leave_within(call.duration("within_ms"), {call.flag("force")});
+               });
   table.answer({"node_pause", "Closes all links, and opens none until `node_resume`.", {node}},
                [](const Call& call) { call.node().pause(); });
   table.answer({"node_resume", "Ends a pause, and dials at once.", {node}},

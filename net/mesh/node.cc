@@ -18,6 +18,8 @@
 #include "net/peers/check_options.h"
 #include "store/agreed/voter_admin.h"
 #include "store/dependents/dependent.h"
+#include "store/health/departure.h"
+#include "store/health/unsent_work.h"
 #include "store/rules/rules_admin.h"
 #include "sync/names/names.h"
 
@@ -26,6 +28,8 @@ namespace {
 
 // Each program that links a node hashes files with OpenSSL, also before its node starts.
 [[maybe_unused]] const bool hashes_fast = (Sha256::prefer(begin_fast_hash), true);
+
+constexpr std::chrono::milliseconds brief_patience{1'000};  // Of a stop without a timeout.
 
 // Binds the replica to the cluster, and to the name in the node's certificate. Peers that limit this node
 // accept only changes under ids of its name.
@@ -83,8 +87,15 @@ struct Node::Impl final : Dependent, FindingSource {
 
   Result<void> start() override;
   Result<void> reload();
-  Result<void> hand_over(std::chrono::milliseconds timeout, bool awaits_links);
-  void hand_over_briefly();
+  Departure plan_departure(bool leaves, std::chrono::milliseconds timeout, bool awaits_links) const;
+  Result<void> check_majorities() const;
+  Result<void> hand_over(Departure& departure, std::chrono::milliseconds timeout);
+  void hand_over_briefly(Departure& departure);
+  void warn_of_leaving(const Result<void>& allowed) const;
+  Result<void> stop_within(std::chrono::milliseconds timeout, std::optional<LeaveOptions> leaving);
+  std::shared_ptr<UnsentWork> work_to_await(SyncOptions chosen) const {
+    return chosen.strict ? std::make_shared<UnsentWork>(keyspaces) : nullptr;
+  }
 
   std::shared_ptr<GrantService> grants() const { return entrance.admission->credentials()->grants(); }
   void diagnose(Diagnosis& diagnosis) const override;
@@ -135,9 +146,14 @@ struct Node::Impl final : Dependent, FindingSource {
   }
 
   void shut_down() override {
-    if (host.is_started() && !has_handed_over) hand_over_briefly();
+    std::optional<Departure> departure;
+    if (host.is_started() && !has_handed_over) {
+      const auto patience = host.has_own_thread() ? brief_patience : std::chrono::milliseconds(0);
+      hand_over_briefly(departure.emplace(plan_departure(host.leaves(), patience, is_ephemeral)));
+    }
     if (entrance.admission) entrance.admission->stop_grants();
     host.stop(shared_from_this());
+    if (departure) HealthAdmin(*replica()).end(*departure, false);
     if (has_paused_intake) HealthAdmin(*replica()).pause_intake(false);
     HealthAdmin(*replica()).end_transport(entrance.session.node);
     callbacks.end();
@@ -209,27 +225,65 @@ void Node::Impl::diagnose(Diagnosis& diagnosis) const {
   if (is_device) diagnose_stranded_votes(*board, diagnosis);
 }
 
-Result<void> Node::Impl::hand_over(std::chrono::milliseconds timeout, bool awaits_links) {
-  has_handed_over = true;
-  const HealthAdmin health(*replica());
-  if (host.leaves() && !is_device && !has_paused_intake.exchange(true)) health.pause_intake(true);
-  // Only a member can be removed.
-  if (host.leaves() && (is_ephemeral || health.is_in_memory()))
-    static_cast<void>(replica()->remove_member(replica()->member_id()));
-  const bool can_wait =
-      !host.is_loop_thread() && !NetworkEvent::is_running_here() && !mailbox->is_abandoned();
-  LastSync last(
-      {entrance.session.node, keyspaces, host.leaves(), awaits_links, can_wait && timeout.count() > 0});
-  return health.wait(last, can_wait ? timeout : std::chrono::milliseconds(0));
+Departure Node::Impl::plan_departure(bool leaves, std::chrono::milliseconds timeout,
+                                     bool awaits_links) const {
+  const bool can_wait = timeout.count() > 0 && !host.is_loop_thread() && !NetworkEvent::is_running_here() &&
+                        !mailbox->is_abandoned();
+  return Departure({leaves || is_ephemeral ? Departure::Kind::leave : Departure::Kind::stop,
+                    entrance.session.node, keyspaces, awaits_links, can_wait});
 }
 
-void Node::Impl::hand_over_briefly() {
-  const Result<void> sent = hand_over(std::chrono::seconds(host.has_own_thread() ? 1 : 0), is_ephemeral);
+Result<void> Node::Impl::check_majorities() const {
+  const HealthAdmin health(*replica());
+  return is_ephemeral ? Result<void>() : health.check_majorities(health.is_in_memory());
+}
+
+Result<void> Node::Impl::hand_over(Departure& departure, std::chrono::milliseconds timeout) {
+  has_handed_over = true;
+  const HealthAdmin health(*replica());
+  const bool leaves = departure.terms().kind == Departure::Kind::leave;
+  if (leaves && !is_device && !has_paused_intake.exchange(true)) health.pause_intake(true);
+  // Only a member can be removed.
+  if (leaves && (is_ephemeral || health.is_in_memory()))
+    static_cast<void>(replica()->remove_member(replica()->member_id()));
+  return health.prove(departure, departure.terms().can_wait ? timeout : std::chrono::milliseconds(0));
+}
+
+void Node::Impl::warn_of_leaving(const Result<void>& allowed) const {
+  if (!allowed && allowed.error().code != Errc::closed)
+    replica()->log(LogLevel::warning, "this node leaves without a proof",
+                   {{"detail", allowed.error().detail}});
+}
+
+void Node::Impl::hand_over_briefly(Departure& departure) {
+  const bool is_forced = host.leaves() && !is_ephemeral;
+  if (is_forced) warn_of_leaving(check_majorities());
+  const Result<void> sent = hand_over(departure, brief_patience);
+  if (is_forced) return warn_of_leaving(sent);
   if (sent || sent.error().code == Errc::closed) return;
   const bool has_waited_in_vain =
       sent.error().code == Errc::timeout && host.has_own_thread() && !host.is_loop_thread();
   if (is_ephemeral || (has_waited_in_vain && HealthAdmin(*replica()).is_in_memory()))
     replica()->log(LogLevel::warning, "changes may end with this process", {{"detail", sent.error().detail}});
+}
+
+// Without `leaving`, the node only stops.
+Result<void> Node::Impl::stop_within(std::chrono::milliseconds timeout, std::optional<LeaveOptions> leaving) {
+  const bool is_forced = leaving && leaving->force;
+  const auto overrule = [&](const Result<void>& allowed) {
+    if (is_forced) warn_of_leaving(allowed);
+    return is_forced ? Result<void>() : allowed;
+  };
+  Departure departure = plan_departure(leaving.has_value(), timeout, true);
+  const Result<void> outside = check_outside();
+  Result<void> done = outside;
+  if (done && leaving) done = overrule(check_majorities());
+  if (done) done = overrule(hand_over(departure, timeout));
+  if (done && leaving) host.leave();
+  const HealthAdmin health(*replica());
+  stop();
+  if (outside) health.end(departure, false);
+  return done;
 }
 
 void Node::stop() {
@@ -242,16 +296,13 @@ void Node::leave() {
 }
 
 Result<void> Node::stop_within(std::chrono::milliseconds timeout) {
-  return Dependent::with(impl_, [timeout](Impl& node) {
-    Result<void> sent = node.check_outside().and_then([&] { return node.hand_over(timeout, true); });
-    node.stop();
-    return sent;
-  });
+  return Dependent::with(impl_, [timeout](Impl& node) { return node.stop_within(timeout, std::nullopt); });
 }
 
-Result<void> Node::leave_within(std::chrono::milliseconds timeout) {
-  if (impl_) impl_->host.leave();
-  return stop_within(timeout);
+Result<void> Node::leave_within(std::chrono::milliseconds timeout) { return leave_within(timeout, {}); }
+
+Result<void> Node::leave_within(std::chrono::milliseconds timeout, LeaveOptions options) {
+  return Dependent::with(impl_, [=](Impl& node) { return node.stop_within(timeout, options); });
 }
 
 std::uint16_t Node::port() const { return impl_ ? impl_->port : std::uint16_t{0}; }
@@ -357,19 +408,30 @@ std::vector<NodeInfo> Node::nodes() const {
 bool Node::is_attaching() const { return Dependent::find(impl_) && impl_->board->is_attaching(); }
 
 Result<void> Node::wait_until_synced(std::chrono::milliseconds timeout) {
-  return Dependent::with(impl_, [timeout](const Impl& node) -> Result<void> {
+  return wait_until_synced(timeout, {});
+}
+
+Result<void> Node::wait_until_synced(std::chrono::milliseconds timeout, SyncOptions options) {
+  return Dependent::with(impl_, [=](const Impl& node) -> Result<void> {
     if (node.host.is_loop_thread())
       return failure(
           Errc::invalid_argument,
           "wait_until_synced() must not run on the node's own thread: use wait_until_synced_async()");
     if (auto outside = node.check_outside(); !outside) return outside;
-    return HealthAdmin(*node.replica()).wait({node.entrance.session.node}, timeout);
+    return HealthAdmin(*node.replica())
+        .wait({node.entrance.session.node}, timeout, node.work_to_await(options));
   });
 }
 
 PendingCall Node::wait_until_synced_async(std::chrono::milliseconds timeout, Completion<void> done) {
-  return Dependent::with(impl_, std::move(done), [timeout](const Impl& node, Completion<void> taken) {
-    return HealthAdmin(*node.replica()).wait_async({node.entrance.session.node}, timeout, std::move(taken));
+  return wait_until_synced_async(timeout, {}, std::move(done));
+}
+
+PendingCall Node::wait_until_synced_async(std::chrono::milliseconds timeout, SyncOptions options,
+                                          Completion<void> done) {
+  return Dependent::with(impl_, std::move(done), [=](const Impl& node, Completion<void> taken) {
+    return HealthAdmin(*node.replica())
+        .wait_async({node.entrance.session.node}, timeout, std::move(taken), node.work_to_await(options));
   });
 }
 

@@ -123,6 +123,10 @@ Response get_peers(Call& call);
 // keyspace_care.cc
 // Returns true if the request shall take effect, and false for a dry run.
 bool is_meant(const Call& call, const std::string& subject);
+// Returns whether the request has this parameter, which takes no value.
+bool is_flag_set(const Call& call, std::string_view name);
+// Returns the request's timeout, or else the time that another hub may need to check all data of this one.
+milliseconds patience_to_prove(const Call& call);
 // Throws a Refusal if a bridge of this daemon uses a keyspace that `is_dropped` accepts.
 void check_no_bridge_uses(const Daemon& daemon, const std::function<bool(const std::string&)>& is_dropped);
 Response post_fetch(Call& call);
@@ -150,6 +154,7 @@ Response change_address(Call& call);
 Response post_adopt(Call& call);
 Response post_hand_over(Call& call);
 Response post_leave(Call& call);
+Response get_last_copies(Call& call);
 Response post_reload(Call& call);
 Response post_scrub(Call& call);
 Response post_backup(Call& call);

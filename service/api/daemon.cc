@@ -6,6 +6,7 @@
 
 #include "net/admission/entrance.h"
 #include "service/restore/restore_report.h"
+#include "store/health/departure.h"
 
 namespace syncline::service {
 namespace {
@@ -30,6 +31,19 @@ bool only_gate_takes_tokens(const ServiceOptions& options) {
   const Security& security = options.node.security;
   return (!security.tokens.empty() || security.takes_logins()) && security.certificate.empty() &&
          options.node.attach.empty();
+}
+
+// Fails if the voters or the members still need this replica.
+Result<void> check_duties(const Replica& replica) {
+  const HealthAdmin health(replica);
+  for (const std::string& name : health.own_votes()) {
+    // The hubs choose the voters of their own elections, as long as a majority is left.
+    if (name.starts_with("agreed/syncline.") && replica.voters(name).size() > 2) continue;
+    return failure(
+        Errc::invalid_argument,
+        fmt::format("this hub votes in \"{0}\": first name the others with syncline voters {0} ID...", name));
+  }
+  return health.check_majorities(true);
 }
 
 }  // namespace
@@ -74,6 +88,7 @@ void Daemon::take_notices() {
 }
 
 Result<void> Daemon::check_ready() {
+  if (writes.is_closed()) return failure(Errc::closed, "this daemon is leaving");
   if (auto ready = replica.check_ready(); !ready) return ready;
   if (const auto hub = grants();
       hub && gate.takes_logins() && hub->report().state == GrantReport::State::behind)
@@ -170,28 +185,39 @@ std::shared_ptr<GrantService> Daemon::grants() const {
   return node ? Entrance::of(*node).admission->credentials()->grants() : nullptr;
 }
 
-Result<void> Daemon::begin_leaving(std::chrono::milliseconds timeout) {
+Result<std::vector<LastCopy>> Daemon::begin_leaving(std::chrono::milliseconds timeout, LeaveOptions chosen) {
   if (!node || !options.on_leave)
     return failure(Errc::unsupported, "only the program around this service can stop it");
+  const std::unique_lock turn(leaving, std::try_to_lock);
+  if (!turn || writes.is_closed()) return failure(Errc::closed, "this daemon is leaving already");
   const HealthAdmin health(replica);
-  for (const std::string& name : health.own_votes()) {
-    // The hubs choose the voters of their own elections, as long as a majority is left.
-    if (name.starts_with("agreed/syncline.") && replica.voters(name).size() > 2) continue;
-    return failure(
-        Errc::invalid_argument,
-        fmt::format("this hub votes in \"{0}\": first name the others with syncline voters {0} ID...", name));
+  const auto deadline = replica.now().monotonic + timeout;
+  const auto time_left = [&] {
+    return std::max<std::chrono::milliseconds>(deadline - replica.now().monotonic, std::chrono::seconds(2));
+  };
+  Departure departure({.node = Entrance::of(*node).session.node});
+  // The long part of the proof comes first, so that a refusal costs the callers no write.
+  Result<void> ready;
+  if (!chosen.force) ready = check_duties(replica).and_then([&] { return health.prove(departure, timeout); });
+  if (ready) {
+    health.pause_intake(true);
+    if (!writes.close(time_left()) && !chosen.force)
+      ready = failure(Errc::timeout, "requests that write are still running: end them, or allow more time");
+    departure.renew();
   }
-  LastSync last({.node = Entrance::of(*node).session.node, .leaves = true, .awaits_links = true});
-  Result<void> ready = health.wait(last, timeout);
+  if (ready)
+    ready = chosen.force ? health.decide(departure, time_left()) : health.prove(departure, time_left());
   if (ready && std::ranges::any_of(replica.members().value_or(std::vector<Member>()), &Member::self))
     ready = replica.remove_member(replica.member_id());
   if (!ready) {
-    health.cancel(last);
-    return ready;
+    health.end(departure, true);
+    health.pause_intake(false);
+    writes.open();
+    return tl::unexpected(ready.error());
   }
   leaves = true;
   options.on_leave();
-  return {};
+  return departure.last_copies();
 }
 
 void Daemon::stop() {
@@ -203,7 +229,9 @@ void Daemon::stop() {
   journals.tick();
   // The calls below may wait for minutes, and none of them can answer any more.
   if (leaves) bridges.stop();
-  if (node && leaves) options.on_left(node->leave_within(Service::leaving_time));
+  // After begin_leaving(), only the end of the membership is left to deliver.
+  if (node && leaves)
+    options.on_left(node->leave_within(Service::leaving_time, {.force = writes.is_closed()}));
   waiting_workers.stop();
   key_workers.stop();
   file_workers.stop();

@@ -6,6 +6,7 @@
 #include "service/api/lent_leases.h"
 #include "service/api/small_writes.h"
 #include "service/api/workers.h"
+#include "service/api/write_gate.h"
 #include "service/bridges/bridges.h"
 #include "service/events/journals.h"
 #include "service/health/prober.h"
@@ -30,7 +31,7 @@ struct Daemon {
   void tick();
   // Moves the replica's new notices to `notices`.
   void take_notices();
-  // Fails with the reason while the daemon has no data of its cluster yet, or its disk takes no writes.
+  // Fails with the reason while the daemon has no data of its cluster yet, takes no writes, or leaves.
   Result<void> check_ready();
   // Like Replica::offered(), but first visits the hubs that are apart. May wait for two ticks.
   std::vector<std::string> offered() const;
@@ -55,8 +56,9 @@ struct Daemon {
   Result<void> use_roles();
   // Returns null unless this is a hub with grants.
   std::shared_ptr<GrantService> grants() const;
-  // Hands the data over, ends the membership, and asks for the stop. On error, the daemon goes on.
-  Result<void> begin_leaving(std::chrono::milliseconds timeout);
+  // Hands the data over, ends the membership, and asks for the stop. On error, the daemon goes on. Returns
+  // what is lost, which is nothing without `force`.
+  Result<std::vector<LastCopy>> begin_leaving(std::chrono::milliseconds timeout, LeaveOptions chosen);
   void stop();
 
   const SharedReplica shared;  // Makes the daemon's watchers and completions run at once.
@@ -89,6 +91,8 @@ struct Daemon {
   Workers file_workers{16, 4'096};
   QueryTurns query_turns;
   Prober prober{*this, replica.now().monotonic};
+  WriteGate writes;
+  std::mutex leaving;  // Held by begin_leaving().
 };
 
 }  // namespace syncline::service

@@ -133,12 +133,13 @@ Refusal last_copy_refusal(const Dropping& dropping) {
                     dropping.keyspace.name())};
   }
   const bool are_unfit = dropping.copies.hubs > 0 && !dropping.copies.has_heir;
-  return {409, "last_copy",
-          fmt::format("no connected hub could replace this copy of \"{}\": {}, or give up the data with "
-                      "--last-copy",
-                      dropping.keyspace.name(),
-                      are_unfit ? "upgrade a hub that has a copy and let its --keyspaces cover it"
-                                : "wait for syncline status --wait-equal")};
+  return {
+      409, "last_copy",
+      fmt::format("no connected hub could replace this copy of \"{}\": {}, or give up the data with "
+                  "--last-copy",
+                  dropping.keyspace.name(),
+                  are_unfit ? "use a lasting hub of this release that stays, and let its --keyspaces cover it"
+                            : "wait for syncline status --wait-equal")};
 }
 
 // Before it confirms, the other hub reads each leaf, and hashes each attached file, perhaps from a bucket.
@@ -219,6 +220,18 @@ bool is_meant(const Call& call, const std::string& subject) {
   return call.has("really");
 }
 
+bool is_flag_set(const Call& call, std::string_view name) {
+  if (!call.request.parameter(name).value_or("").empty())
+    throw invalid(fmt::format("the parameter {} takes no value", name));
+  return call.has(name);
+}
+
+milliseconds patience_to_prove(const Call& call) {
+  Replica& replica = call.daemon.replica;
+  if (call.has("timeout")) return call.wait_of("timeout");
+  return std::min(patience_to_drop(replica, replica.keyspaces()), Call::wait_max);
+}
+
 Refusal Call::missing_keyspace(const std::string& name) const {
   const Result<void> whole = KeyspaceAdmin(daemon.replica).check_whole(name);
   const std::string reason = is_agreed(name)
@@ -275,9 +288,7 @@ Response post_drop(Call& call) {
   Json answer = drops_to_json(daemon, plan);
   answer["done"] = is_real;
   if (!is_real) return json_response(answer);
-  const bool may_lose_data = call.has("last_copy");
-  if (!call.request.parameter("last_copy").value_or("").empty())
-    throw invalid("the parameter last_copy takes no value");
+  const bool may_lose_data = is_flag_set(call, "last_copy");
   if (plan.front().loses_data() && !may_lose_data) throw last_copy_refusal(plan.front());
   check_takes_removals(daemon.replica);
   if (may_lose_data) {
@@ -327,8 +338,9 @@ Response post_start_over(Call& call) {
   if (daemon.options.node.attach.empty())
     throw invalid(
         "only a device starts over, and this daemon is a hub: see syncline drop and syncline fetch");
+  const StartOverOptions options{.force = is_flag_set(call, "force")};
   const std::string given_up =
-      or_refuse(is_real ? daemon.replica.start_over(name) : daemon.replica.only_here(name));
+      or_refuse(is_real ? daemon.replica.start_over(name, options) : daemon.replica.only_here(name));
   if (is_real) log_removal(call, "started a keyspace over", {{"keyspace", name}});
   return {.body = fmt::format("{{\"done\":{},\"given_up\":{}}}\n", is_real, given_up)};
 }

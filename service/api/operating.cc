@@ -76,6 +76,14 @@ void check_may_change_members(const Daemon& daemon) {
                                           name));
 }
 
+Response last_copies_response(const Call& call, std::vector<LastCopy> copies) {
+  // The list must not look empty, so it keeps the entries that the caller may not read.
+  for (LastCopy& each : copies)
+    if (call.caller.is_shut_out_of(each.keyspace))
+      each = {{}, each.cause, "no other hub is known to keep a keyspace that you may not read", each.remedy};
+  return {.body = fmt::format("{{\"last_copies\":{}}}\n", last_copies_json(copies))};
+}
+
 }  // namespace
 
 Response get_members(Call& call) {
@@ -145,12 +153,15 @@ Response change_address(Call& call) {
 }
 
 Response post_leave(Call& call) {
-  if (const std::uint64_t files = FilesReport(call).unequal(); files > 0)
-    throw Refusal(Errc::no_peer,
-                  fmt::format("a hub still lacks {}: first run syncline status --wait-equal 10m",
-                              file_count_text(files)));
-  or_refuse(call.daemon.begin_leaving(call.wait_of("timeout")));
-  return json_response(Json::object());
+  const bool is_forced = is_flag_set(call, "force");
+  auto left = call.daemon.begin_leaving(patience_to_prove(call), {.force = is_forced});
+  if (!left && !is_forced && left.error().code != Errc::closed && left.error().code != Errc::unsupported)
+    left.error().detail += "; to leave anyway, add --force";
+  return last_copies_response(call, or_refuse(std::move(left)));
+}
+
+Response get_last_copies(Call& call) {
+  return last_copies_response(call, or_refuse(call.daemon.replica.last_copies(patience_to_prove(call))));
 }
 
 Response post_adopt(Call& call) {

@@ -2,6 +2,9 @@
 
 #include <absl/strings/str_split.h>
 
+#include <algorithm>
+#include <array>
+
 #include "service/access/dev_login.h"
 #include "service/access/user_view.h"
 #include "service/api/call.h"
@@ -124,7 +127,8 @@ constexpr Route routes[] = {
      "keyspace prefix dry_run really last_copy"},
     {"POST", "/v1/erase-by", Needs::operating, Waits::for_long, post_erase_by,
      "name keyspace prefix dry_run really"},
-    {"POST", "/v1/start-over", Needs::operating, Waits::for_long, post_start_over, "keyspace dry_run really"},
+    {"POST", "/v1/start-over", Needs::operating, Waits::for_long, post_start_over,
+     "keyspace dry_run really force"},
     {"GET", "/v1/delivery", Needs::name, Waits::for_disk, get_delivery, "keyspace prefix"},
     {"POST", "/v1/load", Needs::operating, Waits::for_long, post_load, "keyspace timeout"},
     {"GET", "/v1/set-aside", Needs::name, Waits::for_disk, get_set_aside, "keyspace"},
@@ -152,7 +156,8 @@ constexpr Route routes[] = {
     {"POST", "/v1/grants/recover", Needs::operating, Waits::for_long, post_recover_grants,
      "dry_run really timeout"},
     {"POST", "/v1/hand-over", Needs::operating, Waits::for_long, post_hand_over, "prefix timeout"},
-    {"POST", "/v1/leave", Needs::operating, Waits::for_long, post_leave, "timeout"},
+    {"POST", "/v1/leave", Needs::operating, Waits::for_long, post_leave, "timeout force"},
+    {"GET", "/v1/last-copies", Needs::operating, Waits::for_long, get_last_copies, "timeout"},
     {"POST", "/v1/reload", Needs::operating, Waits::for_disk, post_reload, "dry_run"},
     {"POST", "/v1/give-up", Needs::operating, Waits::for_long, post_give_up,
      "keyspace commits dry_run really"},
@@ -358,10 +363,19 @@ void write_small(const Route& route, const std::shared_ptr<std::pair<Call, Reply
   daemon.small_writes.note_answered();
 }
 
-PartHandler upload_handler(Call call) {
-  return [upload = std::make_shared<HttpUpload>(std::move(call))](std::string part, bool is_last,
-                                                                  const PartReply& reply) {
-    auto take = [upload, part = std::move(part), is_last, reply] {
+// Returns what a daemon that leaves waits for, or throws a Refusal once it does so.
+WriteGate::Ticket ticket_for(const Route& route, Daemon& daemon) {
+  constexpr std::array harmless = {post_query,  post_rules_check, post_leave,         post_backup,
+                                   post_reload, post_scrub,       post_deletion_pause};
+  if (route.method == "GET" || std::ranges::count(harmless, route.handle) > 0) return nullptr;
+  WriteGate::Ticket ticket = daemon.writes.admit();
+  return route.waits == Waits::for_key ? nullptr : ticket;  // The voters keep a hold, which may take long.
+}
+
+PartHandler upload_handler(Call call, WriteGate::Ticket ticket) {
+  return [upload = std::make_shared<HttpUpload>(std::move(call)), ticket = std::move(ticket)](
+             std::string part, bool is_last, const PartReply& reply) {
+    auto take = [upload, ticket, part = std::move(part), is_last, reply] {
       bool wants_more = false;
       Response response = guarded(upload->call(), [&] {
         const std::optional<Response> last = upload->take(part, is_last);
@@ -378,6 +392,14 @@ PartHandler upload_handler(Call call) {
 }
 
 void dispatch(const Route& route, Call call, Reply reply) {
+  try {
+    if (WriteGate::Ticket ticket = ticket_for(route, call.daemon))
+      reply = [ticket = std::move(ticket), reply = std::move(reply)](Response response) {
+        reply(std::move(response));
+      };
+  } catch (const Refusal& refusal) {
+    return reply(for_browsers(response_to(refusal, call.request), call.daemon.gate, call.request));
+  }
   const Waits waits = waits_of(route, call);
   if (waits == Waits::never) return reply(answer(route, call));
   Daemon& daemon = call.daemon;
@@ -406,7 +428,8 @@ HeaderVerdict route(Daemon& daemon, const Request& request) {
     if (found.needs != Needs::write && found.handle != post_query && found.handle != post_rules_check &&
         found.handle != post_accept && request.has_body)
       throw invalid("this request takes no body: put its parameters into the query");
-    if (found.waits == Waits::for_parts) return upload_handler({daemon, std::move(caller), request});
+    if (found.waits == Waits::for_parts)
+      return upload_handler({daemon, std::move(caller), request}, ticket_for(found, daemon));
     return BodyHandler([&daemon, &found, caller = std::move(caller)](Request whole, Reply reply) {
       dispatch(found, {daemon, caller, std::move(whole)}, std::move(reply));
     });

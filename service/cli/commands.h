@@ -68,6 +68,7 @@ int run_doctor(const CommandLine& line);
 int run_join(const CommandLine& line);
 int run_forget(const CommandLine& line);
 int run_leave(const CommandLine& line);
+int run_last_copies(const CommandLine& line);
 int run_members(const CommandLine& line);
 int run_voters(const CommandLine& line);
 int run_backup(const CommandLine& line);

@@ -150,7 +150,8 @@ int run_give_up(const CommandLine& line) {
 }
 
 int run_start_over(const CommandLine& line) {
-  const Json answer = ask_to_remove(line, "/v1/start-over", {{"keyspace", line.argument(0)}});
+  const Json answer =
+      ask_to_remove(line, "/v1/start-over", with_options({{"keyspace", line.argument(0)}}, line, {"force"}));
   const std::string text =
       answer.at("done")
           ? "The daemon gets the keyspace from its hub again. syncline set-aside keeps this data:\n"

@@ -51,6 +51,21 @@ std::size_t write_backup(const CommandLine& line, std::string& damage) {
   return size;
 }
 
+// Without --timeout, the daemon waits as long as its data needs, but at most ten minutes.
+Json ask_for_proof(const CommandLine& line, Client::Method method, const char* path) {
+  Client::Ask ask{method, path, with_options({}, line, {"timeout", "force"})};
+  if (!line.has("timeout")) ask.patience += std::chrono::minutes(10);
+  return Client(line).ask(ask);
+}
+
+std::string last_copies_text(const Json& answer) {
+  std::string text;
+  for (const Json& each : answer.value("last_copies", Json::array()))
+    text += fmt::format("{}: {}.\n  Remedy: {}.\n", printable(each.value("cause", "")),
+                        printable(each.value("reason", "")), printable(each.value("remedy", "")));
+  return text;
+}
+
 }  // namespace
 
 int run_join(const CommandLine& line) {
@@ -78,9 +93,18 @@ int run_forget(const CommandLine& line) {
 }
 
 int run_leave(const CommandLine& line) {
-  const Json answer =
-      Client(line).ask({Client::Method::post, "/v1/leave", with_options({}, line, {"timeout"})});
-  return show(line, answer, "The other hubs have the data, and the daemon stops now.\n");
+  const Json answer = ask_for_proof(line, Client::Method::post, "/v1/leave");
+  const std::string lost = last_copies_text(answer);
+  return show(line, answer,
+              lost.empty() ? "The other hubs have the data, and the daemon stops now.\n"
+                           : lost + "The daemon stops now. Keep its data folder if you need this data.\n");
+}
+
+int run_last_copies(const CommandLine& line) {
+  const Json answer = ask_for_proof(line, Client::Method::get, "/v1/last-copies");
+  const std::string lost = last_copies_text(answer);
+  show(line, answer, lost.empty() ? "Other hubs keep all that this daemon has.\n" : lost);
+  return lost.empty() ? done : answer_is_no;
 }
 
 int run_members(const CommandLine& line) {
@@ -116,7 +140,8 @@ int run_rejoin(const CommandLine& line) {
   const Json answer =
       Client(line).ask({Client::Method::post, "/v1/rejoin", {{"keyspace", line.argument(0)}}});
   return show(line, answer,
-              "The daemon gets the keyspace from its peers now. It gave up this data, and keeps no copy:\n" +
+              "The daemon gets the keyspace from its peers now. It gave up this data, and syncline set-aside "
+              "keeps it unless a hub has all of it:\n" +
                   shown_json(answer.at("given_up")) + "\n");
 }
 

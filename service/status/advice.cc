@@ -261,7 +261,9 @@ const char* advice_for_code(Finding::Code code) {
              "an "
              "app in the state of its delivery.";
     case peer_differs:
-      return "Run syncline scrub here, and on the peer if it is a daemon. A device can also start over.";
+      return "Run syncline scrub here, and on the peer if it is a daemon. Keep both until then, because "
+             "either "
+             "may have the only good copy.";
     case grants_undecidable:
       return "If most voters are lost for good or were restored, run on one hub: syncline recover-grants";
     case grants_outdated:

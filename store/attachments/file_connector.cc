@@ -5,6 +5,7 @@
 #include <set>
 
 #include "store/attachments/reference_search.h"
+#include "store/links/hub_doubts.h"
 #include "store/quorum/deletion_holds.h"
 #include "store/quorum/member_watch.h"
 #include "sync/attachments/references.h"
@@ -58,7 +59,8 @@ class FileConnector::Open final : public FileSurroundings {
   bool has_refused_work(std::string_view keyspace) const override {
     const Delivery delivery = delivery_of(keyspace);
     return delivery.state == Delivery::State::refused || delivery.obstacle == Obstacle::hub_lost_data ||
-           (delivery.waiting > 0 && !delivery.connected);
+           (delivery.waiting > 0 && !delivery.connected) ||
+           remembered_doubt(engine_, keyspace, now_) != HubDoubt::none;
   }
 
  private:

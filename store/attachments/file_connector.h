@@ -138,13 +138,13 @@ class FileHeirs {
   explicit FileHeirs(FileConnector& connector) : connector_(connector) {}
 
   bool are_needed(std::string_view keyspace) const { return connector_.has_files(keyspace); }
-  // Begins to ask, unless that was done.
-  void ask(const WriteAccess& access, const std::string& keyspace);
-  // Like ask(). Returns whether this hub has confirmed all files since then.
+  // Begins to ask, unless that was done. Returns whether this hub has confirmed all files since then.
   bool has_all(const WriteAccess& access, const Session& heir, const std::string& keyspace);
   void end(const WriteAccess& access);
 
  private:
+  void ask(const WriteAccess& access, const std::string& keyspace);
+
   FileConnector& connector_;
   std::set<std::string> asked_;
 };

@@ -1,4 +1,5 @@
 // The calls that drop a keyspace or replace its data, and the watch for that.
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <cstring>
@@ -11,6 +12,8 @@
 #include "store/agreed/voter_facts.h"
 #include "store/calls/replica_state.h"
 #include "store/delivery/only_here.h"
+#include "store/dropping/copy_proof.h"
+#include "store/links/hub_doubts.h"
 #include "sync/names/names.h"
 
 namespace syncline {
@@ -36,12 +39,20 @@ Result<std::string> Replica::only_here(std::string_view name) {
   return turn.finish(read_only_here(*access, turn->committer, turn->links, name));
 }
 
-Result<std::string> Replica::start_over(std::string_view name) {
+Result<std::string> Replica::start_over(std::string_view name) { return start_over(name, {}); }
+
+Result<std::string> Replica::start_over(std::string_view name, StartOverOptions options) {
   if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
   if (name == members_keyspace || has_votes(name)) return tl::unexpected(system_error());
   CallTurn turn(state_);
   auto access = turn->committer.await_idle(turn.lock());
   if (!access) return turn.fail(access.error());
+  if (!options.force &&
+      doubt_about_hubs(access->engine(), turn->links, name, access->now()) == HubDoubt::differs)
+    return turn.fail(
+        {Errc::damaged, "the hub has the same changes in \"" + std::string(name) +
+                            "\", but other data, so this may be the only good copy: scrub both, or "
+                            "force it, which sets all values aside"});
   auto given_up = read_only_here(*access, turn->committer, turn->links, name);
   if (!given_up) return turn.fail(given_up.error());
   const auto dropped = turn->setting_aside.drop(
@@ -88,9 +99,16 @@ Result<std::string> Replica::rejoin(std::string_view name) {
   if (const auto refused = turn->committer.refusal(*access)) return turn.fail(*refused);
   auto given_up = read_to_rejoin(*access, turn->agreements, turn->links, name);
   if (!given_up) return turn.fail(given_up.error());
-  if (turn->links.has_rival_order(name)) turn->agreements.council(*access).abandon(name);
-  const Committed dropped = turn->order_changes().empty(std::move(*access), name, [](const WriteAccess&) {});
-  if (!dropped.stored) return turn.fail(dropped.stored.error());
+  const std::string keyspace(name);
+  const Version version = access->engine().version(*access->engine().find_keyspace(name));
+  CopyProof proof(*access, turn->links, turn->files, turn->log, CopyProof::Asks::nothing);
+  const bool has_heir = std::ranges::any_of(turn->links.all(), [&](const auto& link) {
+    return link->session && link->session->is_to_hub() &&
+           proof.judge(*access, link, keyspace, version) == CopyProof::State::heir;
+  });
+  const Result<void> left = turn->order_changes().give_up(
+      std::move(*access), keyspace, has_heir ? "{}" : *given_up, turn->links.has_rival_order(name));
+  if (!left) return turn.fail(left.error());
   return turn.finish(std::move(given_up));
 }
 

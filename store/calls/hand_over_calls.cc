@@ -8,7 +8,7 @@
 
 #include "fmt/core.h"
 #include "store/calls/replica_state.h"
-#include "store/dropping/copy_questions.h"
+#include "store/dropping/copy_proof.h"
 #include "store/keyspaces/former_data.h"
 #include "store/quorum/member_watch.h"
 #include "store/replica.h"
@@ -28,9 +28,8 @@ std::vector<const Session*> sessions_with_hubs(const Links& links) {
 // One call of Replica::hand_over(). Use it under the replica's lock.
 class HandOver {
  public:
-  HandOver(Links& links, CopyQuestions& questions, FileHeirs& files, const Members& list,
-           std::string_view prefix)
-      : links_(links), list_(list), prefix_(prefix), questions_(questions), files_(files) {}
+  HandOver(Links& links, CopyProof& proof, const Members& list, std::string_view prefix)
+      : links_(links), proof_(proof), list_(list), prefix_(prefix) {}
 
   // Returns why the keyspaces can't be dropped now, or nothing. Only `timeout` may pass.
   std::optional<Error> why_not(const WriteAccess& access) {
@@ -39,9 +38,8 @@ class HandOver {
     if (auto reason = advance(access)) return reason;
     names_ = access.engine().holding().leavers(prefix_);
     next_ = 0;
-    for (const std::string& name : names_) ask_older_heirs(name);
-    for (const std::string& name : names_) ask_rereads(access, name);
-    for (const std::string& name : names_) files_.ask(access, name);
+    // The hubs get all questions at once.
+    for (const std::string& name : names_) static_cast<void>(what_is_missing(access, name));
     return advance(access);
   }
 
@@ -50,11 +48,13 @@ class HandOver {
     const std::vector<const Session*> hubs = sessions_with_hubs(links_);
     Bequest bequest = drops.bequest();
     for (const std::string& name : names_) {
-      const auto heir =
-          std::find_if(hubs.begin(), hubs.end(), [&](const Session* hub) { return hub->peer_holds(name); });
+      const auto is_heir = [&](const Session* hub) {
+        return hub->peer_holds(name) && !CopyProof::unfitness(access.engine(), *hub, name);
+      };
+      const auto heir = std::find_if(hubs.begin(), hubs.end(), is_heir);
       if (heir != hubs.end()) bequest.add(access, name, DropNote::Fate::awaited, *heir);
       for (const Session* const hub : hubs)
-        if (hub->peer_holds(name)) questions_.note_heir(*hub);
+        if (is_heir(hub)) proof_.note_heir(access, *hub);
     }
     Result<void> done = bequest.write(access);
     if (done) done = DropNotes(access.engine()).add_prefix(prefix_, access.now());
@@ -63,33 +63,9 @@ class HandOver {
   }
 
  private:
-  // An heir of an older release may have dropped its copy since its last report, relying on the copy here.
-  // Returns whether all such heirs have answered.
-  bool ask_older_heirs(const std::string& name) {
-    bool have_answered = true;
-    for (const auto& link : links_.all()) {
-      if (!link->session || link->session->peer_guards_drops() || !link->session->peer_holds(name)) continue;
-      if (questions_.ask(link, name) == CopyQuestions::Answer::none) have_answered = false;
-    }
-    return have_answered;
-  }
-
-  // Asks the heirs to read their copies again. Returns why one of them doesn't count yet, or an empty text.
-  std::string ask_rereads(const WriteAccess& access, const std::string& name) {
-    std::string objection;
-    for (const auto& link : links_.all()) {
-      if (!link->session || !link->session->peer_holds(name)) continue;
-      const Reread answer = questions_.ask_reread(link, name, access.now());
-      if (answer == Reread::damaged || (answer == Reread::awaited && objection.empty()))
-        objection = CopyQuestions::objection(*link->session, answer);
-    }
-    return objection;
-  }
-
   std::optional<Error> advance(const WriteAccess& access) {
-    const std::vector<const Session*> hubs = sessions_with_hubs(links_);
     for (; next_ < names_.size(); ++next_) {
-      const std::string missing = what_is_missing(access, names_[next_], hubs);
+      const std::string missing = what_is_missing(access, names_[next_]);
       if (!missing.empty())
         return Error{Errc::timeout,
                      fmt::format("keyspace \"{}\" can't be handed over yet, because {}; nothing was dropped",
@@ -99,22 +75,22 @@ class HandOver {
   }
 
   // A hub that only has the keyspace is no heir, because it may be handing it over, too.
-  std::string what_is_missing(const WriteAccess& access, const std::string& name,
-                              std::vector<const Session*> heirs) {
+  std::string what_is_missing(const WriteAccess& access, const std::string& name) {
     const KeyspaceState* const keyspace = access.engine().find_keyspace(name);
     if (keyspace == nullptr) return {};
-    std::erase_if(heirs, [&](const Session* hub) { return !hub->peer_holds(name); });
-    if (heirs.empty()) return "no connected hub holds it";
     const Version version = access.engine().version(*keyspace);
-    for (const Session* const heir : heirs) {
-      if (!heir->peer_has(name, version))
-        return fmt::format("the hub with the store {} lacks some of its changes",
-                           member_id_of(heir->peer_node()));
-      if (!files_.has_all(access, *heir, name))
-        return fmt::format("the hub with the store {} lacks some of its files",
-                           member_id_of(heir->peer_node()));
+    bool has_heir = false;
+    std::string unfit = "no connected hub holds it";
+    std::string missing;
+    for (const auto& link : links_.all()) {
+      if (!link->session || !link->session->peer_holds(name)) continue;
+      const CopyProof::State found = proof_.judge(access, link, name, version);
+      has_heir = has_heir || found == CopyProof::State::heir;
+      if (found == CopyProof::State::heir) continue;
+      (found < CopyProof::State::refuses ? unfit : missing) =
+          CopyProof::objection(member_id_of(link->session->peer_node()), found);
     }
-    if (!ask_older_heirs(name)) return "a hub of an older release hasn't confirmed its copy";
+    if (!missing.empty() || !has_heir) return missing.empty() ? unfit : missing;
     for (const Member& member : members_.all()) {
       if (member.self || !member.share.has_prefix_of(name)) continue;
       const auto has_all = [&](const auto& link) {
@@ -124,15 +100,14 @@ class HandOver {
       if (std::none_of(links_.all().begin(), links_.all().end(), has_all))
         return fmt::format("the member {} holds it, and isn't known to have all its changes", member.id);
     }
-    return ask_rereads(access, name);
+    return {};
   }
 
   Links& links_;
+  CopyProof& proof_;
   const Members& list_;
   std::string prefix_;
   MemberWatch members_;
-  CopyQuestions& questions_;
-  FileHeirs& files_;
   std::vector<std::string> names_;
   std::size_t next_ = 0;  // The keyspaces before this place were ready.
 };
@@ -204,14 +179,13 @@ Result<std::size_t> Replica::hand_over(std::string_view prefix, std::chrono::mil
                      prefix)});
   }
   holding.begin_leaving(prefix);
-  FileHeirs heirs(turn->files);
-  CopyQuestions questions(turn->links, turn->log, access.now());
-  HandOver call(turn->links, questions, heirs, turn->quorums.members(), prefix);
+  CopyProof proof(access, turn->links, turn->files, turn->log, CopyProof::Asks::checks);
+  HandOver call(turn->links, proof, turn->quorums.members(), prefix);
   auto idle = wait_for_holders(turn.lock(), turn->committer, turn->notifier, call, timeout);
   Result<std::size_t> dropped =
       idle ? call.carry_out(std::move(*idle), turn->drops) : tl::unexpected(idle.error());
   if (turn.is_open()) holding.end_leaving(prefix);
-  if (turn.is_open()) heirs.end(turn.open_access());
+  if (turn.is_open()) proof.end(turn.open_access());
   return turn.finish(std::move(dropped));
 }
 

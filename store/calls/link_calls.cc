@@ -6,6 +6,7 @@
 #include "store/health/replica_health.h"
 #include "store/replica.h"
 #include "sync/names/holding.h"
+#include "sync/session/health_exchange.h"
 
 namespace syncline {
 namespace {
@@ -22,9 +23,12 @@ Received received_by(const WriteAccess& access) {
 }
 
 // A store whose file is gone or beyond repair answers like one that drops all keyspaces, until it is closed.
-void disown_if_lost([[maybe_unused]] SqliteStore& store, [[maybe_unused]] Engine& engine) {
+// It also tells the peer that asks that it leaves, because a stop counts an answer in doubt.
+void disown_if_lost([[maybe_unused]] SqliteStore& store, [[maybe_unused]] Engine& engine,
+                    [[maybe_unused]] const Session& asker) {
 #ifndef SYNCLINE_WITHOUT_FILES  // Needs the store's file.
   if (store.check_files() && (store.counts().damaged_pages == 0 || store.needs_rebuild())) return;
+  if (asker.health() != nullptr) asker.health()->set_leaving(true);
   for (const std::string& name : engine.keyspace_names())
     if (!engine.holding().is_dropping(name)) engine.holding().begin_dropping(name);
 #endif
@@ -162,7 +166,8 @@ Result<bool> Replica::Link::Impl::receive(std::string_view bytes, bool may_put_o
       .is_asked = link->session && link->session->must_answer(),
       .may_put_off = may_put_off,
       .news_for_relays = link->session ? link->session->take_news_for_relays() : 0};
-  if (arrival.is_asked && turn->file.store()) disown_if_lost(*turn->file.store(), access.engine());
+  if (arrival.is_asked && turn->file.store())
+    disown_if_lost(*turn->file.store(), access.engine(), *link->session);
   if (arrival.has_changes || arrival.has_pass) turn->notifier.of_app().note_change();
   // Commits everything that arrived at once. If the session reported an error, this still happens. An error
   // of the store comes first, because it can end all sessions.

@@ -63,6 +63,15 @@ Json json_about(const RefusedWork& work) {
   return json;
 }
 
+Json json_about(const LastCopy& copy) {
+  Json json;
+  json["keyspace"] = copy.keyspace;
+  json["cause"] = to_string(copy.cause);
+  json["reason"] = copy.reason;
+  json["remedy"] = copy.remedy;
+  return json;
+}
+
 template <class Item>
 std::string json_about_all(std::span<const Item> items) {
   std::string text = "[";
@@ -72,9 +81,16 @@ std::string json_about_all(std::span<const Item> items) {
 
 }  // namespace
 
+std::string_view to_string(LastCopy::Cause cause) {
+  constexpr std::string_view names[] = {"unsent",  "unconfirmed", "unheld",   "refused",
+                                        "damaged", "files",       "set_aside"};
+  return names[static_cast<std::size_t>(cause)];
+}
+
 std::string delivery_json(const Delivery& delivery) { return dump_json(json_about(delivery)); }
 std::string delivery_json(std::span<const Delivery> deliveries) { return json_about_all(deliveries); }
 std::string set_aside_json(std::span<const SetAside> items) { return json_about_all(items); }
+std::string last_copies_json(std::span<const LastCopy> copies) { return json_about_all(copies); }
 std::string refused_work_json(std::span<const RefusedWork> refusals) { return json_about_all(refusals); }
 
 }  // namespace syncline

@@ -6,6 +6,7 @@
 
 #include "fmt/core.h"
 #include "store/json/json.h"
+#include "store/links/hub_doubts.h"
 #include "store/reader.h"
 #include "store/reading/leaf_group.h"
 #include "sync/delivery/delivery_tracker.h"
@@ -40,12 +41,14 @@ std::vector<std::string> touched_beyond(const Engine& engine, const KeyspaceStat
   return leaves;
 }
 
-// Returns the keys with something that the active hub lacks, or else with changes that wait.
+// Returns the keys with something that the active hub lacks, or else with changes that wait. While the
+// hubs are in doubt, returns all keys.
 std::set<std::string> keys_only_here(const WriteAccess& access, const Links& links, std::string_view name,
                                      Reader& reader) {
   const KeyspaceState* const keyspace = access.engine().find_keyspace(name);
   std::optional<Version> hub = version_of_hub(links, name);
   if (!hub) hub = access.engine().delivery_desk().delivered(*keyspace);
+  if (doubt_about_hubs(access.engine(), links, name, access.now()) != HubDoubt::none) hub.emplace();
   std::set<std::string> keys;
   const auto add_key_of = [&keys, is_judged = reader.is_judged()](std::string_view leaf) {
     if (is_judged && is_reserved_for_edits(leaf)) return;

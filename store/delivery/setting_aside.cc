@@ -5,6 +5,7 @@
 
 #include "store/commit/told_store.h"
 #include "store/delivery/only_here.h"
+#include "store/links/hub_doubts.h"
 #include "sync/delivery/delivery_tracker.h"
 #include "sync/names/names.h"
 #include "sync/parts/refused_changes.h"
@@ -17,7 +18,8 @@ Result<void> SettingAside::drop(WriteAccess access, std::string_view name) {
   const DeliveryTracker& tracker = access.engine().delivery_desk();
   const bool has_work = keyspace != nullptr && has_delivery(name) &&
                         (tracker.is_device(*keyspace) || access.engine().options().has_one_hub) &&
-                        (is_agreed(name) ? tracker.knows_loss(*keyspace) : tracker.has_last_copy(*keyspace));
+                        (is_agreed(name) ? tracker.knows_loss(*keyspace)
+                                         : may_have_last_copy(access.engine(), links_, name, access.now()));
   if (keyspace == nullptr) return drops_.drop(std::move(access), std::array{std::string(name)}).stored;
   auto values = has_work ? read_waiting_work(access, committer_, links_, name) : std::string("{}");
   if (!values) return tl::unexpected(values.error());
@@ -30,7 +32,11 @@ Result<void> SettingAside::drop(WriteAccess access, std::string_view name, std::
   if (const auto refused = committer_.admit_removal(access)) return tl::unexpected(*refused);
   aside_.void_tickets(access.engine(), name);  // The keyspace may come back, but its old work must not.
   std::vector<std::string> files = drops_.files().unsent(name);
-  if (values == "{}" && files.empty()) return drops_.drop(std::move(access), names, when_gone).stored;
+  const auto forget = [&](const WriteAccess& held) {
+    forget_difference(held.engine(), names.front());
+    when_gone(held);
+  };
+  if (values == "{}" && files.empty()) return drops_.drop(std::move(access), names, forget).stored;
   Engine& engine = access.engine();
   const Time now = access.now();
   Delivery delivery = engine.delivery_desk().state_of(*engine.find_keyspace(name), now);
@@ -47,7 +53,7 @@ Result<void> SettingAside::drop(WriteAccess access, std::string_view name, std::
   if (!id) return tl::unexpected(id.error());
   save_trail(engine);
   const std::uint64_t generation = engine.generation();  // A drop raises it.
-  const Committed dropped = drops_.drop(std::move(access), names, when_gone);
+  const Committed dropped = drops_.drop(std::move(access), names, forget);
   if (!dropped.access) return dropped.stored;
   // If the keyspace still has the work and this fails, too, the list only has a needless copy.
   if (!dropped.stored && engine.generation() == generation) static_cast<void>(aside_.remove(engine, *id));

@@ -92,6 +92,24 @@ Committed OrderChanges::empty(WriteAccess access, std::string_view name, Drops::
   });
 }
 
+Result<void> OrderChanges::give_up(WriteAccess access, const std::string& name, std::string values,
+                                   bool abandons) {
+  if (values != "{}") {
+    Engine& engine = access.engine();
+    SetAside item{0, name, access.now().wall, Obstacle::hub_lost_data, std::move(values)};
+    const auto id = aside_.add(engine, {std::move(item)}, AsideList::OnFailure::repeated);
+    if (!id) return tl::unexpected(id.error());
+    if (abandons) {
+      engine.told().set(former_key(name), FormerOrder{*id, last_decision(engine, name)}.to_bytes());
+      if (committer_.has_store()) static_cast<void>(save_told(engine));  // Without the fact, the item stays.
+    }
+  }
+  if (abandons) agreements_.council(access).abandon(name);
+  const Committed dropped = empty(std::move(access), name, [](const WriteAccess&) {});
+  if (dropped.access) notifier_.deliveries().notify_aside();
+  return dropped.stored;
+}
+
 // ---- recovering ----
 
 Result<void> OrderChanges::check_source(const WriteAccess& access, const std::string& name) const {
@@ -200,20 +218,11 @@ Result<void> OrderChanges::follow(ReplicaLock& lock, const std::string& name) {
   // This copy may be the last one with decisions that the recovery lacks.
   Result<std::string> values = agreed_values(engine, name);
   if (!values) return tl::unexpected(values.error());
-  if (*values != "{}") {
-    SetAside item{0, name, access->now().wall, Obstacle::hub_lost_data, std::move(*values)};
-    const auto id = aside_.add(engine, {std::move(item)}, AsideList::OnFailure::repeated);
-    if (!id) return tl::unexpected(id.error());
-    engine.told().set(former_key(name), FormerOrder{*id, last_decision(engine, name)}.to_bytes());
-    if (committer_.has_store()) static_cast<void>(save_told(engine));  // Without the fact, the item stays.
-  }
-  agreements_.council(*access).abandon(name);
-  const Committed dropped = empty(std::move(*access), name, [](const WriteAccess&) {});
-  if (dropped.access) notifier_.deliveries().notify_aside();
-  if (dropped.stored)
+  Result<void> replaced = give_up(std::move(*access), name, std::move(*values), true);
+  if (replaced)
     log_.add(LogLevel::info, "a hub has recovered an agreed keyspace, and this replica follows it",
              {{"keyspace", name}});
-  return dropped.stored;
+  return replaced;
 }
 
 std::vector<std::string> OrderChanges::followed(const WriteAccess& access) const {

@@ -26,8 +26,9 @@ class OrderChanges {
         links_(links),
         log_(log) {}
 
-  // Drops the keyspace and its votes, and opens both again. Call Committer::await_idle() first.
-  Committed empty(WriteAccess access, std::string_view name, Drops::WhenGone when_empty);
+  // Empties the keyspace and its votes, and sets these values aside unless they are an empty object. If it
+  // `abandons` the order, this replica never follows that one again. Call Committer::await_idle() first.
+  Result<void> give_up(WriteAccess access, const std::string& name, std::string values, bool abandons);
 
   // Fails unless this replica may begin a new order with its copy. Doesn't ask the voters.
   Result<void> check_source(const WriteAccess& access, const std::string& name) const;
@@ -47,6 +48,7 @@ class OrderChanges {
   Result<void> review_aside(ReplicaLock& lock, const std::string& name);
 
  private:
+  Committed empty(WriteAccess access, std::string_view name, Drops::WhenGone when_empty);
   Result<void> store_fact(WriteAccess access, const std::string& key, std::string_view bytes);
 
   Agreements& agreements_;

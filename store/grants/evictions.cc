@@ -5,6 +5,7 @@
 
 #include "store/commit/told_store.h"
 #include "store/delivery/only_here.h"
+#include "store/links/hub_doubts.h"
 #include "sync/delivery/delivery_tracker.h"
 #include "sync/parts/known_grants.h"
 
@@ -51,7 +52,7 @@ Result<void> Evictions::carry_out(WriteAccess access, const std::string& name) {
   const bool evicts = engine.grants().refusal(engine, name).has_value();
   // A reader keeps its copy, and with it what the hubs have lost.
   const bool has_changes =
-      keyspace != nullptr && (evicts ? engine.delivery_desk().has_last_copy(*keyspace)
+      keyspace != nullptr && (evicts ? may_have_last_copy(engine, links_, name, access.now())
                                      : engine.delivery_desk().state_of(*keyspace, access.now()).waiting > 0);
   const bool has_work = has_changes || aside_.has_unsent_files(name);
   if (keyspace == nullptr || !(evicts || (has_work && engine.grants().was_demoted(name)))) {

@@ -15,7 +15,6 @@
 #include <vector>
 
 #include "crdt/export.h"
-#include "store/health/last_sync.h"
 #include "store/health/peer_progress.h"
 #include "store/health/peer_reach.h"
 #include "store/health/roll_call.h"
@@ -24,7 +23,9 @@
 
 namespace syncline {
 
+class Departure;
 class Diagnosis;
+class UnsentWork;
 
 // A part on top of a replica that has findings of its own, such as a node. Runs without the replica's lock.
 class FindingSource {
@@ -105,19 +106,25 @@ class SYNCLINE_EXPORT HealthAdmin {
   void add_source(std::weak_ptr<FindingSource> source) const;
 
   // ---- in sync? ----
-  // Like Replica::wait_until_synced() and its form with a completion.
-  Result<void> wait(SyncScope scope, std::chrono::milliseconds timeout) const;
-  PendingCall wait_async(SyncScope scope, std::chrono::milliseconds timeout, Completion<void> done) const;
+  // Like Replica::wait_until_synced() and its form with a completion. With `unsent`, the wait is strict.
+  Result<void> wait(SyncScope scope, std::chrono::milliseconds timeout,
+                    const std::shared_ptr<UnsentWork>& unsent = {}) const;
+  PendingCall wait_async(SyncScope scope, std::chrono::milliseconds timeout, Completion<void> done,
+                         const std::shared_ptr<UnsentWork>& unsent = {}) const;
   // Looks at a point once. Fails like SyncPoint::why_not().
   Result<void> check(SyncPoint& point) const;
-  // Waits while that may help, and returns LastSync::verdict(). Without time, it only looks.
-  Result<void> wait(LastSync& last, std::chrono::milliseconds timeout) const;
+  // Waits while that may help, and then calls Departure::decide(). Without time, it only looks.
+  Result<void> decide(Departure& departure, std::chrono::milliseconds timeout) const;
+  // Like decide(), and returns Departure::verdict().
+  Result<void> prove(Departure& departure, std::chrono::milliseconds timeout) const;
+  // Fails with `invalid_argument` if the voters or the members would lose their majority with this replica.
+  Result<void> check_majorities(bool ends_membership) const;
   // Begins or ends a pause in which the app's keyspaces take nothing from peers. A hub that leaves must not
   // acknowledge a change that it won't hand over.
   void pause_intake(bool is_paused) const;
   // Like the functions of these types.
-  bool look(LastSync& last) const;
-  void cancel(const LastSync& last) const;
+  bool look(Departure& departure) const;
+  void end(Departure& departure, bool stays) const;
   std::optional<RollCall::Turnouts> look(RollCall& call) const;
   // Returns how the peer of a link stands in each of these keyspaces.
   std::vector<Standing> standings(const Replica::Link& link, std::span<const std::string> keyspaces) const;

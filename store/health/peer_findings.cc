@@ -50,7 +50,8 @@ Finding stall_finding(std::span<const Stall> stalls, const std::string& label) {
   if (first.kind == PeerGap::Kind::diverged) {
     finding.code = Finding::Code::peer_differs;
     finding.level = Finding::Level::error;
-    finding.remedy = "Scrub both replicas. A device can also start over.";
+    finding.remedy =
+        "Scrub both replicas, and keep both until then, because either may have the only good copy.";
   }
   if (is_of_user(first.peer)) finding.level = Finding::Level::notice;
   return finding;

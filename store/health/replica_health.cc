@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "store/file/sqlite_store.h"
+#include "store/links/hub_doubts.h"
 #include "store/reading/members.h"
 #include "store/system/machine.h"
 #include "sync/session/health_exchange.h"
@@ -135,6 +136,10 @@ std::size_t ReplicaHealth::look_at_links(Time now) {
     return has_other_obstacle(keyspace, now);
   });
   if (engine_.is_hub()) return count;
+  std::vector<std::string> differing;
+  for (Stall& each : progress_.stalls())
+    if (each.kind == PeerGap::Kind::diverged && each.is_linked) differing.push_back(std::move(each.keyspace));
+  remember_differences(engine_, links_, differing);
   std::set<std::string> stalled = stalled_at_all_hubs();
   if (stalled == stalled_) return count;
   stalled_ = std::move(stalled);

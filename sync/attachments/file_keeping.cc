@@ -401,7 +401,9 @@ bool FileExchange::has_all(FileLinkId link, std::string_view keyspace) const {
   return home == nullptr ||
          std::all_of(home->entries.rbegin(), home->entries.rend(), [link](const auto& each) {
            const Impl::Entry& entry = each.second;
-           return !entry.is_here() || entry.record.is_dropped || entry.is_confirmed_by(link);
+           // A device offers no erased file, so no hub would ever confirm it.
+           const bool is_garbage = entry.is_erased && !entry.record.is_on_hub;
+           return !entry.is_here() || entry.record.is_dropped || is_garbage || entry.is_confirmed_by(link);
          });
 }
 

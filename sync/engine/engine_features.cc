@@ -45,6 +45,8 @@ void Engine::declare_ephemeral() { impl_->names.is_ephemeral = true; }
 
 bool Engine::is_ephemeral() const { return impl_->names.is_ephemeral; }
 
+bool Engine::has_store() const { return impl_->source != nullptr; }
+
 bool Engine::is_hub() const { return impl_->names.is_hub; }
 
 std::uint64_t Engine::purge() {

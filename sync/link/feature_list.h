@@ -17,6 +17,7 @@ enum class Feature : std::uint8_t {
   judged = 4,
   rereads = 5,
   copy_checks = 6,
+  in_memory = 7,  // The sender is a hub whose copies end with its process.
 };
 
 class FeatureList {

@@ -58,6 +58,21 @@ Reread Session::reread(std::string_view keyspace) const {
 
 bool Session::peer_rereads() const { return impl_->link.peer.serves(Feature::rereads); }
 
+bool Session::is_to_memory() const { return impl_->link.peer.serves(Feature::in_memory); }
+
+bool Session::peer_differs(std::string_view keyspace) const {
+  if (!established()) return false;
+  SharedKeyspaces& shared = impl_->shared;
+  shared.look_for_changes();
+  const std::uint32_t number = shared.number_of(keyspace);
+  const KeyspaceSession* const each = number == KeyspaceLists::none ? nullptr : shared.find_unequal(number);
+  if (each == nullptr || each->is_apart()) return false;
+  const OpenKeyspace& state = each->keyspace().state;
+  if (state.leaves().lost().empty() && !state.leaf_digests().is_distrusted()) return each->peer().differs();
+  const std::optional<DigestPair>& theirs = each->peer().digests();
+  return theirs && theirs->state == LeafDigests::unknown;
+}
+
 bool Session::owes_reread() const { return impl_->rereads && impl_->rereads->owes_answer() && established(); }
 
 std::optional<OwedReread> Session::next_reread() {

@@ -54,6 +54,13 @@ TEST(Records, OfDeliveryHaveEachMemberAndEachCause) {
   }
 }
 
+TEST(Records, OfLastCopiesHaveEachCause) {
+  for (int number = 0; number <= static_cast<int>(LastCopy::Cause::set_aside); ++number) {
+    const LastCopy copy{"shop", static_cast<LastCopy::Cause>(number), "reason", "remedy"};
+    expect_text(last_copies_json({&copy, 1}), "[LastCopy]");
+  }
+}
+
 TEST(Records, OfFindingsHaveEachCode) {
   for (int number = 0; number <= static_cast<int>(Finding::Code::expiry_late); ++number) {
     const Finding finding{.code = static_cast<Finding::Code>(number), .cause = LinkFault::silent};

@@ -2,9 +2,13 @@
 #include <gmock/gmock.h>
 #include <uv.h>
 
+#include <atomic>
 #include <deque>
+#include <filesystem>
 #include <future>
+#include <thread>
 
+#include "store/keyspaces/keyspace_admin.h"
 #include "tests/net/fixture.h"
 #include "tests/net/raw_peer.h"
 #include "tests/support/folder.h"
@@ -26,6 +30,15 @@ std::string codes_at(Peer& peer) {
   for (const Finding& each : peer.replica.findings()) codes.append(to_string(each.code)).append(" ");
   return codes;
 }
+
+std::string last_copies_at(Peer& peer, std::chrono::milliseconds timeout = patience) {
+  std::string text;
+  const std::vector<LastCopy> copies = peer.replica.last_copies(timeout).value();
+  for (const LastCopy& each : copies) text.append(each.keyspace).append(" ").append(to_string(each.cause));
+  return text;
+}
+
+std::string outcome_of(const Result<void>& result) { return result ? "ok" : to_string(result.error()); }
 
 TEST(Stop, DeliversAKeyspaceThatWasJustOpened) {
   Replica hub = Replica::open({.hold = {""}}).value();
@@ -101,6 +114,120 @@ TEST(Leave, EndsAMembershipInMemoryAndFailsForTheLastCopy) {
   EXPECT_TRUE(first.replica.members().value().empty());
   ASSERT_TRUE(eventually([&] { return first.node->peers().empty(); }));
   EXPECT_EQ(first.node->leave_within(patience).error().code, Errc::no_peer);
+}
+
+// A hub in a file, which has the only copy of one write.
+class LastingHub : public testing::Test {
+ protected:
+  LastingHub() {
+    old.start(quick());
+    old.put("route", "1");
+  }
+  void join(Peer& heir, NodeOptions options = quick()) {
+    options.join = {old.address()};
+    heir.start(std::move(options));
+    ASSERT_TRUE(heir.node->wait_until_synced(patience) && old.node->wait_until_synced(patience));
+  }
+
+  const Folder folder;
+  Peer old{folder / "old.db"};
+};
+
+TEST_F(LastingHub, CountsNeitherAnEphemeralHubNorOneInMemory) {
+  Peer instance(folder / "instance.db"), in_memory;
+  join(instance, ephemeral());
+  join(in_memory);
+  EXPECT_EQ(last_copies_at(old), "shop unheld");
+  EXPECT_THAT(outcome_of(KeyspaceAdmin(old.replica).drop_copies(std::vector<std::string>{"shop"}, patience)),
+              testing::ContainsRegex("^no_peer.*no disk would keep"));
+  EXPECT_THAT(outcome_of(old.node->leave_within(patience)),
+              testing::ContainsRegex("^no_peer.*no disk would"));
+  EXPECT_EQ(in_memory.replica.addresses().size(), 1U) << "It is expected back.";
+  old.start(quick());
+  EXPECT_TRUE(old.node->leave_within(0ms, {.force = true}));
+  EXPECT_EQ(old.log.count(LogLevel::warning, "leaves without a proof"), 1U);
+}
+
+TEST_F(LastingHub, CountsNoHubWhoseDatabaseIsGone) {
+  Peer heir(folder / "heir.db");
+  join(heir);
+  EXPECT_EQ(last_copies_at(old), "");
+  std::filesystem::remove(folder / "heir.db");
+  EXPECT_THAT(outcome_of(old.node->leave_within(patience)), HasSubstr("has lost its store"));
+}
+
+TEST_F(LastingHub, LeavesToARestoredHubUnderSteadyWrites) {
+  ASSERT_TRUE(old.replica.backup(folder / "heir.db"));
+  Peer heir(folder / "heir.db");
+  join(heir);
+  std::atomic<bool> is_over = false;
+  std::thread writer([&] { eventually([&] { return heir.put("busy", "v").empty() || is_over; }); });
+  const Version last = old.put("route", "2");
+  EXPECT_EQ(outcome_of(old.node->leave_within(patience)), "ok");
+  EXPECT_TRUE(heir.has(last));
+  EXPECT_GT(heir.replica.metrics().leaves_scrubbed, 0U);
+  is_over = true;
+  writer.join();
+}
+
+TEST_F(LastingHub, BringsBackAFileThatItsHeirHasLost) {
+  const std::string reference = old.shop.attach("a photo", "image/png").value();
+  old.put("photo", reference);
+  Peer heir(folder / "heir.db");
+  join(heir);
+  ASSERT_TRUE(eventually([&] { return old.shop.file(reference).status().copies == 2; }));
+  std::vector<std::filesystem::path> stored;
+  for (const auto& each : std::filesystem::recursive_directory_iterator(folder / ""))
+    if (each.path().string().find("heir.db") != std::string::npos && each.is_regular_file() &&
+        each.file_size() == 7)
+      stored.push_back(each.path());
+  ASSERT_EQ(stored.size(), 1U);
+  std::filesystem::remove(stored.front());
+  EXPECT_EQ(outcome_of(old.node->leave_within(patience)), "ok");
+  EXPECT_EQ(heir.shop.file(reference).read().value_or(""), "a photo");
+}
+
+TEST_F(LastingHub, KeepsTheMajoritiesOfVotersAndMembers) {
+  Peer heir(folder / "heir.db");
+  join(heir);
+  for (const Peer* member : {&old, &heir}) ASSERT_TRUE(old.replica.add_member(member->replica.member_id()));
+  ASSERT_TRUE(eventually([&] { return old.connected() == 1; }));
+  EXPECT_THAT(outcome_of(old.node->leave_within(patience)), HasSubstr("only 1 of 2 members"));
+  ASSERT_TRUE(old.replica.found("agreed/locks"));
+  old.start(quick());
+  EXPECT_THAT(outcome_of(old.node->leave_within(patience)), HasSubstr("the voters of \"agreed/locks\""));
+}
+
+TEST_F(LastingHub, IsNoHeirOfWorkThatADeviceHasSetAside) {
+  Peer till(folder / "till.db");
+  till.start(attached({old.address()}));
+  ASSERT_TRUE(till.node->wait_until_synced(patience));
+  EXPECT_EQ(last_copies_at(till), "");
+  till.node->stop();
+  EXPECT_EQ(last_copies_at(till, 0ms), "shop unconfirmed");
+  till.put("order", "tea");
+  EXPECT_EQ(last_copies_at(till, 0ms), "shop unsent");
+  ASSERT_TRUE(till.replica.start_over("shop"));
+  till.start(attached({old.address()}));
+  EXPECT_EQ(last_copies_at(till), "shop set_aside");
+  EXPECT_THAT(outcome_of(till.node->leave_within(patience)), testing::ContainsRegex("^denied.*set aside"));
+}
+
+TEST(Ephemeral, ADeviceHandsOverWhatAnEarlierHubHadAcknowledged) {
+  Peer first(ephemeral());
+  first.put("theirs", "1");
+  NodeOptions options = attached({first.address()});
+  options.ephemeral = true;
+  Peer device(options);
+  const Version written = device.put("own", "1");
+  ASSERT_TRUE(device.node->wait_until_synced(patience));
+  first.node.reset();
+  EXPECT_THAT(outcome_of(device.node->stop_within(50ms)), HasSubstr("all changes in \"shop\""));
+  const Peer successor(ephemeral());
+  options.attach = {successor.address()};
+  device.start(options);
+  EXPECT_EQ(outcome_of(device.node->stop_within(patience)), "ok");
+  EXPECT_TRUE(successor.has(written) && successor.get("theirs") == Value("1"));
 }
 
 TEST(Leave, AcknowledgesNothingThatItDoesNotHandOver) {

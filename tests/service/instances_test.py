@@ -1,5 +1,6 @@
 """Daemons that leave or are ephemeral; see docs/operate/instances.md."""
 
+import contextlib
 import json
 import os
 import shutil
@@ -25,7 +26,11 @@ class Leaving(Case):
         a, b = self.pair()
         b.cli("members", "add", json.loads(b.cli("members", "--json"))["self"])
         b.cli("put", "new", "k", "7")
+        self.assertIn("Other hubs keep all", b.cli("last-copies"))
         b.cli("leave", "--timeout", "50s")
+        with contextlib.suppress(OSError):  # The daemon may have ended.
+            self.assertRefused(b.ask("PUT", "/v1/data", {"value": 1}, key="late"), 503, "closed")
+            self.assertEqual(b.ask("GET", "/readyz").status, 503)
         self.assertEqual(b.process.wait(PATIENCE), 0)
         self.assertEqual(a.cli("get", "new", "k"), "7\n")
         self.assertEqual(json.loads(a.cli("members", "--json"))["members"], [])
@@ -38,6 +43,10 @@ class Leaving(Case):
         hub.cli("voters", "agreed/locks", "--found")
         self.assertIn("syncline voters agreed/locks", syncline("--data", "a", "leave").stderr)
         self.assertEqual(hub.value("k"), 7)
+        hub.cli("put", "shop", "k", "8")
+        self.assertIn('unheld: no other hub is known to have all changes in "shop"', hub.cli("last-copies", status=1))
+        self.assertIn("Keep its data folder", hub.cli("leave", "--force"))
+        self.assertEqual(hub.process.wait(PATIENCE), 0)
 
 
 class Ephemeral(Case):

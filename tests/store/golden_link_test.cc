@@ -1,5 +1,5 @@
-// The frames of features that release 0.6 has added. The sender must write the bytes of each golden file, and
-// the receiver must act on them. Never change such a file.
+// The frames of features that releases from 0.6 on have added. The sender must write the bytes of each golden
+// file, and the receiver must act on them. Never change such a file.
 #include <fstream>
 #include <sstream>
 
@@ -85,6 +85,16 @@ TEST_F(GoldenLink, ANewHubTellsEachStageOfItsFirstSync) {
     EXPECT_EQ(other.peer_joining(), stage);
   }
   EXPECT_EQ(frames, golden("joining.bin"));
+}
+
+TEST_F(GoldenLink, AHubSaysThatItIsInMemory) {
+  sending.declare_hub();
+  SessionOptions options{.node = {1}};
+  options.tells_health = true;
+  Session teller(sending, options, now), hearer(hub, {.node = {2}}, now);
+  EXPECT_EQ(carry(teller, hearer, FeatureMessage::list), golden("in-memory.bin"));
+  EXPECT_TRUE(hearer.is_to_memory());
+  EXPECT_FALSE(teller.is_to_memory());
 }
 
 TEST_F(GoldenLink, HubsTellTheirClocksTheirPeersAndThatTheyLeave) {

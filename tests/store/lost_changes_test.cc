@@ -81,6 +81,14 @@ TEST_F(LostChanges, ARemovalSetsThemAside) {
   EXPECT_EQ(aside(), R"(no_access{"cake":1})");
 }
 
+TEST_F(LostChanges, ALostRoleMakesADropSetAllAside) {
+  start_hub();
+  connect(nothing());
+  EXPECT_EQ(must(device->last_copies(0ms)).at(0).cause, LastCopy::Cause::refused);
+  must(device->drop_keyspace("shop"));
+  EXPECT_EQ(aside(), R"(no_access{"cake":1,"tea":1})");
+}
+
 TEST_F(LostChanges, ADemotionKeepsThemInPlace) {
   connect(with_role("viewer", Access::read, 2));
   EXPECT_EQ(must(shop().to_json()), R"({"cake":1,"tea":1})");
@@ -95,6 +103,30 @@ TEST_F(LostChanges, AreForgottenOnceAHubHasThemAgain) {
   restart_from(saved());
   must(device->drop_keyspace("shop"));
   EXPECT_EQ(aside(), "");
+}
+
+TEST_F(DeviceAndHub, StartingOverKeepsACopyThatDiffersAtEqualVersions) {
+  put(*hub, "tea", 1);
+  connect();
+  seed = 0;  // The next hub writes another value under the same dot.
+  start_hub();
+  put(*hub, "tea", 2);
+  line.emplace(*device, *hub, may(Access::write));
+  for (int step = 0; step < 20 && must(device->only_here("shop")) == "{}"; ++step) run(50ms);
+  EXPECT_EQ(must(device->last_copies(0ms)).at(0).cause, LastCopy::Cause::damaged);
+  EXPECT_EQ(code_of(device->start_over("shop")), "damaged");
+  EXPECT_EQ(must(device->start_over("shop", {.force = true})), R"({"tea":1})");
+  EXPECT_EQ(must(device->set_aside()).at(0).values, R"({"tea":1})");
+}
+
+TEST_F(DeviceAndHub, OnlyAStrictWaitFailsForChangesInADeniedKeyspace) {
+  put(*device, "tea");
+  connect();
+  EXPECT_TRUE(device->wait_until_synced(0ms, {.strict = true}));
+  must(device->keyspace("denied").update([](Update& tx) { tx.reg("order").set(1); }));
+  run(6s);
+  EXPECT_TRUE(device->wait_until_synced(0ms));
+  EXPECT_EQ(code_of(device->wait_until_synced(0ms, {.strict = true})), "denied");
 }
 
 TEST_F(DeviceAndHub, AHubIsNoLongerInSyncOnceADeviceHasMore) {

@@ -136,6 +136,7 @@ TEST_F(FoundedTwice, RejoinNeverReturnsToTheOrderThatItLeft_R_ORD_2) {
     wire.sync(5s);
     EXPECT_TRUE(cleo.voting(registry).is_founded_twice);
     EXPECT_THAT(must(cleo.rejoin(registry)), testing::HasSubstr("cleo"));
+    EXPECT_THAT(must(cleo.set_aside()).at(0).values, testing::HasSubstr("cleo"));
   }
   EXPECT_FALSE(Wire(clock, cleo, dan).sync(5s));
   Wire wire(clock, ada, cleo);

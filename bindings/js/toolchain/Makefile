@@ -38,8 +38,8 @@ unused  := $(addprefix store/,chores/record_backup.cc attachments/attachment_jso
            grants/grant_request.cc \
            journal/journal.cc json/json_writer.cc json/json_outline.cc json/untyped_json.cc \
            operations/json.cc watch/open_waits.cc system/file_lock.cc system/files.cc system/publishing.cc) \
-           $(patsubst %,store/health/%.cc,diagnosis file_findings finding last_sync member_findings origin_words \
-             peer_findings roll_call store_findings sync_point voter_report)
+           $(patsubst %,store/health/%.cc,departure diagnosis file_findings finding member_findings origin_words \
+             peer_findings roll_call store_findings sync_point unsent_work voter_report)
 # The ways of a write and of its events leave their folders, to be compiled for speed.
 writing  := $(addprefix sync/,engine/engine_commit.cc transaction/transaction.cc transaction/run_edits.cc)
 watching := $(addprefix store/,calls/keyspace_calls.cc reading/leaf_group.cc keyspaces/updater.cc \

@@ -4,7 +4,7 @@ import contextlib
 from typing import Any
 
 from . import _native
-from ._calls import call, call_async, in_ms, integer, named
+from ._calls import call, call_async, flag, in_ms, integer, named
 from ._errors import TimedOutError
 from ._library import close_and_wait
 from ._streams import Mailbox
@@ -26,15 +26,16 @@ class Node:
         """Returns a dict for each peer, with members such as "connected", "in_sync" and "last_error"."""
         return list(call(self._handle, "node_peers")["peers"])
 
-    def wait_synced(self, timeout: float | None = None) -> None:
+    def wait_synced(self, timeout: float | None = None, *, strict: bool = False) -> None:
         """Waits until this replica and its connected peers have exchanged what they had at the call.
 
-        A keyspace that a peer lacks or denies doesn't count, even if changes wait in it: see `delivery`.
+        A keyspace that a peer lacks or denies counts only with `strict`. Refused changes in it then raise
+        DeniedError.
         """
-        call(self._handle, "node_wait", timeout_ms=in_ms(timeout))
+        call(self._handle, "node_wait", timeout_ms=in_ms(timeout), strict=flag(strict))
 
-    async def wait_synced_async(self, timeout: float | None = None) -> None:
-        await call_async(self._handle, "node_wait", timeout_ms=in_ms(timeout))
+    async def wait_synced_async(self, timeout: float | None = None, *, strict: bool = False) -> None:
+        await call_async(self._handle, "node_wait", timeout_ms=in_ms(timeout), strict=flag(strict))
 
     def log_in(self, token: str) -> None:
         """Gives the device of a user a new token. Call it again before the token expires."""
@@ -75,10 +76,13 @@ class Node:
         finally:
             close_and_wait(self._handle)
 
-    def leave(self, timeout: float = 5) -> None:
-        """Stops the node for good, so that peers forget it. Raises unless another hub has its data."""
+    def leave(self, timeout: float = 5, *, force: bool = False) -> None:
+        """Stops the node for good, so that peers forget it.
+
+        If data or a majority would be lost, it only stops, and raises. With `force`, it leaves anyway.
+        """
         try:
-            call(self._handle, "node_leave", within_ms=in_ms(timeout))
+            call(self._handle, "node_leave", within_ms=in_ms(timeout), force=flag(force))
         finally:
             close_and_wait(self._handle)
 
@@ -87,10 +91,10 @@ class Node:
 
         await asyncio.to_thread(self.stop, timeout)  # A stop joins the node's thread.
 
-    async def leave_async(self, timeout: float = 5) -> None:
+    async def leave_async(self, timeout: float = 5, *, force: bool = False) -> None:
         import asyncio
 
-        await asyncio.to_thread(self.leave, timeout)
+        await asyncio.to_thread(self.leave, timeout, force=force)
 
     def __enter__(self) -> "Node":
         return self

@@ -221,6 +221,27 @@ def invitation_of(parsed: dict[str, Any]) -> Invitation:
 
 
 @dataclass(frozen=True)
+class LastCopy:
+    """Data of one keyspace that no other replica is proven to keep."""
+
+    keyspace: str
+    cause: str
+    reason: str
+    """What would be lost, for people. It may change."""
+    remedy: str
+    """What to do, for people. It may change."""
+
+
+def last_copy_of(parsed: dict[str, Any]) -> LastCopy:
+    return LastCopy(
+        parsed["keyspace"],
+        parsed["cause"],
+        parsed["reason"],
+        parsed["remedy"],
+    )
+
+
+@dataclass(frozen=True)
 class NodePeer:
     """What a node knows about one peer."""
 

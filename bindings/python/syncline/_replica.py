@@ -6,7 +6,7 @@ from collections.abc import Iterable, Mapping
 from typing import Any
 
 from . import _native
-from ._calls import Encoded, call, integer, watch
+from ._calls import Encoded, call, call_async, flag, in_ms, integer, watch
 from ._errors import StorageError
 from ._expiry import Expiry
 from ._grants import Grants
@@ -18,11 +18,13 @@ from ._records import (
     Delivery,
     FileStatus,
     Finding,
+    LastCopy,
     RefusedWork,
     SetAside,
     delivery_of,
     file_status_of,
     finding_of,
+    last_copy_of,
     refused_work_of,
     set_aside_of,
 )
@@ -173,9 +175,20 @@ class Replica:
         """Returns the keys that this device has changed and its hub lacks. A removed key has None."""
         return dict(call(self._handle, "only_here", keyspace=keyspace))
 
-    def start_over(self, keyspace: str) -> dict[str, Any]:
-        """Sets only_here() aside and returns it. Empties the keyspace, which then gets the hub's state."""
-        return dict(call(self._handle, "start_over", keyspace=keyspace))
+    def start_over(self, keyspace: str, *, force: bool = False) -> dict[str, Any]:
+        """Sets only_here() aside and returns it. Empties the keyspace, which then gets the hub's state.
+
+        Without `force`, raises DamagedError if the hub has the same changes, but other data.
+        """
+        return dict(call(self._handle, "start_over", keyspace=keyspace, force=flag(force)))
+
+    def last_copies(self, timeout: float = 10) -> list[LastCopy]:
+        """Asks the hubs, and returns what would be lost with this replica. Empty if they keep everything."""
+        return [last_copy_of(each) for each in call(self._handle, "last_copies", timeout_ms=in_ms(timeout))]
+
+    async def last_copies_async(self, timeout: float = 10) -> list[LastCopy]:
+        found = await call_async(self._handle, "last_copies", timeout_ms=in_ms(timeout))
+        return [last_copy_of(each) for each in found]
 
     def set_aside(self) -> list[SetAside]:
         """Returns the work that was set aside, oldest first. It stays until restore() or dismiss()."""
@@ -184,7 +197,7 @@ class Replica:
     def restore(self, id: int, *, skip_forbidden: bool = False, even_if_uncertain: bool = False) -> None:
         """Repeats the changes of an item as if they had arrived late, and removes the item."""
         flags = {"skip_forbidden": skip_forbidden, "even_if_uncertain": even_if_uncertain}
-        given = {name: Encoded(encode_json(flag)) for name, flag in flags.items() if flag is not None}
+        given = {name: Encoded(encode_json(each)) for name, each in flags.items() if each is not None}
         call(self._handle, "restore", id=integer(id), **given)
 
     def dismiss(self, id: int) -> None:

@@ -81,6 +81,18 @@ class Delivery(Case):
         self.assertEqual(self.db.set_aside(), [])
         self.assertRaises(ValueError, self.db.dismiss, item.id)
 
+    def test_denied_work_is_a_last_copy_and_fails_a_strict_wait(self):
+        node = self.attach()
+        node.wait_synced(PATIENCE, strict=True)
+        self.assertEqual(self.db.last_copies(PATIENCE), [])
+        self.db.keyspace("orders")["order/1"] = "tea"
+        node.wait_synced(PATIENCE)
+        self.assertRaises(syncline.DeniedError, node.wait_synced, PATIENCE, strict=True)
+        self.assertRaises(syncline.DeniedError, asyncio.run, node.wait_synced_async(PATIENCE, strict=True))
+        [copy] = asyncio.run(self.db.last_copies_async(PATIENCE))
+        self.assertEqual((copy.keyspace, copy.cause), ("orders", "refused"))
+        node.leave(PATIENCE, force=True)
+
     def test_a_drop_sets_waiting_work_aside(self):
         self.attach().stop()
         del self.shop["menu"]

@@ -28,6 +28,11 @@ PendingCall block_on_grants(const detail::ReplicaHandle& state, std::chrono::mil
 
 }  // namespace
 
+PendingCall Replica::last_copies_async(std::chrono::milliseconds timeout,
+                                       Completion<std::vector<LastCopy>> done) {
+  return block_on_replica(state_, timeout, std::move(done), &Replica::last_copies);
+}
+
 PendingCall Replica::hand_over_async(std::string_view prefix, std::chrono::milliseconds timeout,
                                      Completion<std::size_t> done) {
   return block_on_replica(state_, timeout, std::move(done), &Replica::hand_over, std::string(prefix));

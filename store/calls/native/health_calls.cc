@@ -13,6 +13,7 @@
 #include "store/health/diagnosis.h"
 #include "store/health/peer_names.h"
 #include "store/health/replica_health.h"
+#include "store/health/unsent_work.h"
 #include "store/health/words.h"
 #include "sync/names/holding.h"
 #include "sync/names/names.h"
@@ -26,6 +27,15 @@ std::optional<Error> why_not_synced(SyncPoint& point, ReplicaHealth& health) {
   if (auto why = point.why_not(health.sync_facts())) return why;
   if (auto owned = health.check_store(); !owned) return std::move(owned.error());
   return std::nullopt;
+}
+
+// A refusal counts only once the point is reached, because it may be from an earlier link.
+std::optional<Error> why_not_delivered(SyncPoint& point, UnsentWork* unsent, const WriteAccess& access,
+                                       ReplicaHealth& health, const AsideList& aside) {
+  std::optional<Error> why = why_not_synced(point, health);
+  if (unsent == nullptr) return why;
+  std::optional<Error> undelivered = unsent->why_not(access, health.sync_facts().links, aside);
+  return why ? why : undelivered;
 }
 
 // Returns the sessions by the names and stores of their peers.
@@ -51,15 +61,8 @@ void add_linked_hubs(const Links& links, const NodeName& own, HealthFacts& facts
   }
 }
 
-// An ephemeral hub asks its heirs to confirm each file, because the hubs that did so earlier may have left.
-bool look_with_files(LastSync& last, const detail::ReplicaHandle& state, const WriteAccess& access,
-                     FileHeirs* heirs) {
-  return last.look(state->health->sync_facts(), [&](const std::string& keyspace, const Session* heir) {
-    if (!access.engine().is_hub()) return !state->files.unsent(keyspace).empty();
-    if (heirs != nullptr && heir != nullptr && access.engine().is_ephemeral())
-      return !heirs->has_all(access, *heir, keyspace);
-    return state->files.has_files(keyspace, true);
-  });
+std::shared_ptr<UnsentWork> work_to_await(SyncOptions options) {
+  return options.strict ? std::make_shared<UnsentWork>() : nullptr;
 }
 
 }  // namespace
@@ -72,6 +75,15 @@ Result<void> Replica::wait_until_synced(std::chrono::milliseconds timeout) {
 
 PendingCall Replica::wait_until_synced_async(std::chrono::milliseconds timeout, Completion<void> done) {
   return HealthAdmin(*this).wait_async({}, timeout, std::move(done));
+}
+
+Result<void> Replica::wait_until_synced(std::chrono::milliseconds timeout, SyncOptions options) {
+  return HealthAdmin(*this).wait({}, timeout, work_to_await(options));
+}
+
+PendingCall Replica::wait_until_synced_async(std::chrono::milliseconds timeout, SyncOptions options,
+                                             Completion<void> done) {
+  return HealthAdmin(*this).wait_async({}, timeout, std::move(done), work_to_await(options));
 }
 
 Result<void> Replica::check_ready() {
@@ -195,12 +207,15 @@ void HealthAdmin::add_source(std::weak_ptr<FindingSource> source) const {
 
 // ---- in sync? ----
 
-Result<void> HealthAdmin::wait(SyncScope scope, std::chrono::milliseconds timeout) const {
+Result<void> HealthAdmin::wait(SyncScope scope, std::chrono::milliseconds timeout,
+                               const std::shared_ptr<UnsentWork>& unsent) const {
   SyncPoint::Probes earlier;
   if (const auto lock = state_->gate.lock(); lock.is_open()) earlier = state_->health->take_probes();
   if (timeout.count() <= 0) scope.asks = SyncScope::Asks::nobody;
   const auto point = std::make_shared<SyncPoint>(std::move(scope), std::move(earlier));
-  const auto look = [&](const WriteAccess&) { return why_not_synced(*point, *state_->health); };
+  const auto look = [&](const WriteAccess& access) {
+    return why_not_delivered(*point, unsent.get(), access, *state_->health, state_->aside);
+  };
   Result<void> synced = state_->notifier.wait({nullptr, AwaitedState::Trigger::peers, look}, timeout);
   if (synced || synced.error().code != Errc::timeout) return synced;
   SyncPoint::Probes probes = point->probes();
@@ -209,14 +224,14 @@ Result<void> HealthAdmin::wait(SyncScope scope, std::chrono::milliseconds timeou
   return synced;
 }
 
-PendingCall HealthAdmin::wait_async(SyncScope scope, std::chrono::milliseconds timeout,
-                                    Completion<void> done) const {
+PendingCall HealthAdmin::wait_async(SyncScope scope, std::chrono::milliseconds timeout, Completion<void> done,
+                                    const std::shared_ptr<UnsentWork>& unsent) const {
   if (timeout.count() <= 0) scope.asks = SyncScope::Asks::nobody;
   const Promise<void> promise(detail::ReplicaHandle(state_, detail::ReplicaHandle::User::app),
                               std::move(done));
-  const auto look = [point = std::make_shared<SyncPoint>(std::move(scope)), promise,
+  const auto look = [point = std::make_shared<SyncPoint>(std::move(scope)), promise, unsent,
                      state = state_.get()](const WriteAccess& access) {
-    std::optional<Error> why = why_not_synced(*point, *state->health);
+    std::optional<Error> why = why_not_delivered(*point, unsent.get(), access, *state->health, state->aside);
     // A host that sleeps until its deadline doesn't see what the thread of a transport has done.
     if (!why && state->keeper.host_runs()) {
       const auto inside = access.inside();
@@ -239,40 +254,6 @@ void HealthAdmin::pause_intake(bool is_paused) const {
   if (turn.is_open())
     turn.open_access().engine().pause_intake(std::string(HeldKeyspaces::all_of_app), is_paused);
   turn.finish();
-}
-
-bool HealthAdmin::look(LastSync& last) const {
-  CallTurn turn(state_);
-  if (!turn.is_open()) return turn.finish(false);
-  return turn.finish(look_with_files(last, state_, turn.open_access(), nullptr));
-}
-
-void HealthAdmin::cancel(const LastSync& last) const {
-  CallTurn turn(state_);
-  if (turn.is_open()) last.cancel(turn->links);
-  turn.finish();
-}
-
-Result<void> HealthAdmin::wait(LastSync& last, std::chrono::milliseconds timeout) const {
-  CallTurn turn(state_);
-  if (!turn.is_open()) return turn.fail(turn.lock().refusal());
-  FileHeirs heirs(turn->files);
-  if (look_with_files(last, state_, turn.open_access(), &heirs) && timeout.count() > 0) {
-    // Links send only what is on disk (I4). On error, the verdict names what they lack.
-    if (turn->committer.gathers())
-      static_cast<void>(turn->committer.commit(turn.open_access(), Need::durable));
-    turn.finish();
-    const auto why_not = [&](const WriteAccess& access) {
-      return look_with_files(last, state_, access, &heirs) ? std::optional(Error{Errc::timeout, {}})
-                                                           : std::nullopt;
-    };
-    static_cast<void>(state_->notifier.wait({nullptr, AwaitedState::Trigger::peers, why_not}, timeout));
-  } else {
-    turn.finish();
-  }
-  CallTurn ending(state_);
-  if (ending.is_open()) heirs.end(ending.open_access());
-  return ending.finish(Result<void>(last.verdict()));
 }
 
 std::optional<RollCall::Turnouts> HealthAdmin::look(RollCall& call) const {

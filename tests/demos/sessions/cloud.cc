@@ -51,8 +51,7 @@ Cloud::Id Cloud::start(const Plan& plan) {
 
 void Cloud::stop(Id id) {
   Instance& here = instances_.at(id);
-  here.stopping.emplace(LastSync({.node = here.topology.node(), .leaves = true, .awaits_links = true}),
-                        now_ + std::chrono::seconds(10));
+  here.stopping.emplace(Departure({.node = here.topology.node()}), now_ + std::chrono::seconds(10));
 }
 
 void Cloud::end_links(Id id) {
@@ -82,7 +81,8 @@ bool Cloud::step(Instance& here) {
   if (!here.stopping) return true;
   auto& [last, deadline] = *here.stopping;
   if (HealthAdmin(here.replica).look(last) && now_ < deadline) return true;
-  if (!last.verdict()) failed_stops_.push_back(to_string(last.verdict().error()));
+  if (const auto left = HealthAdmin(here.replica).prove(last, {}); !left)
+    failed_stops_.push_back(to_string(left.error()));
   for (End& end : here.ends) {
     end.link->leave();
     while (auto frame = end.link->send()) end.out->emplace_back(now_ + delay, *frame);

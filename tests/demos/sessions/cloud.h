@@ -16,6 +16,7 @@
 
 #include "demos/sessions/sessions.h"
 #include "net/peers/topology.h"
+#include "store/health/departure.h"
 #include "store/health/health_admin.h"
 
 namespace syncline::sim {
@@ -87,7 +88,7 @@ class Cloud {
     std::map<std::string, Millis> dials;  // With their timeouts.
     Millis next_review{0};
     bool is_frozen = false;
-    std::optional<std::pair<LastSync, Millis>> stopping;
+    std::optional<std::pair<Departure, Millis>> stopping;
     std::shared_ptr<FindingSource> source{this, [](auto*) {}};
   };
 

@@ -1,6 +1,6 @@
 // What tabs and their keeper say about deliveries. records.ts has the core's JSON.
 
-export type { Access, Cause, Delivery, SetAside as SetAsideItem } from './records.js';
+export type { Access, Cause, Delivery, LastCopy, SetAside as SetAsideItem } from './records.js';
 
 export interface RestoreOptions {
   /** Restores the allowed keys, and leaves the others in the item. */
@@ -20,7 +20,7 @@ export type CallArguments = Readonly<Record<string, string | number | boolean>>;
 
 /** A call of the application that only the keeper can carry out. */
 export type Command =
-  | { readonly kind: 'start-over' | 'drop'; readonly keyspace: string }
+  | { readonly kind: 'start-over' | 'drop'; readonly keyspace: string; readonly force?: boolean }
   | { readonly kind: 'keep-unsaved'; readonly of: string; readonly values: string }
   | { readonly kind: 'call'; readonly name: string; readonly given: CallArguments };
 

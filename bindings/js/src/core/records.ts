@@ -21,6 +21,9 @@ export type FindingCode = 'disk_full' | 'disk_failed' | 'disk_hangs' | 'disk_low
 /** How a finding bears on health. A replica with only notices is healthy. */
 export type FindingLevel = 'notice' | 'warning' | 'error';
 
+/** Why no other replica is proven to keep some data. Later releases may add values. */
+export type LastCopyCause = 'unsent' | 'unconfirmed' | 'unheld' | 'refused' | 'damaged' | 'files' | 'set_aside';
+
 /** What happens to the data that is arriving. */
 export type Stage = 'receiving' | 'merging' | 'moving' | 'interrupted' | 'paused';
 
@@ -120,6 +123,16 @@ export interface Invitation {
   readonly code: string;
   /** In milliseconds since 1970. */
   readonly expires_ms: number;
+}
+
+/** Data of one keyspace that no other replica is proven to keep. */
+export interface LastCopy {
+  readonly keyspace: string;
+  readonly cause: LastCopyCause;
+  /** What would be lost, for people. It may change. */
+  readonly reason: string;
+  /** What to do, for people. It may change. */
+  readonly remedy: string;
 }
 
 /** What a node knows about one peer. */

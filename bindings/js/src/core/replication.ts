@@ -327,7 +327,7 @@ export class Keeper extends Device {
       this.core.input().text(command.of).text(command.values);
       this.core.check(this.calls.keeper_keep_unsaved(this.handle));
     } else if (command.kind === 'drop') this.core.check(this.calls.device_drop(this.about(command.keyspace)));
-    else this.call('start_over', { keyspace: command.keyspace });
+    else this.call('start_over', { keyspace: command.keyspace, force: command.force ?? false });
   }
 
   /**

@@ -1,5 +1,5 @@
 // The object that open() returns.
-import type { CallArguments } from '../core/delivery.js';
+import type { CallArguments, LastCopy } from '../core/delivery.js';
 import type { Core } from '../core/core.js';
 import { invalidArgument, SynclineError } from '../core/errors.js';
 import { keepRaw } from '../core/kinds.js';
@@ -8,6 +8,7 @@ import { whenUploaded } from '../files/uploads.js';
 import { Grants } from '../grants/grants.js';
 import type { LinkedKeyspace, WaitOptions } from '../linked/index.js';
 import { type HubLogin, listAtHub } from './hub-api.js';
+import { lastCopiesOf, lossIn } from './last-copies.js';
 import type { SetAside } from './set-aside.js';
 import type { Status } from './status.js';
 import type { Backend, Workspace } from './workspace.js';
@@ -16,7 +17,7 @@ export interface LogoutOptions {
   /**
    * Is called if logging out would discard work. Return true to go on. If work was set aside, `setAside` counts
    * those items. If no hub has some files, `files` counts those. `unsynced` includes both, and one for each
-   * keyspace in which the hub has lost only changes of others.
+   * keyspace in which no change waits, but the hub has lost changes or the user's role, or differs.
    */
   confirm?:
     | ((work: { unsynced: number; setAside?: number; files?: number }) => boolean | Promise<boolean>)
@@ -150,10 +151,11 @@ export class Database {
   /**
    * Sets the waiting work of a keyspace aside, and empties the keyspace in all tabs. It then loads the hub's data
    * again, which loaded() waits for. Works offline. Rejects like saved(), with `limit` if the list is full, and with
-   * `invalid_argument` if this device lacks the keyspace.
+   * `invalid_argument` if this device lacks the keyspace. If the hub has the same changes but other data, rejects
+   * with `damaged`, because this may be the only good copy. With `force`, it then sets all values aside.
    */
-  startOver(keyspace: string): Promise<void> {
-    return this.#giveUp('start-over', keyspace);
+  startOver(keyspace: string, { force = false }: { force?: boolean } = {}): Promise<void> {
+    return this.#giveUp('start-over', keyspace, force);
   }
 
   /**
@@ -195,6 +197,16 @@ export class Database {
   }
 
   /**
+   * Returns what would be lost with this device. If that is nothing, the connected hub has all its data. Doesn't wait
+   * for the hub, so call synced() and uploaded() first. The entry about files has an empty `keyspace`.
+   */
+  async lastCopies(): Promise<LastCopy[]> {
+    this.#checkOpen();
+    await this.#backend.countUnsynced(); // Other tabs may have unsaved changes.
+    return lastCopiesOf(this.status, this.grants.mine(), this.setAside.list());
+  }
+
+  /**
    * Saves all changes, and closes the database in this tab. If saving fails, rejects like saved() and stays open.
    * With `discard`, doesn't wait for unsaved changes.
    */
@@ -216,12 +228,9 @@ export class Database {
     const setAside = this.setAside.list().length;
     const files = this.status.unsentFiles;
     // This device may have the last copy of what others wrote.
-    const lost = this.status.deliveries.filter(
-      (each) => each.cause === 'hub_lost_data' && !each.waiting,
-    ).length;
-    const unsynced = waiting + setAside + files + lost;
-    let advice = `wait for synced()${files > 0 ? ' and uploaded()' : ''}`;
-    if (lost > 0) advice = "ask the hub's operator to adopt this device";
+    const lost = this.status.deliveries.flatMap((each) => lossIn(each, this.grants.mine()) ?? []);
+    const unsynced = waiting + setAside + files + lost.length;
+    let advice = lost[0]?.remedy ?? `wait for synced()${files > 0 ? ' and uploaded()' : ''}`;
     if (setAside > 0) advice = 'dismiss what was set aside';
     if (unsynced > 0) {
       if (!confirm)
@@ -247,11 +256,11 @@ export class Database {
     return done.finally(() => this.#lastCalls.get(name) === done && this.#lastCalls.delete(name));
   }
 
-  async #giveUp(kind: 'start-over' | 'drop', keyspace: string): Promise<void> {
+  async #giveUp(kind: 'start-over' | 'drop', keyspace: string, force = false): Promise<void> {
     if (typeof keyspace !== 'string') throw invalidArgument('the name of a keyspace', keyspace);
     await this.saved();
     this.#checkOpen();
-    await this.#backend.run({ kind, keyspace });
+    await this.#backend.run({ kind, keyspace, ...(force && { force }) });
   }
 
   async #runOnItem(name: string, id: number, more?: CallArguments): Promise<void> {

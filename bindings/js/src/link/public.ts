@@ -3,7 +3,7 @@ export * from '../data/index.js';
 export * from '../linked/index.js';
 export type { Database, LogoutOptions } from './database.js';
 export type { OpenOptions, TokenSource } from './options.js';
-export type { Access, Cause, Delivery, RestoreOptions, SetAsideItem } from '../core/delivery.js';
+export type { Access, Cause, Delivery, LastCopy, RestoreOptions, SetAsideItem } from '../core/delivery.js';
 export type { SetAside } from './set-aside.js';
 export type { ConnectionState, Loss, Status, StorageState } from './status.js';
 export type { Grant, GrantOptions, Grants, Member, OpenInvitation } from '../grants/grants.js';

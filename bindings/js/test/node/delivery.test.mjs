@@ -24,6 +24,7 @@ async function connect(t, user, name, options = {}) {
 }
 
 const brief = ({ delivery }) => [delivery.state, delivery.waiting, delivery.cause];
+const lastCopies = async (db) => (await db.lastCopies()).map(({ keyspace, cause }) => `${keyspace} ${cause}`);
 const setAside = (db) => db.setAside.list().map(({ keyspace, cause, values }) => [keyspace, cause, values]);
 
 test('loaded() waits for the first sync, which still counts after a restart offline', async (t) => {
@@ -171,8 +172,23 @@ test('a reader keeps the last copy of what a hub has lost, unless its user confi
   await shop.loaded();
   await site.hub.wipe();
   await until(() => brief(shop), ['unavailable', 0, 'hub_lost_data']);
+  assert.deepEqual(await lastCopies(db), ['last refused']);
   await assert.rejects(db.logout(), { code: 'unsynced', message: /adopt/ });
   assert.equal(await db.logout({ confirm: ({ unsynced }) => unsynced === 1 }), true);
+});
+
+test('lastCopies() names what would be lost with the device', async (t) => {
+  const [db, shop] = await connect(t, 'ada', 'copies', { online: false });
+  shop.counter('n').add(1);
+  assert.deepEqual(await lastCopies(db), ['copies unsent']);
+  db.setOnline(true);
+  await until(() => brief(shop), ['synced', 0, null]);
+  assert.deepEqual(await lastCopies(db), []);
+  db.setOnline(false);
+  await until(() => lastCopies(db), ['copies unconfirmed']);
+  shop.counter('n').add(1);
+  await db.startOver('copies', { force: true });
+  await until(() => lastCopies(db), ['copies set_aside']);
 });
 
 for (const end of ['startOver', 'drop'])

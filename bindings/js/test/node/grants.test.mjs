@@ -220,3 +220,17 @@ test('work that a new rule forbids is refused with that rule, until the device s
   assert.deepEqual(bob.setAside.list()[0].values, { note: 'Hello' });
   await bobs.doc('card/2').put({ title: 'Allowed' }).synced();
 });
+
+// This is the last test, because it empties the hub.
+test('logout() asks if the hub has lost the role, because it may have lost the data, too', async (t) => {
+  const { name, ada, bob, bobs } = await share(t, 'lost');
+  await ada.close();
+  await site.hub.wipe();
+  await until(() => bobs.delivery.cause, 'no_access');
+  assert.deepEqual(
+    (await bob.lastCopies()).map(({ keyspace, cause }) => [keyspace, cause]),
+    [[name, 'refused']],
+  );
+  await assert.rejects(bob.logout(), { code: 'unsynced', message: /role/ });
+  assert.equal(await bob.logout({ confirm: ({ unsynced }) => unsynced === 1 }), true);
+});

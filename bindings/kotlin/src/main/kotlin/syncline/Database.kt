@@ -158,6 +158,14 @@ class Database internal constructor(
     /** Sets the waiting work aside, and takes the hub's state. Returns [onlyHere] of the moment before. */
     suspend fun startOver(keyspace: String): JsonObject = replica.call("start_over", "keyspace" to keyspace)
 
+    /** Like [startOver]. With [force], it goes on although the hub's data differs, and sets all values aside. */
+    suspend fun startOver(keyspace: String, force: Boolean): JsonObject =
+        replica.call("start_over", "keyspace" to keyspace, "force" to force)
+
+    /** Asks the hubs, and returns what would be lost with this database. It is empty if they keep everything. */
+    suspend fun lastCopies(withinMillis: Long): List<LastCopy> =
+        replica.await("last_copies", "timeout_ms" to withinMillis)
+
     /** Gives up this copy of an agreed keyspace, and gets it from peers again. Returns the old data. */
     suspend fun rejoin(keyspace: String): JsonObject = replica.call("rejoin", "keyspace" to keyspace)
 

@@ -10,6 +10,9 @@ class Node private constructor(private val replica: Replica, id: Long) {
     /** Waits until this replica and its peers have exchanged what they had at the call. Covers no files. */
     suspend fun awaitSynced(): Unit = replica.await("node_wait", node, FOREVER)
 
+    /** Like [awaitSynced]. If it is [strict], it throws for unsent changes in a keyspace that the hubs deny. */
+    suspend fun awaitSynced(strict: Boolean): Unit = replica.await("node_wait", node, "strict" to strict, FOREVER)
+
     /** Gives the device a new token. Doesn't wait for hubs. */
     suspend fun logIn(token: String): Unit = replica.call("node_log_in", node, "token" to token)
 
@@ -22,9 +25,13 @@ class Node private constructor(private val replica: Replica, id: Long) {
     /** Stops the node. Throws afterwards unless a hub has got this replica's writes in time. */
     suspend fun stop(withinMillis: Long): Unit = replica.call("node_stop", node, "within_ms" to withinMillis)
 
-    /** Stops the node for good, so that peers forget it. Throws unless another hub has its data in time. */
+    /** Stops the node for good, so that peers forget it. Throws if data or a majority would be lost. */
     suspend fun leave(withinMillis: Long): Unit =
         replica.call("node_leave", node, "within_ms" to withinMillis)
+
+    /** Like [leave]. With [force], it leaves even if data or a majority is lost. */
+    suspend fun leave(withinMillis: Long, force: Boolean): Unit =
+        replica.call("node_leave", node, "within_ms" to withinMillis, "force" to force)
 
     /** Closes all links until [resume]. Writing goes on. */
     suspend fun pause(): Unit = replica.call("node_pause", node)

@@ -88,6 +88,9 @@ enum class FindingLevel {
     ERROR,
 }
 
+/** Why no other replica is proven to keep some data. docs/calls.md lists the values. */
+typealias LastCopyCause = String
+
 /** What happens to the data that is arriving. */
 @Serializable
 enum class Stage {
@@ -221,6 +224,17 @@ data class Invitation(
     val code: String,
     /** In milliseconds since 1970. */
     @SerialName("expires_ms") val expiresMs: Long,
+)
+
+/** Data of one keyspace that no other replica is proven to keep. */
+@Serializable
+data class LastCopy(
+    val keyspace: String,
+    val cause: LastCopyCause,
+    /** What would be lost, for people. It may change. */
+    val reason: String,
+    /** What to do, for people. It may change. */
+    val remedy: String,
 )
 
 /** What a node knows about one peer. */

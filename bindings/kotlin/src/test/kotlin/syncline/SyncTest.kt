@@ -71,11 +71,14 @@ class SyncTest : Case() {
         val hub = hub("--dev")
         val ada = device(hub, "ada").apply { write("open") }
         ada.order().put(Order("paid"))
+        ada.node!!.awaitSynced(strict = true)
+        assertEquals(emptyList<LastCopy>(), ada.lastCopies(PATIENCE.inWholeMilliseconds))
         ada.node!!.stop(PATIENCE.inWholeMilliseconds)
         assertEquals(0, ada.statusFlow().first().waiting)
 
         val ben = device(hub, "ben", Relay(hub.port).kept().apply { isDown = true }.url)
         ben.order().put(Order("sent"))
+        assertEquals(listOf("shop"), ben.lastCopies(0).map { it.keyspace })
         assertTrue("shop" in fails<SynclineException> { ben.node!!.leave(100) }.message!!)
     }
 

@@ -1,0 +1,55 @@
+// What would be lost with this device. A page can't wait for a hub, so this follows the states of delivery.
+import type { Delivery, Grant, LastCopy, SetAside } from '../core/records.js';
+
+const ADOPT = "ask the hub's operator to adopt this device";
+
+/** Returns why the hub may lack changes of a keyspace in which none of this device wait. */
+export function lossIn(delivery: Delivery, grants: readonly Grant[]): LastCopy | undefined {
+  const { keyspace, cause, loaded, waiting } = delivery;
+  const [reason, remedy] = [delivery.reason ?? '', delivery.remedy ?? ''];
+  if (waiting > 0) return undefined;
+  if (cause === 'hub_lost_data') return { keyspace, cause: 'refused', reason, remedy: ADOPT };
+  if (!loaded) return undefined;
+  if (cause === 'not_held' || cause === 'quota') return { keyspace, cause: 'unheld', reason, remedy };
+  if (cause === 'stalled') return { keyspace, cause: 'unconfirmed', reason, remedy };
+  // A removal would have ended the role. So the hub has lost the role, and perhaps the data, too.
+  if (cause === 'no_access' && grants.some((each) => each.keyspace === keyspace))
+    return { keyspace, cause: 'refused', reason, remedy: "ask for the user's role again" };
+  return undefined;
+}
+
+function lastCopyIn(delivery: Delivery, grants: readonly Grant[]): LastCopy | undefined {
+  const { keyspace, state, waiting, loaded, connected, cause, reason, remedy } = delivery;
+  if (state === 'refused' || (cause === 'no_access' && loaded && !lossIn(delivery, grants)))
+    return { keyspace, cause: 'refused', reason: reason ?? '', remedy: remedy ?? '' };
+  if (waiting > 0)
+    return { keyspace, cause: 'unsent', reason: 'no hub has some changes', remedy: 'wait for synced()' };
+  const offline = { reason: 'no hub is connected', remedy: 'connect this device' };
+  return (
+    lossIn(delivery, grants) ??
+    (loaded && !connected ? { keyspace, cause: 'unconfirmed', ...offline } : undefined)
+  );
+}
+
+export function lastCopiesOf(
+  { deliveries, unsentFiles }: { deliveries: readonly Delivery[]; unsentFiles: number },
+  grants: readonly Grant[],
+  setAside: readonly SetAside[],
+): LastCopy[] {
+  const copies = deliveries.flatMap((each) => lastCopyIn(each, grants) ?? []);
+  if (unsentFiles > 0)
+    copies.push({
+      keyspace: '',
+      cause: 'files',
+      reason: 'no hub has some files',
+      remedy: 'wait for uploaded()',
+    });
+  for (const keyspace of new Set(setAside.map((item) => item.keyspace)))
+    copies.push({
+      keyspace,
+      cause: 'set_aside',
+      reason: 'work was set aside',
+      remedy: 'restore or dismiss it',
+    });
+  return copies;
+}

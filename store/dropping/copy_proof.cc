@@ -1,0 +1,171 @@
+#include "store/dropping/copy_proof.h"
+
+#include "store/reading/members.h"
+#include "sync/delivery/delivery_tracker.h"
+#include "sync/names/holding.h"
+#include "sync/names/names.h"
+#include "sync/session/health_exchange.h"
+#include "sync/session/link_point.h"
+
+namespace syncline {
+namespace {
+
+bool is_denied_to_device(const WriteAccess& access, const std::string& name) {
+  const KeyspaceState* const keyspace = access.engine().find_keyspace(name);
+  return keyspace != nullptr && !access.engine().is_hub() && has_delivery(name) &&
+         access.engine().delivery_desk().state_of(*keyspace, access.now()).obstacle == Obstacle::no_access;
+}
+
+const char* words_about_heir(CopyProof::State state) {
+  using State = CopyProof::State;
+  switch (state) {
+    case State::absent:
+      return "doesn't replicate it";
+    case State::fleeting:
+      return "is ephemeral or in memory, so no disk would keep the data";
+    case State::unguarded:
+      return "may give its copy up, since it is of an older release or doesn't hold the keyspace";
+    case State::leaving:
+      return "is leaving, or has lost its store";
+    case State::refuses:
+      return "refuses the changes";
+    case State::in_doubt:
+      return "is dropping it too, or is in doubt; a restored hub stays in doubt until it is a member";
+    case State::unanswered:
+      return "hasn't confirmed its copy";
+    case State::behind:
+      return "lacks some of its changes";
+    case State::unready:
+      return "isn't ready";
+    case State::reading:
+      return "is still reading its copy";
+    case State::differs:
+      return "has the same changes, but other data, so one of the copies is damaged";
+    case State::damaged:
+      return "has a damaged copy, and its doctor says what to do";
+    case State::lacks_files:
+      return "lacks some of its files";
+    case State::heir:
+      break;
+  }
+  return "keeps it";
+}
+
+}  // namespace
+
+CopyProof::CopyProof(const WriteAccess& access, Links& links, FileConnector& files, ReplicaLog& log,
+                     Asks asks)
+    : links_(links),
+      files_(files),
+      log_(log),
+      asks_(asks),
+      rereads_since_(access.now().monotonic - reread_lifetime),
+      file_heirs_(files) {}
+
+// ---- the rules ----
+
+std::optional<CopyProof::State> CopyProof::unfitness(Engine& engine, const Session& hub,
+                                                     const std::string& keyspace) {
+  if (is_lasting(engine) && (hub.is_to_ephemeral() || hub.is_to_memory())) return State::fleeting;
+  if (hub.health() != nullptr && hub.health()->is_peer_leaving()) return State::leaving;
+  // No hub relies on a device, and no lasting hub on an ephemeral one.
+  if (!engine.is_hub() || engine.is_ephemeral() || keyspace == members_keyspace) return std::nullopt;
+  const bool may_hand_over_to_us =
+      !is_agreed(keyspace) && hub.peer_excludes(keyspace) && engine.holding().prefixes().covers(keyspace);
+  return may_hand_over_to_us ? std::optional(State::unguarded) : std::nullopt;
+}
+
+CopyProof::State CopyProof::reach(const WriteAccess& access, Session& hub, const std::string& keyspace,
+                                  const Version& version) {
+  if (hub.peer_has(keyspace, version)) return State::heir;
+  if (LinkPoint::refusal_of_hub(hub, keyspace)) return State::refuses;
+  if (hub.lists_revision() == 0 || hub.peer_lists(keyspace)) return State::behind;
+  if (is_denied_to_device(access, keyspace)) return State::refuses;
+  return hub.peer_holds(keyspace) || keyspace == members_keyspace ? State::behind : State::absent;
+}
+
+CopyProof::State CopyProof::judge(const WriteAccess& access, const std::shared_ptr<LinkState>& link,
+                                  const std::string& keyspace, const Version& version) {
+  Session& hub = *link->session;
+  const State reached = reach(access, hub, keyspace, version);
+  if (reached == State::absent || reached == State::refuses) return reached;
+  if (const std::optional<State> unfit = unfitness(access.engine(), hub, keyspace)) return *unfit;
+  if (!hub.peer_lists(keyspace)) return State::behind;
+  if (asks_ == Asks::promises && access.engine().is_hub() && !hub.peer_guards_drops())
+    return State::unguarded;
+
+  // All questions leave at once, so that the proof takes one round trip.
+  const std::optional<State> unsure = ask_version(link, keyspace);
+  const Reread reread = ask_reread(access, link, keyspace);
+  const bool needs_files = lacks_files(access, hub, keyspace);
+  if (reread == Reread::damaged) return State::damaged;
+  if (unsure) return *unsure;
+  if (reached != State::heir) return reached;
+  if (!is_lasting(access.engine()) && !hub.peer_vouches()) return State::unready;
+  if (reread == Reread::awaited) return State::reading;
+  if (hub.peer_differs(keyspace)) return State::differs;
+  return needs_files ? State::lacks_files : State::heir;
+}
+
+// ---- the questions ----
+
+// Returns nothing once the hub's version counts.
+std::optional<CopyProof::State> CopyProof::ask_version(const std::shared_ptr<LinkState>& link,
+                                                       const std::string& keyspace) {
+  Session& hub = *link->session;
+  // A hub of an older release may have dropped its copy since its last report, relying on the copy here.
+  if (asks_ == Asks::nothing || (asks_ == Asks::checks && hub.peer_guards_drops())) return std::nullopt;
+  std::uint64_t& number = questions_[{link->tag, keyspace}];
+  if (number == 0) {
+    number = hub.ask_version(keyspace).value_or(0);
+    if (number != 0) links_.wake_later(link);
+    return State::unanswered;
+  }
+  if (!hub.answer_even_in_doubt(keyspace, number)) return State::unanswered;
+  if (asks_ == Asks::promises && !hub.answer(keyspace, number)) return State::in_doubt;
+  return std::nullopt;
+}
+
+Reread CopyProof::ask_reread(const WriteAccess& access, const std::shared_ptr<LinkState>& link,
+                             const std::string& keyspace) {
+  if (asks_ == Asks::nothing || access.engine().is_ephemeral()) return Reread::unsupported;
+  if (link->session->ask_reread(keyspace, rereads_since_, access.now())) links_.wake_later(link);
+  return link->session->reread(keyspace);
+}
+
+bool CopyProof::lacks_files(const WriteAccess& access, const Session& hub, const std::string& keyspace) {
+  if (asks_ != Asks::nothing) return !file_heirs_.has_all(access, hub, keyspace);
+  return access.engine().is_hub() ? files_.has_files(keyspace, true) : !files_.unsent(keyspace).empty();
+}
+
+// ---- the beginning and the end ----
+
+void CopyProof::withdraw(const WriteAccess& access, const std::string& keyspace) {
+  if (withdrawn_.insert(keyspace).second) access.engine().holding().begin_dropping(keyspace);
+}
+
+void CopyProof::end(const WriteAccess& access) {
+  for (const std::string& name : withdrawn_) {
+    access.engine().holding().end_dropping(name);
+    for (const auto& link : links_.all())
+      if (link->session) link->session->answer_again(name);
+  }
+  if (!std::exchange(withdrawn_, {}).empty()) links_.wake_later();
+  file_heirs_.end(access);
+}
+
+std::string CopyProof::objection(const std::string& store, State state) {
+  return "the hub with the store " + store + " " + words_about_heir(state);
+}
+
+void CopyProof::note_heir(const WriteAccess& access, const Session& hub) {
+  if (!access.engine().is_hub() || access.engine().is_ephemeral() || hub.peer_rereads()) return;
+  const std::string store = member_id_of(hub.peer_node());
+  if (!warned_of_.insert(store).second) return;
+  log_.add(LogLevel::warning,
+           "a hub has confirmed a drop without reading its copy again, because it is of an older release "
+           "or has no file: run a scrub there",
+           {{"store", store}});
+}
+
+}  // namespace syncline

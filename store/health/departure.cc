@@ -1,0 +1,235 @@
+#include "store/health/departure.h"
+
+#include <algorithm>
+
+#include "fmt/core.h"
+#include "store/health/first_sync.h"
+#include "store/links/hub_doubts.h"
+#include "store/reading/members.h"
+#include "sync/delivery/delivery_tracker.h"
+#include "sync/names/names.h"
+#include "sync/session/health_exchange.h"
+
+namespace syncline {
+namespace {
+
+using Heir = CopyProof::State;
+
+bool says_it_leaves(const std::shared_ptr<LinkState>& link) {
+  return link->session->health() != nullptr && link->session->health()->is_peer_leaving();
+}
+
+// Returns the cause and the remedy for a keyspace whose best hub stands like this.
+std::pair<LastCopy::Cause, std::string_view> trouble_with(Heir best) {
+  using Cause = LastCopy::Cause;
+  if (best == Heir::absent || best == Heir::leaving || best == Heir::unguarded)
+    return {Cause::unheld, "connect a hub that holds this keyspace and stays"};
+  if (best == Heir::fleeting) return {Cause::unheld, "connect a lasting hub that holds this keyspace"};
+  if (best == Heir::behind) return {Cause::unsent, "check the links, or allow more time"};
+  if (best == Heir::differs || best == Heir::damaged)
+    return {Cause::damaged, "scrub both replicas, and wait for the repair"};
+  if (best == Heir::lacks_files) return {Cause::files, "check the hub's findings, or allow more time"};
+  return {Cause::unconfirmed, "check the links, or allow more time"};
+}
+
+// A device without a hub goes by what it knew last.
+LastCopy::Cause cause_while_offline(const Departure::Parts& parts, const std::string& name) {
+  using Cause = LastCopy::Cause;
+  Engine& engine = parts.access.engine();
+  const Time now = parts.access.now();
+  if (doubt_about_hubs(engine, parts.facts.links, name, now) == HubDoubt::differs) return Cause::damaged;
+  if (may_have_last_copy(engine, parts.facts.links, name, now)) return Cause::unsent;
+  return parts.files.unsent(name).empty() ? Cause::unconfirmed : Cause::files;
+}
+
+}  // namespace
+
+// ---- the goals ----
+
+bool Departure::hands_over(const Parts& parts) const {
+  return terms_.kind == Kind::leave && parts.access.engine().is_hub();
+}
+
+bool Departure::counts(const Parts& parts, const std::string& keyspace) const {
+  Engine& engine = parts.access.engine();
+  const bool has_own_writes = engine.pending(*engine.find_keyspace(keyspace)) > 0;
+  if (keyspace == members_keyspace) return terms_.kind == Kind::leave && (engine.is_hub() || has_own_writes);
+  if (!has_delivery(keyspace)) return false;
+  if (!terms_.keyspaces.empty() && std::ranges::count(terms_.keyspaces, keyspace) == 0) return false;
+  return terms_.kind != Kind::stop || (has_own_writes && !is_agreed(keyspace));
+}
+
+void Departure::plan(const Parts& parts) {
+  Engine& engine = parts.access.engine();
+  if (!proof_ && terms_.kind != Kind::stop)
+    proof_.emplace(parts.access, parts.facts.links, parts.files, parts.log,
+                   terms_.can_wait ? CopyProof::Asks::versions : CopyProof::Asks::nothing);
+  goals_.clear();
+  probes_.clear();
+  for (const std::string& name : engine.keyspace_names()) {
+    if (!counts(parts, name)) continue;
+    Version version = engine.version(*engine.find_keyspace(name));
+    if (version.empty() && !(proof_ && proof_->has_files(name))) continue;
+    goals_[name].version = std::move(version);
+    if (proof_ && hands_over(parts) && terms_.can_wait) proof_->withdraw(parts.access, name);
+  }
+}
+
+// ---- the hubs ----
+
+Departure::Hubs Departure::linked_hubs(const Links& links) const {
+  Hubs hubs;
+  for (const auto& link : links.all())
+    if (link->session && !link->error && link->session->is_to_hub() &&
+        (!terms_.node || link->own_node == *terms_.node))
+      hubs.push_back(link);
+  return hubs;
+}
+
+// Devices hear it, too, because they may be about to stop.
+void Departure::tell_peers(Links& links, bool is_leaving) const {
+  for (const auto& link : links.all()) {
+    if (!link->session || link->error || (terms_.node && link->own_node != *terms_.node)) continue;
+    if (HealthExchange* const peer = link->session->health();
+        peer != nullptr && peer->set_leaving(is_leaving))
+      links.wake_later(link);
+  }
+}
+
+// A fixed seed of an ephemeral hub has often left, while a record may be its successor.
+bool Departure::expects_link(const SyncPoint::Facts& facts, const Hubs& hubs) const {
+  return terms_.awaits_links && std::ranges::any_of(facts.transports, [&](const auto& transport) {
+           const Surroundings& around = transport.second;
+           if (terms_.node && transport.first != *terms_.node) return false;
+           if (!facts.engine.is_hub())
+             return around.is_attaching || std::ranges::all_of(hubs, says_it_leaves);
+           if (facts.first_sync.is_awaited() || around.met.size() > hubs.size()) return true;
+           return facts.engine.is_ephemeral() ? around.has_silent_record : around.has_unlinked;
+         });
+}
+
+void Departure::probe(const std::shared_ptr<LinkState>& link, Links& links) {
+  Probes& probes = probes_[link->tag];
+  if (probes.count == probes_max || link->session->answered_probe() < probes.last) return;
+  probes = {link->session->begin_probe(), probes.count + 1};
+  links.wake_later(link);
+}
+
+// ---- looking ----
+
+void Departure::judge(const Parts& parts, const Hubs& hubs, const std::string& keyspace, Goal& goal) {
+  Engine& engine = parts.access.engine();
+  const KeyspaceState* const state = engine.find_keyspace(keyspace);
+  const bool is_done =
+      state == nullptr || (!proof_ && (goal.best == Heir::heir || engine.pending(*state) == 0));
+  goal = {std::move(goal.version), is_done ? Heir::heir : Heir::absent};
+  goal.is_awaited = false;
+  if (is_done) return;
+  bool has_straggler = false;
+  for (const auto& link : hubs) {
+    Session& hub = *link->session;
+    const Heir found = proof_ ? proof_->judge(parts.access, link, keyspace, goal.version)
+                              : CopyProof::reach(parts.access, hub, keyspace, goal.version);
+    if (found == Heir::behind || found == Heir::unanswered) {
+      has_straggler = true;
+      probe(link, parts.facts.links);
+    }
+    if (found == Heir::refuses)
+      goal.refusal = LinkPoint::refusal_of_hub(hub, keyspace).value_or(Obstacle::no_access);
+    if (found <= goal.best) continue;
+    goal.best = found;
+    goal.hub = hub.peer_node();
+  }
+  // Only an adoption brings the hubs what they have lost of other writers.
+  if (proof_ && goal.best == Heir::behind && !engine.is_hub() &&
+      engine.delivery_desk().state_of(*state, parts.access.now()).obstacle == Obstacle::hub_lost_data) {
+    goal.best = Heir::refuses;
+    goal.refusal = Obstacle::hub_lost_data;
+  }
+  goal.may_arrive = goal.best > Heir::refuses || expects_link(parts.facts, hubs);
+  goal.is_awaited = goal.best == Heir::heir ? has_straggler && hands_over(parts) : goal.may_arrive;
+}
+
+bool Departure::review(const Parts& parts, bool only_awaited) {
+  const Hubs hubs = linked_hubs(parts.facts.links);
+  bool waits = false;
+  for (auto& [name, goal] : goals_) {
+    if (goal.is_awaited || !only_awaited) judge(parts, hubs, name, goal);
+    waits = waits || goal.is_awaited;
+  }
+  return waits;
+}
+
+bool Departure::look(const Parts& parts) {
+  if (state_ == State::ended) return false;
+  if (state_ == State::planned) plan(parts);
+  state_ = State::waiting;
+  if (hands_over(parts) && terms_.can_wait) tell_peers(parts.facts.links, true);
+  // An heir may have gone while other keyspaces were awaited.
+  return review(parts, true) || review(parts, false);
+}
+
+// ---- the result ----
+
+// `no_peer` gives way, because the last hub of a cluster expects it.
+void Departure::add_last_copy(LastCopy copy, Errc code) {
+  if (verdict_ || (verdict_.error().code == Errc::no_peer && code != Errc::no_peer))
+    verdict_ = failure(code, copy.reason + ": " + copy.remedy);
+  last_copies_.push_back(std::move(copy));
+}
+
+Result<void> Departure::decide(const Parts& parts) {
+  review(parts, false);
+  state_ = State::decided;
+  last_copies_.clear();
+  verdict_ = {};
+  Engine& engine = parts.access.engine();
+  const Hubs hubs = linked_hubs(parts.facts.links);
+  for (const auto& [name, goal] : goals_) {
+    if (goal.best == Heir::heir) continue;
+    const auto [cause, remedy] = trouble_with(goal.best);
+    LastCopy copy{name, cause,
+                  fmt::format("no other hub is known to have all {} in \"{}\"",
+                              goal.best == Heir::lacks_files ? "attached files" : "changes", name),
+                  std::string(remedy)};
+    const bool is_refused = goal.best == Heir::refuses && goal.refusal;
+    if (is_refused) {
+      copy = {name, LastCopy::Cause::refused,
+              fmt::format("{}, because {}", copy.reason, reason_of(*goal.refusal)),
+              std::string(remedy_of(*goal.refusal))};
+    } else if (goal.best != Heir::absent) {
+      copy.reason += ", because " + CopyProof::objection(member_id_of(goal.hub), goal.best);
+    } else if (hubs.empty() && engine.delivery_desk().is_device(*engine.find_keyspace(name))) {
+      copy.cause = cause_while_offline(parts, name);
+    }
+    add_last_copy(std::move(copy), goal.may_arrive ? Errc::timeout
+                                   : is_refused    ? Errc::denied
+                                                   : Errc::no_peer);
+  }
+  const Result<std::vector<SetAside>> items = proof_ ? parts.aside.read(engine) : std::vector<SetAside>();
+  if (!items) return verdict_ = tl::unexpected(items.error());
+  std::map<std::string, std::size_t> counts;
+  for (const SetAside& item : *items) ++counts[item.keyspace];
+  for (const auto& [name, count] : counts)
+    add_last_copy({name, LastCopy::Cause::set_aside,
+                   fmt::format("no hub has the work in \"{}\" that was set aside ({} item{})", name, count,
+                               count == 1 ? "" : "s"),
+                   "restore that work, or save its values and dismiss it"},
+                  Errc::denied);
+  if (!verdict_ && last_copies_.size() > 1)
+    verdict_.error().detail += fmt::format(" (the first of {} last copies)", last_copies_.size());
+  if (!verdict_ || !proof_ || !hands_over(parts) || !CopyProof::is_lasting(engine)) return {};
+  for (const auto& link : hubs)
+    if (std::ranges::any_of(goals_,
+                            [&](const auto& each) { return each.second.hub == link->session->peer_node(); }))
+      proof_->note_heir(parts.access, *link->session);
+  return {};
+}
+
+void Departure::end(const Parts& parts, bool stays) {
+  if (stays && hands_over(parts)) tell_peers(parts.facts.links, false);
+  if (proof_) proof_->end(parts.access);
+  state_ = State::ended;
+}
+
+}  // namespace syncline

@@ -1,0 +1,111 @@
+// Decides whether a replica may go without losing data, and names what would be lost.
+//
+// It notes what the replica has, so that later writes don't move the goal. Each keyspace then needs an heir
+// (store/dropping/copy_proof.h), and no work may be set aside.
+//
+//   planned -> waiting <-> decided -> ended
+//      ^----- renew() -------'
+//
+// Two hubs that leave together must not rely on each other. So each says that it leaves before it asks.
+//
+// Internal to the library and service/. Look at it under the replica's lock. It may be destroyed anywhere.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "crdt/export.h"
+#include "store/commit/aside_list.h"
+#include "store/delivery.h"
+#include "store/dropping/copy_proof.h"
+#include "store/health/sync_point.h"
+
+namespace syncline {
+
+class SYNCLINE_EXPORT Departure {
+ public:
+  enum class Kind : std::uint8_t {
+    stop,      // The replica keeps its copy. So a hub only has to acknowledge its own writes.
+    leave,     // The copy goes. A hub also tells its peers, and waits for each linked hub that lacks data.
+    question,  // Needs the proof of `leave`, but tells no peer, and the replica stays.
+  };
+  struct Terms {
+    Kind kind = Kind::leave;
+    std::optional<NodeName> node{};        // Only the links of this transport count.
+    std::vector<std::string> keyspaces{};  // Empty if all count.
+    bool awaits_links = true;              // It is worth waiting for a hub that has no link now.
+    bool can_wait = true;                  // Otherwise, what the hubs said last must do.
+  };
+  struct Parts {
+    const WriteAccess& access;
+    SyncPoint::Facts facts;
+    FileConnector& files;
+    AsideList& aside;
+    ReplicaLog& log;
+  };
+
+  explicit Departure(Terms terms) : terms_(std::move(terms)) {}
+
+  const Terms& terms() const { return terms_; }
+  // Returns whether waiting longer may help. The first look notes the goals. Wake the links afterwards.
+  bool look(const Parts& parts);
+  // Looks at each keyspace once more, and makes last_copies(). Fails if the work that was set aside can't be
+  // read.
+  Result<void> decide(const Parts& parts);
+  // Lets the next look note new goals. The hubs' answers stay valid.
+  void renew() { state_ = State::planned; }
+  // Ends the questions. If the replica `stays`, tells its peers so. Wake the links afterwards.
+  void end(const Parts& parts, bool stays);
+
+  // Returns what decide() has found.
+  const std::vector<LastCopy>& last_copies() const { return last_copies_; }
+  // Succeeds if there are no last_copies(). Fails with `timeout` if waiting may help, with `denied` if hubs
+  // refuse changes or work is set aside, and otherwise with `no_peer`.
+  const Result<void>& verdict() const { return verdict_; }
+
+ private:
+  enum class State : std::uint8_t { planned, waiting, decided, ended };
+  using Hubs = std::vector<std::shared_ptr<LinkState>>;
+  // What the replica had in one keyspace, and the hub that comes closest to keeping it.
+  struct Goal {
+    Version version;
+    CopyProof::State best = CopyProof::State::absent;
+    NodeName hub{};
+    std::optional<Obstacle> refusal{};
+    bool may_arrive = false;
+    bool is_awaited = true;
+  };
+  struct Probes {
+    std::uint64_t last = 0;
+    int count = 0;
+  };
+  // A peer tells what it got from third replicas only when it is asked, or at a tick.
+  static constexpr int probes_max = 4;
+
+  bool hands_over(const Parts& parts) const;
+  bool counts(const Parts& parts, const std::string& keyspace) const;
+  void plan(const Parts& parts);
+  Hubs linked_hubs(const Links& links) const;
+  void tell_peers(Links& links, bool is_leaving) const;
+  bool expects_link(const SyncPoint::Facts& facts, const Hubs& hubs) const;
+  void probe(const std::shared_ptr<LinkState>& link, Links& links);
+  bool review(const Parts& parts, bool only_awaited);
+  void judge(const Parts& parts, const Hubs& hubs, const std::string& keyspace, Goal& goal);
+  void add_last_copy(LastCopy copy, Errc code);
+
+  Terms terms_;
+  State state_ = State::planned;
+  std::optional<CopyProof> proof_;  // From the first look on, unless the replica keeps its copy.
+  std::map<std::string, Goal> goals_;
+  std::map<Audiences::Tag, Probes> probes_;
+  std::vector<LastCopy> last_copies_;
+  Result<void> verdict_;
+};
+
+}  // namespace syncline

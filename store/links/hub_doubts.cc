@@ -1,0 +1,78 @@
+#include "store/links/hub_doubts.h"
+
+#include <algorithm>
+#include <optional>
+#include <vector>
+
+#include "sync/delivery/delivery_tracker.h"
+#include "sync/grants/told_facts.h"
+#include "sync/keyspace/open_keyspace.h"
+#include "sync/parts/known_grants.h"
+
+namespace syncline {
+namespace {
+
+constexpr std::string_view difference_prefix = "differs:";
+
+std::string difference_fact(std::string_view keyspace) {
+  return std::string(difference_prefix).append(keyspace);
+}
+
+bool is_equal_to_a_hub(const Links& links, std::string_view keyspace) {
+  return std::ranges::any_of(links.all(), [&](const auto& link) {
+    return link->session && link->session->is_to_hub() &&
+           link->session->peer_copy(keyspace).value_or(PeerCopy()).equal;
+  });
+}
+
+bool differs_from_hubs(Engine& engine, const Links& links, const KeyspaceState& keyspace) {
+  const std::string& name = keyspace.name();
+  const auto differs = [&](const auto& link) {
+    return link->session && link->session->is_to_hub() && link->session->peer_differs(name);
+  };
+  // Damage here explains an earlier difference.
+  const bool has_differed = !engine.told().find(difference_fact(name)).empty() &&
+                            keyspace.leaves().lost().empty() && !engine.is_unsound(keyspace);
+  return (has_differed || std::ranges::any_of(links.all(), differs)) && !is_equal_to_a_hub(links, name);
+}
+
+}  // namespace
+
+HubDoubt doubt_about_hubs(Engine& engine, const Links& links, std::string_view keyspace, Time now) {
+  const KeyspaceState* const state = engine.find_keyspace(keyspace);
+  DeliveryTracker& tracker = engine.delivery_desk();
+  if (state == nullptr || !has_delivery(keyspace) || !tracker.is_device(*state)) return HubDoubt::none;
+  if (differs_from_hubs(engine, links, *state)) return HubDoubt::differs;
+  const std::optional<Grant> grant = engine.grants().entry(keyspace);
+  const bool has_role = grant && !grant->role.empty() && grant->access > Access::none;
+  return has_role && tracker.state_of(*state, now).obstacle == Obstacle::no_access ? HubDoubt::lost_role
+                                                                                   : HubDoubt::none;
+}
+
+HubDoubt remembered_doubt(Engine& engine, std::string_view keyspace, Time now) {
+  return doubt_about_hubs(engine, Links(), keyspace, now);
+}
+
+bool may_have_last_copy(Engine& engine, const Links& links, std::string_view keyspace, Time now) {
+  return engine.delivery_desk().has_last_copy(*engine.find_keyspace(keyspace)) ||
+         doubt_about_hubs(engine, links, keyspace, now) != HubDoubt::none;
+}
+
+void remember_differences(Engine& engine, const Links& links, std::span<const std::string> keyspaces) {
+  for (const std::string& name : keyspaces)
+    if (!is_equal_to_a_hub(links, name)) engine.told().set(difference_fact(name), "1");
+  std::vector<std::string> ended;
+  const ToldFacts::All& facts = engine.told().all();
+  for (auto each = facts.lower_bound(difference_prefix);
+       each != facts.end() && each->first.starts_with(difference_prefix); ++each)
+    if (const std::string name = each->first.substr(difference_prefix.size());
+        engine.find_keyspace(name) == nullptr || is_equal_to_a_hub(links, name))
+      ended.push_back(name);
+  for (const std::string& name : ended) forget_difference(engine, name);
+}
+
+void forget_difference(Engine& engine, std::string_view keyspace) {
+  engine.told().set(difference_fact(keyspace), {});
+}
+
+}  // namespace syncline
