@@ -37,7 +37,8 @@ LastCopy::Cause cause_while_offline(const Departure::Parts& parts, const std::st
   using Cause = LastCopy::Cause;
   Engine& engine = parts.access.engine();
   const Time now = parts.access.now();
-  if (doubt_about_hubs(engine, parts.facts.links, name, now) == HubDoubt::differs) return Cause::damaged;
+  const HubDoubt doubt = doubt_about_hubs(engine, parts.facts.links, name, now);
+  if (doubt != HubDoubt::none) return doubt == HubDoubt::differs ? Cause::damaged : Cause::refused;
   if (may_have_last_copy(engine, parts.facts.links, name, now)) return Cause::unsent;
   return parts.files.unsent(name).empty() ? Cause::unconfirmed : Cause::files;
 }
@@ -201,6 +202,7 @@ Result<void> Departure::decide(const Parts& parts) {
       copy.reason += ", because " + CopyProof::objection(member_id_of(goal.hub), goal.best);
     } else if (hubs.empty() && engine.delivery_desk().is_device(*engine.find_keyspace(name))) {
       copy.cause = cause_while_offline(parts, name);
+      copy.remedy = "connect this device to a hub that holds this keyspace";
     }
     add_last_copy(std::move(copy), goal.may_arrive ? Errc::timeout
                                    : is_refused    ? Errc::denied

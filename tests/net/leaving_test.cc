@@ -137,11 +137,13 @@ TEST_F(LastingHub, CountsNeitherAnEphemeralHubNorOneInMemory) {
   Peer instance(folder / "instance.db"), in_memory;
   join(instance, ephemeral());
   join(in_memory);
+  ASSERT_TRUE(eventually([&] { return in_memory.replica.addresses().size() == 1; }));
   EXPECT_EQ(last_copies_at(old), "shop unheld");
   EXPECT_THAT(outcome_of(KeyspaceAdmin(old.replica).drop_copies(std::vector<std::string>{"shop"}, patience)),
               testing::ContainsRegex("^no_peer.*no disk would keep"));
   EXPECT_THAT(outcome_of(old.node->leave_within(patience)),
               testing::ContainsRegex("^no_peer.*no disk would"));
+  ASSERT_TRUE(eventually([&] { return in_memory.connected() <= 1; }));
   EXPECT_EQ(in_memory.replica.addresses().size(), 1U) << "It is expected back.";
   old.start(quick());
   EXPECT_TRUE(old.node->leave_within(0ms, {.force = true}));
