@@ -182,8 +182,8 @@ class SYNCLINE_EXPORT Replica {
   // keyspace. ReplicaOptions::hold doesn't bring it back while this replica is open.
   //
   // A device puts the work that waits there into set_aside(), with the same commit. It also adds what its
-  // hubs are known to have lost, and all values if a hub's data differs or the hubs have lost the user's
-  // role. Fails with `limit` if that list is full, and nothing changes then.
+  // hubs are known to have lost, and all values if it doubts its hubs (docs/operate/deletion.md).
+  // Fails with `limit` if that list is full, and nothing changes then.
   Result<void> drop_keyspace(std::string_view name);
   // Returns what this device has in a keyspace and its active hub lacks, as a JSON object. It has the whole
   // value of each key that differs so, or null if the key was removed here. Removals are found only as far as

@@ -38,6 +38,7 @@ LastCopy::Cause cause_while_offline(const Departure::Parts& parts, const std::st
   Engine& engine = parts.access.engine();
   const Time now = parts.access.now();
   const HubDoubt doubt = doubt_about_hubs(engine, parts.facts.links, name, now);
+  if (doubt == HubDoubt::fleeting) return Cause::unheld;
   if (doubt != HubDoubt::none) return doubt == HubDoubt::differs ? Cause::damaged : Cause::refused;
   if (may_have_last_copy(engine, parts.facts.links, name, now)) return Cause::unsent;
   return parts.files.unsent(name).empty() ? Cause::unconfirmed : Cause::files;

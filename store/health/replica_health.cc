@@ -53,6 +53,7 @@ void ReplicaHealth::look_if_due(Time now) {
 }
 
 void ReplicaHealth::handle_work(const Session& session, Time now) {
+  remember_kind_of_hubs(engine_, links_, session);
   if (HealthExchange* const hub = session.health(); hub != nullptr && hub->take_question())
     reach_.tend(now.monotonic);
   const bool looks = engine_.is_hub() || session.is_to_active_hub() || !stalled_.empty();

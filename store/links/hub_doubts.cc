@@ -13,6 +13,7 @@ namespace syncline {
 namespace {
 
 constexpr std::string_view difference_prefix = "differs:";
+constexpr std::string_view ephemeral_hubs_fact = "ephemeral hubs";
 
 std::string difference_fact(std::string_view keyspace) {
   return std::string(difference_prefix).append(keyspace);
@@ -45,8 +46,11 @@ HubDoubt doubt_about_hubs(Engine& engine, const Links& links, std::string_view k
   if (differs_from_hubs(engine, links, *state)) return HubDoubt::differs;
   const std::optional<Grant> grant = engine.grants().entry(keyspace);
   const bool has_role = grant && !grant->role.empty() && grant->access > Access::none;
-  return has_role && tracker.state_of(*state, now).obstacle == Obstacle::no_access ? HubDoubt::lost_role
-                                                                                   : HubDoubt::none;
+  const bool were_ephemeral = !engine.told().find(ephemeral_hubs_fact).empty();
+  if (!has_role && !were_ephemeral) return HubDoubt::none;
+  const Delivery delivery = tracker.state_of(*state, now);
+  if (has_role && delivery.obstacle == Obstacle::no_access) return HubDoubt::lost_role;
+  return were_ephemeral && !delivery.connected ? HubDoubt::fleeting : HubDoubt::none;
 }
 
 HubDoubt remembered_doubt(Engine& engine, std::string_view keyspace, Time now) {
@@ -69,6 +73,15 @@ void remember_differences(Engine& engine, const Links& links, std::span<const st
         engine.find_keyspace(name) == nullptr || is_equal_to_a_hub(links, name))
       ended.push_back(name);
   for (const std::string& name : ended) forget_difference(engine, name);
+}
+
+void remember_kind_of_hubs(Engine& engine, const Links& links, const Session& session) {
+  if (engine.is_hub() || !session.is_to_hub()) return;
+  const auto lasts = [](const auto& link) {
+    return link->session && link->session->is_to_hub() && !link->session->is_to_ephemeral();
+  };
+  const bool are_ephemeral = session.is_to_ephemeral() && std::ranges::none_of(links.all(), lasts);
+  engine.told().set(ephemeral_hubs_fact, are_ephemeral ? "1" : "");
 }
 
 void forget_difference(Engine& engine, std::string_view keyspace) {

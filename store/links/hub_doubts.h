@@ -17,6 +17,7 @@ enum class HubDoubt : std::uint8_t {
   none,
   differs,    // A hub has the same changes, but other data. So the copy here may be the only good one.
   lost_role,  // The hubs deny a keyspace in which no manager has ended the user's role.
+  fleeting,   // No hub is connected, and the last ones were ephemeral. So they may have ended.
 };
 
 // Returns `none` unless this replica is a device, and has the keyspace.
@@ -28,6 +29,8 @@ bool may_have_last_copy(Engine& engine, const Links& links, std::string_view key
 
 // Remembers for offline use that hubs differ in these keyspaces. Forgets those in which a hub is equal again.
 void remember_differences(Engine& engine, const Links& links, std::span<const std::string> keyspaces);
+// Remembers whether all hubs of a device are ephemeral. Call it after this session has worked.
+void remember_kind_of_hubs(Engine& engine, const Links& links, const Session& session);
 // Call it when the device gives up its copy.
 void forget_difference(Engine& engine, std::string_view keyspace);
 

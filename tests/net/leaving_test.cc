@@ -232,6 +232,18 @@ TEST(Ephemeral, ADeviceHandsOverWhatAnEarlierHubHadAcknowledged) {
   EXPECT_TRUE(successor.has(written) && successor.get("theirs") == Value("1"));
 }
 
+TEST(Ephemeral, ADeviceSetsAllAsideIfItStartsOverAfterItsHubsHaveGone) {
+  Peer hub(ephemeral());
+  Peer device(attached({hub.address()}));
+  device.put("order", "tea");
+  ASSERT_TRUE(device.node->wait_until_synced(patience));
+  EXPECT_EQ(device.replica.only_here("shop").value(), "{}");
+  hub.node.reset();
+  ASSERT_TRUE(eventually([&] { return !device.shop.delivery().connected; }));
+  EXPECT_THAT(device.replica.start_over("shop").value(), HasSubstr("tea"));
+  EXPECT_EQ(device.replica.count_set_aside().value(), 1U);
+}
+
 TEST(Leave, AcknowledgesNothingThatItDoesNotHandOver) {
   const auto patient = [](NodeOptions options) {
     options.dead_after = std::chrono::minutes(5);

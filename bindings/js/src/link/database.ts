@@ -203,7 +203,9 @@ export class Database {
   async lastCopies(): Promise<LastCopy[]> {
     this.#checkOpen();
     await this.#backend.countUnsynced(); // Other tabs may have unsaved changes.
-    return lastCopiesOf(this.status, this.grants.mine(), this.setAside.list());
+    // The status lacks a keyspace that was only just opened.
+    const deliveries = this.keyspaces().map((name) => this.#workspace.board.delivery(name));
+    return lastCopiesOf(deliveries, this.status.unsentFiles, this.grants.mine(), this.setAside.list());
   }
 
   /**

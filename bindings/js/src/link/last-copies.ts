@@ -32,7 +32,8 @@ function lastCopyIn(delivery: Delivery, grants: readonly Grant[]): LastCopy | un
 }
 
 export function lastCopiesOf(
-  { deliveries, unsentFiles }: { deliveries: readonly Delivery[]; unsentFiles: number },
+  deliveries: readonly Delivery[],
+  unsentFiles: number,
   grants: readonly Grant[],
   setAside: readonly SetAside[],
 ): LastCopy[] {
