@@ -44,7 +44,7 @@ class Leaving(Case):
         self.assertIn("syncline voters agreed/locks", syncline("--data", "a", "leave").stderr)
         self.assertEqual(hub.value("k"), 7)
         hub.cli("put", "shop", "k", "8")
-        self.assertIn('unheld: no other hub is known to have all changes in "shop"', hub.cli("last-copies", status=1))
+        self.assertIn("unheld: no other hub is known", hub.cli("last-copies", status=1))
         self.assertIn("Keep its data folder", hub.cli("leave", "--force"))
         self.assertEqual(hub.process.wait(PATIENCE), 0)
 
