@@ -47,6 +47,20 @@ LoginOptions parse_login_options(Options& given) {
   return logins;
 }
 
+// Takes `bootstrap_after_ms`, or `bootstrap_after` with the text "never".
+std::optional<std::chrono::milliseconds> parse_bootstrap_after(Options& given) {
+  std::chrono::milliseconds duration{-1};
+  std::string word;
+  given.read("bootstrap_after_ms", duration);
+  given.read("bootstrap_after", word);
+  if (word.empty()) return duration.count() < 0 ? std::nullopt : std::optional(duration);
+  if (word != "never")
+    refuse("the option `bootstrap_after` must be \"never\" or a duration, not \"" + word + "\"");
+  if (duration.count() >= 0)
+    refuse("give only one of the options `bootstrap_after` and `bootstrap_after_ms`");
+  return NodeOptions::never;
+}
+
 NodeOptions parse_node_options(sl_text text) {
   NodeOptions options;
   Options given(text);
@@ -62,6 +76,7 @@ NodeOptions parse_node_options(sl_text text) {
   given.read("push_interval_ms", options.push_interval);
   given.read("ephemeral", options.ephemeral);
   given.read("forget_after_ms", options.forget_after);
+  options.bootstrap_after = parse_bootstrap_after(given);
   given.read("wants_offers", options.session.wants_offers);
   given.read("secret", options.security.secret);
   given.read("authority", options.security.authority);

@@ -1554,6 +1554,25 @@ paths:
         4XX: {$ref: '#/components/responses/Refused'}
         5XX: {$ref: '#/components/responses/Failed'}
 
+  /v1/bootstrap:
+    post:
+      operationId: bootstrap
+      tags: [Operating]
+      x-needs: operating
+      summary: Let this new hub begin an empty cluster
+      responses:
+        '200':
+          description: The hub has a cluster now, or is loading its data.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [began]
+                properties:
+                  began: {type: boolean, description: False if the hub had found a cluster.}
+        4XX: {$ref: '#/components/responses/Refused'}
+        5XX: {$ref: '#/components/responses/Failed'}
+
   /v1/leave:
     post:
       operationId: leaveCluster
@@ -1847,6 +1866,12 @@ paths:
       tags: [Operating]
       x-needs: local_socket
       summary: Download a backup of the store
+      parameters:
+        - name: force
+          in: query
+          allowEmptyValue: true
+          description: Makes it although this new daemon hasn't received its cluster's data yet.
+          schema: {$ref: '#/components/schemas/Flag'}
       responses:
         '200':
           description: >-

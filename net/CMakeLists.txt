@@ -140,6 +140,7 @@ syncline_library(net UMBRELLA
     peers/node_id.cc
     peers/node_id.h
     peers/quota.h
+    peers/refused_links.h
     peers/roster.cc
     peers/roster.h
     peers/seed_names.h

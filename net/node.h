@@ -35,6 +35,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -256,7 +257,7 @@ struct NodeOptions {
   std::function<Result<std::string>(std::string_view url)> choose_proxy{};
 
   // How long a cluster of new hubs waits for the addresses in `join` that don't answer, before it begins
-  // without them. It does so only if the new hubs are at least as many. See Replica::check_ready().
+  // without them. It does so only if the new hubs are at least as many. `bootstrap_after` replaces this rule.
   std::chrono::milliseconds seed_patience{60'000};
   // Says that this replica ends with its process, like an instance of a service; see
   // docs/operate/instances.md. Each stop then leaves, and peers forget the node after a kill. It can be
@@ -272,6 +273,14 @@ struct NodeOptions {
   // The device's own changes leave at once, and so does the first change after a pause. A hub holds nothing
   // back while either side waits for sync, confirms, reads fresh data or stops.
   std::chrono::milliseconds push_interval{0};
+  // How long a new hub looks for its cluster's data, before it begins an empty cluster and becomes ready.
+  // Meanwhile, it resolves `join` again at each tick, and takes the data of devices. With `never`, it waits
+  // for data or for Node::bootstrap(); choose that if the data must last. See docs/operate/bootstrap.md.
+  //
+  // Without a value, it begins as soon as all of `join` has answered, or after `seed_patience`. Devices
+  // ignore this option.
+  std::optional<std::chrono::milliseconds> bootstrap_after{};
+  static constexpr std::chrono::milliseconds never = std::chrono::milliseconds::max();
 };
 SYNCLINE_DEPRECATED_USE_END
 
@@ -329,6 +338,11 @@ class SYNCLINE_EXPORT Node {
   std::uint16_t port() const;
   // Returns the "host:port" that peers should dial, or nothing if they can't.
   std::string address() const;
+
+  // Lets this new hub begin a cluster now, so that it and the new hubs around it become ready. Call it only
+  // if no data exists anywhere. Returns false, and changes nothing, if the hub has its cluster's data or is
+  // receiving it. Fails with `invalid_argument` on a device, and with `closed` after stop().
+  Result<bool> bootstrap();
 
   // Adds an address to dial, like `NodeOptions::join`. Fails with `invalid_argument` for a malformed address,
   // and with `closed` after stop().

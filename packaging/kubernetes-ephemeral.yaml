@@ -84,6 +84,7 @@ spec:
             - --listen=0.0.0.0:7946
             - --ephemeral
             - --join=syncline-peers
+            - --bootstrap-after=30s
             - --secret=/etc/syncline/keys/cluster.secret
             - --http=0.0.0.0:7947
             - --behind-remote-proxy

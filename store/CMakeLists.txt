@@ -326,9 +326,10 @@ syncline_library(store UMBRELLA
     health/file_findings.cc
     health/finding.cc
     health/finding_log.h
-    health/first_sync.cc
-    health/first_sync.h
     health/health_admin.h
+    health/joining.cc
+    health/joining.h
+    health/joining_state.h
     health/member_findings.cc
     health/origin_words.cc
     health/peer_findings.cc
@@ -341,6 +342,8 @@ syncline_library(store UMBRELLA
     health/replica_health.h
     health/roll_call.cc
     health/roll_call.h
+    health/shared_doubts.cc
+    health/shared_doubts.h
     health/store_findings.cc
     health/surroundings.h
     health/sync_point.cc

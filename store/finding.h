@@ -119,6 +119,8 @@ struct Finding {
     expiry_needs_members,
     expiry_failed,
     expiry_late,
+    // ---- peers ----
+    cluster_begun,
   };
   // Tells apart the findings of some codes.
   using Cause = std::variant<std::monostate, Errc, Obstacle, FileObstacle, LinkFault>;

@@ -55,6 +55,11 @@ enum class Durability {
   relaxed,  // A commit survives the end of the process. A power failure may undo the last ones.
 };
 
+// For Replica::backup().
+struct BackupOptions {
+  bool force = false;  // Also copies a new replica that hasn't received its cluster's data yet.
+};
+
 // The result of Replica::purge().
 struct Purged {
   // Own changes that stay whole, with all their values, because no hub is known to have them.
@@ -436,9 +441,14 @@ class SYNCLINE_EXPORT Replica {
   // The copy lacks what purge() removes. If a device's changes must stay in it, the log gets a warning. Needs
   // room for one copy. Fails with `invalid_argument` if `path` exists, and with `disk_full` or `storage`.
   // If pages of the store are lost or a keyspace is withheld, saves the rest, and then fails with `damaged`.
+  //
+  // A new replica that awaits its first sync lacks its cluster's data. So it makes no backup, and fails with
+  // `no_peer`, unless `options` force it.
   Result<void> backup(const std::string& path);
+  Result<void> backup(const std::string& path, const BackupOptions& options);
   // Like backup(), but first checks the whole store, and returns what is damaged in the copy.
   Result<DamagedData> checked_backup(const std::string& path);
+  Result<DamagedData> checked_backup(const std::string& path, const BackupOptions& options);
   // Removes erased and overwritten values from the store: drops the recent logs and unfinished passes, and
   // rewrites the file. Peers keep their own copies; docs/operate/operations.md lists what else remains.
   // Afterwards, older versions are `version_too_old`, and links may have to connect again. The tables of

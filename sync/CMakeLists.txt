@@ -114,6 +114,7 @@ syncline_library(sync
     link/health_message.cc
     link/health_message.h
     link/hub_choice.h
+    link/hub_doubts.h
     link/link_context.cc
     link/link_context.h
     link/link_obstacles.h

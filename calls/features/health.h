@@ -68,7 +68,8 @@ inline void add_health_calls(CallTable& table) {
                 "writers_many",
                 "expiry_needs_members",
                 "expiry_failed",
-                "expiry_late"});
+                "expiry_late",
+                "cluster_begun"});
   table.record(
       "Finding", "Something that is wrong with a replica, or worth knowing.",
       {{"code", "FindingCode"},
@@ -85,6 +86,12 @@ inline void add_health_calls(CallTable& table) {
   table.answer(
       {"ready", "Returns whether this replica has its cluster's data, and takes writes.", {}, "bool"},
       [](const Call& call) { return Result<bool>(call.replica().check_ready().has_value()); });
+  table.answer({"backup",
+                "Copies the replica to a new file. Before its first sync, that needs `force`.",
+                {{"path"}, {"force", Takes::flag, "false"}}},
+               [](const Call& call) {
+                 return call.replica().backup(call.text("path"), {.force = call.flag("force")});
+               });
 }
 
 }  // namespace syncline::calls

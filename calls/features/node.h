@@ -73,6 +73,11 @@ inline void add_node_calls(CallTable& table) {
   table.answer(
       {"node_forget", "Stops dialling and missing a hub that is gone for good.", {node, {"address"}}},
       [](const Call& call) { return call.node().forget(call.text("address")); });
+  table.answer({"node_bootstrap",
+                "Lets this new hub begin a cluster. Returns false if it has found one.",
+                {node},
+                "bool"},
+               [](const Call& call) { return call.node().bootstrap(); });
   constexpr Parameter patience{"within_ms", Takes::timeout, "5000"};
   table.answer({"node_stop",
                 "Stops the node. Fails unless a hub has this replica's writes in time.",

@@ -39,18 +39,22 @@ int fail(const std::string& why) {
 }
 
 int main(int count, char** words) try {
-  if (count != 5 && count != 7)
-    return fail("usage: sessions CLIENT_PORT LISTEN SEED SECRET_FILE [SESSION_SECONDS FORGET_SECONDS]");
+  if (count != 5 && count != 7 && count != 8)
+    return fail(
+        "usage: sessions CLIENT_PORT LISTEN SEED SECRET_FILE [SESSION_SECONDS FORGET_SECONDS "
+        "[BOOTSTRAP_SECONDS]]");
   asio::io_context io;
   asio::signal_set signals(io, SIGTERM, SIGINT, SIGHUP);
   syncline::Replica replica = syncline::Replica::open().value();
-  Sessions sessions(replica, seconds(count == 7 ? std::stoi(words[5]) : 1800));
-  const seconds forget_after(count == 7 ? std::stoi(words[6]) : 3600);
+  Sessions sessions(replica, seconds(count >= 7 ? std::stoi(words[5]) : 1800));
+  const seconds forget_after(count >= 7 ? std::stoi(words[6]) : 3600);
+  const seconds bootstrap_after(count == 8 ? std::stoi(words[7]) : 30);
 
   syncline::NodeOptions options{.cluster = "edge", .listen = words[2], .join = {words[3]}};
   options.security.secret = words[4];
   options.ephemeral = true;
   options.forget_after = forget_after;
+  options.bootstrap_after = bootstrap_after;
   auto node = syncline::Node::start(replica, options);
   if (!node) return fail(to_string(node.error()));
 

@@ -24,6 +24,7 @@ class HubList {
   void remove(const std::string& address);
   // Makes all hubs forget an address, whether it is listed or not.
   void forget(const std::string& address) { forgotten_.forget(address); }
+  bool is_forgotten(const std::string& address) const { return forgotten_.contains(address); }
   void handle_joined(const std::string& address) { forgotten_.handle_joined(address); }
   // Writes removals and the addresses of linked hubs. Tells the address book what has changed on the list.
   // Returns whether anything has. If the store fails, the next call tries again.

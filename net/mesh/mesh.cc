@@ -151,6 +151,16 @@ void Mesh::keep_addresses() {
   }
 }
 
+void Mesh::follow_first_sync() {
+  if (topology_.is_joining() && !reporter_.health().is_joining()) topology_.handle_settled();
+  for (HubDoubts& doubts : reporter_.health().take_inherited_doubts()) {
+    std::erase_if(doubts.hubs,
+                  [this](const MissedHub& hub) { return stored_.shared.is_forgotten(hub.address); });
+    topology_.inherit(doubts, now());
+    changed_ = true;
+  }
+}
+
 void Mesh::sync_now() {
   for (TcpLink* link : links_.open()) {
     if (!link->peer().node) continue;
@@ -324,6 +334,7 @@ void Mesh::handle_watch_timer() {
   reporter_.sum_up_refusals();
   reporter_.check_expiry(identity());
   keep_addresses();
+  if (!topology_.is_device()) follow_first_sync();
   if (topology_.forget_absent(links_.peers(), now())) changed_ = true;
   set_resting(topology_.is_device() && links_.are_quiet());
   if (is_resting_) review_peers();
@@ -593,6 +604,7 @@ void Mesh::handle_ended(TcpLink& link, const LinkError& reason) {
   if (is_url(link.peer().dialled) && reason.fault() == LinkFault::bad_token)
     reporter_.login().handle_refused();
   topology_.handle_failure(link.peer(), reason, links_.peers(), now());
+  if (topology_.is_joining()) changed_ = true;  // Even a stranger may keep this hub from beginning a cluster.
   // Hubs end a link for each change of its user's roles. A series of those must not lengthen the pauses.
   if (topology_.is_device() && link.peer().admitted) {
     const std::uint64_t revision = grants_.revision();

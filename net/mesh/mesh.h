@@ -142,6 +142,8 @@ class Mesh final : private TcpLink::Owner {
   void cancel_dial(const std::string& address);
   void cancel_dials();
   void keep_addresses();
+  // Tells the topology what the replica has learned from the hubs that it has loaded from.
+  void follow_first_sync();
 
   // Keeps one of two links after reconnect(): the old one only if it has answered.
   void choose_survivor(TcpLink& newer);

@@ -308,6 +308,14 @@ Result<void> Node::leave_within(std::chrono::milliseconds timeout, LeaveOptions 
 std::uint16_t Node::port() const { return impl_ ? impl_->port : std::uint16_t{0}; }
 std::string Node::address() const { return impl_ ? impl_->address : std::string(); }
 
+Result<bool> Node::bootstrap() {
+  return Dependent::with(impl_, [](const Impl& node) -> Result<bool> {
+    if (node.is_device)
+      return failure(Errc::invalid_argument, "this node is a device: bootstrap one of its hubs");
+    return node.check_outside().and_then([&] { return HealthAdmin(*node.replica()).bootstrap(); });
+  });
+}
+
 Result<void> Node::join(std::string address) {
   return Dependent::with(impl_, [&](const Impl& node) -> Result<void> {
     auto text = node.dials_urls ? check_hub_url(address, node.allows_plain_urls)

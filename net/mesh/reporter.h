@@ -55,6 +55,7 @@ class Reporter {
   void sum_up_refusals();
   // Lets the replica log its new findings, if that is due.
   void tend_health() const { health_.tend(); }
+  const HealthAdmin& health() const { return health_; }
   // Updates the Board for the last time.
   void close();
 

@@ -96,6 +96,8 @@ Result<NodeOptions> checked(NodeOptions options) {
     return bad("dead_after must be at least two tick_intervals, or healthy peers would seem dead");
   }
   if (options.forget_after <= none) return bad("forget_after must be above zero");
+  if (options.bootstrap_after && *options.bootstrap_after < none)
+    return bad("bootstrap_after must not be negative");
   if (options.backoff_max < options.backoff_min) return bad("backoff_max must be at least backoff_min");
   if (options.write_queue_bytes_max < write_queue_bytes_min)
     return bad("write_queue_bytes_max must be at least 4096");

@@ -1,12 +1,37 @@
 #include "net/peers/met_hubs.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace syncline {
+namespace {
+
+bool refuses_connections(const AddressBook& book, const std::string& address) {
+  const auto entry = book.entries().find(address);
+  return entry != book.entries().end() && entry->second.fault == LinkFault::nobody_listens;
+}
+
+}  // namespace
 
 void MetHubs::handle_greeted(const LinkPeer& hub, Milliseconds now) {
-  if (hubs_.insert_or_assign(store_of(*hub.node), Hub{*hub.node, hub.address, hub.is_ephemeral}).second)
-    newcomer_at_ = now;
+  const auto [known, is_new] = hubs_.try_emplace(store_of(*hub.node));
+  const bool is_latecomer = is_new ? is_outnumbered_ : known->second.is_latecomer;
+  known->second = {.node = *hub.node,
+                   .address = hub.address,
+                   .is_ephemeral = hub.is_ephemeral,
+                   .is_latecomer = is_latecomer};
+  if (is_new) newcomer_at_ = now;
+}
+
+void MetHubs::add_missed(const NodeId& node, const MissedHub& hub, Milliseconds now) {
+  hubs_.try_emplace(store_of(node),
+                    Hub{node, hub.address, hub.kind == MissedHub::Kind::ephemeral, now - hub.away});
+}
+
+void MetHubs::join_minority(const HubDoubts& doubts) {
+  own_weight_ = doubts.minority;
+  for (auto& [store, hub] : hubs_)
+    hub.is_latecomer = !hub.away_since && std::ranges::count(doubts.hubs, store, &MissedHub::store) == 0;
 }
 
 void MetHubs::handle_lost(const NodeId& node, Milliseconds last_heard) {
@@ -15,46 +40,80 @@ void MetHubs::handle_lost(const NodeId& node, Milliseconds last_heard) {
 }
 
 // Without this, a crash loop would make all survivors a minority. A partition can give both signs of death,
-// too. But once its small side has had a new hub, that one is a majority by its own count anyway.
+// too, but it rarely comes with a new hub.
 bool MetHubs::is_replaced(const Hub& hub, const View& view) const {
-  if (!hub.is_ephemeral || !hub.away_since || newcomer_at_ <= *hub.away_since) return false;
-  const auto entry = view.book.entries().find(hub.address);
-  return (entry != view.book.entries().end() && entry->second.fault == LinkFault::nobody_listens) ||
-         (view.reaches_all_records && !view.names.has_record(hub.address));
+  if (!hub.is_ephemeral || !has_successor(hub)) return false;
+  return refuses_connections(view.book, hub.address) ||
+         ((view.reaches_all_records || hub.was_replaced) && !view.names.has_record(hub.address));
+}
+
+// Judges a hub that has been away for `forget_after`, which no partition outlasts. A lost machine with a
+// fixed address gives no other sign than its successor.
+bool MetHubs::has_surely_ended(const Hub& hub, const View& view) const {
+  if (!hub.is_ephemeral) return false;
+  return refuses_connections(view.book, hub.address) ||
+         (has_successor(hub) && !view.names.has_record(hub.address));
 }
 
 bool MetHubs::tend(const View& view, AddressBook& book, Milliseconds forget_after, Milliseconds now) {
+  tended_at_ = now;
   for (auto& [store, hub] : hubs_) {
     hub.away_since =
         view.links.lead_to(hub.node) ? std::nullopt : std::optional(hub.away_since.value_or(now));
+    hub.was_replaced = is_replaced(hub, view);
   }
   const bool may_forget = has_majority(view);
-  return std::erase_if(hubs_, [&](const auto& each) {
-           const Hub& hub = each.second;
-           if (!hub.away_since) return false;
-           const AddressBook::Entry* const entry = book.find(hub.address);
-           // The address was forgotten, is of no use, or now belongs to another hub.
-           if (entry == nullptr ? !hub.address.empty()
-                                : entry->is_apart || (entry->node && entry->node != hub.node))
-             return true;
-           if (!may_forget || now - *hub.away_since < forget_after) return false;
-           if (entry == nullptr || !hub.is_ephemeral) return entry == nullptr;
-           if (!entry->is_seed()) book.forget(hub.address);
-           return true;
-         }) > 0;
+  const std::size_t forgotten = std::erase_if(hubs_, [&](const auto& each) {
+    const Hub& hub = each.second;
+    if (!hub.away_since) return false;
+    const AddressBook::Entry* const entry = book.find(hub.address);
+    // The address was forgotten, is of no use, or now belongs to another hub.
+    if (entry == nullptr ? !hub.address.empty() : entry->is_apart || (entry->node && entry->node != hub.node))
+      return true;
+    if (now - *hub.away_since < forget_after || !(may_forget || has_surely_ended(hub, view))) return false;
+    if (entry == nullptr || !hub.is_ephemeral) return entry == nullptr;
+    if (!entry->is_seed()) book.forget(hub.address);
+    return true;
+  });
+  if (has_majority(view)) {
+    own_weight_ = 1;
+    for (auto& [store, hub] : hubs_) hub.is_latecomer = false;
+  }
+  const bool was_outnumbered = std::exchange(is_outnumbered_, !has_majority(view));
+  return forgotten > 0 || was_outnumbered != is_outnumbered_;
+}
+
+MetHubs::Count MetHubs::count(const View& view) const {
+  Count hubs{.reached = own_weight_};
+  for (const auto& [store, hub] : hubs_) {
+    if (hub.is_latecomer) continue;
+    if (view.links.lead_to(hub.node)) {
+      ++hubs.reached;
+    } else if (!is_replaced(hub, view)) {
+      ++hubs.missed;
+    }
+  }
+  return hubs;
 }
 
 bool MetHubs::has_majority(const View& view) const {
-  std::size_t reached = 1;
-  std::size_t missed = 0;
+  const Count hubs = count(view);
+  return hubs.reached > hubs.missed;
+}
+
+HubDoubts MetHubs::doubts(const View& view, bool is_cut_off) const {
+  HubDoubts all{.minority = is_cut_off ? static_cast<std::uint32_t>(count(view).reached) : 0};
   for (const auto& [store, hub] : hubs_) {
-    if (view.links.lead_to(hub.node)) {
-      ++reached;
-    } else if (!is_replaced(hub, view)) {
-      ++missed;
+    if (view.links.lead_to(hub.node)) continue;
+    if (!hub.is_ephemeral) {
+      all.hubs.push_back({MissedHub::Kind::lasting, hub.address, store});
+    } else if (is_cut_off && !hub.is_latecomer && !is_replaced(hub, view)) {
+      const Milliseconds away = std::max(tended_at_ - hub.away_since.value_or(tended_at_), Milliseconds(0));
+      all.hubs.push_back(
+          {MissedHub::Kind::ephemeral, hub.address, store, std::chrono::ceil<std::chrono::seconds>(away)});
     }
   }
-  return reached > missed;
+  return all;
 }
 
 bool MetHubs::has_ephemeral() const {

@@ -1,8 +1,9 @@
 // The hubs that this hub has met in this run, and that have neither left nor been forgotten.
 //
 // A hub can't tell dead peers from a partition. So it forgets absent ephemeral hubs only while it reaches
-// more than half of all, itself included. What peers say about others doesn't count, or new hubs would
-// inherit the dead.
+// more than half of all, itself included. Otherwise it is *outnumbered*, and new hubs on its side don't
+// change that. They take over its count instead. Without such a doubt, what peers say about ephemeral hubs
+// doesn't count, or new hubs would inherit the dead.
 //
 // It only decides. It has no socket and no clock; all times are from one monotonic clock.
 #pragma once
@@ -16,6 +17,7 @@
 #include "net/peers/address_book.h"
 #include "net/peers/link_peers.h"
 #include "net/peers/seed_names.h"
+#include "sync/link/hub_doubts.h"
 
 namespace syncline {
 
@@ -34,11 +36,17 @@ class MetHubs {
   // Records the end of the last link to a hub.
   void handle_lost(const NodeId& node, Milliseconds last_heard);
   void handle_left(const NodeId& node) { hubs_.erase(store_of(node)); }
+  // Counts a hub that only a peer has met.
+  void add_missed(const NodeId& node, const MissedHub& hub, Milliseconds now);
+  // Takes over the count of a peer that is cut off. Call it after add_missed().
+  void join_minority(const HubDoubts& doubts);
   // Forgets the hubs that have been away for `forget_after` and may be forgotten, also in the book. Returns
-  // whether there were any.
+  // whether a hub or a count has changed.
   bool tend(const View& view, AddressBook& book, Milliseconds forget_after, Milliseconds now);
 
   bool has_majority(const View& view) const;
+  // Returns the absent lasting hubs. A hub that `is_cut_off` adds the ephemeral ones, and its count.
+  HubDoubts doubts(const View& view, bool is_cut_off) const;
   bool has_ephemeral() const;
   bool contains(const NodeId& node) const { return hubs_.contains(store_of(node)); }
   // Returns the stores of the hubs that count.
@@ -50,12 +58,24 @@ class MetHubs {
     std::string address;  // Empty if it can't be dialled.
     bool is_ephemeral = false;
     std::optional<Milliseconds> away_since{};
+    bool was_replaced = false;  // At the last tend().
+    bool is_latecomer = false;  // It has joined the outnumbered side, so it counts for neither.
+  };
+  struct Count {
+    std::size_t reached = 0;
+    std::size_t missed = 0;
   };
 
+  Count count(const View& view) const;
+  bool has_successor(const Hub& hub) const { return hub.away_since && newcomer_at_ > *hub.away_since; }
   bool is_replaced(const Hub& hub, const View& view) const;
+  bool has_surely_ended(const Hub& hub, const View& view) const;
 
   Milliseconds newcomer_at_ = Milliseconds::min();  // When a hub was last met for the first time.
   std::map<std::string, Hub> hubs_;                 // By store.
+  bool is_outnumbered_ = false;                     // At the last tend().
+  std::size_t own_weight_ = 1;                      // How many hubs this one stands for; see join_minority().
+  Milliseconds tended_at_{0};
 };
 
 }  // namespace syncline

@@ -30,6 +30,8 @@ Topology::Topology(const NodeId& node, std::string address, const NodeOptions& o
              .failures_max = options.failures_max,
              .seed = options.seed,
              .keeps_ephemeral = options.attach.empty()}),
+      is_joining_(options.attach.empty()),
+      refused_(options.backoff_max + 2 * options.handshake_timeout),
       hub_choice_(options.tick_interval, options.dead_after),
       needs_(options.tick_interval) {}
 
@@ -147,12 +149,13 @@ bool Topology::is_founder(const LinkPeers& links) const {
 Surroundings Topology::first_surroundings() const {
   Surroundings around{.seed_patience = options_.seed_patience,
                       .is_attaching = is_device(),
+                      .bootstrap_after = is_device() ? std::nullopt : options_.bootstrap_after,
                       .forget_after = options_.forget_after,
                       .writers_max = options_.session.limits.actors_max};
   for (const std::string& address : is_device() ? options_.attach : options_.join)
     if (std::string text = shortest_form(address).value_or(address); text != address_)
       around.unanswered.push_back(std::move(text));
-  around.has_unlinked = !around.unanswered.empty();
+  around.has_unlinked = around.is_searching = !around.unanswered.empty();
   return around;
 }
 
@@ -161,6 +164,9 @@ Surroundings Topology::surroundings(const LinkPeers& links) const {
   Surroundings around{.is_founder = is_founder(links),
                       .seed_patience = options_.seed_patience,
                       .is_attaching = is_attaching(links),
+                      .bootstrap_after = is_device() ? std::nullopt : options_.bootstrap_after,
+                      .is_searching = !unresolved_.empty(),
+                      .refusal = refused_.any(),
                       .met = met_.stores(view),
                       .is_cut_off = (options_.ephemeral || met_.has_ephemeral()) && !met_.has_majority(view),
                       .forget_after = options_.forget_after,
@@ -185,10 +191,14 @@ Surroundings Topology::surroundings(const LinkPeers& links) const {
       // An address that a peer has only mentioned may be an old one, so it counts until it has failed.
       const bool is_foreign = held_.is_narrow() && entry.prefixes && entry.prefixes->is_narrow() &&
                               !entry.is_kin && !is_kin(entry.prefixes);
-      if (!is_foreign && (entry.is_seed() || entry.is_kin || entry.node || entry.last_error.empty()))
-        around.unanswered.push_back(address);
+      if (is_foreign || !(entry.is_seed() || entry.is_kin || entry.node || entry.last_error.empty()))
+        continue;
+      around.unanswered.push_back(address);
+      if (entry.is_record) ++around.unanswered_records;
+      if (entry.last_error.empty() && !blocked_.contains(address)) around.is_searching = true;
     }
   }
+  around.doubts = doubts(view, around.is_cut_off);
   around.held_apart = KeyspacePrefixes(std::move(held));
   return around;
 }
@@ -227,7 +237,9 @@ Topology::Dials Topology::take_due(const LinkPeers& links, Milliseconds now) {
   HubNeeds::Coming coming;
   std::size_t running = 0;
   for (auto* one : book_.in_turn()) {
-    const auto& [address, entry] = *one;
+    auto& [address, entry] = *one;
+    if (is_looking() && entry.is_seed() && !entry.is_apart)
+      entry.due = std::min(entry.due, now + resolve_soon_ticks * options_.tick_interval);
     if (entry.dialling) ++running;
     if (entry.dialling || links.is_greeting(address)) coming.push_back(&entry);
     if (!may_dial(address, entry, links)) continue;
@@ -272,8 +284,12 @@ void Topology::handle_dial_failure(const std::string& address, const LinkError& 
   handle_dialled(address);
   names_.handle_failure(address, now);
   auto* const entry = book_.find(address);
+  unresolved_.erase(address);
+  if (entry != nullptr && entry->joined && reason.fault() == LinkFault::unresolved)
+    unresolved_.insert(address);
   // A failed lookup says nothing about a hub that has answered.
   if (entry == nullptr || was_refresh) return;
+  if (is_joining_) refused_.handle_failure(address, true, reason, now);
   entry->fault = reason.fault();
   book_.handle_failure(address, to_string(reason), reason.code == Errc::invalid_argument, now);
 }
@@ -300,6 +316,7 @@ std::optional<std::string> Topology::handle_greeted(const LinkPeer& peer, Millis
     book_.note_self(peer.dialled, node_);  // For a name, that lasts until its records change.
     return "that is this node itself";
   }
+  for (const std::string& each : {peer.dialled, peer.address, host_of(peer.remote)}) refused_.forget(each);
   if (!peer.address.empty() && peer.address != address_) meet(peer.address, peer, false, now);
   if (peer.outbound()) meet(peer.dialled, peer, true, now);
   if (!peer.is_device()) {
@@ -371,6 +388,9 @@ std::vector<std::string> Topology::addresses_for(const LinkPeer& peer, const Lin
 void Topology::handle_failure(const LinkPeer& peer, const LinkError& reason, const LinkPeers& links,
                               Milliseconds now) {
   if (!peer.outbound() && !peer.node) failed_.add(host_of(peer.remote), now);
+  if (is_joining_ && !peer.admitted)
+    refused_.handle_failure(peer.outbound() ? peer.dialled : host_of(peer.remote), peer.outbound(), reason,
+                            now);
   if (peer.node && !peer.is_device() && !links.lead_to(*peer.node)) met_.handle_lost(*peer.node, peer.heard);
   if (reason.code == Errc::wrong_cluster) book_.handle_stranger(peer.dialled);
   if (peer.outbound()) note_failure(peer.dialled, peer, reason, links, now);

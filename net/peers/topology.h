@@ -19,6 +19,7 @@
 #include "net/peers/hub_needs.h"
 #include "net/peers/link_peers.h"
 #include "net/peers/met_hubs.h"
+#include "net/peers/refused_links.h"
 #include "net/peers/seed_names.h"
 #include "net/tcp/link_error.h"
 #include "store/health/surroundings.h"
@@ -127,6 +128,13 @@ class Topology {
   // Returns them as they are before the first dial.
   Surroundings first_surroundings() const;
 
+  // Records that the replica has its cluster's data. Until then, a hub notes refusals, and with
+  // NodeOptions::bootstrap_after it dials and resolves more often.
+  void handle_settled() { is_joining_ = false; }
+  bool is_joining() const { return is_joining_; }
+  // Takes over the doubts of a hub from which the replica has loaded. Call forget_absent() afterwards.
+  void inherit(const HubDoubts& told, Milliseconds now);
+
   // Records that a hub has said goodbye for good.
   void handle_left(const NodeId& node);
   // Like AddressBook::forget().
@@ -159,6 +167,9 @@ class Topology {
   bool has_answered(const std::string& address, const LinkPeers& links) const;
   bool reaches_all(const std::string& name, const LinkPeers& links) const;
   MetHubs::View view_of(const LinkPeers& links) const;
+  bool is_looking() const { return is_joining_ && options_.bootstrap_after; }
+  bool add_missed(const MissedHub& hub, const NodeId& node, Milliseconds now);
+  HubDoubts doubts(const MetHubs::View& view, bool is_cut_off) const;
   void add_due_lookups(Dials& dials, const LinkPeers& links, Milliseconds now);
   void put_in_order(HubNeeds::Candidates& due, const LinkPeers& links) const;
   void note_failure(const std::string& address, const LinkPeer& peer, const LinkError& reason,
@@ -171,6 +182,9 @@ class Topology {
   std::set<std::string> blocked_;
   SeedNames names_;
   std::set<std::string> refreshing_;  // Names whose running dial is only a lookup.
+  std::set<std::string> unresolved_;  // Joined names whose name server has failed at the last lookup.
+  bool is_joining_;
+  RefusedLinks refused_;
   MetHubs met_;
   bool has_met_ephemeral_ = false;
   FailedHandshakes failed_;

@@ -1,9 +1,10 @@
 // The part of the topology that finds hubs which come and go: it follows joined names, dials the likeliest
-// addresses first, and forgets the dead.
+// addresses first, inherits the missing, and forgets the dead.
 #include <algorithm>
 #include <tuple>
 #include <utility>
 
+#include "net/peers/check_options.h"
 #include "net/peers/topology.h"
 
 namespace syncline {
@@ -16,6 +17,7 @@ bool Topology::handle_resolved(const std::string& name, std::vector<std::string>
   const AddressBook::Entry* const entry = book_.find(name);
   if (is_device() || entry == nullptr || !entry->joined) return true;
   refreshing_.erase(name);
+  unresolved_.erase(name);
   records.resize(std::min(records.size(), options_.peers_max));
   const bool has_changed = names_.handle_records(name, {records.begin(), records.end()}, now);
   const bool stands_for_one_hub =
@@ -64,8 +66,9 @@ void Topology::add_due_lookups(Dials& dials, const LinkPeers& links, Millisecond
     if (entry == nullptr || entry->dialling || blocked_.contains(text)) continue;
     if (may_dial(text, *entry, links) && !entry->is_apart) continue;
     const bool is_urgent = links.hubs().empty() || !reaches_all(text, links);
-    const Milliseconds due =
-        name.asked_at() + (is_urgent ? resolve_soon_ticks : resolve_ticks) * options_.tick_interval;
+    // Some name servers give only a part of the records in each answer.
+    const int ticks = is_looking() ? 1 : is_urgent ? resolve_soon_ticks : resolve_ticks;
+    const Milliseconds due = name.asked_at() + ticks * options_.tick_interval;
     if (due > now) {
       dials.next = std::min(dials.next.value_or(due), due);
     } else {
@@ -122,12 +125,56 @@ MetHubs::View Topology::view_of(const LinkPeers& links) const {
   return {links, names_, book_, !names_.all().empty() && std::ranges::all_of(names_.all(), is_reached)};
 }
 
+// Among lasting hubs alone, HubList tells new ones of the absent.
+HubDoubts Topology::doubts(const MetHubs::View& view, bool is_cut_off) const {
+  if (is_device() || !(options_.ephemeral || has_met_ephemeral_)) return {};
+  HubDoubts all = met_.doubts(view, is_cut_off);
+  // These are from an earlier run, or from that list.
+  for (const auto& [address, entry] : book_.entries()) {
+    if (entry.reason == AddressBook::Reason::told || entry.self || entry.is_apart || entry.failures == 0)
+      continue;
+    if (!met_.contains(*entry.node) && !is_former(entry, view.links))
+      all.hubs.push_back({MissedHub::Kind::lasting, address, store_of(*entry.node)});
+  }
+  return all;
+}
+
+void Topology::inherit(const HubDoubts& told, Milliseconds now) {
+  bool has_news = false;
+  for (const MissedHub& hub : told.hubs) {
+    const std::optional<NodeId> node = any_run_on(hub.store);
+    if (!node || on_same_store(*node, node_) || met_.contains(*node)) continue;
+    if (!hub.address.empty() && !add_missed(hub, *node, now)) continue;
+    met_.add_missed(*node, hub, now);
+    has_news = true;
+  }
+  if (has_news && told.is_cut_off()) met_.join_minority(told);
+}
+
+// Returns false if the address is unusable, or this hub knows better who has it.
+bool Topology::add_missed(const MissedHub& hub, const NodeId& node, Milliseconds now) {
+  if (hub.address == address_ || !check_join(hub.address, true)) return false;
+  const AddressBook::Entry* const known = book_.find(hub.address);
+  if (known != nullptr && (known->self || known->is_apart || (known->node && known->node != node)))
+    return false;
+  if (hub.kind == MissedHub::Kind::ephemeral) {
+    book_.meet_in_passing(hub.address, node, true, now);
+  } else {
+    book_.meet(hub.address, node, false, now);
+  }
+  AddressBook::Entry* const added = book_.find(hub.address);
+  if (added != nullptr) added->lost = true;
+  return added != nullptr;
+}
+
 void Topology::handle_left(const NodeId& node) {
   book_.handle_left(node);
   met_.handle_left(node);
 }
 
 bool Topology::forget(const std::string& address) {
+  unresolved_.erase(address);
+  refused_.forget(address);
   if (names_.forget(address)) book_.set_records(names_.records_of_pools(), Milliseconds(0));
   return book_.forget(address);
 }
@@ -144,6 +191,7 @@ bool Topology::may_vanish(const std::string& address) const {
 bool Topology::forget_absent(const LinkPeers& links, Milliseconds now) {
   const MetHubs::View view = view_of(links);
   bool has_changed = met_.tend(view, book_, options_.forget_after, now);
+  has_changed = refused_.tend(now) || has_changed;
   if (is_device() ? links.hubs().empty() : !met_.has_majority(view)) return has_changed;
   std::vector<std::string> unheard;
   for (const auto& [address, entry] : book_.entries()) {

@@ -164,6 +164,10 @@ Response get_last_copies(Call& call) {
   return last_copies_response(call, or_refuse(call.daemon.replica.last_copies(patience_to_prove(call))));
 }
 
+Response post_bootstrap(Call& call) {
+  return json_response({{"began", or_refuse(call.daemon.node->bootstrap())}});
+}
+
 Response post_adopt(Call& call) {
   or_refuse(call.daemon.node->adopt(call.required("names"), call.required("keyspace")));
   return json_response(Json::object());
@@ -207,7 +211,8 @@ Response post_backup(Call& call) {
   const std::lock_guard lock(backup_mutex);
   const std::string& folder = call.daemon.options.folder;
   remove_backup_file(folder);
-  Result<DamagedData> made = call.daemon.replica.checked_backup(backup_file_in(folder));
+  Result<DamagedData> made =
+      call.daemon.replica.checked_backup(backup_file_in(folder), {.force = call.has("force")});
   Response response{.type = "application/vnd.sqlite3",
                     .stream = std::make_shared<FileStream>(backup_file_in(folder))};
   remove_backup_file(folder);

@@ -13,7 +13,7 @@ std::span<const Command> all_commands() {
       "jwt-issuer-alias jwt-audience-claim jwt-require jwt-authority jwt-refresh jwt-proxy dev "
       "jwt-audience jwt-algorithms jwt-access-claim user proxy tables query-timeout sql-for-users log-level "
       "log-format rules grants behind-remote-proxy peers-max judged ephemeral forget-after "
-      "push-interval idle-interval";
+      "bootstrap-after push-interval idle-interval";
   static const std::string keeps_files =
       " files-folder files-size-mib files-keyspace-mib files-daily-mib files-cache-mib files-free-mib "
       "files-keep"
@@ -51,7 +51,7 @@ std::span<const Command> all_commands() {
       {"query", "SOURCE [SQL] [VALUE...]", "Run SQL on declared tables, or on the table keys of a keyspace",
        "live explain csv guard-text parameter name keyspace file" + reads, run_query,
        "With --live, --json prints lines: one JSON document for each event, and one for an error"},
-      {"export", "KEYSPACE [PREFIX]", "Print all keys as JSON", "fresh" + reads, run_export},
+      {"export", "KEYSPACE [PREFIX]", "Print all keys as JSON", "fresh force" + reads, run_export},
       {"import", "KEYSPACE [FILE]", "Put the keys of an export, or JSON or CSV as documents",
        "dry-run show key-member generate-keys key-prefix format records encoding separator decimal "
        "header-line last-line columns text-columns null pad-rows no-quotes guard-text confirm timeout" +
@@ -73,6 +73,7 @@ std::span<const Command> all_commands() {
        "The output is that of the command; --json prints lines of JSON only for errors of hold"},
       {"join", "ADDRESS", "Connect the daemon to a peer", asks, run_join},
       {"forget", "ADDRESS", "Stop dialling a peer that is gone for good", asks, run_forget},
+      {"bootstrap", "", "Let this new hub begin an empty cluster", asks, run_bootstrap},
       {"leave", "", "Hand the data to the other hubs, and stop the daemon for good", "timeout force" + asks,
        run_leave},
       {"last-copies", "", "List what would be lost with this daemon's data folder", "timeout" + asks,
@@ -129,7 +130,7 @@ std::span<const Command> all_commands() {
        "really timeout" + asks, run_delete_keyspace},
       {"delete-user", "USER", "Shut a user out, and delete what only that user has; needs --really",
        "really dry-run timeout" + asks, run_delete_user},
-      {"backup", "FILE", "Copy the store to a new file while it is in use", "files" + asks, run_backup},
+      {"backup", "FILE", "Copy the store to a new file while it is in use", "files force" + asks, run_backup},
       {"purge", "", "Remove erased and overwritten values from the files of the store", asks, run_purge},
       {"scrub", "", "Check the whole store for damage", asks, run_scrub},
       {"give-up", "[KEYSPACE]", "Stop waiting for a repair of damaged keys; needs --really",
@@ -157,6 +158,7 @@ std::span<const Option> all_options() {
       {"attach", "ADDRESS,...", "Be a device of these hubs, like wss://hub.example"},
       {"ephemeral", "", "The data ends with this process, so peers don't expect it back"},
       {"forget-after", "DURATION", "Forget an ephemeral hub that is away for so long (default 1h)"},
+      {"bootstrap-after", "DURATION|never", "How long a new hub looks for data before it begins a cluster"},
       {"push-interval", "DURATION", "Let the hubs of this device gather changes for up to 1s"},
       {"idle-interval", "DURATION", "How often this device compares while nothing changes (default 1s)"},
       {"keyspaces", "PREFIX,...", "Fetch only these keyspaces from peers (default all)"},
@@ -261,7 +263,7 @@ std::span<const Option> all_options() {
       {"really", "NAME", "Repeat the name to confirm; otherwise only see what would happen"},
       {"skip-forbidden", "", "Leave the keys that rules forbid in the item"},
       {"even-if-uncertain", "", "Accept that changes which may still arrive count twice"},
-      {"force", "", "Go on although a check says that something may be lost"},
+      {"force", "", "Go on although a check says that data may be lost or missing"},
       {"last-copy", "", "Also drop data that no connected hub has"},
       {"ttl", "DURATION", "How long a document, an invitation (7d) or a dead holder's key (10s) lasts"},
       {"declare", "", "Declare that the data folder went back to a snapshot, while its daemon is stopped"},

@@ -66,6 +66,7 @@ int run_status(const CommandLine& line);
 int run_doctor(const CommandLine& line);
 // operator_commands.cc
 int run_join(const CommandLine& line);
+int run_bootstrap(const CommandLine& line);
 int run_forget(const CommandLine& line);
 int run_leave(const CommandLine& line);
 int run_last_copies(const CommandLine& line);

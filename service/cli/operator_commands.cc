@@ -39,6 +39,7 @@ std::size_t write_backup(const CommandLine& line, std::string& damage) {
   if (shows_progress) fmt::print(stderr, "The daemon copies its store...\n");
   Client(line).stream({.method = Client::Method::post,
                        .path = "/v1/backup",
+                       .query = with_options({}, line, {"force"}),
                        .patience = whole_store_patience,
                        .header = read_header},
                       [&](std::string_view bytes) {
@@ -72,6 +73,13 @@ int run_join(const CommandLine& line) {
   const Json answer =
       Client(line).ask({Client::Method::post, "/v1/join", {{"address", with_port(line.argument(0))}}});
   return show(line, answer, "The daemon dials this address now; syncline status shows how it goes.\n");
+}
+
+int run_bootstrap(const CommandLine& line) {
+  const Json answer = Client(line).ask({Client::Method::post, "/v1/bootstrap"});
+  return show(line, answer,
+              answer.at("began") ? "This hub has begun the cluster.\n"
+                                 : "This hub has a cluster already, so nothing has changed.\n");
 }
 
 int run_forget(const CommandLine& line) {

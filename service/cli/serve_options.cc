@@ -44,6 +44,17 @@ milliseconds device_interval_of(const CommandLine& line, const std::string& opti
   throw line.wrong(option, fmt::format("takes at most {}, not {}", most, line.option(option)));
 }
 
+std::optional<milliseconds> bootstrap_after_of(const CommandLine& line) {
+  if (!line.has("bootstrap-after")) return std::nullopt;
+  const std::string text = line.option("bootstrap-after");
+  if (text == "never") return NodeOptions::never;
+  try {
+    return parse_duration("--bootstrap-after", text);
+  } catch (const Refusal&) {
+    throw line.wrong("bootstrap-after", fmt::format("takes never, or a duration like 30s, not \"{}\"", text));
+  }
+}
+
 NodeOptions node_options_of(const CommandLine& line) {
   NodeOptions node{.cluster = line.option("cluster", "default"),
                    .listen = line.option("listen", line.values("attach").empty() ? "127.0.0.1:7946" : ""),
@@ -69,6 +80,7 @@ NodeOptions node_options_of(const CommandLine& line) {
   node.ephemeral = line.has("ephemeral");
   node.forget_after = parse_duration("--forget-after", line.option("forget-after", "1h"));
   if (node.forget_after.count() <= 0) throw line.wrong("forget-after", "takes a duration above zero");
+  node.bootstrap_after = bootstrap_after_of(line);
   node.push_interval = device_interval_of(line, "push-interval", "1s");
   node.idle_interval = device_interval_of(line, "idle-interval", "18h");
   if (node.ephemeral && !read_bridges(line.config(), !node.attach.empty()).bridges.empty())

@@ -95,6 +95,9 @@ std::string status_text(const CommandLine& line, const Json& status) {
     if (!each.at("can_decide"))
       text +=
           "No change of " + printable(each.value("keyspace", "")) + " can be decided: see syncline doctor.\n";
+  for (const Json& finding : status.value("findings", Json::array()))
+    if (finding.value("code", Json()) == "cluster_begun")
+      text += printable(finding.value("what", "")) + ".\n";
   if (!status.value("healthy", true)) text += "Something needs attention: see syncline doctor.\n";
   return text;
 }

@@ -145,7 +145,7 @@ bool Health::is_attaching() const { return diagnosis_.facts().around.value_or(Su
 // An ephemeral hub that is away has probably ended, unless this replica may be the lost one.
 bool Health::is_excused(const Survey::Peer& peer) const {
   const HealthFacts& facts = diagnosis_.facts();
-  const bool is_cut_off = facts.is_hub ? facts.around && facts.around->is_cut_off : facts.hubs.empty();
+  const bool is_cut_off = facts.is_cut_off || (!facts.is_hub && facts.hubs.empty());
   const bool may_be_lost = is_cut_off || !facts.passed_over.empty();
   return peer.link.ephemeral && peer.overall.state == Standing::State::away && !may_be_lost;
 }

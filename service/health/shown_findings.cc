@@ -17,6 +17,7 @@ using Code = Finding::Code;
 constexpr std::size_t listed_max = 20;
 
 std::string_view check_of(Code code) {
+  if (code == Code::cluster_begun) return "peers";
   if (code < Code::commits_lost) return "store";
   if (code < Code::joining) return "data";
   if (code < Code::voters_missing) return "peers";

@@ -340,11 +340,19 @@ std::string advice_for_missing_voters(const Finding& finding, bool is_device) {
              word);
 }
 
+std::string advice_for_joining(const Finding& finding) {
+  const auto* const fault = std::get_if<LinkFault>(&finding.cause);
+  const std::string way_out = "If no data exists anywhere, run: syncline bootstrap";
+  if (fault != nullptr) return fmt::format("{} {}", advice_for_link(*fault, true), way_out);
+  return absl::StrReplaceAll(finding.remedy, {{"If no data exists anywhere, bootstrap this hub.", way_out}});
+}
+
 std::string advice_with_placeholders(const Finding& finding, bool is_device) {
   using enum Finding::Code;
   if (const char* const advice = advice_for_unsound(finding)) return advice;
   if (finding.code == expiry_late && finding.cause == Finding::Cause(Errc::no_peer))
     return advice_for_code(cut_off);
+  if (finding.code == cut_off && is_device) return finding.remedy;
   if (const char* const advice = advice_for_code(finding.code)) return advice;
   const std::string word = shell_word(finding.subject);
   switch (finding.code) {
@@ -354,6 +362,8 @@ std::string advice_with_placeholders(const Finding& finding, bool is_device) {
                   ? "Connect another hub, or restore a backup."
                   : "Adopt a device that differs, or connect a hub or device that has the data. If none "
                     "does, run: syncline give-up KEYSPACE");
+    case joining:
+      return advice_for_joining(finding);
     case changes_lost:
       return advice_for_lost_changes(finding);
     case pass_failed:

@@ -16,6 +16,7 @@ std::string for_operator(std::string_view message) {
       {"configure security, or set insecure_plaintext", "give the daemon --secret or certificates"},
       {"security needs ", "the daemon needs "},
       {"set attach, and neither listen nor join", "use --attach, and neither --listen nor --join"},
+      {"or force the backup", "or add --force"},
       {"clear `tokens`", "leave out --tokens"},
       {"call Replica::use_order() on this replica before it writes", "name that system in the configuration"},
       {"call use_order() instead", "name the system of its order in the configuration instead"},

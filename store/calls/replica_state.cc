@@ -63,7 +63,7 @@ Result<void> ReplicaState::open(ReplicaOptions& options, Head head) {
   agreements.open(access);
   evictions.restore(access);
   access.engine().restore_name();
-  health = std::make_shared<ReplicaHealth>(access.engine(), file, files, links, notifier.waits());
+  health = std::make_shared<ReplicaHealth>(access.engine(), file, files, links, notifier.waits(), log);
   const auto is_reached = [this](const std::string& store, Successions::Millis now) {
     return health->reach().find({store}, now).front().way == Reach::Way::through_hub;
   };

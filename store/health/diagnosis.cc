@@ -73,7 +73,8 @@ std::vector<Finding> Diagnosis::take_findings() {
   check_refusals();
   check_passes();
   check_groups();
-  check_first_sync();
+  check_joining();
+  check_doubts();
   check_voters();
   check_past();
   check_file_room();

@@ -95,7 +95,8 @@ class SYNCLINE_EXPORT Diagnosis {
   void check_past();
   void protect_good_copies(const FileHealth& file);
   // peer_findings.cc
-  void check_first_sync();
+  void check_joining();
+  void check_doubts();
   void check_stalls();
   void check_deliveries();
   void check_refusals();

@@ -79,8 +79,9 @@ std::string_view to_string(Finding::Code code) {
                                     "writers_many",
                                     "expiry_needs_members",
                                     "expiry_failed",
-                                    "expiry_late"};
-  static_assert(names.size() == static_cast<std::size_t>(Finding::Code::expiry_late) + 1);
+                                    "expiry_late",
+                                    "cluster_begun"};
+  static_assert(names.size() == static_cast<std::size_t>(Finding::Code::cluster_begun) + 1);
   return names.at(static_cast<std::size_t>(code));
 }
 

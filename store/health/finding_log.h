@@ -62,7 +62,8 @@ class FindingLog {
 
   static bool has_own_line(Finding::Code code) {
     using enum Finding::Code;
-    return code == past_fault || code == stranger_refused || code == credentials_expire;
+    return code == past_fault || code == stranger_refused || code == credentials_expire ||
+           code == cluster_begun;
   }
   static LogLevel level_of(Finding::Level level) {
     if (level == Finding::Level::notice) return LogLevel::info;

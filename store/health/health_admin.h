@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "crdt/export.h"
+#include "store/health/joining_state.h"
 #include "store/health/peer_progress.h"
 #include "store/health/peer_reach.h"
 #include "store/health/roll_call.h"
@@ -53,8 +54,11 @@ struct HealthFacts {
   bool is_hub = false;
   bool has_links = false;
   bool is_joining = false;
-  std::vector<std::string> unanswered{}, passed_over{};  // See FirstSync.
-  std::optional<Surroundings> around{};                  // Of the first transport.
+  std::vector<std::string> unanswered{}, passed_over{};  // See Joining and SharedDoubts.
+  JoiningState joining = JoiningState::settled;
+  std::optional<ClusterBeginning> beginning{};
+  bool is_cut_off = false;
+  std::optional<Surroundings> around{};  // Of the first transport.
   std::vector<LinkedHub> hubs{};
   std::vector<Notice> notices{};  // The last one of each kind, within an hour.
   bool was_refused = false;       // A hub has refused a change of this replica in this run.
@@ -93,9 +97,14 @@ class SYNCLINE_EXPORT HealthAdmin {
   std::optional<Surroundings> surroundings() const;
   // Returns the agreed keyspaces in which this replica votes.
   std::vector<std::string> own_votes() const;
-  // Begins a transport, before its first link. If it has hubs to dial and the store `is_new`, the replica
-  // awaits its first sync.
+  // Begins a transport, before its first link. If the store `is_new`, the replica may await its first
+  // sync; see Joining::handle_transport().
   void begin_transport(const NodeName& node, Surroundings around, bool is_new) const;
+  // See Node::bootstrap().
+  Result<bool> bootstrap() const;
+  bool is_joining() const;
+  // See SharedDoubts::take_inherited(). Call set_surroundings() afterwards, unless the result is empty.
+  std::vector<HubDoubts> take_inherited_doubts() const;
   // Has no effect after end_transport().
   void set_surroundings(const NodeName& node, Surroundings around) const;
   void end_transport(const NodeName& node) const;

@@ -96,19 +96,49 @@ std::string refusal_text(const RefusedWork& refused) {
                      refused.rule.empty() ? reason_of(refused.obstacle) : refused.rule);
 }
 
-void Diagnosis::check_first_sync() {
-  if (facts_.is_joining) {
-    const std::string silent = absl::StrJoin(facts_.unanswered, ", ");
-    add(Code::joining, Level::warning, {}, "This new replica hasn't received its cluster's data yet",
-        silent.empty() ? "Wait until it has."
-                       : "Wait until it has, or check why no answer came from " + silent + ".");
+void Diagnosis::check_joining() {
+  using enum JoiningState;
+  const std::string silent = absl::StrJoin(facts_.unanswered, ", ");
+  const std::string wait = silent.empty()
+                               ? "Wait until it has."
+                               : "Wait until it has, or check why no answer came from " + silent + ".";
+  const std::string lack = "This new replica hasn't received its cluster's data yet";
+  const std::string way_out = " If no data exists anywhere, bootstrap this hub.";
+  if (facts_.joining == refused && facts_.around && facts_.around->refusal) {
+    const RefusedLink& link = *facts_.around->refusal;
+    add(Code::joining, Level::warning, {},
+        fmt::format("{}, and begins no cluster, because a link with {} was refused ({})", lack, link.peer,
+                    quote(Code::joining, link.reason)),
+        "Give this hub keys that the other nodes accept." + way_out)
+        .cause = link.fault;
+  } else if (facts_.joining == awaits_operator) {
+    add(Code::joining, Level::warning, {}, lack + ", and never begins a cluster by itself", wait + way_out);
+  } else if (facts_.is_joining) {
+    const bool finds_none = facts_.joining == looking || facts_.joining == awaits_seeds;
+    add(Code::joining, Level::warning, {}, lack, finds_none ? wait + way_out : wait);
   }
-  if (facts_.around && facts_.around->is_cut_off)
+  if (!facts_.beginning) return;
+  const ClusterBeginning& begun = *facts_.beginning;
+  const std::chrono::milliseconds age = replica_.now().monotonic - begun.at;
+  if (age >= std::chrono::hours(1)) return;
+  add(Code::cluster_begun, Level::notice, {},
+      fmt::format("This hub began a cluster {} ago, because it {}{}", duration_text(age),
+                  begun.was_ordered ? "was told to" : "found no data",
+                  begun.passed_over.empty() ? "" : ", without " + absl::StrJoin(begun.passed_over, ", ")),
+      "If the cluster had data before, connect a replica that has it.");
+}
+
+void Diagnosis::check_doubts() {
+  if (facts_.is_hub && facts_.around && facts_.around->is_cut_off) {
     add(Code::cut_off, Level::warning, {},
-        fmt::format("This hub reaches {} of the {} other hubs that it has met, so it may be cut off, and its "
+        fmt::format("This hub reaches {} of the {} other hubs that it knows, so it may be cut off, and its "
                     "data old",
                     facts_.hubs.size(), facts_.around->met.size()),
         "Check the network. If the others are gone for good, start new hubs, or forget their addresses.");
+  } else if (facts_.is_cut_off) {
+    add(Code::cut_off, Level::warning, {}, "The hubs of this replica may be cut off, and their data old",
+        "Read the findings of the hubs.");
+  }
   for (const std::string& address : facts_.passed_over)
     add(Code::seed_missing, Level::warning, address,
         fmt::format("The cluster has begun without {}, which never answered, and may have other data",

@@ -12,22 +12,15 @@
 #include "sync/state/keyspace_state.h"
 
 namespace syncline {
-namespace {
-
-std::string joining_mark_of(const ScrubbedFile& file) {
-  return file.store() ? HealthAdmin::joining_mark(store_path_of(file)) : std::string();
-}
-
-}  // namespace
 
 ReplicaHealth::ReplicaHealth(Engine& engine, const ScrubbedFile& file, const FileConnector& files,
-                             Links& links, OpenWaits& waits)
+                             Links& links, OpenWaits& waits, ReplicaLog& log)
     : engine_(engine),
       file_(file),
       files_(files),
       links_(links),
       waits_(waits),
-      first_sync_(engine, links, transports_, joining_mark_of(file)) {
+      joining_(engine, links, transports_, log, file.store() ? store_path_of(file) : std::string()) {
   engine.delivery_desk().follow(*this);
 }
 
@@ -43,7 +36,7 @@ Result<void> ReplicaHealth::check_store() {
 
 // With thousands of links, a hub looks less often, so that it stays idle.
 void ReplicaHealth::look_if_due(Time now) {
-  tend_first_sync(now);
+  tend_joining(now);
   if (now.monotonic < look_at_) return;
   static_cast<void>(check_store());  // The findings show the result.
   const auto looked_at = static_cast<std::int64_t>(look_at_links(now));
@@ -54,11 +47,12 @@ void ReplicaHealth::look_if_due(Time now) {
 
 void ReplicaHealth::handle_work(const Session& session, Time now) {
   remember_kind_of_hubs(engine_, links_, session);
+  doubts_.handle_work(session);
   if (HealthExchange* const hub = session.health(); hub != nullptr && hub->take_question())
     reach_.tend(now.monotonic);
   const bool looks = engine_.is_hub() || session.is_to_active_hub() || !stalled_.empty();
   if (looks && now.monotonic >= look_at_) return look_if_due(now);
-  if (first_sync_.is_awaited() && session.is_to_hub()) tend_first_sync(now);
+  if (joining_.is_awaited() && session.is_to_hub()) tend_joining(now);
   // A device's link that has become equal may go quiet, so its gaps must close at once.
   if (looks && !engine_.is_hub() && (!stalled_.empty() || (progress_.has_gaps() && session.in_sync())))
     look_at_links(now);
@@ -68,8 +62,19 @@ void ReplicaHealth::handle_closed(Time now) {
   if (!engine_.is_hub() && progress_.has_gaps()) look_at_links(now);
 }
 
-void ReplicaHealth::tend_first_sync(Time now) {
-  if (first_sync_.tend(now.monotonic)) waits_.note_news();
+void ReplicaHealth::tend_joining(Time now) {
+  if (joining_.tend(now.monotonic)) handle_settled();
+}
+
+bool ReplicaHealth::bootstrap(Time now) {
+  const bool has_begun = joining_.bootstrap(now.monotonic);
+  if (has_begun) handle_settled();
+  return has_begun;
+}
+
+void ReplicaHealth::handle_settled() {
+  doubts_.handle_settled();
+  waits_.note_news();
 }
 
 void ReplicaHealth::set_surroundings(const NodeName& node, std::optional<Surroundings> around, Time now) {
@@ -79,7 +84,8 @@ void ReplicaHealth::set_surroundings(const NodeName& node, std::optional<Surroun
   } else {
     transports_.erase(node);
   }
-  tend_first_sync(now);
+  tend_joining(now);
+  doubts_.review();
   waits_.note_news();
 }
 

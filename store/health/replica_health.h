@@ -20,10 +20,11 @@
 #include "store/attachments/file_connector.h"
 #include "store/commit/scrubbed_file.h"
 #include "store/health/finding_log.h"
-#include "store/health/first_sync.h"
 #include "store/health/health_admin.h"
+#include "store/health/joining.h"
 #include "store/health/peer_progress.h"
 #include "store/health/peer_reach.h"
+#include "store/health/shared_doubts.h"
 #include "store/health/sync_point.h"
 #include "sync/delivery/delivery_tracker.h"
 
@@ -35,7 +36,7 @@ class ReplicaHealth final : public HealthViewer {
 
   // Must outlive the engine.
   ReplicaHealth(Engine& engine, const ScrubbedFile& file, const FileConnector& files, Links& links,
-                OpenWaits& waits);
+                OpenWaits& waits, ReplicaLog& log);
 
   // ---- events; wake the links afterwards ----
   // Looks at what is due. Call it after a link has worked.
@@ -49,19 +50,22 @@ class ReplicaHealth final : public HealthViewer {
   void add_source(std::weak_ptr<FindingSource> source);
 
   // ---- in sync? ----
-  SyncPoint::Facts sync_facts() { return {engine_, links_, first_sync_, transports_}; }
+  SyncPoint::Facts sync_facts() { return {engine_, links_, joining_, transports_}; }
   // A blocking wait goes on with the probes of one that has just timed out on its thread, because callers
   // wait in slices that may be shorter than a round trip.
   void keep_probes(SyncPoint::Probes probes);
   SyncPoint::Probes take_probes();
 
   // ---- ready? ----
-  FirstSync& first_sync() { return first_sync_; }
+  Joining& joining() { return joining_; }
+  // See Joining::bootstrap().
+  bool bootstrap(Time now);
   // Fails with `storage` if the database, its log or the folder of attached files is gone.
   Result<void> check_store();
 
   // ---- healthy? ----
   const Transports& transports() const { return transports_; }
+  SharedDoubts& doubts() { return doubts_; }
   PeerReach& reach() { return reach_; }
   FindingLog& finding_log() { return finding_log_; }
   std::vector<Stall> stalls() const { return progress_.stalls(); }
@@ -86,7 +90,8 @@ class ReplicaHealth final : public HealthViewer {
     T value;
   };
 
-  void tend_first_sync(Time now);
+  void tend_joining(Time now);
+  void handle_settled();
   std::size_t look_at_links(Time now);
   bool has_other_obstacle(const std::string& keyspace, Time now) const;
   std::set<std::string> stalled_at_all_hubs() const;
@@ -97,7 +102,8 @@ class ReplicaHealth final : public HealthViewer {
   Links& links_;
   OpenWaits& waits_;
   Transports transports_;
-  FirstSync first_sync_;
+  Joining joining_;
+  SharedDoubts doubts_{engine_, links_, transports_, joining_};
   PeerProgress progress_;
   PeerReach reach_{links_, transports_};
   FindingLog finding_log_;

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "store/health/first_sync.h"
+#include "store/health/joining.h"
 #include "store/reading/members.h"
 #include "sync/session/health_exchange.h"
 
@@ -17,7 +17,7 @@ void RollCall::begin(Links& links) {
 }
 
 std::optional<RollCall::Turnouts> RollCall::look(const SyncPoint::Facts& facts, Time now) {
-  if (facts.transports.empty() || facts.first_sync.is_awaited()) return Turnouts();
+  if (facts.transports.empty() || facts.joining.is_awaited()) return Turnouts();
   if (!began_) begin(facts.links);
   const Time began = began_.emplace(began_.value_or(now));
   const PointTerms terms{.counts = [this](std::string_view name) { return keyspaces_.contains(name); },

@@ -7,17 +7,27 @@
 #include <chrono>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "store/finding.h"
+#include "sync/link/hub_doubts.h"
 #include "sync/names/keyspace_prefixes.h"
 #include "wire/codec.h"
 
 namespace syncline {
 
+// A node that may have the cluster's data has refused this hub, or was refused by it.
+struct RefusedLink {
+  std::string peer;  // Its address, or its host if it has dialled.
+  std::string reason;
+  LinkFault fault = LinkFault::other;
+};
+
 struct Surroundings {
   // ---- for the first sync ----
-  // This hub begins a cluster: the first address that it joins is its own, and no other hub exists.
+  // The first address that this hub joins is its own, and the other names don't exist.
   bool is_founder = false;
   bool is_seed = false;  // One of the addresses that it joins is its own.
   // The hubs without a link that may have the cluster's data, by their addresses.
@@ -25,6 +35,11 @@ struct Surroundings {
   std::chrono::milliseconds seed_patience{60'000};  // See NodeOptions.
   // It dials a hub for the first time. For a device, only the hubs of the groups that it needs count.
   bool is_attaching = false;
+  std::optional<std::chrono::milliseconds> bootstrap_after{};  // See NodeOptions. Nothing on a device.
+  // One of `unanswered` hasn't been tried yet, or a name server has failed to answer.
+  bool is_searching = false;
+  std::size_t unanswered_records = 0;  // So many of `unanswered` are records of a joined name.
+  std::optional<RefusedLink> refusal{};
 
   // ---- hubs of other groups ----
   bool has_parted = false;        // It has visited a hub with which it has nothing in common.
@@ -41,6 +56,7 @@ struct Surroundings {
   // The stores of the hubs that this hub has met in this run, and that have neither left nor been forgotten.
   std::vector<std::string> met{};
   bool is_cut_off = false;  // There are ephemeral hubs, and this one reaches at most half of all.
+  HubDoubts doubts{};       // What replicas that load from this hub must know.
   std::chrono::milliseconds forget_after = std::chrono::hours(1);  // See NodeOptions.
   std::size_t writers_max = WireLimits().actors_max;
 };

@@ -7,7 +7,7 @@
 
 #include "absl/strings/str_join.h"
 #include "fmt/core.h"
-#include "store/health/first_sync.h"
+#include "store/health/joining.h"
 #include "store/health/peer_names.h"
 #include "sync/delivery/delivery_tracker.h"
 
@@ -136,8 +136,8 @@ std::optional<Error> SyncPoint::why_not_whole(const Facts& facts) const {
     return not_yet("the connected hubs still await their own first sync: wait longer, or start their seeds");
   if (!facts.engine.is_hub() && around.is_attaching)
     return not_yet("this device is still connecting to further hubs: wait longer");
-  if (!facts.first_sync.is_awaited()) return std::nullopt;
-  const std::vector<std::string> unanswered = facts.first_sync.unanswered();
+  if (!facts.joining.is_awaited()) return std::nullopt;
+  const std::vector<std::string> unanswered = facts.joining.unanswered();
   return not_yet(fmt::format(
       "this new replica hasn't received its cluster's data yet{}",
       unanswered.empty() ? ": wait longer" : "; no answer came from " + absl::StrJoin(unanswered, ", ")));

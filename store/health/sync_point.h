@@ -17,7 +17,7 @@
 
 namespace syncline {
 
-class FirstSync;
+class Joining;
 class Links;
 struct LinkState;
 
@@ -39,7 +39,7 @@ class SyncPoint {
   struct Facts {
     Engine& engine;
     Links& links;
-    const FirstSync& first_sync;
+    const Joining& joining;
     const Transports& transports;
   };
 

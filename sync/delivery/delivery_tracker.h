@@ -103,7 +103,7 @@ class SYNCLINE_EXPORT DeliveryTracker {
   void set_needs_login(bool needs_login);
   bool needs_login() const { return needs_login_; }
   // Returns 0, unless this replica awaits its own first sync. A hub then vouches for nothing, and the number
-  // tells other new hubs how close it is to beginning the cluster (store/health/first_sync.h).
+  // tells other new hubs how close it is to beginning the cluster (store/health/joining.h).
   std::uint8_t joining() const { return joining_; }
   // Wake all links afterwards.
   void set_joining(std::uint8_t stage) { joining_ = stage; }

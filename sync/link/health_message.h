@@ -13,6 +13,7 @@
 
 #include "crdt/error.h"
 #include "crdt/export.h"
+#include "sync/link/hub_doubts.h"
 
 namespace syncline {
 
@@ -25,6 +26,7 @@ struct SYNCLINE_EXPORT HealthMessage {
     reached = 4,  // Names those of the receiver's missed peers to which the sender has a link.
     leaving = 5,  // The sender is about to leave, so its copy keeps no data safe.
     staying = 6,  // Takes `leaving` back.
+    doubts = 7,   // Replaces the sender's earlier doubts.
   };
   static constexpr std::size_t names_max = 256;
   static constexpr std::size_t name_bytes_max = 300;
@@ -38,6 +40,7 @@ struct SYNCLINE_EXPORT HealthMessage {
   Kind kind = Kind::clock;
   std::chrono::milliseconds wall{0};  // Since 1970.
   std::vector<std::string> names{};   // Addresses, and ids of stores.
+  HubDoubts doubts{};                 // With at most `names_max` hubs.
 
   friend bool operator==(const HealthMessage&, const HealthMessage&) = default;
 };

@@ -32,6 +32,9 @@ Result<void> HealthExchange::handle(std::string_view body, Time now) {
     has_question_ = true;
   } else if (message.kind == HealthMessage::Kind::reached) {
     reached_by_peer_ = std::move(message.names);
+  } else if (message.kind == HealthMessage::Kind::doubts) {
+    peer_doubts_ = std::move(message.doubts);
+    has_new_doubts_ = true;
   } else {
     is_peer_leaving_ = message.kind == HealthMessage::Kind::leaving;
   }
@@ -65,6 +68,17 @@ bool HealthExchange::send(Time now) {
   link_.outbox.send_feature(FeatureMessage::health, message.body());
   return true;
 }
+
+// The message goes ahead of each later answer, so the peer has it before its first sync ends.
+bool HealthExchange::set_doubts(const HubDoubts& doubts) {
+  if (doubts == doubts_) return false;
+  doubts_ = doubts;
+  const HealthMessage message{.kind = HealthMessage::Kind::doubts, .doubts = doubts};
+  link_.outbox.send_feature(FeatureMessage::health, message.body());
+  return true;
+}
+
+bool HealthExchange::take_new_doubts() { return std::exchange(has_new_doubts_, false); }
 
 bool HealthExchange::set_missed(Names names) {
   if (link_.options.attached) return false;

@@ -1,5 +1,5 @@
-// What only a peer can tell a replica about its health: how its clock stands, and whether an absent hub still
-// syncs through that peer.
+// What only a peer can tell a replica about its health: how its clock stands, whether an absent hub still
+// syncs through that peer, and which hubs that peer misses.
 //
 // Internal to sync/ and store/.
 #pragma once
@@ -12,6 +12,7 @@
 
 #include "crdt/error.h"
 #include "crdt/export.h"
+#include "sync/link/hub_doubts.h"
 #include "sync/time.h"
 
 namespace syncline {
@@ -37,6 +38,12 @@ class SYNCLINE_EXPORT HealthExchange {
   std::optional<Millis> clock_at(Millis monotonic) const {
     return clock_lead_ ? std::optional(clock_origin_ + monotonic) : std::nullopt;
   }
+
+  // Tells the peer this hub's doubts, which must be within a message's limits. Returns whether they are new.
+  bool set_doubts(const HubDoubts& doubts);
+  const HubDoubts& peer_doubts() const { return peer_doubts_; }
+  // Returns once whether the peer has changed peer_doubts().
+  bool take_new_doubts();
 
   // ---- between hubs; each setter returns whether the link has a new message to send ----
   // Asks the peer about these peers, from now on. Leaves out the names that exceed a message's limits.
@@ -73,6 +80,9 @@ class SYNCLINE_EXPORT HealthExchange {
   bool has_question_ = false;
   bool is_leaving_ = false;
   bool is_peer_leaving_ = false;
+  HubDoubts doubts_;
+  HubDoubts peer_doubts_;
+  bool has_new_doubts_ = false;
 };
 
 }  // namespace syncline

@@ -23,15 +23,15 @@ from harness import BUILD, IS_SMALL, PATIENCE, Case, eventually, read_line
 from switch import NameServer, Switch
 
 LIVES = int(os.environ.get("SYNCLINE_LIVES", 500))
-SESSION_SECONDS, FORGET_SECONDS = 30, 45
+SESSION_SECONDS, FORGET_SECONDS, BOOTSTRAP_SECONDS = 30, 45, 3
 UNSHARE = ["unshare", "--mount", "--net"]
 IS_UNSHARED = "IN_OWN_NAMESPACES" in os.environ
 
 
 class Instance:
-    def __init__(self, switch):
+    def __init__(self, switch, bootstrap_seconds=600):
         words = f"80 0.0.0.0:7946 {NameServer.NAME}:7946 secret {SESSION_SECONDS} {FORGET_SECONDS}".split()
-        self.host, self.process = switch.start(BUILD / "demos/sessions", *words)
+        self.host, self.process = switch.start(BUILD / "demos/sessions", *words, str(bootstrap_seconds))
         self.visits = collections.deque(maxlen=100)  # Their times.
         read_line(self.process)
         self.process.stdout.close()
@@ -69,9 +69,9 @@ class Names(InNamespaces):
         eventually(lambda: self.names.queries_from(instance.host) >= before + 2)
 
     def test_changing_empty_and_failed_answers(self):
-        old = Instance(self.switch)
-        self.await_lookups(old)
+        old = Instance(self.switch, BOOTSTRAP_SECONDS)
         self.assertIsNone(old.data(), "an empty answer may hide a cluster")
+        self.await_lookups(old)
         self.names.publish([old.host])
         eventually(lambda: old.ask("flag theme dark") == "ok")
 
@@ -117,8 +117,8 @@ class Lives(InNamespaces):
         with self.balancer:
             self.serving = list(instances)
 
-    def start(self, count):
-        new = [Instance(self.switch) for _ in range(count)]
+    def start(self, count, **options):
+        new = [Instance(self.switch, **options) for _ in range(count)]
         self.running += new
         self.lives += count
         self.names.publish(each.host for each in self.running)
@@ -175,7 +175,7 @@ class Lives(InNamespaces):
         self.await_health()
 
     def test_twelve_instances_need_no_operator(self):
-        first = self.start(12)[0]
+        first = self.start(12, bootstrap_seconds=BOOTSTRAP_SECONDS)[0]
         eventually(lambda: first.ask("login ada") == "ok")
         eventually(lambda: all(each.data() for each in self.running))
         self.await_health()

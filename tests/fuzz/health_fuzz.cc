@@ -14,15 +14,20 @@ bool read_health_message(std::string_view input) {
   const std::optional<HealthMessage> message = HealthMessage::parse(input).value_or(std::nullopt);
   if (!message) return false;
   EXPECT_LE(message->names.size(), HealthMessage::names_max);
+  EXPECT_LE(message->doubts.hubs.size(), HealthMessage::names_max);
   EXPECT_TRUE(message->wall.count() >= 0 && message->wall <= HealthMessage::wall_max);
   EXPECT_TRUE(HealthMessage::parse(message->body()).value_or(std::nullopt) == message);
   return true;
 }
 
 std::string some_health_message(sim::Rng& rng) {
-  HealthMessage message{.kind = static_cast<HealthMessage::Kind>(rng.between(1, 6))};
+  HealthMessage message{.kind = static_cast<HealthMessage::Kind>(rng.between(1, 7))};
   if (message.kind <= HealthMessage::Kind::clock) {
     message.wall = std::chrono::milliseconds(rng.next() >> 20);
+  } else if (message.kind == HealthMessage::Kind::doubts) {
+    message.doubts.minority = static_cast<std::uint32_t>(rng.below(3));
+    message.doubts.hubs.assign(rng.between(0, 5),
+                               {MissedHub::Kind::ephemeral, "hub.example:7946", "0123456789abcdef"});
   } else {
     message.names.assign(rng.between(0, 5), "hub.example:7946");
   }

@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 
 #include <filesystem>
+#include <fstream>
 #include <thread>
 
 #include "tests/net/fixture.h"
@@ -120,6 +121,130 @@ TEST(Ready, ANewClusterGoesOnWithoutASilentSeedAndSaysSo) {
   EXPECT_TRUE(names_seed(a) && names_seed(b));
   old.node->resume();
   EXPECT_TRUE(eventually([&] { return is_healthy(a.replica.findings()) && a.get("route"); }));
+}
+
+NodeOptions bootstrapping(std::chrono::milliseconds after, std::vector<std::string> join = {}) {
+  NodeOptions options = quick(std::move(join));
+  options.bootstrap_after = after;
+  options.handshake_timeout = 2s;  // The node then looks twice a second.
+  return options;
+}
+
+bool has_finding(Peer& peer, Finding::Code code) { return finding_of(peer.replica, code).has_value(); }
+
+TEST(Bootstrap, WithNeverOnlyTheCallBeginsAClusterAndOnceIsEnough) {
+  const Folder folder;
+  {
+    Peer a(folder / "a.db");
+    a.start(bootstrapping(NodeOptions::never));
+    Peer b(quick({a.address()}));
+    Peer device(attached({a.address()}));
+    ASSERT_TRUE(eventually([&] { return a.connected() == 2; }));
+    EXPECT_FALSE(b.node->wait_until_synced(300ms));
+    EXPECT_FALSE(a.replica.check_ready() || b.replica.check_ready() || device.replica.check_ready());
+    EXPECT_EQ(device.node->bootstrap().error().code, Errc::invalid_argument);
+
+    EXPECT_EQ(a.node->bootstrap(), true);
+    EXPECT_TRUE(eventually([&] { return b.replica.check_ready() && device.replica.check_ready(); }));
+    EXPECT_EQ(b.node->bootstrap(), false);
+    EXPECT_TRUE(has_finding(a, Finding::Code::cluster_begun) && !has_finding(b, Finding::Code::cluster_begun));
+  }
+  Peer restarted(folder / "a.db");
+  restarted.start(bootstrapping(NodeOptions::never));
+  EXPECT_TRUE(restarted.replica.check_ready());
+}
+
+TEST(Bootstrap, AfterADurationNamesTheSilentSeedAlsoToItsHeirs) {
+  SilentHub old;
+  const auto started = std::chrono::steady_clock::now();
+  Peer first(bootstrapping(300ms, {old.address()}));
+  ASSERT_TRUE(eventually([&] { return first.replica.check_ready().has_value(); }));
+  EXPECT_GE(std::chrono::steady_clock::now() - started, 290ms);
+  EXPECT_THAT(finding_of(first.replica, Finding::Code::cluster_begun).value_or(Finding()).what,
+              HasSubstr(old.address()));
+  Peer heir(quick({first.address()}));
+  ASSERT_TRUE(heir.node->wait_until_synced(60s));
+  EXPECT_TRUE(has_finding(heir, Finding::Code::seed_missing));
+  old.node->resume();
+  EXPECT_TRUE(eventually([&] { return is_healthy(heir.replica.findings()) && heir.get("route"); }));
+}
+
+TEST(Bootstrap, ARefusalInEitherDirectionIsNoSilence) {
+  const Folder folder;
+  const auto with_secret = [&](NodeOptions options, char digit) {
+    options.security.secret = folder / std::string(1, digit);
+    std::ofstream(options.security.secret) << std::string(32, digit) << "0123456789abcdef0123456789abcdef\n";
+    return options;
+  };
+  Peer old(with_secret(quick(), 'a'));
+  Peer dialling(with_secret(bootstrapping(0ms, {old.address()}), 'b'));
+  Peer dialled(with_secret(bootstrapping(1s), 'b'));
+  ASSERT_TRUE(old.node->join(dialled.address()));
+  const auto is_refused = [](Peer& peer) {
+    return finding_of(peer.replica, Finding::Code::joining).value_or(Finding()).cause ==
+           Finding::Cause(LinkFault::other_secret);
+  };
+  ASSERT_TRUE(eventually([&] { return is_refused(dialling) && is_refused(dialled); }));
+  EXPECT_EQ(dialled.node->bootstrap(), true);
+  old.node->stop();
+  EXPECT_TRUE(eventually([&] { return dialling.replica.check_ready().has_value(); }));
+}
+
+TEST(Ready, ANewReplicaMakesABackupOnlyIfForced) {
+  const Folder folder;
+  SilentHub old;
+  {
+    Peer fresh(folder / "shop.db");
+    fresh.start(quick({old.address()}));
+    EXPECT_EQ(fresh.replica.backup(folder / "night.db").error().code, Errc::no_peer);
+    EXPECT_EQ(fresh.replica.checked_backup(folder / "night.db").error().code, Errc::no_peer);
+  }
+  Peer stopped(folder / "shop.db");
+  EXPECT_EQ(stopped.replica.backup(folder / "night.db").error().code, Errc::no_peer);
+  EXPECT_TRUE(stopped.replica.backup(folder / "night.db", {.force = true}));
+}
+
+NodeOptions passing_hub(std::vector<std::string> join = {}) {
+  NodeOptions options = quick(std::move(join));
+  options.ephemeral = true;
+  options.handshake_timeout = 2s;
+  return options;
+}
+
+TEST(Doubt, OfACutOffHubOutlivesItsReplacement) {
+  Peer far(passing_hub());
+  Peer old(passing_hub({far.address()}));
+  ASSERT_TRUE(old.node->wait_until_synced(60s));
+  far.node->pause();
+  ASSERT_TRUE(eventually([&] { return has_finding(old, Finding::Code::cut_off); }));
+  Peer device(attached({old.address()}));
+  ASSERT_TRUE(device.node->wait_until_synced(60s));
+  EXPECT_TRUE(has_finding(device, Finding::Code::cut_off));
+
+  Peer heir(passing_hub({old.address()}));
+  ASSERT_TRUE(heir.node->wait_until_synced(60s));
+  EXPECT_TRUE(has_finding(old, Finding::Code::cut_off) && has_finding(heir, Finding::Code::cut_off));
+  old.node->leave();
+  EXPECT_TRUE(eventually([&] { return has_finding(heir, Finding::Code::hubs_vanished); }));
+  EXPECT_TRUE(has_finding(heir, Finding::Code::cut_off));
+  far.node->resume();
+  EXPECT_TRUE(eventually(
+      [&] { return !has_finding(heir, Finding::Code::cut_off) && !has_finding(device, Finding::Code::cut_off); }));
+}
+
+TEST(Doubt, AboutALastingHubReachesHubsThatNeverMetIt) {
+  Peer lasting(quick());
+  const std::string address = lasting.address();
+  Peer first(passing_hub({address}));
+  ASSERT_TRUE(first.node->wait_until_synced(60s));
+  lasting.node->stop();
+  Peer heir(passing_hub({first.address()}));
+  ASSERT_TRUE(eventually([&] {
+    return finding_of(heir.replica, Finding::Code::hub_away).value_or(Finding()).subject == address;
+  }));
+  ASSERT_TRUE(heir.node->forget(address));
+  EXPECT_TRUE(eventually(
+      [&] { return is_healthy(heir.replica.findings()) && is_healthy(first.replica.findings()); }));
 }
 
 TEST(Healthy, AHubThatSyncsThroughAnotherIsANoticeAndOneThatIsGoneAWarning) {

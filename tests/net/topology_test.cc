@@ -61,6 +61,49 @@ TEST_F(TopologyTest, DialsEachAddressWithoutALink) {
   EXPECT_THAT(topology_.take_due(links_, now_).due, IsEmpty()) << "It is being dialled already.";
 }
 
+TEST_F(TopologyTest, ALostMachineWithASuccessorCountsOnlyUntilItIsForgotten) {
+  const auto instance = [&](std::uint8_t id, milliseconds when) -> const LinkPeer& {
+    const std::string address = "10.0.0." + std::to_string(id) + ":1";
+    const LinkPeer& peer =
+        link({.remote = at(address), .node = node(id), .address = address, .is_ephemeral = true});
+    topology_.handle_greeted(peer, when);
+    return peer;
+  };
+  const auto is_cut_off_at = [&](milliseconds when) {
+    topology_.forget_absent(links_, when);
+    return topology_.surroundings(links_).is_cut_off;
+  };
+  unlink(instance(6, now_));
+  EXPECT_TRUE(is_cut_off_at(seconds(1)));
+  instance(7, seconds(2));
+  EXPECT_TRUE(is_cut_off_at(minutes(59))) << "a new hub on this side proves nothing";
+  EXPECT_FALSE(is_cut_off_at(minutes(61)));
+}
+
+TEST_F(TopologyTest, AnInheritedDoubtKeepsItsAge) {
+  options_.ephemeral = true;
+  const LinkPeer& source = dialled("10.0.0.6:1", node(6));
+  topology_.handle_greeted(source, now_);
+  topology_.inherit({1, {{MissedHub::Kind::ephemeral, "10.0.0.7:1", store_of(node(7)), minutes(50)}}}, now_);
+  topology_.forget_absent(links_, minutes(9));
+  EXPECT_THAT(topology_.surroundings(links_).doubts.hubs,
+              ElementsAre(::testing::Field(&MissedHub::away, minutes(59))));
+  topology_.forget_absent(links_, minutes(11));
+  EXPECT_FALSE(topology_.surroundings(links_).is_cut_off);
+}
+
+TEST_F(TopologyTest, AHubThatLooksForDataResolvesItsNameAtEachTick) {
+  options_.bootstrap_after = seconds(30);
+  topology_.join("peers.test:1", now_);
+  ASSERT_THAT(topology_.take_due(links_, now_).due, ElementsAre("peers.test:1"));
+  topology_.handle_dial_failure("peers.test:1", {Errc::timeout, "no answer", LinkFault::unresolved}, now_);
+  EXPECT_TRUE(topology_.surroundings(links_).is_searching);
+  topology_.handle_resolved("peers.test:1", {"10.0.0.5:1"}, links_, now_);
+  topology_.book().note_self("peers.test:1");
+  EXPECT_FALSE(topology_.surroundings(links_).is_searching);
+  EXPECT_THAT(topology_.take_due(links_, seconds(1)).due, ElementsAre("peers.test:1"));
+}
+
 TEST_F(TopologyTest, AHubWithANewAddressCountsOnce) {
   topology_.book().restore({{.address = "10.0.0.6:1", .store = store_of(node(6))}}, now_);
   NodeId restarted = node(6);

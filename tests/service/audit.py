@@ -59,7 +59,8 @@ REMEDIES: dict[str, Remedy] = {
 def read_copies(daemon: Daemon) -> dict[str, Any]:
     """Returns the keys of each keyspace, or None for one that can't be read."""
     names = syncline("--data", daemon.folder, "keyspaces", "--json").stdout
-    return {row["name"]: run(daemon, "export", row["name"]) for row in json.loads(names).get("keyspaces", [])}
+    rows = json.loads(names).get("keyspaces", [])
+    return {row["name"]: run(daemon, "export", row["name"], "--force") for row in rows}
 
 
 def read_file(daemon: Daemon, keyspace: str, reference: str) -> bytes | None:

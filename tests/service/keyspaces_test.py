@@ -184,7 +184,7 @@ class WithDevices(Case):
         return self.hub.ask(*request, token=self.tokens[caller], **more)
 
     def stored(self, keyspace):
-        return set(json.loads(syncline("--data", "a", "export", keyspace).stdout or "{}"))
+        return set(json.loads(syncline("--data", "a", "export", keyspace, "--force").stdout or "{}"))
 
     def test_callers_see_and_remove_only_what_is_theirs(self):
         for keyspace in ("menu", "shop/a", "shop/b", "shop/secret"):

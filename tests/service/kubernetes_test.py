@@ -58,12 +58,14 @@ class Pods(Case):
         self.assertNotIn("warning", first.execute("syncline", *self.checking(first)))
         for pod in pods:
             pod.start()
+        bootstrap, *commands = re.findall(r"kubectl exec syncline-0 -- (.*)", MANUAL)
+        self.assertFalse(any(pod.passes("readiness") for pod in pods))
+        first.execute(*bootstrap.split())
         for pod in pods:
             self.await_ready(pod)
         ending = self.spawn(*first.command(*CONTAINER["lifecycle"]["preStop"]["exec"]["command"]))
         write = "PUT", "/v1/data?keyspace=shop&key=k", {"value": 7}
         self.assertEqual([first.ask(*write), first.ask(*write, self.token)], [401, 200])
-        commands = re.findall(r"kubectl exec syncline-0 -- (.*)", MANUAL)
         self.assertIn("Nothing is wrong", [first.execute(*each.split()) for each in commands][-1])
         self.assertEqual(second.execute("syncline", "get", "shop", "k"), "7\n")
 
@@ -89,6 +91,8 @@ class Pods(Case):
         for number in range(SET["replicas"]):
             pod = self.pod(number)
             pod.start(**options)
+            if number == 0:
+                pod.execute("syncline", "bootstrap")
             self.await_ready(pod)
             if number == 0:
                 pod.execute("syncline", "put", "shop", "k", "7")
@@ -109,7 +113,7 @@ class Pods(Case):
         running = []
         for number in range(5):
             running.append(pod := self.pod(number))
-            pod.start()
+            pod.start(**({} if number else {"bootstrap-after": "1s"}))
             self.await_ready(pod)
             running[0].execute("syncline", "add", "shop", "pods", "1")
             if len(running) > 2:

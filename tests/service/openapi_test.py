@@ -281,8 +281,9 @@ class Answers(Case):
         self.call(hub, "GET /v1/keyspaces", trouble_first="")
         for path in ("/v1/notices", "/metrics", "/livez", "/readyz", "/"):
             self.call(hub, "GET " + path)
-        for path in ("/v1/reload", "/v1/scrub", "/v1/backup", "/v1/purge"):
+        for path in ("/v1/reload", "/v1/scrub", "/v1/backup", "/v1/purge", "/v1/bootstrap"):
             self.call(hub, "POST " + path)
+        self.call(hub, "POST /v1/backup", force="")
         self.call(hub, "POST /v1/give-up", commits="")
         upgrade = {"Connection": "Upgrade", "Upgrade": "websocket", "Sec-WebSocket-Protocol": "syncline",
                    "Sec-WebSocket-Version": "13", "Sec-WebSocket-Key": "A" * 22 + "=="}

@@ -118,6 +118,22 @@ class Links(Following):
             self.follow(hub, "its data will be merged", "forget")
 
 
+class Beginning(Following):
+    @follows("If no data exists anywhere")
+    def test_bootstrap_a_new_cluster_once(self) -> None:
+        hub = Daemon(self, "hub", "--bootstrap-after", "never")
+        for words in ("backup", "empty.db"), ("export", "shop"):
+            done = syncline("--data", "hub", *words)
+            self.assertEqual((done.returncode, done.stdout), (2, ""))
+            self.assertIn("or add --force", done.stderr)
+        self.assertFalse(os.path.exists("empty.db"))
+        hub.cli("backup", "forced.db", "--force")
+        self.follow(hub, "If no data exists anywhere", "bootstrap")
+        self.assertIn("This hub began a cluster", hub.cli("status"))
+        self.assertIn("nothing has changed", hub.cli("bootstrap"))
+        hub.cli("backup", "empty.db")
+
+
 class Keys(Following, SecuredCase):
     policy = "ada shop write\nbob shop write\n"
 

@@ -18,7 +18,7 @@ def answer_of(daemon: Daemon, *words: str) -> Any:
 
 
 def stored(daemon: Daemon, keyspace: str = "shop") -> set[str]:
-    return set(json.loads(syncline("--data", daemon.folder, "export", keyspace).stdout or "{}"))
+    return set(json.loads(syncline("--data", daemon.folder, "export", keyspace, "--force").stdout or "{}"))
 
 
 def store_of(daemon: Daemon) -> str:

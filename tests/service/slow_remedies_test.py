@@ -283,7 +283,7 @@ class MixedCopies(Following, SecuredCase):
         copy = self.copy_mixed(hub, PAY)
         other = self.hub("other", "--join", hub.address)
         await_keys(other, "k0", keyspace=PAY)
-        whole = other.cli("export", PAY)
+        whole = other.cli("export", PAY, "--force")
         other.stop()
         self.restore(hub, copy)
         mixed = advised(hub, "scrub names them. Connect another hub")

@@ -97,6 +97,20 @@ TEST_F(GoldenLink, AHubSaysThatItIsInMemory) {
   EXPECT_FALSE(teller.is_to_memory());
 }
 
+TEST_F(GoldenLink, AHubTellsItsDoubts) {
+  SessionOptions first{.node = {1}}, second{.node = {2}};
+  first.tells_health = second.tells_health = true;
+  Session teller(sending, first, now), hearer(hub, second, now);
+  carry(teller, hearer, FeatureMessage::health);
+  const HubDoubts doubts{2,
+                         {{MissedHub::Kind::lasting, "10.0.0.7:7946", "0123456789abcdef"},
+                          {MissedHub::Kind::ephemeral, "10.0.0.8:7946", "fedcba9876543210", 300s},
+                          {MissedHub::Kind::passed_over, "hub-3:7946"}}};
+  teller.health()->set_doubts(doubts);
+  EXPECT_EQ(carry(teller, hearer, FeatureMessage::health), golden("doubts.bin"));
+  EXPECT_EQ(hearer.health()->peer_doubts(), doubts);
+}
+
 TEST_F(GoldenLink, HubsTellTheirClocksTheirPeersAndThatTheyLeave) {
   SessionOptions first{.node = {1}}, second{.node = {2}};
   first.tells_health = second.tells_health = true;

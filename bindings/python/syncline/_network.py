@@ -49,6 +49,10 @@ class Node:
         """Stops dialling and missing a hub that is gone for good."""
         call(self._handle, "node_forget", address=address)
 
+    def bootstrap(self) -> bool:
+        """Lets this new hub begin a cluster. Returns False if it has found one."""
+        return bool(call(self._handle, "node_bootstrap"))
+
     def pause(self) -> None:
         """Closes all links, and opens none until resume(). Writing goes on."""
         call(self._handle, "node_pause")

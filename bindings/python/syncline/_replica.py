@@ -100,10 +100,13 @@ class Replica:
     def remove_member(self, id: str) -> None:
         _native.sl_member(self._handle, id, "", False)
 
-    def backup(self, path: str | os.PathLike[str]) -> None:
-        """Copies the replica to a new file while other threads read and write."""
+    def backup(self, path: str | os.PathLike[str], *, force: bool = False) -> None:
+        """Copies the replica to a new file while it is in use. Before its first sync, that needs `force`."""
         check_usable_after_fork("SQLite")
-        _native.sl_backup(self._handle, os.fsencode(file_name(path)))
+        if force:
+            call(self._handle, "backup", path=file_name(path), force=True)
+        else:
+            _native.sl_backup(self._handle, os.fsencode(file_name(path)))
 
     def purge(self) -> int:
         """Removes erased values from the files. Returns how many changes stay, to wait for a hub."""
@@ -136,7 +139,7 @@ class Replica:
         for name in ("join", "attach"):
             if isinstance(options.get(name), str):
                 options[name] = [options[name]]
-        durations = ("tick_interval", "idle_interval", "push_interval", "forget_after")
+        durations = ("tick_interval", "idle_interval", "push_interval", "forget_after", "bootstrap_after")
         given = encode_options(options | {"cluster": cluster}, durations)
         handle = _native.sl_node_start(self._handle, given)
         handle.keep_open()

@@ -1,6 +1,7 @@
 """Whether a hub inside a Python service is ready and healthy."""
 
 import asyncio
+import tempfile
 
 from support import PATIENCE, Case, eventually
 
@@ -28,6 +29,18 @@ class Health(Case):
         eventually(lambda: causes_at(self.db) == [("hub_away", "warning", address, "nobody_listens")])
         node.forget(address)
         eventually(lambda: not self.db.findings())
+
+    def test_a_hub_begins_a_cluster_when_it_is_told_to_or_after_a_time(self):
+        node = self.db.start_node(listen="127.0.0.1:0", bootstrap_after="never")
+        with tempfile.TemporaryDirectory() as folder:
+            self.assertRaisesRegex(Exception, "no backup was made", self.db.backup, folder + "/backup.db")
+            self.db.backup(folder + "/backup.db", force=True)
+        self.assertEqual([self.db.is_ready, node.bootstrap(), node.bootstrap()], [False, True, False])
+        self.assertEqual(causes_at(self.db), [("cluster_begun", "notice", "", None)])
+        other = self.open()
+        self.assertRaisesRegex(Exception, "or a duration", other.start_node, bootstrap_after="soon")
+        other.start_node(listen="127.0.0.1:0", bootstrap_after=0.1)
+        eventually(lambda: other.is_ready)
 
     def test_a_device_takes_a_push_interval_of_at_most_a_tick(self):
         hub = self.db.start_node(listen="127.0.0.1:0")

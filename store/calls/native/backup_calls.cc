@@ -9,6 +9,7 @@
 #include "store/chores/hidden_sweep.h"
 #include "store/chores/record_backup.h"
 #include "store/file/sqlite_backup.h"
+#include "store/health/replica_health.h"
 
 namespace syncline {
 namespace {
@@ -104,8 +105,17 @@ Result<MadeBackup> back_up(const std::shared_ptr<Turns>& turns, Committer& commi
   return backup->finish().map([&] { return made_by(*backup); });
 }
 
-Result<MadeBackup> make_backup(const detail::ReplicaHandle& state, const std::string& path) {
+// A full or failed disk also ends readiness. But that replica has the data, and a backup rescues it.
+Result<void> check_may_back_up(const detail::ReplicaHandle& state, const BackupOptions& options) {
   if (state->gate.is_barred()) return tl::unexpected(state->gate.refusal());
+  const auto lock = state->gate.lock();
+  if (options.force || !lock.is_open() || !state->health->joining().lacks_data()) return {};
+  return failure(Errc::no_peer,
+                 "no backup was made, because this new replica hasn't received its cluster's data yet: wait "
+                 "until it is ready, or force the backup");
+}
+
+Result<MadeBackup> make_backup(const detail::ReplicaHandle& state, const std::string& path) {
   // A backup must rescue the data even if this fails.
   if (const auto swept = sweep_hidden_leaves(turns_of(state), state->committer, state->links, state->log);
       !swept)
@@ -148,7 +158,10 @@ Result<MadeBackup> make_backup(const detail::ReplicaHandle& state, const std::st
 
 }  // namespace
 
-Result<void> Replica::backup(const std::string& path) {
+Result<void> Replica::backup(const std::string& path) { return backup(path, {}); }
+
+Result<void> Replica::backup(const std::string& path, const BackupOptions& options) {
+  if (auto allowed = check_may_back_up(state_, options); !allowed) return allowed;
   const auto made = make_backup(state_, path);
   if (!made) return tl::unexpected(made.error());
   if (made->has_mixed)
@@ -162,8 +175,11 @@ Result<void> Replica::backup(const std::string& path) {
                      first.key + "\" in keyspace \"" + first.keyspace + "\": keep your older backups");
 }
 
-Result<DamagedData> Replica::checked_backup(const std::string& path) {
-  if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
+Result<DamagedData> Replica::checked_backup(const std::string& path) { return checked_backup(path, {}); }
+
+Result<DamagedData> Replica::checked_backup(const std::string& path, const BackupOptions& options) {
+  if (const auto allowed = check_may_back_up(state_, options); !allowed)
+    return tl::unexpected(allowed.error());
   // A backup must rescue the data even if this fails.
   if (const auto checked = state_->chores.scrub_all(turns_of(state_));
       !checked && checked.error().code != Errc::unsupported)

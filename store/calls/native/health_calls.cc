@@ -90,7 +90,7 @@ Result<void> Replica::check_ready() {
   if (const auto hang = HealthAdmin(*this).disk_hang())
     return failure(Errc::storage,
                    fmt::format("the disk hasn't answered for {}: check it", duration_text(*hang)));
-  if (const auto lock = state_->gate.lock(); lock.is_open() && state_->health->first_sync().is_awaited())
+  if (HealthAdmin(*this).is_joining())
     return failure(Errc::no_peer, "this new replica hasn't received its cluster's data yet");
   if (auto lock = state_->gate.lock(); lock.is_open())
     if (const auto names = state_->file.withheld(lock.open_access().engine()); !names.empty())
@@ -113,6 +113,7 @@ bool HealthAdmin::is_new_store() const {
   auto lock = state_->gate.lock();
   if (!lock.is_open()) return false;
   if (!state_->committer.cluster().name) return true;
+  if (state_->health->joining().has_joined()) return false;
   Engine& engine = lock.open_access().engine();
   return std::ranges::none_of(engine.keyspace_names(), [&](const std::string& name) {
     return has_delivery(name) && !engine.version(*engine.find_keyspace(name)).empty();
@@ -160,14 +161,26 @@ void HealthAdmin::begin_transport(const NodeName& node, Surroundings around, boo
   CallTurn turn(state_);
   if (const auto access = turn.access()) {
     ReplicaHealth& health = *turn->health;
-    if (!around.unanswered.empty()) {
-      health.first_sync().begin(is_new);
-    } else if (health.transports().empty()) {
-      health.first_sync().end();
-    }
+    health.joining().handle_transport(around, is_new);
     health.set_surroundings(node, std::move(around), access->now());
   }
   turn.finish();
+}
+
+Result<bool> HealthAdmin::bootstrap() const {
+  CallTurn turn(state_);
+  if (!turn.is_open()) return turn.fail(turn.lock().refusal());
+  return turn.finish(Result<bool>(turn->health->bootstrap(turn->keeper.now())));
+}
+
+bool HealthAdmin::is_joining() const {
+  const auto lock = state_->gate.lock();
+  return lock.is_open() && state_->health->joining().is_awaited();
+}
+
+std::vector<HubDoubts> HealthAdmin::take_inherited_doubts() const {
+  const auto lock = state_->gate.lock();
+  return lock.is_open() ? state_->health->doubts().take_inherited() : std::vector<HubDoubts>();
 }
 
 void HealthAdmin::set_surroundings(const NodeName& node, Surroundings around) const {
@@ -303,9 +316,12 @@ HealthFacts HealthAdmin::facts() const {
   const Engine& engine = turn.open_access().engine();
   HealthFacts facts{.is_open = true,
                     .is_hub = engine.is_hub(),
-                    .is_joining = health.first_sync().is_awaited(),
-                    .unanswered = health.first_sync().unanswered(),
-                    .passed_over = health.first_sync().passed_over(),
+                    .is_joining = health.joining().is_awaited(),
+                    .unanswered = health.joining().unanswered(),
+                    .passed_over = health.doubts().passed_over(),
+                    .joining = health.joining().state(),
+                    .beginning = health.joining().beginning(),
+                    .is_cut_off = health.doubts().is_cut_off(),
                     .notices = health.recent_notices(now),
                     .was_refused = health.has_had(Notice::Kind::change_refused),
                     .drift_max = engine.options().drift_max,

@@ -94,6 +94,8 @@ bool Cloud::step(Instance& here) {
 
 void Cloud::review(Instance& here) {
   here.next_review = now_ + std::chrono::seconds(1);
+  for (const HubDoubts& doubts : HealthAdmin(here.replica).take_inherited_doubts())
+    here.topology.inherit(doubts, now_);
   here.topology.forget_absent(here.links, now_);
   for (const std::string& address : here.topology.take_due(here.links, now_).due)
     here.dials[address] = now_ + here.options.handshake_timeout;

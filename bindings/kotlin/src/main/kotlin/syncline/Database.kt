@@ -206,8 +206,12 @@ class Database internal constructor(
     suspend fun setMember(id: String, label: String, isListed: Boolean) =
         replica.direct { Native.sl_member(it, id.utf8(), label.utf8(), if (isListed) 1 else 0) }
 
-    /** Copies the store to a new file, without attached files. */
+    /** Copies the store to a new file, without attached files. Throws before the first sync. */
     suspend fun backup(file: File) = replica.direct { Native.sl_backup(it, file.path.utf8()) }
+
+    /** With [force], also copies a new store that hasn't received its cluster's data yet. */
+    suspend fun backup(file: File, force: Boolean): Unit =
+        replica.call("backup", "path" to file.path, "force" to force)
 
     /** Removes erased values from the files. Returns how many changes stay whole, since they wait. */
     suspend fun purge(): Long = replica.direct(Native::sl_purge)

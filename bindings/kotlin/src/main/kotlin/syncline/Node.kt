@@ -22,6 +22,9 @@ class Node private constructor(private val replica: Replica, id: Long) {
     /** Stops dialling and missing a hub that is gone for good. */
     suspend fun forget(address: String): Unit = replica.call("node_forget", node, "address" to address)
 
+    /** Lets this new hub begin a cluster. Returns false if it has found one. */
+    suspend fun bootstrap(): Boolean = replica.call("node_bootstrap", node)
+
     /** Stops the node. Throws afterwards unless a hub has got this replica's writes in time. */
     suspend fun stop(withinMillis: Long): Unit = replica.call("node_stop", node, "within_ms" to withinMillis)
 

@@ -194,6 +194,17 @@ class SyncTest : Case() {
         db.write("open")
     }
 
+    @Test fun `a hub that waits for its cluster needs a bootstrap or a forced backup`() = test {
+        val options = Options(node = mapOf("listen" to "127.0.0.1:0", "bootstrap_after" to "never"))
+        val db = Syncline.open(null, "hub", options = options).kept()
+        val copy = File(folder.root, "forced.db")
+        fails<NoPeerException> { db.backup(copy) }
+        db.backup(copy, force = true)
+        assertFalse(db.isReady())
+        assertEquals(listOf(true, false), List(2) { db.node!!.bootstrap() })
+        assertEquals(true, db.isReady())
+    }
+
     @Test fun `a resting app is asked for no token`() = test {
         val node = Syncline.open(null, "app", "ada", hub("--dev").url).kept().node!!
         val isOnline = MutableStateFlow(false)

@@ -1,0 +1,131 @@
+// Decides when a new replica has its cluster's data. Until then, it isn't ready, and vouches for nothing.
+//
+// The wait ends when the replica has all that a hub had which itself awaits nothing. A hub that finds no such
+// hub may begin a cluster instead. But silence doesn't prove that no data exists, so assess() has rules.
+//
+// New hubs begin a cluster together. For that, each tells the others a *stage*:
+//
+//   1        It isn't `agreeing`.
+//   2 to 4   It is. This is one more than the lowest stage of its linked hubs.
+//
+// A hub that would get beyond the last stage knows that no hub within that many hops waits, and begins the
+// cluster. The others then load from it.
+//
+// Internal to store/. Use it under the replica's lock.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "store/access/replica_log.h"
+#include "store/health/joining_state.h"
+#include "store/health/surroundings.h"
+#include "store/links/links.h"
+#include "sync/session/link_point.h"
+
+namespace syncline {
+
+class Joining {
+ public:
+  using Millis = std::chrono::milliseconds;
+  using State = JoiningState;
+
+  // Files beside the store at `store_path` keep the state through a restart. An empty path means none.
+  Joining(Engine& engine, Links& links, const Transports& transports, ReplicaLog& log,
+          const std::string& store_path);
+
+  // Begins the wait if the store is new, or was waiting when it was last open. Without a hub to dial and
+  // without `bootstrap_after`, there is none. Call it before `first` is among the transports.
+  void handle_transport(const Surroundings& first, bool is_new);
+  // Looks at the links and the transports. Returns whether the wait has just ended.
+  bool tend(Millis now);
+  // Begins a cluster now, unless this hub has found one. Returns whether it did.
+  bool bootstrap(Millis now);
+
+  State state() const { return state_; }
+  bool is_awaited() const { return state_ != State::settled; }
+  // Like is_awaited(), but also counts the wait of an earlier run before a transport has begun.
+  bool lacks_data() const;
+  // Returns whether a hub with `bootstrap_after` has ended its wait. It then isn't new, even without data.
+  bool has_joined() const;
+  // Returns the addresses of the hubs that may have data, and have no link.
+  std::vector<std::string> unanswered() const;
+  // Returns whether this replica has loaded from that hub during its wait.
+  bool is_source(const NodeName& hub) const { return sources_.contains(hub); }
+  // Returns the addresses that were silent when this hub began a cluster, or agreed that another one did.
+  const std::vector<std::string>& passed_over() const { return passed_over_; }
+  const std::optional<ClusterBeginning>& beginning() const { return beginning_; }
+
+ private:
+  static constexpr std::uint8_t last_stage = 4;
+  // A hub names the other hubs of the cluster within this time after its first list.
+  static constexpr Millis introduction_time{1'000};
+  // A longer time between two looks means that the process was stopped, so it doesn't count as looking.
+  static constexpr Millis look_pause_max{5'000};
+
+  struct Hub {
+    Millis listed_at{0};
+    std::optional<LinkPoint> point{};  // Begins when the hub vouches.
+    bool has_arrived = false;          // This replica has all that the hub had.
+    bool was_new = false;
+  };
+  struct Device {
+    std::weak_ptr<LinkState> link;
+    LinkPoint point;
+  };
+  // What the linked hubs allow.
+  struct Company {
+    bool has_whole = false;     // The data of a hub has arrived that holds all that this replica does.
+    bool has_part = false;      // The data of another hub has arrived.
+    bool has_doubtful = false;  // The data of a hub has arrived that may not be the cluster's; see look_at().
+    bool awaits_data = false;   // More is on its way.
+    bool is_introduced = true;
+    std::size_t new_hubs = 0;
+    std::uint8_t lowest_stage = last_stage;
+  };
+  // The progress of a hub that finds no data. A refusal starts it again.
+  struct Search {
+    Millis looked{0};
+    std::optional<Millis>
+        outnumbers_since{};  // Since when the new hubs have been as many as the silent ones.
+    std::optional<Millis> gathers_since{};
+    std::vector<Device> devices{};  // Those whose data is still arriving.
+    bool has_agreed = false;        // It was `agreeing`, and has met only new hubs since.
+  };
+
+  Company look_at_hubs(Millis now);
+  void look_at(const std::shared_ptr<LinkState>& link, Hub& hub, Millis now, Company& company);
+  bool has_foreign_changes(const Session& session) const;
+  bool has_data(const Company& company) const;
+  State assess(const Company& company, Millis now);
+  bool waits_for_seeds(const Company& company, Millis now);
+  bool waits_for_devices(Millis now);
+  const Surroundings& around() const { return transports_.begin()->second; }
+  void begin_cluster(ClusterBeginning begun);
+  void settle();
+  void set_joined(bool is_set);
+  void tell(std::uint8_t stage);
+
+  Engine& engine_;
+  Links& links_;
+  const Transports& transports_;
+  ReplicaLog& log_;
+  const std::string joining_mark_;  // Exists while the wait lasts.
+  const std::string joined_mark_;   // See has_joined().
+  State state_ = State::settled;
+  bool has_joined_ = false;
+  std::map<Audiences::Tag, Hub> hubs_;
+  std::set<NodeName> sources_;
+  std::optional<Millis> looked_at_;
+  Search search_;
+  std::optional<ClusterBeginning> beginning_;
+  std::vector<std::string> passed_over_;
+};
+
+}  // namespace syncline
