@@ -40,16 +40,18 @@ bool Topology::needs_no_link(const std::string& address, const LinkPeers& links)
   const auto entry = book_.entries().find(address);
   if (entry == book_.entries().end() || !entry->second.is_record) return names_.is_pool(address);
   if (entry->second.node || entry->second.joined) return false;
-  bool other_family_answers = false;
+  // This hub reaches its own records without the network, so they count only if no other hub answers.
+  std::set<bool> own_families;
+  std::set<bool> peer_families;
   for (const auto& [text, name] : names_.all()) {
     if (!name.records().contains(address)) continue;
     for (const std::string& record : name.records()) {
       if (!has_answered(record, links)) continue;
-      if (SeedNames::is_ipv6(record) == SeedNames::is_ipv6(address)) return false;
-      other_family_answers = true;
+      (book_.entries().at(record).self ? own_families : peer_families).insert(SeedNames::is_ipv6(record));
     }
   }
-  return other_family_answers;
+  const std::set<bool>& working = peer_families.empty() ? own_families : peer_families;
+  return !working.empty() && !working.contains(SeedNames::is_ipv6(address));
 }
 
 bool Topology::reaches_all(const std::string& name, const LinkPeers& links) const {

@@ -55,8 +55,9 @@ Joining::State Joining::assess(const Company& company, Millis now) {
   if (!after) return waits_for_seeds(company, now) ? State::awaits_seeds : State::agreeing;
   if (after == Millis::max()) return State::awaits_operator;
   if (search_.looked < *after || around().is_searching) return State::looking;
-  // A name server says that these hubs exist now, so this hub is probably the one that is cut off.
-  if (around().unanswered_records > company.new_hubs + 1) return State::awaits_seeds;
+  // A name, or a list with this hub on it, says which hubs exist. A minority of them is probably cut off.
+  const std::size_t silent = around().is_seed ? around().unanswered.size() : around().unanswered_records;
+  if (silent > company.new_hubs + 1) return State::awaits_seeds;
   return waits_for_devices(now) ? State::gathering : State::agreeing;
 }
 

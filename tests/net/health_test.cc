@@ -147,7 +147,8 @@ TEST(Bootstrap, WithNeverOnlyTheCallBeginsAClusterAndOnceIsEnough) {
     EXPECT_EQ(a.node->bootstrap(), true);
     EXPECT_TRUE(eventually([&] { return b.replica.check_ready() && device.replica.check_ready(); }));
     EXPECT_EQ(b.node->bootstrap(), false);
-    EXPECT_TRUE(has_finding(a, Finding::Code::cluster_begun) && !has_finding(b, Finding::Code::cluster_begun));
+    EXPECT_TRUE(has_finding(a, Finding::Code::cluster_begun) &&
+                !has_finding(b, Finding::Code::cluster_begun));
   }
   Peer restarted(folder / "a.db");
   restarted.start(bootstrapping(NodeOptions::never));
@@ -228,8 +229,9 @@ TEST(Doubt, OfACutOffHubOutlivesItsReplacement) {
   EXPECT_TRUE(eventually([&] { return has_finding(heir, Finding::Code::hubs_vanished); }));
   EXPECT_TRUE(has_finding(heir, Finding::Code::cut_off));
   far.node->resume();
-  EXPECT_TRUE(eventually(
-      [&] { return !has_finding(heir, Finding::Code::cut_off) && !has_finding(device, Finding::Code::cut_off); }));
+  EXPECT_TRUE(eventually([&] {
+    return !has_finding(heir, Finding::Code::cut_off) && !has_finding(device, Finding::Code::cut_off);
+  }));
 }
 
 TEST(Doubt, AboutALastingHubReachesHubsThatNeverMetIt) {

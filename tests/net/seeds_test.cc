@@ -46,6 +46,18 @@ TEST(Seeds, AHubThatReachesOnlyItselfWaitsAndAnEmptyAnswerForgetsNothing) {
   EXPECT_TRUE(eventually([&] { return hub.replica.check_ready() && hub.get("route"); }));
 }
 
+TEST(Seeds, AMinorityOfTheListedHubsBeginsNoClusterAfterItsDuration) {
+  const DeadPort first, second;
+  NodeOptions options = quick({"minority.test:1"});
+  options.bootstrap_after = std::chrono::milliseconds(500);
+  Peer hub(options);
+  set_name("minority.test", {hub.address(), first.address(), second.address()});
+  EXPECT_FALSE(hub.node->wait_until_synced(std::chrono::seconds(2)));
+  EXPECT_FALSE(hub.replica.check_ready());
+  set_name("minority.test", {hub.address(), first.address()});
+  EXPECT_TRUE(eventually([&] { return hub.replica.check_ready().has_value(); }));
+}
+
 TEST(Seeds, ARecordIsMissedOnlyWhileTheNameListsItAndItsFamilyIsInUse) {
   const DeadPort dead;
   const Peer other(quick());

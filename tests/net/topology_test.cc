@@ -104,6 +104,13 @@ TEST_F(TopologyTest, AHubThatLooksForDataResolvesItsNameAtEachTick) {
   EXPECT_THAT(topology_.take_due(links_, seconds(1)).due, ElementsAre("peers.test:1"));
 }
 
+TEST_F(TopologyTest, AHubsOwnRecordDoesNotShowThatItsFamilyWorks) {
+  topology_.join("peers.test:1", now_);
+  topology_.handle_resolved("peers.test:1", {"10.0.0.5:1", "10.0.0.6:1", "[fd00::6]:1"}, links_, now_);
+  topology_.handle_greeted(dialled("[fd00::6]:1", node(6)), now_);
+  EXPECT_THAT(topology_.surroundings(links_).unanswered, IsEmpty());
+}
+
 TEST_F(TopologyTest, AHubWithANewAddressCountsOnce) {
   topology_.book().restore({{.address = "10.0.0.6:1", .store = store_of(node(6))}}, now_);
   NodeId restarted = node(6);
