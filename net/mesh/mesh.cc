@@ -529,6 +529,8 @@ void Mesh::handle_greeted(TcpLink& link) {
   note_change(link.peer());
   // Only this greeting tells the end that dialled that it has reached its own node.
   if (link.peer().node == topology_.node() && !link.peer().outbound()) link.send_frames();
+  // Whether a new hub counts depends on whether this one is cut off now.
+  if (!topology_.is_device() && !link.peer().is_device()) topology_.forget_absent(links_.peers(), now());
   if (const auto unwanted = topology_.handle_greeted(link.peer(), now())) return dismiss(link, *unwanted);
   if (!probes_.empty()) choose_survivor(link);
   if (link.ended()) return;

@@ -244,7 +244,7 @@ TEST(Doubt, AboutALastingHubReachesHubsThatNeverMetIt) {
   ASSERT_TRUE(eventually([&] {
     return finding_of(heir.replica, Finding::Code::hub_away).value_or(Finding()).subject == address;
   }));
-  ASSERT_TRUE(heir.node->forget(address));
+  ASSERT_TRUE(heir.node->forget(address) && first.node->forget(address));
   EXPECT_TRUE(eventually(
       [&] { return is_healthy(heir.replica.findings()) && is_healthy(first.replica.findings()); }));
 }

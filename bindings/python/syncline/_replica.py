@@ -104,7 +104,7 @@ class Replica:
         """Copies the replica to a new file while it is in use. Before its first sync, that needs `force`."""
         check_usable_after_fork("SQLite")
         if force:
-            call(self._handle, "backup", path=file_name(path), force=True)
+            call(self._handle, "backup", path=file_name(path), force=Encoded(b"true"))
         else:
             _native.sl_backup(self._handle, os.fsencode(file_name(path)))
 
