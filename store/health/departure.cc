@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "fmt/core.h"
-#include "store/health/first_sync.h"
+#include "store/health/joining.h"
 #include "store/links/hub_doubts.h"
 #include "store/reading/members.h"
 #include "sync/delivery/delivery_tracker.h"
@@ -105,7 +105,7 @@ bool Departure::expects_link(const SyncPoint::Facts& facts, const Hubs& hubs) co
            if (terms_.node && transport.first != *terms_.node) return false;
            if (!facts.engine.is_hub())
              return around.is_attaching || std::ranges::all_of(hubs, says_it_leaves);
-           if (facts.first_sync.is_awaited() || around.met.size() > hubs.size()) return true;
+           if (facts.joining.is_awaited() || around.met.size() > hubs.size()) return true;
            return facts.engine.is_ephemeral() ? around.has_silent_record : around.has_unlinked;
          });
 }
