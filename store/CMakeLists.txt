@@ -254,6 +254,7 @@ syncline_library(store UMBRELLA
     file/foreign_merge.h
     file/gathered_writes.h
     file/head_sum.h
+    file/known_writes.h
     file/leaves/bundle.cc
     file/leaves/bundle.h
     file/leaves/bundle_writer.cc

@@ -4,6 +4,7 @@
 #include <cstring>
 #include <utility>
 
+#include "store/file/known_writes.h"
 #include "store/file/record_sums.h"
 #include "store/file/sqlite_staging.h"
 #include "store/links/known_cluster.h"
@@ -20,7 +21,7 @@ Result<std::int64_t> load_facts(SqliteDatabase& database, Head& head) {
     const std::string_view name = rows->bytes(0);
     if (name == "hlc") head.hlc = unsigned_of(rows->integer(1));
     if (name == "store") head.store_id = unsigned_of(rows->integer(1));
-    if (name == "restored") head.restore_number = unsigned_of(rows->integer(1));
+    if (name == "repairs 0") head.restore_number = unsigned_of(rows->integer(1));
     if (name == "scrubbed") scrubbed = rows->integer(1);
     if (name == "doubts") head.doubts = rows->bytes(1);
     if (name == "cluster") head.cluster = std::string(rows->bytes(1));
@@ -124,31 +125,23 @@ Result<void> load_repairs(SqliteDatabase& database, const RowNumbers& numbers, H
   });
 }
 
-// Skips values that fail their checksum. More versions are too old then.
-Result<void> load_known_writes(SqliteDatabase& database, const RowNumbers& numbers, Head& head) {
-  auto rows =
-      database.connection().prepare("SELECT substr(name, 8), value FROM meta WHERE name GLOB 'writes *'");
-  if (!rows) return tl::unexpected(rows.error());
-  return rows->each([&]() -> Result<void> {
-    const auto id = rows->integer(0);
-    KeyspaceHead* const keyspace = head_of(numbers, head, id);
-    ByteReader in(rows->bytes(1));
-    const auto checksum = in.varint();
-    if (keyspace != nullptr && checksum == unsigned_of(record_checksum(in.rest(), id)))
-      keyspace->writes = in.rest();
-    return {};
-  });
-}
-
-// Skips prints that fail their checksum. They only help to tell copies of a store apart.
+// Skips rows that fail their checksum. Prints only help to tell copies of a store apart, and without known
+// writes more versions are too old. Call it after load_repairs().
 Result<void> load_prints(SqliteDatabase& database, const RowNumbers& numbers, Head& head) {
   auto rows = database.connection().prepare("SELECT keyspace, actor, prints, checksum FROM prints");
   if (!rows) return tl::unexpected(rows.error());
   return rows->each([&]() -> Result<void> {
     const auto id = rows->integer(0);
     KeyspaceHead* const keyspace = head_of(numbers, head, id);
-    if (keyspace != nullptr && rows->integer(3) == record_checksum(rows->bytes(2), id, rows->integer(1)))
-      keyspace->prints.emplace_back(static_cast<std::uint32_t>(rows->integer(1)), rows->bytes(2));
+    if (keyspace == nullptr) return {};
+    const std::int64_t actor = rows->integer(1);
+    const std::string_view bytes = rows->bytes(2);
+    if (actor == actor_of_known_writes) {
+      if (rows->integer(3) == known_writes_checksum(bytes, id, signed_of(keyspace->repairs)))
+        keyspace->writes = bytes;
+    } else if (rows->integer(3) == record_checksum(bytes, id, actor)) {
+      keyspace->prints.emplace_back(static_cast<std::uint32_t>(actor), bytes);
+    }
     return {};
   });
 }
@@ -196,7 +189,6 @@ Result<void> load_contents(SqliteDatabase& database, RowNumbers& numbers, Quaran
                            Head& head) {
   auto done = load_actors(database, numbers, head);
   if (done) done = load_repairs(database, numbers, head);
-  if (done) done = load_known_writes(database, numbers, head);
   if (done) done = load_prints(database, numbers, head);
   if (done) done = load_quarantine(database, numbers, quarantine, head);
   if (done) done = load_log_end(database, numbers, head);

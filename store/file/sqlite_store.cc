@@ -239,7 +239,8 @@ Result<void> SqliteStore::finish_opening() {
 }
 
 // The doubts must be on disk before this run can be proven, or the next one would take an old copy for
-// current. So must the number of a restore. It is random, because one backup may be restored twice.
+// current. So must the number of a restore. It is random, because one backup may be restored twice. Its
+// row has the name of the repairs of no keyspace, because release 0.6 takes an unknown name for damage.
 Result<void> SqliteStore::doubt_everything(Head& head) {
   const bool has_past = !origin_facts_.is_new || origin_facts_.has_lost_commits || !head.keyspaces.empty();
   const std::string doubts = has_past ? Doubts::about_everything().to_bytes() : head.doubts;
@@ -253,7 +254,7 @@ Result<void> SqliteStore::doubt_everything(Head& head) {
   const auto save = [&] {
     Statement& put = (*database_)[Sql::put_meta];
     auto done = has_past ? put.bind(SqlText{"doubts"}, std::string_view(doubts)).run() : Result<void>();
-    return done && is_restore ? put.bind(SqlText{"restored"}, signed_of(head.restore_number)).run() : done;
+    return done && is_restore ? put.bind(SqlText{"repairs 0"}, signed_of(head.restore_number)).run() : done;
   };
   if (transact(save)) return {};
   seal_.give_up();

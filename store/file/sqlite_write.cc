@@ -3,8 +3,8 @@
 #include <set>
 #include <utility>
 
-#include "crdt/bytes.h"
 #include "fmt/core.h"
+#include "store/file/known_writes.h"
 #include "store/file/record_sums.h"
 #include "store/file/sqlite_staging.h"
 #include "store/links/known_cluster.h"
@@ -69,13 +69,16 @@ Result<void> write_repairs(SqliteDatabase& database, std::int64_t id, const Keys
   return database[Sql::put_meta].bind(SqlText{name}, signed_of(*part.repairs)).run();
 }
 
+// Call it after write_repairs().
 Result<void> write_known_writes(SqliteDatabase& database, std::int64_t id, const KeyspaceRecord& part) {
   if (!part.writes) return {};
-  std::string value;
-  put_varint(value, unsigned_of(record_checksum(*part.writes, id)));
-  value.append(*part.writes);
-  const std::string name = fmt::format("writes {}", id);
-  return database[Sql::put_meta].bind(SqlText{name}, std::string_view(value)).run();
+  const auto repairs =
+      database.connection().integer(fmt::format("SELECT value FROM meta WHERE name = 'repairs {}'", id));
+  if (!repairs) return tl::unexpected(repairs.error());
+  const std::string_view writes = *part.writes;
+  return database[Sql::put_prints]
+      .bind(id, actor_of_known_writes, writes, known_writes_checksum(writes, id, *repairs))
+      .run();
 }
 
 // `number` is that of the next log entry.
@@ -139,9 +142,8 @@ Result<void> drop_head(SqliteDatabase& database, ProvenState& state, std::int64_
     if (auto done = connection.execute(fmt::format("DELETE FROM {} WHERE keyspace = {}", table, id)); !done)
       return done;
   state.set_head(id, std::nullopt);
-  return connection.execute(fmt::format(
-      "DELETE FROM meta WHERE name IN ('repairs {0}', 'writes {0}'); DELETE FROM keyspaces WHERE id = {0}",
-      id));
+  return connection.execute(
+      fmt::format("DELETE FROM meta WHERE name = 'repairs {0}'; DELETE FROM keyspaces WHERE id = {0}", id));
 }
 
 Result<void> write_facts(SqliteDatabase& database, const Record& record) {

@@ -1,8 +1,11 @@
 // Watching from an earlier version.
+#include <cstdlib>
 #include <filesystem>
 
+#include "store/file/sqlite_database.h"
 #include "tests/store/watch_fixture.h"
 #include "tests/support/folder.h"
+#include "tests/support/source_path.h"
 
 namespace syncline {
 namespace {
@@ -120,6 +123,73 @@ TEST_F(WatchSince, ResumesOnANewHubAfterItsRestartAndOnTheHubThatItFills) {
     EXPECT_THAT(take(), testing::ElementsAre("apples -->2!"));
     EXPECT_EQ(code_of(keyspace.changes_since(before_erasure)), "version_too_old");
   }
+}
+
+// A store that was filled by a pass. Its one writer has set "gone", erased it, written many prices, and set
+// "apples" twice. The pass can't name the first of these two changes, so the log lacks it.
+class StoredResuming : public WatchSince {
+ protected:
+  static constexpr std::uint64_t prices = 1'100;
+  static constexpr std::uint64_t restore_step_max = std::uint64_t{1} << 32;
+
+  StoredResuming() {
+    must(shop.update([](Update& tx) { tx.reg("gone").set(1); }));
+    must(shop.update([](Update& tx) { tx.erase("gone"); }));
+    must(shop.update([](Update& tx) {
+      for (std::uint64_t i = 0; i < prices; ++i) tx.map("prices").set(std::to_string(i), 1);
+    }));
+    for (const int value : {1, 2}) must(shop.update([&](Update& tx) { tx.reg("apples").set(value); }));
+    Replica store = open();
+    store.keyspace("shop");
+    EXPECT_TRUE(Wire(clock, replica, store).sync());
+  }
+  Replica open() { return open_replica(clock, run += 10, {.path = path, .durability = Durability::relaxed}); }
+  void restore(const std::string& from) {
+    path = folder / (std::to_string(++run) + ".db");
+    std::filesystem::copy_file(from, path);
+  }
+  std::int64_t ask(const std::string& query) {
+    return must(must(SqliteDatabase::open({.path = path}))->connection().integer(query));
+  }
+  // Returns the keys that changed after this counter of the writer, or the error's name.
+  std::string changes_after(std::uint64_t counter) {
+    Replica store = open();
+    const Keyspace keyspace = store.keyspace("shop");
+    const Version all = keyspace.version();
+    const auto keys = keyspace.changes_since(Version::up_to({all.entries().front().first, counter}));
+    return keys ? testing::PrintToString(*keys) : code_of(keys);
+  }
+
+  Folder folder;
+  std::string path = folder / "shop.db";
+  std::uint64_t run = 0;
+};
+
+TEST_F(StoredResuming, KnowsItsWritesAndItsRestoresInThisReleaseAndInTheFirstOne) {
+  while (open().keyspace("shop").repairs() <= restore_step_max) restore(std::string(path));
+  const std::string now = path, golden = source_path("tests/store/golden_passes/resuming-6.db");
+  if (std::getenv("SYNCLINE_WRITE_GOLDEN_RESUMING") != nullptr) std::filesystem::copy_file(now, golden);
+  for (const std::string& file : {now, golden}) {
+    restore(file);
+    EXPECT_EQ(changes_after(2 + prices), R"({ "apples" })");
+    EXPECT_EQ(changes_after(1), "version_too_old");
+    EXPECT_GT(open().keyspace("shop").repairs(), restore_step_max);
+  }
+}
+
+TEST_F(StoredResuming, ForgetsItsWritesAfterARepairByAnEarlierRelease) {
+  ASSERT_EQ(changes_after(2 + prices), R"({ "apples" })");
+  ask("INSERT INTO meta SELECT 'repairs ' || id, 1 FROM keyspaces WHERE name = 'shop'");
+  EXPECT_EQ(changes_after(2 + prices), "version_too_old");
+}
+
+// Release 0.6 would leave other rows behind at a drop, and may take their names for damage.
+TEST_F(StoredResuming, NeedsNoNewKindOfRowInMeta) {
+  restore(std::string(path));
+  ASSERT_GT(open().keyspace("shop").repairs(), 0U);
+  EXPECT_EQ(ask("SELECT count(*) FROM meta WHERE name NOT IN "
+                "('closed', 'doubts', 'log', 'repairs 0', 'scrubbed', 'store')"),
+            0);
 }
 
 TEST_F(WatchSince, AStoreThatWasRolledBackUnnoticedRefusesItsLaterVersions) {
