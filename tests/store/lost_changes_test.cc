@@ -3,6 +3,7 @@
 #include <fstream>
 #include <sstream>
 
+#include "store/health/health_admin.h"
 #include "store/journal.h"
 #include "sync/grants/peer_roles.h"
 #include "tests/store/delivery_fixture.h"
@@ -117,6 +118,59 @@ TEST_F(DeviceAndHub, StartingOverKeepsACopyThatDiffersAtEqualVersions) {
   EXPECT_EQ(code_of(device->start_over("shop")), "damaged");
   EXPECT_EQ(must(device->start_over("shop", {.force = true})), R"({"tea":1})");
   EXPECT_EQ(must(device->set_aside()).at(0).values, R"({"tea":1})");
+}
+
+// A device whose store is a journal, and which doubts its hub.
+class StoredDoubts : public DeviceAndHub {
+ protected:
+  StoredDoubts() {
+    device_options = [this] { return ReplicaOptions{.store = journal, .host_runs = true}; };
+    start_device();
+  }
+  // Restarts the device offline, from its own journal and from the golden one.
+  void expect_after_restarts(const std::string& name, LastCopy::Cause cause) {
+    const std::string file = source_path("tests/store/golden_journal/") + name;
+    must(shop().flush());
+    const std::string now = journal->take_entry(true)->bytes;
+    if (std::getenv("SYNCLINE_WRITE_GOLDEN_DOUBTS") != nullptr) std::ofstream(file, std::ios::binary) << now;
+    std::ostringstream golden;
+    golden << std::ifstream(file, std::ios::binary).rdbuf();
+    for (const std::string& bytes : {now, golden.str()}) {
+      line.reset();
+      device.reset();
+      journal = must(Journal::open(bytes));
+      start_device();
+      EXPECT_THAT(must(device->last_copies(0ms)),
+                  ::testing::ElementsAre(::testing::Field(&LastCopy::cause, cause)));
+      must(device->drop_keyspace("shop"));
+      EXPECT_THAT(must(device->set_aside()),
+                  ::testing::ElementsAre(::testing::Field(&SetAside::values, R"({"tea":1})")));
+    }
+  }
+
+  std::shared_ptr<Journal> journal = must(Journal::open({}));
+};
+
+TEST_F(StoredDoubts, ADeviceRemembersThatItsHubDiffered) {
+  // This hub has an older value under the same dot, and takes no repair from a device.
+  Replica twin = open_replica(clock, 10, {.hold = {""}});
+  twin.declare_hub();
+  put(twin, "tea", 0);
+  run(1s);
+  put(*hub, "tea", 1);
+  connect();
+  line.reset();
+  std::swap(*hub, twin);
+  connect();
+  run(30s);
+  expect_after_restarts("hub-differs-1.journal", LastCopy::Cause::damaged);
+}
+
+TEST_F(StoredDoubts, ADeviceRemembersThatItsHubsWereEphemeral) {
+  must(HealthAdmin(*hub).declare_ephemeral());
+  put(*hub, "tea", 1);
+  connect();
+  expect_after_restarts("ephemeral-hubs-1.journal", LastCopy::Cause::unheld);
 }
 
 TEST_F(DeviceAndHub, OnlyAStrictWaitFailsForChangesInADeniedKeyspace) {
