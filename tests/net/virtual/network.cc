@@ -1,0 +1,77 @@
+#include "tests/net/virtual/network.h"
+
+#include "tests/net/virtual/scheduler.h"
+#include "tests/net/virtual/socket.h"
+
+namespace syncline::virt {
+
+void Network::add(Machine& machine) {
+  for (const Family family : {Family::ipv4, Family::ipv6}) machines_[machine.ip(family)] = &machine;
+}
+
+int Network::side(const Machine& machine) const {
+  const auto found = sides_.find(machine.number());
+  return found == sides_.end() ? 0 : found->second;
+}
+
+void Network::heal() {
+  sides_.clear();
+  cuts_.clear();
+}
+
+std::vector<std::shared_ptr<Socket>> Network::sockets_of(const Process& process) {
+  std::vector<std::shared_ptr<Socket>> all;
+  for (const auto& each : sockets_[&process])
+    if (auto socket = each.lock()) all.push_back(std::move(socket));
+  return all;
+}
+
+void Network::reset_connections(const Process& process) {
+  for (const auto& socket : sockets_of(process)) socket->reset();
+}
+
+void Network::close_sockets(const Process& process) {
+  for (const auto& socket : sockets_of(process)) socket->close();
+}
+
+bool Network::reaches(const Machine& from, const Machine& to) const {
+  return from.is_up() && to.is_up() && side(from) == side(to) &&
+         !cuts_.contains({from.number(), to.number()});
+}
+
+std::shared_ptr<Socket> Network::open(Process& process) {
+  auto socket = std::make_shared<Socket>(*this, process);
+  auto& own = sockets_[&process];
+  std::erase_if(own, [](const auto& each) { return each.expired(); });
+  own.push_back(socket);
+  return socket;
+}
+
+bool Network::passes(const Machine& from, const Machine& to, Family family) const {
+  return &from == &to || (family != dead_family_ && reaches(from, to));
+}
+
+Micros Network::draw_delay() const {
+  return delay_ + Micros(Scheduler::get().draw(static_cast<std::size_t>(delay_.count() / 2 + 1)));
+}
+
+Machine* Network::machine_at(const std::string& ip, Machine& asker) const {
+  if (ip.starts_with("127.") || ip == "::1") return &asker;
+  const auto found = machines_.find(ip);
+  return found == machines_.end() ? nullptr : found->second;
+}
+
+bool Network::add_listener(const Machine& machine, std::uint16_t port,
+                           const std::shared_ptr<Socket>& socket) {
+  if (listener(machine, port)) return false;
+  listeners_[{machine.number(), port}] = socket;
+  return true;
+}
+
+std::shared_ptr<Socket> Network::listener(const Machine& machine, std::uint16_t port) const {
+  const auto found = listeners_.find({machine.number(), port});
+  auto socket = found == listeners_.end() ? nullptr : found->second.lock();
+  return socket && socket->state() == Socket::State::listening ? socket : nullptr;
+}
+
+}  // namespace syncline::virt

@@ -1,0 +1,77 @@
+// Decides which packets arrive, and when. It also knows who listens where.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "tests/net/virtual/machine.h"
+
+namespace syncline::virt {
+
+class Socket;
+
+struct Endpoint {
+  std::string ip{};
+  std::uint16_t port = 0;
+
+  Family family() const { return ip.find(':') == std::string::npos ? Family::ipv4 : Family::ipv6; }
+};
+
+class Network {
+ public:
+  void add(Machine& machine);
+
+  // ---- faults ----
+  // Sets how long a packet takes at least. Each takes up to half as long again.
+  void set_delay(Micros delay) { delay_ = delay; }
+  // Packets pass only between machines on one side. All begin on side 0.
+  void set_side(const Machine& machine, int side) { sides_[machine.number()] = side; }
+  int side(const Machine& machine) const;
+  // Drops the packets of one direction.
+  void cut(const Machine& from, const Machine& to) { cuts_.emplace(from.number(), to.number()); }
+  // Ends all cuts, and puts all machines on side 0.
+  void heal();
+  // Drops all packets of this family between machines.
+  void set_dead_family(std::optional<Family> family) { dead_family_ = family; }
+  // Resets the connections of the process, as a firewall does that has lost its state.
+  void reset_connections(const Process& process);
+  // Closes the sockets of the process, as its kernel does when it ends.
+  void close_sockets(const Process& process);
+
+  // Returns whether packets get from one machine to the other, unless their family is dead.
+  bool reaches(const Machine& from, const Machine& to) const;
+  // Returns how many connections have been made.
+  std::uint64_t connections() const { return connections_; }
+
+  // ---- for sockets ----
+  std::shared_ptr<Socket> open(Process& process);
+  bool passes(const Machine& from, const Machine& to, Family family) const;
+  Micros draw_delay() const;
+  // Returns null if no machine has this address.
+  Machine* machine_at(const std::string& ip, Machine& asker) const;
+  // Returns false if another socket listens on that port.
+  bool add_listener(const Machine& machine, std::uint16_t port, const std::shared_ptr<Socket>& socket);
+  // Returns null if no socket listens there.
+  std::shared_ptr<Socket> listener(const Machine& machine, std::uint16_t port) const;
+  void count_connection() { ++connections_; }
+
+ private:
+  std::vector<std::shared_ptr<Socket>> sockets_of(const Process& process);
+
+  Micros delay_{400};
+  std::map<unsigned, int> sides_;  // By the numbers of the machines, like the cuts.
+  std::set<std::pair<unsigned, unsigned>> cuts_;
+  std::optional<Family> dead_family_;
+  std::map<std::string, Machine*> machines_;  // By their addresses.
+  std::map<std::pair<unsigned, std::uint16_t>, std::weak_ptr<Socket>> listeners_;
+  std::map<const Process*, std::vector<std::weak_ptr<Socket>>> sockets_;
+  std::uint64_t connections_ = 0;
+};
+
+}  // namespace syncline::virt
