@@ -1,6 +1,6 @@
 """Processes of demos/sessions/ that are deployed, scaled, killed and partitioned, with no operator.
 
-tests/demos/sessions/ tells the same story in the simulator. The ports are fixed only inside the namespaces.
+tests/demos/sessions/ tells the same story in virtual time. The ports are fixed only inside the namespaces.
 """
 
 import collections

@@ -64,7 +64,17 @@ syncline_test(net_topology_test
     address_test.cc
     adoptions_test.cc
     liveness_test.cc
-    topology_sim_test.cc
     topology_test.cc
     web_answers_test.cc
   LINKS syncline::net syncline_sim)
+
+# Real nodes in virtual time; see docs/internals/lives.md. That needs the linker and the libraries of Linux, and
+# sanitizers can't follow its fibers.
+include(CheckCXXSourceCompiles)
+check_cxx_source_compiles("#include <string>\n#include <sys/single_threaded.h>\nint main() { return __GLIBCXX__ > 0; }"
+  SYNCLINE_HAS_GNU_LIBRARIES)
+if(SYNCLINE_HAS_GNU_LIBRARIES AND CMAKE_SYSTEM_NAME STREQUAL "Linux" AND NOT SYNCLINE_PORT
+    AND NOT CMAKE_CXX_FLAGS MATCHES "-fsanitize|-flto" AND NOT CMAKE_INTERPROCEDURAL_OPTIMIZATION)
+  add_subdirectory(virtual)
+  add_subdirectory(lives)
+endif()

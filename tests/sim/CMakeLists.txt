@@ -1,6 +1,5 @@
 # The project's own simulator. It uses the parts of sim/, which are installed for apps.
-syncline_join_tests(sim_long_tests sim_test sim_devices_test sim_rights_test sim_tabs_test sim_delivery_test
-  sim_instances_test)
+syncline_join_tests(sim_long_tests sim_test sim_devices_test sim_rights_test sim_tabs_test sim_delivery_test)
 syncline_join_tests(sim_tests sim_parts_test sim_example_test)
 
 add_library(syncline_simulator STATIC EXCLUDE_FROM_ALL
@@ -69,10 +68,6 @@ syncline_test(sim_delivery_test
   LINKS syncline::sim
   TIMEOUT 900
   DEEP)
-# Services that come and go.
-syncline_test(sim_instances_test
-  SOURCES ../demos/sessions/cloud.cc ../demos/sessions/cloud.h ../demos/sessions/lives_test.cc
-  LINKS syncline::net syncline::sim syncline_dep::uv TIMEOUT 900 DEEP)
 syncline_test(sim_example_test SOURCES example_test.cc hub_share_test.cc LINKS syncline::sim)
 
 # Runs one seed, or new seeds for some time: sim_run --seconds 60 --seed 1.

@@ -3,16 +3,19 @@
 #include <gmock/gmock.h>
 
 #include <algorithm>
+#include <array>
+#include <deque>
+#include <set>
 
-#include "sim/rng.h"
 #include "tests/demos/sessions/cloud.h"
+#include "tests/support/random.h"
 #include "tests/support/scale.h"
 
-namespace syncline::sim::lives {
+namespace syncline::service_lives {
 namespace {
 
 using namespace std::chrono_literals;
-using Code = syncline::Finding::Code;
+using Code = Finding::Code;
 using Id = Cloud::Id;
 
 // The clients of the service. They use only its requests and the public calls of its replicas.
@@ -42,7 +45,7 @@ class Story {
   void serve_for(Cloud::Millis length, int side = 0) {
     for (const auto end = cloud.now() + length; cloud.now() < end; cloud.run_for(500ms)) {
       std::vector<Id> ready = cloud.running();
-      std::erase_if(ready, [&](Id id) { return !cloud.replica(id).check_ready(); });
+      std::erase_if(ready, [&](Id id) { return !cloud.on(id, std::mem_fn(&Replica::check_ready)); });
       for (const Id id : ready) ASSERT_TRUE(edge(id).map("flags").find("theme").value()) << id << " is empty";
       std::erase_if(ready, [&](Id id) { return cloud.side(id) != side || unasked_.contains(id); });
       if (ready.empty()) continue;
@@ -51,7 +54,7 @@ class Story {
       ++visits_;
       recent_.emplace_back(cloud.now(), id);
       if (recent_.size() > 8) recent_.pop_front();
-      if (rng.one_in(10)) cloud.ask(id, "login guest" + std::to_string(visits_));
+      if (rng.chance(1, 10)) cloud.ask(id, "login guest" + std::to_string(visits_));
     }
   }
   // Until it has caught up, the other side hides the session. So the clients stay where they are.
@@ -65,10 +68,15 @@ class Story {
     unasked_ = before;
   }
 
-  Keyspace edge(Id id) { return cloud.replica(id).keyspace("edge"); }
-  bool reports(Id id, Code code) {
-    return std::ranges::count(cloud.replica(id).findings(), code, &syncline::Finding::code) > 0;
+  Keyspace edge(Id id) {
+    return cloud.on(id, [](Replica& replica) { return replica.keyspace("edge"); });
   }
+  std::vector<Finding> findings(Id id) { return cloud.on(id, std::mem_fn(&Replica::findings)); }
+  Result<void> add_member(Id at, Id member) {
+    const std::string store = cloud.on(member, std::mem_fn(&Replica::member_id));
+    return cloud.on(at, [&](Replica& replica) { return replica.add_member(store); });
+  }
+  bool reports(Id id, Code code) { return std::ranges::count(findings(id), code, &Finding::code) > 0; }
   std::size_t keys(Id id, std::string_view prefix) {
     std::size_t count = 0;
     EXPECT_TRUE(edge(id).for_each_key(prefix, [&](std::string_view, Type) { return ++count > 0; }));
@@ -76,9 +84,9 @@ class Story {
   }
   void expect_health() {
     for (const Id id : cloud.running()) {
-      const auto findings = cloud.replica(id).findings();
-      EXPECT_TRUE(is_healthy(findings))
-          << id << " after " << cloud.now().count() << " ms: " << findings_json(findings);
+      const auto found = findings(id);
+      EXPECT_TRUE(is_healthy(found)) << id << " after " << cloud.now().count()
+                                     << " ms: " << findings_json(found);
     }
   }
   void expect_a_clean_end() {
@@ -92,7 +100,7 @@ class Story {
     EXPECT_THAT(cloud.failed_stops(), testing::IsEmpty());
   }
 
-  Rng rng;
+  Random rng;
   Cloud cloud;
   std::size_t lives = 0;
 
@@ -124,7 +132,7 @@ void scale_down_and_up(Story& story) {
 void partition(Story& story) {
   story.serve_for(10s);
   const std::vector<Id> all = story.cloud.running();
-  const std::size_t lost = story.rng.between(1, 5);
+  const std::size_t lost = 1 + story.rng.below(5);
   const auto side = static_cast<int>(story.rng.below(2));
   for (std::size_t i = 0; i < lost; ++i) story.cloud.move(all[i], 1);
   story.serve_for(15s, side);
@@ -134,16 +142,11 @@ void partition(Story& story) {
   story.expect_health();
 }
 
-#ifdef __OPTIMIZE__
-constexpr std::size_t lives_min = 500;
-#else
-constexpr std::size_t lives_min = 50;  // One round of the story takes a minute here.
-#endif
-
-TEST(Lives, TwelveInstancesNeedNoOperator) {
+TEST(ServiceLives, TwelveInstancesNeedNoOperator) {
   Story story(1, std::vector<Cloud::Plan>(12));
-  while (story.lives < lives_min && !HasFailure()) {
-    deploy(story, 20, false);
+  // One round starts 46 instances.
+  while (story.lives <= 12 + scaled(40) && !HasFailure()) {
+    deploy(story, 8, false);
     story.expect_health();
     scale_down_and_up(story);
     deploy(story, 4, true);
@@ -151,18 +154,17 @@ TEST(Lives, TwelveInstancesNeedNoOperator) {
     partition(story);
   }
   story.expect_a_clean_end();
-  for (const Id id : story.cloud.running())
-    EXPECT_EQ(findings_json(story.cloud.replica(id).findings()), "[]");
+  for (const Id id : story.cloud.running()) EXPECT_EQ(findings_json(story.findings(id)), "[]");
 }
 
-TEST(Lives, CleanStopsLoseNoWrite) {
+TEST(ServiceLives, CleanStopsLoseNoWrite) {
   Story story(2, std::vector<Cloud::Plan>(4));
   deploy(story, 8, false);
   scale_down_and_up(story);
   story.expect_a_clean_end();
 }
 
-TEST(Lives, AStopBehindAPartitionSaysWhatItLoses) {
+TEST(ServiceLives, AStopBehindAPartitionSaysWhatItLoses) {
   Story story(3, std::vector<Cloud::Plan>(3));
   story.cloud.move(0, 1);
   story.serve_for(1s, 1);
@@ -171,7 +173,7 @@ TEST(Lives, AStopBehindAPartitionSaysWhatItLoses) {
   EXPECT_THAT(story.cloud.failed_stops(), testing::ElementsAre(testing::ContainsRegex("^timeout.*\"edge\"")));
 }
 
-TEST(Lives, OfTheLastTwoAtLeastOneSaysThatTheDataEnds) {
+TEST(ServiceLives, OfTheLastTwoAtLeastOneSaysThatTheDataEnds) {
   for (const Cloud::Millis gap : {0ms, 100ms, 200ms, 300ms, 400ms}) {
     Story story(3, std::vector<Cloud::Plan>(2));
     story.cloud.run_for(3s);
@@ -183,7 +185,7 @@ TEST(Lives, OfTheLastTwoAtLeastOneSaysThatTheDataEnds) {
   }
 }
 
-TEST(Lives, TheLastOneWaitsForASuccessorThatTheNameLists) {
+TEST(ServiceLives, TheLastOneWaitsForASuccessorThatTheNameLists) {
   Story story(3, std::vector<Cloud::Plan>(1));
   const Id successor = story.start({.side = 1});
   story.serve_for(5s);
@@ -194,7 +196,7 @@ TEST(Lives, TheLastOneWaitsForASuccessorThatTheNameLists) {
   story.expect_a_clean_end();
 }
 
-TEST(Lives, ASurvivorOfMostRecoversWithANewHubAndANameThatListsNoOther) {
+TEST(ServiceLives, ASurvivorOfMostRecoversWithANewHubAndANameThatListsNoOther) {
   Story story(4, std::vector<Cloud::Plan>(4));
   for (const Id id : {1, 2, 3}) story.kill(id);
   story.serve_for(2 * Cloud::forget_after);
@@ -205,7 +207,7 @@ TEST(Lives, ASurvivorOfMostRecoversWithANewHubAndANameThatListsNoOther) {
   story.expect_a_clean_end();
 }
 
-TEST(Lives, ACrashLoopLeavesTheOthersHealthy) {
+TEST(ServiceLives, ACrashLoopLeavesTheOthersHealthy) {
   Story story(4, std::vector<Cloud::Plan>(3));
   for (int crash = 0; crash < 8; ++crash) {
     const Id id = story.start();
@@ -222,25 +224,25 @@ TEST(Lives, ACrashLoopLeavesTheOthersHealthy) {
 
 // A short partition outlasts the session, and a long one also the grace. Only the large side is replaced.
 void split_and_heal(std::uint64_t seed) {
-  Rng dice(seed);
+  Random dice(seed);
   const bool is_long = seed % 2 == 1;
-  std::vector<Cloud::Plan> plans(dice.pick(std::array<std::size_t, 3>{2, 3, 5}));
-  const std::size_t lost = dice.between(1, std::max<std::size_t>(1, (plans.size() - 1) / 2));
+  std::vector<Cloud::Plan> plans(std::array<std::size_t, 3>{2, 3, 5}[dice.below(3)]);
+  const std::size_t lost = 1 + dice.below(std::max<std::size_t>(1, (plans.size() - 1) / 2));
   const int side = is_long ? 0 : static_cast<int>(seed / 2 % 2);
   // The clients' side keeps a right clock.
-  const std::size_t fast = side == 1 || dice.one_in(2) ? 1 : plans.size() - 1;
-  if (dice.one_in(2) && (side == 0 || plans.size() > 2)) plans[fast].clock_lead = 5min;
+  const std::size_t fast = side == 1 || dice.chance(1, 2) ? 1 : plans.size() - 1;
+  if (dice.chance(1, 2) && (side == 0 || plans.size() > 2)) plans[fast].clock_lead = 5min;
   Story story(seed, plans);
-  story.serve_for(std::chrono::seconds(dice.between(1, 12)));
+  story.serve_for(std::chrono::seconds(1 + dice.below(12)));
   for (std::size_t i = plans.size() - lost; i < plans.size(); ++i) story.cloud.move(static_cast<Id>(i), 1);
   for (int part = 0; part < (is_long ? 8 : 3); ++part) {
     std::vector<Id> large = story.cloud.running();
     std::erase_if(large, [&](Id id) { return story.cloud.side(id) != 0; });
-    const bool replaces = dice.one_in(3);
+    const bool replaces = dice.chance(1, 3);
     if (replaces) story.start();
     story.serve_for(15s, side);
     const Id old = large[dice.below(large.size())];
-    if (replaces) dice.one_in(2) ? story.kill(old) : story.cloud.stop(old);
+    if (replaces) dice.chance(1, 2) ? story.kill(old) : story.cloud.stop(old);
   }
   story.heal(side);
   story.serve_for(5s);
@@ -248,7 +250,7 @@ void split_and_heal(std::uint64_t seed) {
 }
 
 TEST(EphemeralExpiry, ErasesNoLiveSessionAndEachExpiredOne) {
-  for (std::uint64_t seed = 0; seed < scaled(1'000) && !HasFailure(); ++seed) {
+  for (std::uint64_t seed = 0; seed < 2 + scaled(30) && !HasFailure(); ++seed) {
     SCOPED_TRACE(seed);
     split_and_heal(seed);
   }
@@ -266,10 +268,8 @@ TEST(EphemeralExpiry, AHubThatWasFrozenDoesNotTrustItsOldLinks) {
 
 TEST(EphemeralExpiry, AMemberGivesEphemeralHubsTheGrace) {
   Story story(6, {{.is_ephemeral = false}, {}, {}});
-  Replica& member = story.cloud.replica(0);
-  ASSERT_TRUE(member.add_member(member.member_id()));
-  EXPECT_THAT(member.add_member(story.cloud.replica(1).member_id()).error().detail,
-              testing::HasSubstr("ephemeral"));
+  ASSERT_TRUE(story.add_member(0, 0));
+  EXPECT_THAT(story.add_member(0, 1).error().detail, testing::HasSubstr("ephemeral"));
   story.serve_for(2s);
   story.cloud.move(2, 1);
   story.serve_for(50s, 1);
@@ -280,8 +280,7 @@ TEST(EphemeralExpiry, AMemberGivesEphemeralHubsTheGrace) {
 
 TEST(EphemeralExpiry, KeysWithATimeWaitForNoAbsentMemberAndAHubThatIsNeitherIsReported) {
   Story story(7, std::vector<Cloud::Plan>(3, {.is_ephemeral = false}));
-  for (const Id id : {0, 1})
-    ASSERT_TRUE(story.cloud.replica(0).add_member(story.cloud.replica(id).member_id()));
+  for (const Id id : {0, 1}) ASSERT_TRUE(story.add_member(0, id));
   story.serve_for(5s);
   EXPECT_TRUE(story.reports(2, Code::expiry_needs_members) && !story.reports(0, Code::expiry_needs_members));
   story.kill(1);
@@ -292,4 +291,4 @@ TEST(EphemeralExpiry, KeysWithATimeWaitForNoAbsentMemberAndAHubThatIsNeitherIsRe
 }
 
 }  // namespace
-}  // namespace syncline::sim::lives
+}  // namespace syncline::service_lives

@@ -1,0 +1,39 @@
+# All tests in virtual time. The program also searches, plays and shrinks stories; see main.cc.
+syncline_test(lives_test
+  SOURCES
+    author.cc author.h
+    choice.h
+    crew.cc crew.h
+    disk_faults.cc disk_faults.h
+    ending.cc ending.h
+    host.cc host.h
+    keyring.cc keyring.h
+    ledger.cc ledger.h
+    life.cc life.h
+    main.cc
+    oracle.cc oracle.h oracle_copies.cc oracle_health.cc oracle_ready.cc
+    remedies.cc remedies.h
+    search.cc search.h
+    shrink.cc shrink.h
+    site.cc site.h
+    story.cc story.h
+    verdict.h
+    links_test.cc
+    search_test.cc
+    ../virtual/world_test.cc
+    ../../demos/sessions/cloud.cc ../../demos/sessions/cloud.h ../../demos/sessions/lives_test.cc
+  LINKS syncline::net syncline_dep::fmt syncline_virtual
+  TIMEOUT 600)
+# As in syncline_link_engine_first(): the unoptimised templates of the tests must not slow the nodes down.
+target_link_options(lives_test PRIVATE "SHELL:-Wl,--whole-archive $<TARGET_FILE:syncline_net> \
+$<TARGET_FILE:syncline_store> -Wl,--no-whole-archive")
+
+if(SYNCLINE_SYSTEM_PYTHON AND CMAKE_NM)
+  set(libraries crdt wire sync store net)
+  list(TRANSFORM libraries REPLACE ".+" "$<TARGET_FILE:syncline_\\0>")
+  add_test(NAME virtual_imports_test
+    COMMAND "${SYNCLINE_SYSTEM_PYTHON}" -B "${CMAKE_CURRENT_SOURCE_DIR}/../virtual/imports_test.py" "${CMAKE_NM}"
+      $<TARGET_OBJECTS:syncline_virtual> -- ${libraries}
+    COMMAND_EXPAND_LISTS)
+  set_tests_properties(virtual_imports_test PROPERTIES TIMEOUT 60)
+endif()

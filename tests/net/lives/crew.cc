@@ -1,0 +1,194 @@
+#include "tests/net/lives/crew.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <utility>
+
+namespace syncline::lives {
+namespace {
+
+void copy_attached_files(const std::string& from, const std::string& to) {
+  for (const std::string& path : attached_files_in(from)) {
+    const std::filesystem::path copy = to + path.substr(from.size());
+    std::filesystem::create_directories(copy.parent_path());
+    std::filesystem::copy_file(path, copy);
+  }
+}
+
+}  // namespace
+
+// ---- starting and stopping ----
+
+void Crew::launch(Host& host, Host::Plan plan, bool is_restored) {
+  if (host.is_on()) return;
+  oracle_.observe();
+  site_.publish_names(&host);
+  plan.node.on_peer = [this, &host](const PeerState& peer) {
+    if (peer.state == PeerState::State::connected) oracle_.handle_link(host, peer.store);
+  };
+  const bool may_fail = std::filesystem::exists(host.folder()) &&
+                        (host.store().empty() ? !is_restored : oracle_.is_damaged(host));
+  if (const Result<void> started = host.start(plan); !started) {
+    if (!may_fail) oracle_.report("start/fails", host.name() + ": " + to_string(started.error()));
+    host.wipe();
+    SYNCLINE_ASSERT(host.start(std::move(plan)));
+    is_restored = false;
+  }
+  stores_.emplace(&host, host.store());
+  oracle_.handle_start(host, is_restored);
+  oracle_.handle_change();
+  if (!oracle_.was_ready(host)) watch_readiness(host);
+}
+
+void Crew::watch_readiness(Host& host) {
+  virt::Scheduler& scheduler = virt::Scheduler::get();
+  scheduler.detach(scheduler.start([this, &host, store = host.store()] {
+    const auto has_ended = [&] { return !host.is_on() || host.store() != store || oracle_.was_ready(host); };
+    site_.world().wait_until([&] { return has_ended() || (host.runs() && host.is_ready()); }, virt::never);
+    if (!has_ended() && host.runs()) oracle_.check_ready(host);
+  }));
+}
+
+void Crew::part(std::vector<Host*> hosts, bool leaves) {
+  std::erase_if(hosts, [](const Host* each) { return !each->runs(); });
+  hosts.erase(std::unique(hosts.begin(), hosts.end()), hosts.end());
+  for (Host* const host : hosts) host->begin_stop();
+  std::vector<Oracle::Parting> partings;
+  std::vector<virt::Fiber*> calls;
+  calls.reserve(hosts.size());
+  for (Host* const host : hosts) {
+    calls.push_back(virt::Scheduler::get().start([&, host] {
+      const Writes writes = oracle_.look_at(*host);
+      const Result<void> result = host->call([&](Replica& /*replica*/, Node& node) {
+        return leaves ? node.leave_within(patience) : node.stop_within(patience);
+      });
+      site_.tell(host->name() + ": " + (result ? "succeeds" : to_string(result.error())));
+      oracle_.look_at(*host);
+      if (leaves) oracle_.handle_retired(host->store());
+      if (result && (leaves || host->kind().is_ephemeral))
+        partings.push_back({host, leaves ? "leave" : "stop", writes});
+    }));
+  }
+  for (virt::Fiber* const call : calls) virt::Scheduler::get().join(call);
+  oracle_.check_partings(partings);
+  for (Host* const host : hosts) host->close();
+  for (const Oracle::Parting& each : partings) each.host->wipe();
+  site_.publish_names();
+  for (Host* const host : hosts)
+    if (leaves && !host->store().empty()) start(*host);
+}
+
+void Crew::kill(Host& host) {
+  oracle_.observe();
+  host.kill();
+  site_.publish_names();
+}
+
+void Crew::restart(Host& host, const std::function<void()>& meanwhile) {
+  if (!host.runs() || !host.kind().is_lasting()) return;
+  oracle_.observe();
+  host.close();
+  meanwhile();
+  start(host);
+}
+
+// ---- giving up a keyspace ----
+
+void Crew::hand_over(Host& host) {
+  if (!host.runs() || !host.kind().is_lasting() || !host.kind().is_hub) return;
+  oracle_.observe();
+  host.close();
+  Host::Plan plan = site_.plan_for(host);
+  plan.replica.hold = {"other"};
+  launch(host, plan, false);
+  host.begin_stop();
+  const Writes writes = oracle_.look_at(host) & ~oracle_.ledger().of(Ledger::Sort::order);
+  const auto dropped =
+      host.call([](Replica& replica, Node& /*node*/) { return replica.hand_over("app", patience); });
+  site_.tell(host.name() + ": " + (dropped ? "succeeds" : to_string(dropped.error())));
+  if (dropped.value_or(0) > 0) {
+    oracle_.handle_drop(host);
+    oracle_.check_partings({{&host, "hand-over", writes}});
+  }
+  host.close();
+  start(host);
+}
+
+void Crew::start_over(Host& host) {
+  if (!host.runs() || host.kind().is_hub) return;
+  const Writes before = oracle_.look_at(host);
+  if (host.call([](Replica& replica, Node& /*node*/) { return replica.start_over("app").has_value(); }))
+    oracle_.check_start_over(host, before);
+}
+
+// ---- disks ----
+
+bool Crew::back_up(Host& host) {
+  if (!host.runs()) return false;
+  const std::string folder = site_.folder() + "/backup-" + std::to_string(++backups_);
+  std::filesystem::create_directories(folder);
+  if (!host.call([&](Replica& replica, Node& /*node*/) { return replica.backup(folder + "/replica.db"); }))
+    return false;
+  copy_attached_files(host.files(), folder + "/replica.db-files");
+  last_backup_ = folder;
+  oracle_.check_backup(host);
+  return true;
+}
+
+void Crew::restore(Host& host) {
+  if (last_backup_.empty() || !host.kind().is_lasting()) return;
+  kill(host);
+  host.wipe();
+  std::filesystem::copy(last_backup_, host.folder(), std::filesystem::copy_options::recursive);
+  launch(host, site_.plan_for(host), true);
+  host.call([](Replica& replica, Node& /*node*/) { static_cast<void>(replica.scrub()); });
+}
+
+void Crew::move(Host& host) {
+  restart(host, [&] {
+    const std::string copy = host.folder() + ".new";
+    std::filesystem::copy(host.folder(), copy, std::filesystem::copy_options::recursive);
+    std::filesystem::remove_all(host.folder());
+    std::filesystem::rename(copy, host.folder());
+  });
+}
+
+// ---- lists ----
+
+void Crew::name_members(Host& host) {
+  if (!host.runs() || !host.kind().is_hub) return;
+  for (const Host* const hub : site_.running_hubs())
+    if (!hub->kind().is_ephemeral)
+      host.call(
+          [&](Replica& replica, Node& /*node*/) { static_cast<void>(replica.add_member(hub->store())); });
+}
+
+bool Crew::name_voters(Host& host) {
+  constexpr const char* jobs = "agreed/jobs";
+  if (!host.runs() || !host.kind().is_hub || !host.kind().is_lasting()) return false;
+  if (!has_founded_) {
+    has_founded_ =
+        host.call([&](Replica& replica, Node& /*node*/) { return replica.found(jobs).has_value(); });
+    site_.world().pass_time(std::chrono::seconds(2));
+  }
+  std::vector<ActorId> voters;
+  for (Host* const hub : site_.running_hubs()) {
+    if (!hub->kind().is_lasting()) continue;
+    hub->call([&](Replica& replica, Node& /*node*/) {
+      if (replica.voters(jobs).empty()) return;
+      if (const auto id = replica.voter_id(jobs)) voters.push_back(*id);
+    });
+  }
+  return host.call([&](Replica& replica, Node& /*node*/) {
+    return replica.set_voters(jobs, voters, std::chrono::seconds(5)).has_value();
+  });
+}
+
+void Crew::forget(const std::string& address) {
+  for (Host* const host : site_.running())
+    host->call([&](Replica& /*replica*/, Node& node) { SYNCLINE_ASSERT(node.forget(address)); });
+  for (auto [each, end] = stores_.equal_range(site_.host_at(address)); each != end; ++each)
+    oracle_.handle_retired(each->second);
+}
+
+}  // namespace syncline::lives

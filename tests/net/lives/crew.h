@@ -1,0 +1,60 @@
+// What an operator does to whole machines. It tells the oracle of each step.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "tests/net/lives/oracle.h"
+
+namespace syncline::lives {
+
+class Crew {
+ public:
+  // How long a stop, a leave or a hand-over may take.
+  static constexpr std::chrono::seconds patience{10};
+
+  Crew(Site& site, Oracle& oracle) : site_(site), oracle_(oracle) {}
+
+  // The host must have a kind. A store that doesn't open is replaced by an empty one.
+  void start(Host& host) { launch(host, site_.plan_for(host), false); }
+  // Stops the hosts at the same time. Only lasting ones keep their data.
+  void stop(const std::vector<Host*>& hosts) { part(hosts, false); }
+  // Lets the hosts leave at the same time, and wipes them. A lasting one that fails starts again.
+  void leave(const std::vector<Host*>& hosts) { part(hosts, true); }
+  void kill(Host& host);
+  // Stops a lasting host that runs, calls `meanwhile`, and starts it again.
+  void restart(Host& host, const std::function<void()>& meanwhile);
+  // Restarts a lasting hub in another group, and lets it hand "app" over. It then returns to its group.
+  void hand_over(Host& host);
+  void start_over(Host& host);
+
+  // Replaces the last backup, if it succeeds.
+  bool back_up(Host& host);
+  // Puts the last backup on a lasting host, and starts it.
+  void restore(Host& host);
+  // Copies the files of a lasting host to another disk.
+  void move(Host& host);
+
+  // Makes each running hub a member that may be one.
+  void name_members(Host& host);
+  // Makes the running lasting hubs the voters of "agreed/jobs". Founds that keyspace the first time.
+  bool name_voters(Host& host);
+  // Lets all hosts that run forget the address.
+  void forget(const std::string& address);
+
+ private:
+  void launch(Host& host, Host::Plan plan, bool is_restored);
+  void watch_readiness(Host& host);
+  void part(std::vector<Host*> hosts, bool leaves);
+
+  Site& site_;
+  Oracle& oracle_;
+  int backups_ = 0;
+  std::string last_backup_;  // Its folder.
+  bool has_founded_ = false;
+  std::multimap<const Host*, std::string> stores_;  // All that each host has had.
+};
+
+}  // namespace syncline::lives

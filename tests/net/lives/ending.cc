@@ -1,0 +1,122 @@
+#include "tests/net/lives/ending.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "tests/net/lives/remedies.h"
+
+namespace syncline::lives {
+
+void Ending::run(bool has_replaced_all) {
+  using std::chrono::seconds;
+  constexpr seconds round_time{10};  // The operator looks so often.
+  constexpr int rounds_max = 24;
+  end_faults();
+  if (has_replaced_all) await_end_of_doubt();
+  Remedies remedies(site_, ledger_, oracle_, crew_);
+  bool has_scrubbed = false;
+  for (int round = 1; round <= rounds_max; ++round) {
+    for (seconds waited{0}; waited < round_time; waited += seconds(2)) {
+      site_.world().pass_time(seconds(2));
+      if (!find_trouble()) return oracle_.observe();
+    }
+    oracle_.observe();
+    oracle_.check_health();
+    // The daily scrub would end the check that new peers can load, so it comes after that.
+    const auto is_ready = [this](const Host* host) { return oracle_.was_ready(*host); };
+    const bool is_time = round >= 3 && (std::ranges::all_of(site_.running(), is_ready) ||
+                                        round * round_time > Oracle::load_time + round_time);
+    if (is_time && !std::exchange(has_scrubbed, true)) scrub_damaged();
+    remedies.follow();
+  }
+  if (const auto trouble = find_trouble()) oracle_.report(trouble->check, trouble->detail);
+}
+
+void Ending::end_faults() {
+  site_.world().network().heal();
+  for (Host* const host : site_.hosts()) {
+    host->thaw();
+    host->machine().set_clock_lead(Micros(0));
+    site_.world().names().set_answers(host->machine(), virt::NameServer::Answers::right);
+  }
+  site_.keyring().set_secrets({site_.keyring().newest_secret()});
+  site_.keyring().set_policy("device/* app write\ndevice/* orders write\n");
+  site_.reload_all();
+  for (Host* const host : site_.hosts())
+    if (!host->store().empty()) crew_.start(*host);
+  if (site_.running_hubs().empty()) {
+    Host& added = site_.host("successor");
+    added.set_kind(Kind::named("lasting"));
+    crew_.start(added);
+  }
+  oracle_.handle_change();
+}
+
+void Ending::await_end_of_doubt() {
+  const auto is_cut_off = [](Host* hub) {
+    return std::ranges::count(hub->findings(), Finding::Code::cut_off, &Finding::code) > 0;
+  };
+  const std::vector<Host*> hubs = site_.running_hubs();
+  const Micros end = site_.world().age() + Site::forget_after + Oracle::health_time;
+  while (site_.world().age() < end) {
+    if (std::ranges::none_of(hubs, is_cut_off)) return;
+    site_.world().pass_time(std::chrono::seconds(2));
+  }
+  for (Host* const hub : hubs)
+    if (is_cut_off(hub) && hub->linked_stores().size() + 1 >= hubs.size())
+      oracle_.report("end/doubt-stays",
+                     hub->name() + " stays cut off, although all hubs that exist are linked");
+}
+
+void Ending::scrub_damaged() {
+  for (Host* const host : site_.running())
+    if (oracle_.is_damaged(*host))
+      host->call([](Replica& replica, Node& /*node*/) {
+        if (!replica.scrub()) static_cast<void>(replica.files().scrub());
+      });
+}
+
+std::optional<Violation> Ending::find_trouble() {
+  const std::vector<Host*> hosts = site_.running();
+  for (Host* const host : hosts) {
+    for (const Finding& each : host->findings())
+      if (each.level != Finding::Level::notice)
+        return Violation{fmt::format("end/{}", to_string(each.code)), host->name() + ": " + each.what};
+    if (!host->is_ready()) return Violation{"end/not-ready", host->name() + " isn't ready"};
+  }
+  Host& hub = *site_.running_hubs().at(0);
+  for (Host* const other : hosts) {
+    if (other == &hub) continue;
+    if (other->linked_stores().empty()) return Violation{"end/no-link", other->name() + " has no link"};
+    if (auto difference = find_difference(hub, *other)) return difference;
+  }
+  return std::nullopt;
+}
+
+std::optional<Violation> Ending::find_difference(Host& hub, Host& other) {
+  const auto digests = [](Host& host, const char* name) {
+    return host.call([&](Replica& replica, Node& /*node*/) {
+      const std::optional<Keyspace> keyspace = replica.find_keyspace(name);
+      return keyspace && !keyspace->version().empty() ? std::optional(keyspace->digests()) : std::nullopt;
+    });
+  };
+  for (const char* const name : {"app", "orders", "agreed/jobs"}) {
+    const auto theirs = digests(other, name);
+    if ((theirs || other.kind().is_hub) && theirs != digests(hub, name))
+      return Violation{"end/unequal", fmt::format("{} and {} differ in {}", hub.name(), other.name(), name)};
+  }
+  const Writes ours = ledger_.held_by(hub);
+  const Writes theirs = ledger_.held_by(other);
+  const Writes files = ledger_.of(Ledger::Sort::file);
+  // Only hubs need all files and all keyspaces.
+  const Writes optional = other.kind().is_hub ? Writes() : files | ledger_.of(Ledger::Sort::order);
+  const Writes wanted = ~files | ledger_.files_named_by(ours);
+  const Writes different = ((theirs & ~ours) | (ours & ~theirs & ~optional)) & wanted;
+  if (different.none()) return std::nullopt;
+  return Violation{"end/other-values", fmt::format("{} and {} have equal digests, but differ in {}",
+                                                   hub.name(), other.name(), ledger_.describe(different))};
+}
+
+}  // namespace syncline::lives

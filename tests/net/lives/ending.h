@@ -1,0 +1,33 @@
+// The end of a life. All faults end, and the operator follows each remedy. All replicas must then become
+// ready, equal and healthy.
+#pragma once
+
+#include <optional>
+
+#include "tests/net/lives/crew.h"
+
+namespace syncline::lives {
+
+class Ending {
+ public:
+  Ending(Site& site, const Ledger& ledger, Oracle& oracle, Crew& crew)
+      : site_(site), ledger_(ledger), oracle_(oracle), crew_(crew) {}
+
+  // With `has_replaced_all`, a new hub has followed each hub that was lost. Doubt must then end by itself.
+  void run(bool has_replaced_all);
+
+ private:
+  void end_faults();
+  void await_end_of_doubt();
+  void scrub_damaged();
+  // Return what is still wrong.
+  std::optional<Violation> find_trouble();
+  std::optional<Violation> find_difference(Host& hub, Host& other);
+
+  Site& site_;
+  const Ledger& ledger_;
+  Oracle& oracle_;
+  Crew& crew_;
+};
+
+}  // namespace syncline::lives

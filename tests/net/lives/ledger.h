@@ -1,0 +1,67 @@
+// All writes of a life. Each has a key and a value of its own, so a read shows which ones a replica has.
+#pragma once
+
+#include <bitset>
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "tests/net/lives/host.h"
+
+namespace syncline::lives {
+
+// Has a bit for each write.
+using Writes = std::bitset<512>;
+
+class Ledger {
+ public:
+  enum class Sort {
+    value,    // A register in "app".
+    order,    // A register in "orders". A policy denies that keyspace to devices until the faults end.
+    file,     // The bytes of an attached file. Its reference is a `value`.
+    timed,    // A key with its deadline in its name. No life lasts until then.
+    session,  // A document with such a deadline.
+  };
+
+  // Writes on the host. Returns the new write, or none if the replica has refused it.
+  Writes write(Host& host, Sort sort);
+  // Like write(), but uses a key that exists already.
+  Writes write_at(Host& host, const std::string& key);
+  // Attaches a file, and writes its reference.
+  void attach(Host& host);
+  // Attaches the bytes of these files, as an operator does from a backup.
+  void attach_again(Host& host, const Writes& files) const;
+
+  // Returns what the host's replica can read, and the files that are on its disk.
+  Writes held_by(Host& host) const;
+  Writes set_aside_by(Host& host) const;
+
+  Writes of(Sort sort) const;
+  Writes expiring() const { return of(Sort::timed) | of(Sort::session); }
+  // Returns the files whose references are among these writes.
+  Writes files_named_by(const Writes& writes) const { return (writes >> 1) & of(Sort::file); }
+  // Returns the keys of the first few.
+  std::string describe(const Writes& writes) const;
+
+ private:
+  struct Entry {
+    Sort sort;
+    std::string key;  // For a file, its hash.
+    std::string value;
+
+    const char* keyspace() const { return sort == Sort::order ? "orders" : "app"; }
+  };
+
+  // A write takes its place before the call, because several fibers write.
+  std::optional<std::size_t> add(Entry entry);
+  Writes commit(Host& host, std::optional<std::size_t> number) const;
+  std::string next_value() const;
+
+  std::vector<Entry> entries_;
+};
+
+// Returns the paths of the attached files in a folder.
+std::vector<std::string> attached_files_in(const std::string& folder);
+
+}  // namespace syncline::lives

@@ -1,0 +1,248 @@
+#include "tests/net/lives/life.h"
+
+#include <algorithm>
+#include <map>
+#include <stdexcept>
+
+#include "tests/net/lives/choice.h"
+#include "tests/net/lives/disk_faults.h"
+#include "tests/net/lives/ending.h"
+
+namespace syncline::lives {
+namespace {
+
+class Life {
+ public:
+  Life(const Story& story, const std::string& folder, bool prints_log) : site_(story, folder, prints_log) {
+    if (setting(story, "writes", "single") == "steady") write_steadily();
+  }
+  ~Life() { is_over_ = true; }
+  Life(const Life&) = delete;
+  Life& operator=(const Life&) = delete;
+
+  const Verdict& verdict() const { return oracle_.verdict(); }
+
+  void take(const Step& step) {
+    site_.tell("== " + text_of(step));
+    if (!take_pause(step) && !take_request(step)) {
+      if (!take_operation(step) && !take_fault(step))
+        throw std::invalid_argument("a story can't have the step \"" + text_of(step) + "\"");
+      oracle_.handle_change();
+    }
+    oracle_.observe();
+  }
+
+ private:
+  Host& host_of(const Step& step, std::size_t place = 0) { return site_.host(step.words.at(place)); }
+  std::vector<Host*> hosts_of(const Step& step) {
+    std::vector<Host*> all;
+    for (const std::string& name : step.words) all.push_back(&site_.host(name));
+    return all;
+  }
+
+  // ---- time ----
+
+  bool take_pause(const Step& step) {
+    const auto is_ready = [this](const Host* host) { return !host->runs() || oracle_.was_ready(*host); };
+    if (step.verb == "wait") {
+      site_.world().pass_time(duration_of(step.words.at(0)));
+      oracle_.observe();
+      oracle_.check_health();
+    } else if (step.verb == "await") {
+      site_.world().wait_until([&] { return is_ready(&host_of(step)); }, 2 * Site::seed_patience);
+    } else if (step.verb == "settle") {
+      site_.world().wait_until([&] { return std::ranges::all_of(site_.hosts(), is_ready); },
+                               2 * Site::seed_patience);
+      site_.world().pass_time(std::chrono::seconds(1));
+    } else if (step.verb == "calm") {
+      is_over_ = true;
+      Ending(site_, ledger_, oracle_, crew_).run(has_replaced_ && unreplaced_ == 0 && !has_lost_many_);
+    } else {
+      return step.verb == "set";
+    }
+    return true;
+  }
+
+  // ---- the app's users ----
+
+  // An app takes requests only while it is ready. An app on a device also works offline.
+  bool serves(Host& host) { return host.runs() && (!host.kind().is_hub || oracle_.was_ready(host)); }
+
+  void write_steadily() {
+    virt::Scheduler& scheduler = virt::Scheduler::get();
+    scheduler.detach(scheduler.start([this, &scheduler] {
+      for (std::size_t turn = 0; !is_over_; ++turn) {
+        const std::vector<Host*> hosts = site_.running();
+        if (!hosts.empty() && serves(*hosts[turn % hosts.size()]))
+          ledger_.write(*hosts[turn % hosts.size()], Ledger::Sort::value);
+        scheduler.pass_time(std::chrono::milliseconds(730));
+      }
+    }));
+  }
+
+  bool take_request(const Step& step) {
+    using enum Ledger::Sort;
+    const std::map<std::string, std::function<void(Host&)>> requests = {
+        {"write", [this](Host& host) { ledger_.write(host, value); }},
+        {"order", [this](Host& host) { ledger_.write(host, order); }},
+        {"revoke", [this](Host& host) { ledger_.write(host, timed); }},
+        {"log-in", [this](Host& host) { ledger_.write(host, session); }},
+        {"attach", [this](Host& host) { ledger_.attach(host); }},
+        {"overwrite", DiskFaults::overwrite},
+        {"sync", [this](Host& host) { sync(host, false); }},
+        {"sync-strictly", [this](Host& host) { sync(host, true); }},
+        {"confirm", [this](Host& host) { confirm(host); }}};
+    const auto request = requests.find(step.verb);
+    if (request == requests.end()) return false;
+    if (serves(host_of(step))) request->second(host_of(step));
+    return true;
+  }
+
+  void sync(Host& host, bool is_strict) {
+    const Writes writes = ledger_.held_by(host) & ~(is_strict ? Writes() : ledger_.of(Ledger::Sort::order));
+    const std::vector<std::string> peers = host.linked_stores();
+    const std::uint64_t connections = site_.world().network().connections();
+    if (!host.call([](Replica& /*replica*/, Node& node) { return node.wait_until_synced(call_patience); }))
+      return;
+    // A peer whose link ends during the wait doesn't count.
+    if (site_.world().network().connections() == connections && host.linked_stores() == peers)
+      oracle_.check_synced(host, peers, writes, is_strict ? "synced/strictly" : "synced/peer");
+  }
+
+  void confirm(Host& host) {
+    const Writes write = ledger_.write(host, Ledger::Sort::value);
+    const Result<Reached> reached = host.call([](Replica& replica, Node& /*node*/) {
+      const Keyspace app = replica.keyspace("app");
+      return app.confirm(app.version(), Quorum::majority(), call_patience);
+    });
+    if (reached && write.any()) oracle_.check_confirmed(host, write, reached->held_by);
+  }
+
+  // ---- the operator ----
+
+  bool take_operation(const Step& step) {
+    const std::map<std::string, std::function<void()>> operations = {
+        {"start", [&] { start(step); }},
+        {"stop", [&] { crew_.stop(hosts_of(step)); }},
+        {"leave", [&] { crew_.leave(hosts_of(step)); }},
+        {"restart", [&] { crew_.restart(host_of(step), [] {}); }},
+        {"hand-over", [&] { crew_.hand_over(host_of(step)); }},
+        {"start-over", [&] { crew_.start_over(host_of(step)); }},
+        {"back-up", [&] { crew_.back_up(host_of(step)); }},
+        {"restore", [&] { crew_.restore(host_of(step)); }},
+        {"move", [&] { crew_.move(host_of(step)); }},
+        {"members", [&] { crew_.name_members(host_of(step)); }},
+        {"voters", [&] { crew_.name_voters(host_of(step)); }},
+        {"forget", [&] { forget(host_of(step)); }},
+        {"rotate-secret", [&] { rotate_secret(); }},
+        {"replace-secret", [&] { site_.keyring().set_secrets({site_.keyring().newest_secret() + 1}); }},
+        {"policy", [&] { set_policy(step.words.at(0)); }}};
+    const auto operation = operations.find(step.verb);
+    if (operation != operations.end()) operation->second();
+    return operation != operations.end();
+  }
+
+  void start(const Step& step) {
+    Host& host = host_of(step);
+    if (!host.has_kind()) host.set_kind(Kind::named(step.words.at(1)));
+    if (!host.is_on() && host.store().empty() && host.kind().is_hub && unreplaced_ > 0) {
+      --unreplaced_;
+      has_replaced_ = true;
+    }
+    crew_.start(host);
+  }
+
+  void forget(const Host& host) {
+    if (!host.is_on()) crew_.forget(site_.address_of(host));
+  }
+
+  // All hosts accept the new secret before any dials with it.
+  void rotate_secret() {
+    const int old = site_.keyring().newest_secret();
+    for (const std::vector<int>& secrets : {std::vector{old, old + 1}, {old + 1, old}, {old + 1}}) {
+      site_.keyring().set_secrets(secrets);
+      site_.reload_all();
+      site_.world().pass_time(std::chrono::milliseconds(300));
+    }
+  }
+
+  void set_policy(const std::string& access) {
+    site_.keyring().set_policy("device/* app " + access + "\n");
+    if (site_.keyring().links() == Keyring::Links::certificates) site_.reload_all();
+  }
+
+  // ---- the world ----
+
+  bool take_fault(const Step& step) {
+    virt::Network& network = site_.world().network();
+    const auto mute = [&](std::size_t from, std::size_t to) {
+      const virt::Machine& sender = host_of(step, from).machine();
+      network.cut(sender, host_of(step, to).machine());
+    };
+    const std::map<std::string, std::function<void()>> faults = {
+        {"kill", [&] { kill(host_of(step)); }},
+        {"lose", [&] { lose(host_of(step)); }},
+        {"wipe", [&] { kill(host_of(step)), host_of(step).wipe(); }},
+        {"freeze", [&] { host_of(step).freeze(); }},
+        {"thaw", [&] { host_of(step).thaw(); }},
+        {"isolate",
+         [&] {
+           for (const Host* each : hosts_of(step)) network.set_side(each->machine(), 1);
+         }},
+        {"mute", [&] { mute(0, 1); }},
+        {"cut", [&] { mute(0, 1), mute(1, 0); }},
+        {"heal", [&] { network.heal(); }},
+        {"clock", [&] { host_of(step).machine().set_clock_lead(duration_of(step.words.at(1))); }},
+        {"dns", [&] { set_answers(host_of(step), step.words.at(1)); }},
+        {"lose-files", [&] { disks_.lose_files(host_of(step)); }},
+        {"lose-database", [&] { disks_.lose_database(host_of(step)); }},
+        {"lose-write", [&] { disks_.lose_write(host_of(step)); }},
+        {"damage-value", [&] { disks_.damage_value(host_of(step)); }}};
+    const auto fault = faults.find(step.verb);
+    if (fault != faults.end()) fault->second();
+    return fault != faults.end();
+  }
+
+  void kill(Host& host) {
+    if (host.is_on() && host.kind().is_hub && ++unreplaced_ > 1) has_lost_many_ = true;
+    crew_.kill(host);
+  }
+
+  void lose(Host& host) {
+    host.machine().set_up(false);
+    kill(host);
+    host.wipe();
+  }
+
+  void set_answers(const Host& host, const std::string& word) {
+    using enum virt::NameServer::Answers;
+    site_.world().names().set_answers(
+        host.machine(),
+        choice<virt::NameServer::Answers>(
+            word,
+            {{"right", right}, {"slow", slow}, {"partial", partial}, {"stale", stale}, {"absent", absent}}));
+  }
+
+  static constexpr std::chrono::seconds call_patience{3};
+
+  bool is_over_ = false;  // Users write no more.
+  Site site_;
+  Ledger ledger_;
+  Oracle oracle_{site_, ledger_};
+  Crew crew_{site_, oracle_};
+  DiskFaults disks_{site_, ledger_, oracle_, crew_};
+  int unreplaced_ = 0;  // Hubs that were killed, and that no new hub has followed yet.
+  bool has_replaced_ = false;
+  bool has_lost_many_ = false;
+};
+
+}  // namespace
+
+Verdict play(const Story& story, const std::string& folder, const PlayOptions& options) {
+  Life life(story, folder, options.prints_log);
+  for (const Step& step : story)
+    if (!life.verdict().has(options.stop_at)) life.take(step);
+  return {life.verdict().violations, virt::Scheduler::get().trace()};
+}
+
+}  // namespace syncline::lives

@@ -1,0 +1,116 @@
+// The part of the oracle that follows the stores, and checks what they keep.
+#include "tests/net/lives/oracle.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+namespace syncline::lives {
+
+void Oracle::report(const std::string& check, const std::string& detail) {
+  if (verdict_.has(check)) return;
+  const double seconds = std::chrono::duration<double>(site_.world().age()).count();
+  verdict_.violations.push_back({check, fmt::format("after {:.3f} s: {}", seconds, detail)});
+}
+
+bool Oracle::exists(const std::string& store) const {
+  const auto found = copies_.find(store);
+  return found != copies_.end() && found->second.host->store() == store;
+}
+
+Writes Oracle::look_at(Host& host) {
+  read(host);
+  const Copy& copy = copy_of(host);
+  return copy.has | copy.aside;
+}
+
+// Returns the writes that arrive with a sync, and stay.
+Writes Oracle::comparable() const { return ~(ledger_.of(Ledger::Sort::file) | ledger_.expiring()); }
+
+void Oracle::handle_start(Host& host, bool is_restored) {
+  const auto [place, is_new] = copies_.try_emplace(host.store());
+  Copy& copy = place->second;
+  copy.host = &host;
+  copy.started_at = site_.world().age();
+  copy.met.clear();
+  if (is_restored) copy.when_ready = ledger_.held_by(host);
+  if (!is_new) return;
+  for (const auto& [store, other] : copies_)
+    if (other.when_ready && exists(store)) copy.others_at_start[store] = other.has;
+}
+
+void Oracle::handle_drop(Host& host) {
+  copy_of(host).has.reset();
+  read(host);
+}
+
+void Oracle::observe() {
+  for (Host* const host : site_.running()) note_links(*host);
+  for (Host* const host : site_.running_hubs()) excuse_by_clocks(*host);
+  for (Host* const host : site_.running()) read(*host);
+}
+
+void Oracle::read(Host& host) {
+  if (!host.runs() && host.state() != Host::State::stopping) return;
+  Copy& copy = copy_of(host);
+  const Writes before = copy.has;
+  copy.has = ledger_.held_by(host);
+  if (!host.kind().is_hub) copy.aside = ledger_.set_aside_by(host);
+  const Writes lost = before & ~copy.has & ~copy.aside & ~may_expire_;
+  if (lost.none() || copy.is_damaged) return;
+  const char* const check = (lost & ledger_.of(Ledger::Sort::timed)).any()     ? "expired/timed-key"
+                            : (lost & ledger_.of(Ledger::Sort::session)).any() ? "expired/session"
+                                                                               : "kept/write";
+  report(check, fmt::format("{} no longer has {}", host.name(), ledger_.describe(lost)));
+}
+
+void Oracle::note_links(Host& host) {
+  if (!host.runs()) return;
+  Copy& copy = copy_of(host);
+  for (const std::string& store : host.linked_stores()) {
+    const auto peer = copies_.find(store);
+    if (peer == copies_.end() || !peer->second.host->kind().is_hub) continue;
+    if (!exists(store) || !site_.can_link(host, *peer->second.host)) continue;
+    copy.met[store] = site_.world().age();
+    if (!peer->second.host->kind().is_ephemeral) copy.lasting.insert(store);
+    copy.lasting.insert(peer->second.lasting.begin(), peer->second.lasting.end());
+  }
+}
+
+// A hub can only go by the clocks of the hubs that it knows. A lone hub has only its own.
+void Oracle::excuse_by_clocks(Host& host) {
+  const auto is_fast = [](const Host& each) { return each.machine().clock_lead() > Micros(0); };
+  if (!is_fast(host) || !host.runs() || !was_ready(host)) return;
+  int lead = 1;
+  for (const auto& [store, linked_at] : copy_of(host).met)
+    if (const Host& other = *copies_.at(store).host; exists(store) && other.is_on())
+      lead += is_fast(other) ? 1 : -1;
+  if (lead > 0) may_expire_ |= ledger_.expiring();
+}
+
+// ---- synced, confirmed ----
+
+void Oracle::check_synced(Host& host, const std::vector<std::string>& peers, const Writes& writes,
+                          const std::string& check) {
+  observe();
+  for (const std::string& store : peers) {
+    if (!exists(store) || copies_.at(store).is_damaged) continue;
+    const Copy& peer = copies_.at(store);
+    Writes lacking = writes & comparable() & ~peer.has;
+    if (!peer.host->kind().is_hub) lacking &= ~ledger_.of(Ledger::Sort::order);
+    if (lacking.any())
+      report(check, fmt::format("{} is synced, but {} lacks {}", host.name(), peer.host->name(),
+                                ledger_.describe(lacking)));
+  }
+}
+
+void Oracle::check_confirmed(Host& host, const Writes& write, std::size_t held_by) {
+  observe();
+  const auto has_it = [&](const auto& each) { return (each.second.has & write).any(); };
+  const auto holders = static_cast<std::size_t>(std::ranges::count_if(copies_, has_it));
+  if (holders < held_by)
+    report("confirmed/holders", fmt::format("{} says that {} members have {}, but {} stores do", host.name(),
+                                            held_by, ledger_.describe(write), holders));
+}
+
+}  // namespace syncline::lives

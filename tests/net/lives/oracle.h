@@ -1,0 +1,117 @@
+// Knows each write and each store, and checks what public calls claim. docs/internals/lives.md has its table.
+#pragma once
+
+#include <chrono>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "tests/net/lives/ledger.h"
+#include "tests/net/lives/site.h"
+#include "tests/net/lives/verdict.h"
+
+namespace syncline::lives {
+
+class Oracle {
+ public:
+  // Health must be true once the world has been unchanged for this long.
+  static constexpr std::chrono::seconds health_time{30};
+  // A new replica must have loaded after this time, unless its hub reports a fault.
+  static constexpr std::chrono::seconds load_time{75};
+
+  // How a copy goes.
+  struct Parting {
+    Host* host;
+    std::string call;  // Such as "leave".
+    Writes writes;     // What it had at the call.
+  };
+
+  Oracle(Site& site, const Ledger& ledger) : site_(site), ledger_(ledger) {}
+
+  const Verdict& verdict() const { return verdict_; }
+  void report(const std::string& check, const std::string& detail);
+
+  // ---- what happens ----
+  // Reads all replicas that run. Checks that none has lost a write, and that no key has expired early.
+  void observe();
+  // Call observe() before the start.
+  void handle_start(Host& host, bool is_restored);
+  void handle_link(const Host& host, const std::string& peer_store) {
+    copy_of(host).greeted.insert(peer_store);
+  }
+  // Notes that the operator or the world has changed something.
+  void handle_change() { changed_at_ = site_.world().age(); }
+  // Notes that the host's store may lose writes from now on.
+  void handle_damage(const Host& host) { copy_of(host).is_damaged = true; }
+  // Notes that the replica has given up data on request.
+  void handle_drop(Host& host);
+  // Notes that hubs need not miss the store any more, because it has left or was forgotten.
+  void handle_retired(const std::string& store) { retired_.insert(store); }
+
+  // ---- what is known ----
+  bool was_ready(const Host& host) { return copy_of(host).when_ready.has_value(); }
+  bool is_damaged(const Host& host) { return copy_of(host).is_damaged; }
+  const Ledger& ledger() const { return ledger_; }
+  // Reads the replica. Returns what it has, with what it has set aside.
+  Writes look_at(Host& host);
+  // Returns whether the store is in some memory or on some disk.
+  bool exists(const std::string& store) const;
+
+  // ---- claims; call these after the success ----
+  void check_ready(Host& host);
+  void check_backup(Host& host);
+  // None of these hosts counts as another copy.
+  void check_partings(const std::vector<Parting>& partings);
+  // The replica has given up `before` to get its hubs' state.
+  void check_start_over(Host& host, const Writes& before);
+  // `peers` are the stores that were connected throughout the wait.
+  void check_synced(Host& host, const std::vector<std::string>& peers, const Writes& writes,
+                    const std::string& check);
+  void check_confirmed(Host& host, const Writes& write, std::size_t held_by);
+  // Asks each hub whether it is healthy. Does nothing until `health_time` has passed without a change.
+  void check_health();
+
+ private:
+  // What the oracle knows about one store.
+  struct Copy {
+    Host* host = nullptr;
+    Micros started_at{0};
+    Writes has{};
+    Writes aside{};
+    std::optional<Writes> when_ready{};
+    std::map<std::string, Writes> others_at_start{};  // What the stores had that were ready then.
+    bool is_damaged = false;
+    std::map<std::string, Micros> met{};  // The hubs that it must count, and when it last had a link to each.
+    std::set<std::string> greeted{};      // The stores to which it has ever had a link.
+    std::set<std::string> lasting{};      // The lasting hubs that it or its peers have met.
+  };
+
+  Copy& copy_of(const Host& host) { return copies_.at(host.store()); }
+  Writes comparable() const;
+  void read(Host& host);
+  void note_links(Host& host);
+  void excuse_by_clocks(Host& host);
+
+  bool has_what_another_had(const Copy& copy) const;
+  std::string why_without_data(Host& host);
+  void inherit_doubt(Host& host);
+  void check_parting(const Parting& parting, const std::set<const Host*>& leaving);
+
+  std::set<const Host*> side_of(Host& hub);
+  void check_partition(Host& hub, bool is_healthy);
+  void check_lasting_hubs(Host& hub);
+  void check_majorities(Host& hub);
+  void check_loads(Host& hub);
+
+  Site& site_;
+  const Ledger& ledger_;
+  Verdict verdict_;
+  std::map<std::string, Copy> copies_;  // By their stores.
+  std::set<std::string> retired_;
+  Writes may_expire_;  // Most clocks that some hub could know were past their deadlines.
+  Micros changed_at_{0};
+};
+
+}  // namespace syncline::lives

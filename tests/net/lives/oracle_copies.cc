@@ -1,0 +1,68 @@
+// The part of the oracle that checks how a copy goes.
+#include <fmt/core.h>
+
+#include <filesystem>
+
+#include "tests/net/lives/oracle.h"
+
+namespace syncline::lives {
+
+void Oracle::check_partings(const std::vector<Parting>& partings) {
+  std::set<const Host*> leaving;
+  for (const Parting& each : partings) leaving.insert(each.host);
+  observe();
+  for (Host* const host : site_.hosts())
+    if (host->state() == Host::State::stopping && !leaving.contains(host)) read(*host);
+  for (const Parting& each : partings) check_parting(each, leaving);
+}
+
+void Oracle::check_parting(const Parting& parting, const std::set<const Host*>& leaving) {
+  const bool is_lasting = parting.host->kind().is_lasting();
+  // Each of these has the one before, and one more demand.
+  Writes anywhere;
+  Writes on_fit_kind;
+  Writes on_heir;
+  for (const auto& [store, other] : copies_) {
+    Host& host = *other.host;
+    if (!exists(store) || leaving.contains(&host)) continue;
+    anywhere |= other.has;
+    if (is_lasting ? !host.kind().is_lasting() : !host.kind().is_hub) continue;
+    on_fit_kind |= other.has;
+    const bool is_sound = is_lasting ? host.is_on() && host.state() != Host::State::frozen &&
+                                           std::filesystem::exists(host.database())
+                                     : host.is_on() && (other.when_ready || (host.runs() && host.is_ready()));
+    if (is_sound) on_heir |= other.has;
+  }
+  const Writes wanted = parting.writes & ~may_expire_;
+  const Writes nowhere = wanted & ~anywhere;
+  const auto check = [&](const char* kind, const Writes& lacking, const char* text) {
+    if (lacking.any())
+      report(fmt::format("copy/{}-{}", parting.call, kind),
+             fmt::format("{} has given up {}, {}", parting.host->name(), ledger_.describe(lacking), text));
+  };
+  const Writes files = ledger_.of(Ledger::Sort::file);
+  const Writes& aside = copy_of(*parting.host).aside;
+  check("last-file", nowhere & files, "which no other store has");
+  check("set-aside", nowhere & aside, "which it had set aside");
+  check(parting.host->kind().is_hub ? "last-copy" : "last-copy-of-device", nowhere & ~files & ~aside,
+        "which no other store has");
+  check("unfit-heir", wanted & anywhere & ~on_fit_kind,
+        is_lasting ? "which no lasting store has" : "which no hub has");
+  check("unsound-heir", wanted & on_fit_kind & ~on_heir,
+        "but no store with it is ready, healthy and running");
+}
+
+void Oracle::check_start_over(Host& host, const Writes& before) {
+  handle_drop(host);
+  observe();
+  Writes lost = before & ~may_expire_;
+  // A device that is offline goes by what it knew last.
+  const bool is_offline = host.linked_stores().empty();
+  for (const auto& [store, copy] : copies_)
+    if (exists(store) || is_offline) lost &= ~(copy.has | copy.aside);
+  if (lost.any())
+    report("copy/start-over", fmt::format("{} has given up {}, which no store has or has set aside",
+                                          host.name(), ledger_.describe(lost)));
+}
+
+}  // namespace syncline::lives

@@ -1,0 +1,83 @@
+// The part of the oracle that checks the claim to be healthy.
+#include <fmt/core.h>
+
+#include "tests/net/lives/oracle.h"
+
+namespace syncline::lives {
+
+void Oracle::check_health() {
+  if (site_.world().age() - changed_at_ < health_time) return;
+  for (Host* const hub : site_.running_hubs()) {
+    const bool says_healthy = is_healthy(hub->findings());
+    check_partition(*hub, says_healthy);
+    if (!says_healthy) continue;
+    check_lasting_hubs(*hub);
+    check_majorities(*hub);
+    check_loads(*hub);
+  }
+}
+
+// Returns the hubs with which this one can sync, also through others.
+std::set<const Host*> Oracle::side_of(Host& hub) {
+  std::set<const Host*> side{&hub};
+  for (std::vector<const Host*> open{&hub}; !open.empty();) {
+    const Host* const next = open.back();
+    open.pop_back();
+    for (const Host* const other : site_.running_hubs())
+      if (site_.can_link(*next, *other) && side.insert(other).second) open.push_back(other);
+  }
+  return side;
+}
+
+void Oracle::check_partition(Host& hub, bool is_healthy) {
+  const std::set<const Host*> side = side_of(hub);
+  std::map<std::string, Micros>& met = copy_of(hub).met;
+  std::size_t hidden = 0;
+  for (const auto& [store, linked_at] : met) {
+    const Host* const other = copies_.at(store).host;
+    if (exists(store) && other->is_on() && !side.contains(other) && !retired_.contains(store)) ++hidden;
+  }
+  if (hidden > side.size() && is_healthy)
+    report("healthy/partition", fmt::format("{} is healthy, but {} hubs are on its side and {} are hidden",
+                                            hub.name(), side.size(), hidden));
+  if (hidden >= side.size()) return;
+  // A majority forgets the ephemeral hubs that stay away.
+  std::erase_if(met, [&](const auto& each) {
+    return copies_.at(each.first).host->kind().is_ephemeral &&
+           site_.world().age() - each.second >= Site::forget_after;
+  });
+}
+
+void Oracle::check_lasting_hubs(Host& hub) {
+  for (const std::string& store : copy_of(hub).lasting) {
+    const Host& other = *copies_.at(store).host;
+    if (other.is_on() || retired_.contains(store)) continue;
+    report("healthy/lasting-hub-gone", fmt::format("{} is healthy, but {} is off", hub.name(), other.name()));
+  }
+}
+
+void Oracle::check_majorities(Host& hub) {
+  constexpr std::chrono::seconds patience{5};
+  hub.call([&](Replica& replica, Node& /*node*/) {
+    if (!replica.members().value_or(std::vector<Member>()).empty())
+      if (const auto fresh = replica.keyspace("app").catch_up(patience); !fresh)
+        report("healthy/members", fmt::format("{} is healthy, but {}", hub.name(), to_string(fresh.error())));
+    if (replica.voters("agreed/jobs").empty()) return;
+    const auto count = [](Update& tx) { tx.counter("checks").add(1); };
+    if (const auto agreed = replica.keyspace("agreed/jobs").agree(count, patience); !agreed)
+      report("healthy/voters", fmt::format("{} is healthy, but {}", hub.name(), to_string(agreed.error())));
+  });
+}
+
+void Oracle::check_loads(Host& hub) {
+  if (site_.world().age() - changed_at_ < load_time) return;
+  for (Host* const peer : site_.running()) {
+    if (was_ready(*peer) || !copy_of(*peer).greeted.contains(hub.store()) || !site_.can_link(hub, *peer))
+      continue;
+    if (is_damaged(*peer)) continue;
+    report("healthy/no-peer-loads",
+           fmt::format("{} is healthy, but {} doesn't get its data", hub.name(), peer->name()));
+  }
+}
+
+}  // namespace syncline::lives

@@ -1,0 +1,43 @@
+// The search of whole lives, and the stories that it has found.
+#include "tests/net/lives/search.h"
+
+#include <gmock/gmock.h>
+
+#include <algorithm>
+
+#include "tests/net/lives/author.h"
+#include "tests/net/lives/shrink.h"
+#include "tests/support/scale.h"
+
+namespace syncline::lives {
+namespace {
+
+TEST(Story, ReadsItsOwnText) {
+  const Story story = parse_story("set links secret  # A comment; no step.\nstart a lasting;; wait 5s\n");
+  EXPECT_EQ(text_of(story), "set links secret; start a lasting; wait 5s");
+  EXPECT_EQ(parse_story(text_of(make_story(7))), make_story(7));
+}
+
+TEST(Story, WithAnUnknownStepFails) {
+  EXPECT_TRUE(play_apart(parse_story("start a lasting; explode a")).has("story/throws"));
+}
+
+TEST(Story, ShrinksToTheStepsThatMatter) {
+  const auto kills_after_write = [](const Story& story) {
+    const auto write = std::ranges::find(story, "write", &Step::verb);
+    return std::ranges::find(write, story.end(), "kill", &Step::verb) != story.end();
+  };
+  const Story story = parse_story("start a lasting; kill a; start c device; write c; wait 3s; kill c; calm");
+  EXPECT_EQ(text_of(shrink(story, kills_after_write)), "write a; kill a");
+}
+
+TEST(Lives, OneSeedGivesOneLife) {
+  for (const std::uint64_t seed : {1U, 2U}) {
+    const std::uint64_t trace = play_apart(make_story(seed)).trace;
+    EXPECT_EQ(play_apart(make_story(seed)).trace, trace);
+    EXPECT_NE(play_apart(make_story(seed + 2)).trace, trace);
+  }
+}
+
+}  // namespace
+}  // namespace syncline::lives
