@@ -74,6 +74,7 @@ class Author {
     set("links", links, "plain");
     set("join", join_ = any({"name", "name", "name", "addresses", "addresses", "pods"}), "name");
     if (random_.chance(1, 6)) add("set", {"families", any({"ipv6", "both", "dead-ipv4", "dead-ipv6"})});
+    set("bootstrap", any({"unset", "30s", "never"}), "unset");
     set("delay", any({"1ms", "1ms", "10ms", "80ms"}), "1ms");
     set("writes", any({"single", "single", "single", "steady"}), "single");
     if (has(&Author::set_clock)) set("expiry", "on", "off");
@@ -93,6 +94,10 @@ class Author {
     for (std::size_t i = 0; i < hubs; ++i) start_hub();
     const bool needs_device = has(&Author::restrict) || has(&Author::damage);
     if (needs_device || random_.chance(1, 3)) start_device();
+    if (setting(story_, "bootstrap", "unset") != "unset" && random_.chance(9, 10)) {
+      add("wait", {"100ms"});
+      on(hub(), "bootstrap");
+    }
     add("settle");
     if (has(&Author::count)) on(hub(), "members");
     if (has(&Author::vote)) on(hub(), "voters");
@@ -132,7 +137,10 @@ class Author {
     if (random_.chance(1, 3)) return end(running(), "stop");
     for (std::string name = first_hub(); !name.empty(); name = first_hub()) end(name, "stop");
     pause();
-    if (random_.chance(1, 3)) end(device(), "stop");
+    if (const std::string name = device(); random_.chance(1, 2)) {
+      const std::string verb = any({"stop", "stop", "discard", "start-over", "drop"});
+      verb == "stop" ? end(name, verb) : on(name, verb);
+    }
     const std::string first = off();
     if (random_.chance(1, 2)) on(first, "wipe");
     first.empty() || random_.chance(1, 3) ? static_cast<void>(start_hub()) : resume(first);
@@ -179,6 +187,7 @@ class Author {
     const std::size_t way = random_.below(8);
     if (way == 0) return on(other, "hand-over");
     if (way == 1) return on(off(), "forget");
+    if (way >= 6) return end(one, "discard");
     if (way == 2 && one != other && !other.empty()) {
       add(any({"stop", "leave"}), {one, other});
       actors_[one].is_on = actors_[other].is_on = false;
@@ -233,6 +242,7 @@ class Author {
   void use_files() {
     const std::string name = running();
     on(name, any({"attach", "attach", "lose-files"}));
+    if (random_.chance(1, 3)) on(device(), "evict");
   }
 
   void save() {
@@ -256,7 +266,7 @@ class Author {
       on(name, "order");
       return on(name, "sync-strictly");
     }
-    if (way == 2) return on(name, "start-over");
+    if (way == 2) return on(name, any({"start-over", "drop"}));
     on(name, "isolate");
     on(name, "write");
     add("policy", {"read"});

@@ -41,12 +41,21 @@ void Crew::launch(Host& host, Host::Plan plan, bool is_restored) {
 }
 
 void Crew::watch_readiness(Host& host) {
+  const auto is_settled = [this, &host, store = host.store()] {
+    if (!host.is_on() || host.store() != store || oracle_.was_ready(host)) return true;
+    if (host.runs() && host.is_ready()) oracle_.check_ready();
+    return false;
+  };
   virt::Scheduler& scheduler = virt::Scheduler::get();
-  scheduler.detach(scheduler.start([this, &host, store = host.store()] {
-    const auto has_ended = [&] { return !host.is_on() || host.store() != store || oracle_.was_ready(host); };
-    site_.world().wait_until([&] { return has_ended() || (host.runs() && host.is_ready()); }, virt::never);
-    if (!has_ended() && host.runs()) oracle_.check_ready(host);
-  }));
+  scheduler.detach(
+      scheduler.start([this, is_settled] { site_.world().wait_until(is_settled, virt::never); }));
+}
+
+bool Crew::bootstrap(Host& host) {
+  if (!host.runs() || !host.kind().is_hub) return false;
+  const bool has_begun = host.call([](Replica& /*replica*/, Node& node) { return node.bootstrap().value(); });
+  if (has_begun) oracle_.handle_bootstrap(host);
+  return has_begun;
 }
 
 void Crew::part(std::vector<Host*> hosts, bool leaves) {
@@ -64,7 +73,7 @@ void Crew::part(std::vector<Host*> hosts, bool leaves) {
       });
       site_.tell(host->name() + ": " + (result ? "succeeds" : to_string(result.error())));
       oracle_.look_at(*host);
-      if (leaves) oracle_.handle_retired(host->store());
+      if (leaves && result) oracle_.handle_retired(host->store());
       if (result && (leaves || host->kind().is_ephemeral))
         partings.push_back({host, leaves ? "leave" : "stop", writes});
     }));
@@ -76,6 +85,17 @@ void Crew::part(std::vector<Host*> hosts, bool leaves) {
   site_.publish_names();
   for (Host* const host : hosts)
     if (leaves && !host->store().empty()) start(*host);
+}
+
+void Crew::discard(Host& host) {
+  if (!host.runs()) return;
+  host.begin_stop();
+  const Writes writes = oracle_.look_at(host);
+  const auto last = host.call([](Replica& replica, Node& /*node*/) { return replica.last_copies(patience); });
+  if (!last || !last->empty()) return host.cancel_stop();
+  oracle_.check_partings({{&host, "discard", writes}});
+  host.wipe();
+  site_.publish_names();
 }
 
 void Crew::kill(Host& host) {
@@ -114,11 +134,28 @@ void Crew::hand_over(Host& host) {
   start(host);
 }
 
-void Crew::start_over(Host& host) {
+void Crew::drop_on_device(Host& host, const std::string& call, const std::function<void(Replica&)>& drop) {
   if (!host.runs() || host.kind().is_hub) return;
   const Writes before = oracle_.look_at(host);
-  if (host.call([](Replica& replica, Node& /*node*/) { return replica.start_over("app").has_value(); }))
-    oracle_.check_start_over(host, before);
+  host.call([&](Replica& replica, Node& /*node*/) { drop(replica); });
+  oracle_.check_device_drop(host, call, before);
+}
+
+void Crew::start_over(Host& host) {
+  drop_on_device(host, "start-over", [](Replica& replica) { static_cast<void>(replica.start_over("app")); });
+}
+
+void Crew::drop(Host& host) {
+  drop_on_device(host, "drop", [](Replica& replica) {
+    if (replica.drop_keyspace("app")) replica.keyspace("app");
+  });
+}
+
+void Crew::evict(Host& host) {
+  drop_on_device(host, "evict", [](Replica& replica) {
+    for (const AttachmentStatus& each : replica.files().list("app"))
+      static_cast<void>(replica.files().file("app", each.reference).evict());
+  });
 }
 
 // ---- disks ----

@@ -23,12 +23,19 @@ class Crew {
   void stop(const std::vector<Host*>& hosts) { part(hosts, false); }
   // Lets the hosts leave at the same time, and wipes them. A lasting one that fails starts again.
   void leave(const std::vector<Host*>& hosts) { part(hosts, true); }
+  // Asks the replica for its last copies, and wipes the host if it has none. A logout does that, too.
+  void discard(Host& host);
   void kill(Host& host);
+  // Returns whether the hub has begun a cluster.
+  bool bootstrap(Host& host);
   // Stops a lasting host that runs, calls `meanwhile`, and starts it again.
   void restart(Host& host, const std::function<void()>& meanwhile);
   // Restarts a lasting hub in another group, and lets it hand "app" over. It then returns to its group.
   void hand_over(Host& host);
+  // These apply only to devices.
   void start_over(Host& host);
+  void drop(Host& host);
+  void evict(Host& host);
 
   // Replaces the last backup, if it succeeds.
   bool back_up(Host& host);
@@ -47,6 +54,7 @@ class Crew {
  private:
   void launch(Host& host, Host::Plan plan, bool is_restored);
   void watch_readiness(Host& host);
+  void drop_on_device(Host& host, const std::string& call, const std::function<void(Replica&)>& drop);
   void part(std::vector<Host*> hosts, bool leaves);
 
   Site& site_;

@@ -9,12 +9,15 @@
 
 namespace syncline::lives {
 
-void Ending::run(bool has_replaced_all) {
+void Ending::run(bool has_successor) {
   using std::chrono::seconds;
   constexpr seconds round_time{10};  // The operator looks so often.
   constexpr int rounds_max = 24;
   end_faults();
-  if (has_replaced_all) await_end_of_doubt();
+  const auto is_missed = [](const Host* each) {
+    return each->kind().is_hub && !each->kind().is_ephemeral && !each->is_on();
+  };
+  if (has_successor && std::ranges::none_of(site_.hosts(), is_missed)) await_end_of_doubt();
   Remedies remedies(site_, ledger_, oracle_, crew_);
   bool has_scrubbed = false;
   for (int round = 1; round <= rounds_max; ++round) {

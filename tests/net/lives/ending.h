@@ -13,8 +13,9 @@ class Ending {
   Ending(Site& site, const Ledger& ledger, Oracle& oracle, Crew& crew)
       : site_(site), ledger_(ledger), oracle_(oracle), crew_(crew) {}
 
-  // With `has_replaced_all`, a new hub has followed each hub that was lost. Doubt must then end by itself.
-  void run(bool has_replaced_all);
+  // With `has_successor`, a new hub has started since the last one has ended. Unless a lasting hub is gone,
+  // doubt must then end by itself.
+  void run(bool has_successor);
 
  private:
   void end_faults();

@@ -28,7 +28,7 @@ struct Kind {
 
 class Host {
  public:
-  // off -> running <-> frozen, and running -> stopping. Each state may become off.
+  // off -> running <-> frozen, and running <-> stopping. Each state may become off.
   enum class State { off, running, frozen, stopping };
 
   struct Plan {
@@ -65,6 +65,7 @@ class Host {
   Result<void> start(Plan plan);
   // Takes no more requests of the app's users.
   void begin_stop() { state_ = State::stopping; }
+  void cancel_stop() { state_ = State::running; }
   // Destroys the node and the replica, as the end of main() does.
   void close();
   void kill();

@@ -24,15 +24,21 @@ class Life {
 
   void take(const Step& step) {
     site_.tell("== " + text_of(step));
+    const std::size_t hubs = hubs_on();
     if (!take_pause(step) && !take_request(step)) {
       if (!take_operation(step) && !take_fault(step))
         throw std::invalid_argument("a story can't have the step \"" + text_of(step) + "\"");
       oracle_.handle_change();
     }
+    if (hubs_on() < hubs) has_successor_ = false;
     oracle_.observe();
   }
 
  private:
+  std::size_t hubs_on() {
+    const auto is_hub_on = [](const Host* each) { return each->is_on() && each->kind().is_hub; };
+    return static_cast<std::size_t>(std::ranges::count_if(site_.hosts(), is_hub_on));
+  }
   Host& host_of(const Step& step, std::size_t place = 0) { return site_.host(step.words.at(place)); }
   std::vector<Host*> hosts_of(const Step& step) {
     std::vector<Host*> all;
@@ -56,7 +62,7 @@ class Life {
       site_.world().pass_time(std::chrono::seconds(1));
     } else if (step.verb == "calm") {
       is_over_ = true;
-      Ending(site_, ledger_, oracle_, crew_).run(has_replaced_ && unreplaced_ == 0 && !has_lost_many_);
+      Ending(site_, ledger_, oracle_, crew_).run(has_successor_);
     } else {
       return step.verb == "set";
     }
@@ -102,7 +108,9 @@ class Life {
     const Writes writes = ledger_.held_by(host) & ~(is_strict ? Writes() : ledger_.of(Ledger::Sort::order));
     const std::vector<std::string> peers = host.linked_stores();
     const std::uint64_t connections = site_.world().network().connections();
-    if (!host.call([](Replica& /*replica*/, Node& node) { return node.wait_until_synced(call_patience); }))
+    if (!host.call([&](Replica& /*replica*/, Node& node) {
+          return node.wait_until_synced(call_patience, {.strict = is_strict});
+        }))
       return;
     // A peer whose link ends during the wait doesn't count.
     if (site_.world().network().connections() == connections && host.linked_stores() == peers)
@@ -125,6 +133,10 @@ class Life {
         {"start", [&] { start(step); }},
         {"stop", [&] { crew_.stop(hosts_of(step)); }},
         {"leave", [&] { crew_.leave(hosts_of(step)); }},
+        {"discard", [&] { crew_.discard(host_of(step)); }},
+        {"bootstrap", [&] { crew_.bootstrap(host_of(step)); }},
+        {"drop", [&] { crew_.drop(host_of(step)); }},
+        {"evict", [&] { crew_.evict(host_of(step)); }},
         {"restart", [&] { crew_.restart(host_of(step), [] {}); }},
         {"hand-over", [&] { crew_.hand_over(host_of(step)); }},
         {"start-over", [&] { crew_.start_over(host_of(step)); }},
@@ -145,10 +157,7 @@ class Life {
   void start(const Step& step) {
     Host& host = host_of(step);
     if (!host.has_kind()) host.set_kind(Kind::named(step.words.at(1)));
-    if (!host.is_on() && host.store().empty() && host.kind().is_hub && unreplaced_ > 0) {
-      --unreplaced_;
-      has_replaced_ = true;
-    }
+    if (host.store().empty() && host.kind().is_hub) has_successor_ = true;
     crew_.start(host);
   }
 
@@ -180,9 +189,9 @@ class Life {
       network.cut(sender, host_of(step, to).machine());
     };
     const std::map<std::string, std::function<void()>> faults = {
-        {"kill", [&] { kill(host_of(step)); }},
+        {"kill", [&] { crew_.kill(host_of(step)); }},
         {"lose", [&] { lose(host_of(step)); }},
-        {"wipe", [&] { kill(host_of(step)), host_of(step).wipe(); }},
+        {"wipe", [&] { crew_.kill(host_of(step)), host_of(step).wipe(); }},
         {"freeze", [&] { host_of(step).freeze(); }},
         {"thaw", [&] { host_of(step).thaw(); }},
         {"isolate",
@@ -203,14 +212,9 @@ class Life {
     return fault != faults.end();
   }
 
-  void kill(Host& host) {
-    if (host.is_on() && host.kind().is_hub && ++unreplaced_ > 1) has_lost_many_ = true;
-    crew_.kill(host);
-  }
-
   void lose(Host& host) {
     host.machine().set_up(false);
-    kill(host);
+    crew_.kill(host);
     host.wipe();
   }
 
@@ -231,9 +235,7 @@ class Life {
   Oracle oracle_{site_, ledger_};
   Crew crew_{site_, oracle_};
   DiskFaults disks_{site_, ledger_, oracle_, crew_};
-  int unreplaced_ = 0;  // Hubs that were killed, and that no new hub has followed yet.
-  bool has_replaced_ = false;
-  bool has_lost_many_ = false;
+  bool has_successor_ = false;  // A new hub has started since the last one has ended.
 };
 
 }  // namespace

@@ -35,8 +35,13 @@ void Oracle::handle_start(Host& host, bool is_restored) {
   copy.met.clear();
   if (is_restored) copy.when_ready = ledger_.held_by(host);
   if (!is_new) return;
-  for (const auto& [store, other] : copies_)
-    if (other.when_ready && exists(store)) copy.others_at_start[store] = other.has;
+  for (const auto& [store, other] : copies_) {
+    if (!exists(store)) {
+      copy.gone_at_start.insert(store);
+    } else if (other.when_ready) {
+      copy.others_at_start[store] = other.has;
+    }
+  }
 }
 
 void Oracle::handle_drop(Host& host) {
@@ -45,6 +50,7 @@ void Oracle::handle_drop(Host& host) {
 }
 
 void Oracle::observe() {
+  check_ready();
   for (Host* const host : site_.running()) note_links(*host);
   for (Host* const host : site_.running_hubs()) excuse_by_clocks(*host);
   for (Host* const host : site_.running()) read(*host);

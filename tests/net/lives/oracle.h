@@ -21,6 +21,9 @@ class Oracle {
   // A new replica must have loaded after this time, unless its hub reports a fault.
   static constexpr std::chrono::seconds load_time{75};
 
+  // Nodes have found each other after this time.
+  static constexpr std::chrono::seconds finding_time{25};
+
   // How a copy goes.
   struct Parting {
     Host* host;
@@ -41,6 +44,7 @@ class Oracle {
   void handle_link(const Host& host, const std::string& peer_store) {
     copy_of(host).greeted.insert(peer_store);
   }
+  void handle_bootstrap(const Host& host) { copy_of(host).was_bootstrapped = true; }
   // Notes that the operator or the world has changed something.
   void handle_change() { changed_at_ = site_.world().age(); }
   // Notes that the host's store may lose writes from now on.
@@ -59,13 +63,15 @@ class Oracle {
   // Returns whether the store is in some memory or on some disk.
   bool exists(const std::string& store) const;
 
-  // ---- claims; call these after the success ----
-  void check_ready(Host& host);
+  // ---- claims ----
+  // Asks each new replica whether it is ready. observe() does so, too.
+  void check_ready();
+  // Call the next five after the success.
   void check_backup(Host& host);
   // None of these hosts counts as another copy.
   void check_partings(const std::vector<Parting>& partings);
-  // The replica has given up `before` to get its hubs' state.
-  void check_start_over(Host& host, const Writes& before);
+  // The device had `before`, and has given up a part of it by a call that also works offline.
+  void check_device_drop(Host& host, const std::string& call, const Writes& before);
   // `peers` are the stores that were connected throughout the wait.
   void check_synced(Host& host, const std::vector<std::string>& peers, const Writes& writes,
                     const std::string& check);
@@ -82,6 +88,8 @@ class Oracle {
     Writes aside{};
     std::optional<Writes> when_ready{};
     std::map<std::string, Writes> others_at_start{};  // What the stores had that were ready then.
+    std::set<std::string> gone_at_start{};
+    bool was_bootstrapped = false;
     bool is_damaged = false;
     std::map<std::string, Micros> met{};  // The hubs that it must count, and when it last had a link to each.
     std::set<std::string> greeted{};      // The stores to which it has ever had a link.
@@ -94,8 +102,10 @@ class Oracle {
   void note_links(Host& host);
   void excuse_by_clocks(Host& host);
 
+  void handle_ready(Host& host);
   bool has_what_another_had(const Copy& copy) const;
-  std::string why_without_data(Host& host);
+  void check_beginning(Host& host);
+  void check_overlooked(Host& hub, Host& other);
   void inherit_doubt(Host& host);
   void check_parting(const Parting& parting, const std::set<const Host*>& leaving);
 

@@ -52,7 +52,7 @@ void Oracle::check_parting(const Parting& parting, const std::set<const Host*>& 
         "but no store with it is ready, healthy and running");
 }
 
-void Oracle::check_start_over(Host& host, const Writes& before) {
+void Oracle::check_device_drop(Host& host, const std::string& call, const Writes& before) {
   handle_drop(host);
   observe();
   Writes lost = before & ~may_expire_;
@@ -61,8 +61,8 @@ void Oracle::check_start_over(Host& host, const Writes& before) {
   for (const auto& [store, copy] : copies_)
     if (exists(store) || is_offline) lost &= ~(copy.has | copy.aside);
   if (lost.any())
-    report("copy/start-over", fmt::format("{} has given up {}, which no store has or has set aside",
-                                          host.name(), ledger_.describe(lost)));
+    report("copy/" + call, fmt::format("{} has given up {}, which no store has or has set aside", host.name(),
+                                       ledger_.describe(lost)));
 }
 
 }  // namespace syncline::lives

@@ -45,6 +45,10 @@ bool Remedies::follow(Host& host, const Finding& finding, bool has_lasted) {
       return host.call(
           [&](Replica& /*replica*/, Node& node) { return node.forget(finding.subject).has_value(); });
     case joining:
+      // A hub with a duration begins by itself, once the operator has forgotten the hubs that are gone.
+      return ((site_.bootstrap_after() == NodeOptions::never || has_lasted) &&
+              bootstrap_if_none_is_ready(host)) ||
+             forget_gone_hubs(host);
     case cut_off:
       return forget_gone_hubs(host);
     case member_away:
@@ -86,6 +90,13 @@ bool Remedies::follow(Host& host, const Finding& finding, bool has_lasted) {
     default:
       return has_lasted && mend_data(host, finding);
   }
+}
+
+bool Remedies::bootstrap_if_none_is_ready(Host& host) {
+  const auto is_ready = [this](const Host* hub) { return oracle_.was_ready(*hub); };
+  if (std::ranges::any_of(site_.running_hubs(), is_ready) || !crew_.bootstrap(host)) return false;
+  oracle_.observe();
+  return true;
 }
 
 // ---- addresses ----

@@ -21,6 +21,7 @@ class Remedies {
  private:
   // Each returns whether it has done something.
   bool follow(Host& host, const Finding& finding, bool has_lasted);
+  bool bootstrap_if_none_is_ready(Host& host);
   bool forget_if_gone(const std::string& address);
   bool forget_gone_hubs(Host& host);
   bool correct_seeds(Host& host);

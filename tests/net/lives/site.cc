@@ -36,6 +36,8 @@ Site::Site(const Story& story, std::string folder, bool prints_log)
                                                            {"dead-ipv6", {ipv6, ipv4}},
                                                            {"dead-ipv4", {ipv4, ipv6}}});
   if (families.starts_with("dead")) world_.network().set_dead_family(families_.front());
+  if (const std::string after = setting(story, "bootstrap", "unset"); after != "unset")
+    bootstrap_after_ = after == "never" ? NodeOptions::never : duration_of(after);
   world_.network().set_delay(duration_of(setting(story, "delay", "1ms")));
 }
 
@@ -111,6 +113,7 @@ Host::Plan Site::plan_for(const Host& host) {
   plan.node.insecure_plaintext = keyring_.links() == Keyring::Links::plain;
   plan.node.ephemeral = host.kind().is_ephemeral;
   plan.node.forget_after = forget_after;
+  plan.node.bootstrap_after = bootstrap_after_;
   plan.node.seed_patience = seed_patience;
   (host.kind().is_hub ? plan.node.join : plan.node.attach) = seeds_for(host);
   if (!host.kind().is_hub) return plan;

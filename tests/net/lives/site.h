@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -30,6 +31,7 @@ class Site {
   virt::World& world() { return world_; }
   Keyring& keyring() { return keyring_; }
   Seeds seeds() const { return seeds_; }
+  std::optional<std::chrono::milliseconds> bootstrap_after() const { return bootstrap_after_; }
   const std::string& folder() const { return folder_; }
 
   // Prints a line with the time, if the logs are printed.
@@ -62,6 +64,7 @@ class Site {
   const bool prints_log_;
   const Seeds seeds_;
   const bool has_expiry_;
+  std::optional<std::chrono::milliseconds> bootstrap_after_;
   std::vector<virt::Family> families_{virt::Family::ipv4};  // That names list. The last one works.
   Keyring keyring_;
   std::map<std::string, Host> hosts_;
