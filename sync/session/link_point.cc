@@ -78,8 +78,12 @@ std::optional<Shortfall> LinkPoint::check(Session& session, const std::string& k
   const auto because = [&](Cause cause) { return Shortfall{cause, keyspace}; };
   link.shared.look_for_changes();
   const std::uint32_t number = link.shared.number_of(keyspace);
-  if (number == KeyspaceLists::none)
-    return link.announcer.may_create(keyspace) ? std::optional(because(Cause::unlisted)) : std::nullopt;
+  if (number == KeyspaceLists::none) {
+    // A keyspace that starts over is off the list until the peer has answered its withdrawal.
+    const bool returns = !link.announcer.is_settled() && link.link.keyspaces.find(keyspace) != nullptr;
+    return returns || link.announcer.may_create(keyspace) ? std::optional(because(Cause::unlisted))
+                                                          : std::nullopt;
+  }
   const KeyspaceSession* const each = link.shared.find_unequal(number);
   if (each == nullptr) return std::nullopt;
   if (each->is_apart()) return because(Cause::rival);

@@ -105,9 +105,15 @@ Writes Ledger::held_by(Host& host) const {
     }
   });
   if (of(Sort::file).none()) return held;
-  for (const std::string& path : attached_files_in(host.files()))
-    for (std::size_t i = 0; i < entries_.size(); ++i)
-      if (entries_[i].sort == Sort::file && path.ends_with(entries_[i].key)) held.set(i);
+  // A replica deletes its files a moment after it has given them up, and lists lost ones until it looks.
+  const std::vector<std::string> paths = attached_files_in(host.files());
+  for (const auto& file : host.call([](Replica& replica, Node& /*node*/) { return replica.files().list("app"); })) {
+    const std::string hash = hash_text(file.file.hash);
+    const auto is_its_path = [&](const std::string& path) { return path.ends_with(hash); };
+    const auto entry = std::ranges::find(entries_, hash, &Entry::key);
+    if (file.is_readable && std::ranges::any_of(paths, is_its_path))
+      held.set(static_cast<std::size_t>(entry - entries_.begin()));
+  }
   return held;
 }
 

@@ -28,7 +28,8 @@ void Oracle::handle_ready(Host& host) {
   copy.when_ready.emplace();
   note_links(host);
   read(host);
-  copy.when_ready = copy.has;
+  // What a hub has got just after its beginning needn't have reached the others yet.
+  if (!has_begun_cluster(host)) copy.when_ready = copy.has;
   if (has_begun_cluster(host)) {
     check_beginning(host);
   } else if (!has_what_another_had(copy)) {

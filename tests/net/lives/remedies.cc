@@ -85,6 +85,8 @@ bool Remedies::follow(Host& host, const Finding& finding, bool has_lasted) {
       if (finding.store.empty() || oracle_.exists(finding.store)) return adopt_devices();
       crew_.restart(host, [] {});
       return true;
+    case values_damaged:
+      return has_lasted ? mend_data(host, finding) : adopt_devices();
     case peer_differs:
       return mend_data(host, finding);
     default:
