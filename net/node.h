@@ -332,7 +332,7 @@ class SYNCLINE_EXPORT Node {
   // and with `invalid_argument` if the voters or the members would lose their majority. After a failure, the
   // node has only stopped, and its peers expect it back.
   Result<void> leave_within(std::chrono::milliseconds timeout);
-  Result<void> leave_within(std::chrono::milliseconds timeout, LeaveOptions options);
+  Result<void> leave_with(std::chrono::milliseconds timeout, LeaveOptions options);
 
   // Returns the port on which the node listens, or 0 if it doesn't.
   std::uint16_t port() const;
@@ -406,11 +406,11 @@ class SYNCLINE_EXPORT Node {
   // A call right after a timeout on the same thread takes the answers that the peers have given since that
   // call. Any other call without time only looks at the last answers.
   Result<void> wait_until_synced(std::chrono::milliseconds timeout);
-  Result<void> wait_until_synced(std::chrono::milliseconds timeout, SyncOptions options);
+  Result<void> wait_until_synced_with(std::chrono::milliseconds timeout, SyncOptions options);
   // Like wait_until_synced(), but returns at once and gives the result to `done`. Works on every thread.
   PendingCall wait_until_synced_async(std::chrono::milliseconds timeout, Completion<void> done);
-  PendingCall wait_until_synced_async(std::chrono::milliseconds timeout, SyncOptions options,
-                                      Completion<void> done);
+  PendingCall wait_until_synced_with_async(std::chrono::milliseconds timeout, SyncOptions options,
+                                           Completion<void> done);
   // Compares with all peers now instead of at the next tick.
   void sync_now();
   // Tells a device that its links may be dead, because the network has changed. It probes them, and dials its

@@ -206,7 +206,7 @@ class SYNCLINE_EXPORT Replica {
   // with `damaged` if the hub's data differs at equal versions, because this copy may be the only good one.
   // Nothing changes then. Also fails like drop_keyspace().
   Result<std::string> start_over(std::string_view name);
-  Result<std::string> start_over(std::string_view name, StartOverOptions options);
+  Result<std::string> start_over_with(std::string_view name, StartOverOptions options);
   // Returns what would be lost with this replica. If that is nothing, other hubs keep all its changes, also
   // those of other writers, and its attached files. See docs/operate/deletion.md.
   //
@@ -265,10 +265,10 @@ class SYNCLINE_EXPORT Replica {
   // Like Node::wait_until_synced(), for all links of this replica. Use it with a transport of your own, on
   // another thread than the one that moves the bytes.
   Result<void> wait_until_synced(std::chrono::milliseconds timeout);
-  Result<void> wait_until_synced(std::chrono::milliseconds timeout, SyncOptions options);
+  Result<void> wait_until_synced_with(std::chrono::milliseconds timeout, SyncOptions options);
   PendingCall wait_until_synced_async(std::chrono::milliseconds timeout, Completion<void> done);
-  PendingCall wait_until_synced_async(std::chrono::milliseconds timeout, SyncOptions options,
-                                      Completion<void> done);
+  PendingCall wait_until_synced_with_async(std::chrono::milliseconds timeout, SyncOptions options,
+                                           Completion<void> done);
   // Succeeds if this replica has its cluster's data, and takes writes. Fails with `no_peer` while a new
   // replica awaits its first sync, with `storage` if the disk hangs, with `damaged` if the store is a copy
   // that has failed its check (docs/operate/backup.md), and otherwise like check_writable().
@@ -445,13 +445,13 @@ class SYNCLINE_EXPORT Replica {
   // A new replica that awaits its first sync lacks its cluster's data. So it makes no backup, and fails with
   // `no_peer`, unless `options` force it.
   Result<void> backup(const std::string& path);
-  Result<void> backup(const std::string& path, const BackupOptions& options);
+  Result<void> backup_with(const std::string& path, const BackupOptions& options);
   // Like backup(), but first checks the whole store, and returns what is damaged in the copy.
   Result<DamagedData> checked_backup(const std::string& path);
-  Result<DamagedData> checked_backup(const std::string& path, const BackupOptions& options);
+  Result<DamagedData> checked_backup_with(const std::string& path, const BackupOptions& options);
   // Removes erased and overwritten values from the store: drops the recent logs and unfinished passes, and
   // rewrites the file. Peers keep their own copies; docs/operate/operations.md lists what else remains.
-  // Afterwards, older versions are `version_too_old`, and links may have to connect again. The tables of
+  // Afterwards, older versions may be `version_too_old`, and links may have to connect again. The tables of
   // queries are built again. Edits inside erased documents and elements are removed by ordinary changes.
   //
   // All other calls wait meanwhile. Needs room for two more copies of the data. Fails with `disk_full`,

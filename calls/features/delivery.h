@@ -95,7 +95,7 @@ void add_delivery_calls(Table& table) {
                          {any_keyspace, {"force", Takes::flag, "false"}},
                          "object"},
                         [](const auto& call) {
-                          return call.replica().start_over(call.text("keyspace"), {call.flag("force")});
+                          return call.replica().start_over_with(call.text("keyspace"), {call.flag("force")});
                         });
   table.wait(
       {"last_copies", "Asks the hubs, and returns what would be lost with this replica.", {}, "[LastCopy]"},

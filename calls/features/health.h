@@ -90,7 +90,7 @@ inline void add_health_calls(CallTable& table) {
                 "Copies the replica to a new file. Before its first sync, that needs `force`.",
                 {{"path"}, {"force", Takes::flag, "false"}}},
                [](const Call& call) {
-                 return call.replica().backup(call.text("path"), {.force = call.flag("force")});
+                 return call.replica().backup_with(call.text("path"), {.force = call.flag("force")});
                });
 }
 

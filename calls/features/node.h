@@ -43,9 +43,11 @@ inline void add_node_calls(CallTable& table) {
       {"node_wait",
        "Waits until this replica and its peers have exchanged what they had at the call.",
        {node, {"strict", Takes::flag, "false"}}},
-      [](const Call& call) { return call.node().wait_until_synced(call.timeout(), {call.flag("strict")}); },
+      [](const Call& call) {
+        return call.node().wait_until_synced_with(call.timeout(), {call.flag("strict")});
+      },
       [](const Call& call, const Done& done) {
-        return call.node().wait_until_synced_async(call.timeout(), {call.flag("strict")}, done);
+        return call.node().wait_until_synced_with_async(call.timeout(), {call.flag("strict")}, done);
       });
   table.answer({"node_log_in", "Gives the device of a user a new token.", {node, {"token"}}},
                [](const Call& call) { return call.node().log_in(call.text("token")); });
@@ -87,7 +89,7 @@ inline void add_node_calls(CallTable& table) {
                 "Stops the node for good. Fails if data or a majority would be lost, unless it is forced.",
                 {node, patience, {"force", Takes::flag, "false"}}},
                [](const Call& call) {
-                 return call.node().leave_within(call.duration("within_ms"), {call.flag("force")});
+                 return call.node().leave_with(call.duration("within_ms"), {call.flag("force")});
                });
   table.answer({"node_pause", "Closes all links, and opens none until `node_resume`.", {node}},
                [](const Call& call) { call.node().pause(); });

@@ -299,9 +299,9 @@ Result<void> Node::stop_within(std::chrono::milliseconds timeout) {
   return Dependent::with(impl_, [timeout](Impl& node) { return node.stop_within(timeout, std::nullopt); });
 }
 
-Result<void> Node::leave_within(std::chrono::milliseconds timeout) { return leave_within(timeout, {}); }
+Result<void> Node::leave_within(std::chrono::milliseconds timeout) { return leave_with(timeout, {}); }
 
-Result<void> Node::leave_within(std::chrono::milliseconds timeout, LeaveOptions options) {
+Result<void> Node::leave_with(std::chrono::milliseconds timeout, LeaveOptions options) {
   return Dependent::with(impl_, [=](Impl& node) { return node.stop_within(timeout, options); });
 }
 
@@ -416,10 +416,10 @@ std::vector<NodeInfo> Node::nodes() const {
 bool Node::is_attaching() const { return Dependent::find(impl_) && impl_->board->is_attaching(); }
 
 Result<void> Node::wait_until_synced(std::chrono::milliseconds timeout) {
-  return wait_until_synced(timeout, {});
+  return wait_until_synced_with(timeout, {});
 }
 
-Result<void> Node::wait_until_synced(std::chrono::milliseconds timeout, SyncOptions options) {
+Result<void> Node::wait_until_synced_with(std::chrono::milliseconds timeout, SyncOptions options) {
   return Dependent::with(impl_, [=](const Impl& node) -> Result<void> {
     if (node.host.is_loop_thread())
       return failure(
@@ -432,11 +432,11 @@ Result<void> Node::wait_until_synced(std::chrono::milliseconds timeout, SyncOpti
 }
 
 PendingCall Node::wait_until_synced_async(std::chrono::milliseconds timeout, Completion<void> done) {
-  return wait_until_synced_async(timeout, {}, std::move(done));
+  return wait_until_synced_with_async(timeout, {}, std::move(done));
 }
 
-PendingCall Node::wait_until_synced_async(std::chrono::milliseconds timeout, SyncOptions options,
-                                          Completion<void> done) {
+PendingCall Node::wait_until_synced_with_async(std::chrono::milliseconds timeout, SyncOptions options,
+                                               Completion<void> done) {
   return Dependent::with(impl_, std::move(done), [=](const Impl& node, Completion<void> taken) {
     return HealthAdmin(*node.replica())
         .wait_async({node.entrance.session.node}, timeout, std::move(taken), node.work_to_await(options));

@@ -231,7 +231,7 @@ void Daemon::stop() {
   if (leaves) bridges.stop();
   // After begin_leaving(), only the end of the membership is left to deliver.
   if (node && leaves)
-    options.on_left(node->leave_within(Service::leaving_time, {.force = writes.is_closed()}));
+    options.on_left(node->leave_with(Service::leaving_time, {.force = writes.is_closed()}));
   waiting_workers.stop();
   key_workers.stop();
   file_workers.stop();

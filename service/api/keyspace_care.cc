@@ -340,7 +340,7 @@ Response post_start_over(Call& call) {
         "only a device starts over, and this daemon is a hub: see syncline drop and syncline fetch");
   const StartOverOptions options{.force = is_flag_set(call, "force")};
   const std::string given_up =
-      or_refuse(is_real ? daemon.replica.start_over(name, options) : daemon.replica.only_here(name));
+      or_refuse(is_real ? daemon.replica.start_over_with(name, options) : daemon.replica.only_here(name));
   if (is_real) log_removal(call, "started a keyspace over", {{"keyspace", name}});
   return {.body = fmt::format("{{\"done\":{},\"given_up\":{}}}\n", is_real, given_up)};
 }

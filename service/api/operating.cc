@@ -212,7 +212,7 @@ Response post_backup(Call& call) {
   const std::string& folder = call.daemon.options.folder;
   remove_backup_file(folder);
   Result<DamagedData> made =
-      call.daemon.replica.checked_backup(backup_file_in(folder), {.force = is_flag_set(call, "force")});
+      call.daemon.replica.checked_backup_with(backup_file_in(folder), {.force = is_flag_set(call, "force")});
   Response response{.type = "application/vnd.sqlite3",
                     .stream = std::make_shared<FileStream>(backup_file_in(folder))};
   remove_backup_file(folder);

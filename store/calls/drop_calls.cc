@@ -39,9 +39,9 @@ Result<std::string> Replica::only_here(std::string_view name) {
   return turn.finish(read_only_here(*access, turn->committer, turn->links, name));
 }
 
-Result<std::string> Replica::start_over(std::string_view name) { return start_over(name, {}); }
+Result<std::string> Replica::start_over(std::string_view name) { return start_over_with(name, {}); }
 
-Result<std::string> Replica::start_over(std::string_view name, StartOverOptions options) {
+Result<std::string> Replica::start_over_with(std::string_view name, StartOverOptions options) {
   if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
   if (name == members_keyspace || has_votes(name)) return tl::unexpected(system_error());
   CallTurn turn(state_);

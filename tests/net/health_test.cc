@@ -202,7 +202,7 @@ TEST(Ready, ANewReplicaMakesABackupOnlyIfForced) {
   }
   Peer stopped(folder / "shop.db");
   EXPECT_EQ(stopped.replica.backup(folder / "night.db").error().code, Errc::no_peer);
-  EXPECT_TRUE(stopped.replica.backup(folder / "night.db", {.force = true}));
+  EXPECT_TRUE(stopped.replica.backup_with(folder / "night.db", {.force = true}));
 }
 
 NodeOptions passing_hub(std::vector<std::string> join = {}) {

@@ -146,7 +146,7 @@ TEST_F(LastingHub, CountsNeitherAnEphemeralHubNorOneInMemory) {
   ASSERT_TRUE(eventually([&] { return in_memory.connected() <= 1; }));
   EXPECT_EQ(in_memory.replica.addresses().size(), 1U) << "It is expected back.";
   old.start(quick());
-  EXPECT_TRUE(old.node->leave_within(0ms, {.force = true}));
+  EXPECT_TRUE(old.node->leave_with(0ms, {.force = true}));
   EXPECT_EQ(old.log.count(LogLevel::warning, "leaves without a proof"), 1U);
 }
 

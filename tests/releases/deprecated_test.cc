@@ -4,10 +4,13 @@
 #include <syncline/net.h>
 
 #include <chrono>
+#include <functional>
 #include <optional>
 #include <span>
 #include <stdexcept>
 #include <string>
+#include <tuple>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -31,6 +34,15 @@ class Deprecated : public testing::Test {
   Replica replica = Replica::open().value();
   Keyspace shop = replica.keyspace("shop");
 };
+
+// An overload would make these pointers ambiguous, so the forms with options have names of their own.
+TEST_F(Deprecated, CallsThatGainedOptionsStillPassToTemplates) {
+  EXPECT_FALSE(std::invoke(&Replica::wait_until_synced, replica, 0ms));
+  EXPECT_FALSE(std::invoke(&Replica::start_over, replica, "shop"));
+  static_assert(std::is_class_v<decltype(std::tuple(
+                    &Replica::backup, &Replica::checked_backup, &Replica::wait_until_synced_async,
+                    &Node::leave_within, &Node::wait_until_synced, &Node::wait_until_synced_async))>);
+}
 
 TEST_F(Deprecated, GetReadsRegistersAndFields) {
   EXPECT_EQ(*shop.reg("motto").get(), std::nullopt);

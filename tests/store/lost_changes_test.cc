@@ -116,7 +116,7 @@ TEST_F(DeviceAndHub, StartingOverKeepsACopyThatDiffersAtEqualVersions) {
   for (int step = 0; step < 20 && must(device->only_here("shop")) == "{}"; ++step) run(50ms);
   EXPECT_EQ(must(device->last_copies(0ms)).at(0).cause, LastCopy::Cause::damaged);
   EXPECT_EQ(code_of(device->start_over("shop")), "damaged");
-  EXPECT_EQ(must(device->start_over("shop", {.force = true})), R"({"tea":1})");
+  EXPECT_EQ(must(device->start_over_with("shop", {.force = true})), R"({"tea":1})");
   EXPECT_EQ(must(device->set_aside()).at(0).values, R"({"tea":1})");
 }
 
@@ -176,11 +176,11 @@ TEST_F(StoredDoubts, ADeviceRemembersThatItsHubsWereEphemeral) {
 TEST_F(DeviceAndHub, OnlyAStrictWaitFailsForChangesInADeniedKeyspace) {
   put(*device, "tea");
   connect();
-  EXPECT_TRUE(device->wait_until_synced(0ms, {.strict = true}));
+  EXPECT_TRUE(device->wait_until_synced_with(0ms, {.strict = true}));
   must(device->keyspace("denied").update([](Update& tx) { tx.reg("order").set(1); }));
   run(6s);
   EXPECT_TRUE(device->wait_until_synced(0ms));
-  EXPECT_EQ(code_of(device->wait_until_synced(0ms, {.strict = true})), "denied");
+  EXPECT_EQ(code_of(device->wait_until_synced_with(0ms, {.strict = true})), "denied");
 }
 
 TEST_F(DeviceAndHub, AHubIsNoLongerInSyncOnceADeviceHasMore) {

@@ -158,9 +158,9 @@ Result<MadeBackup> make_backup(const detail::ReplicaHandle& state, const std::st
 
 }  // namespace
 
-Result<void> Replica::backup(const std::string& path) { return backup(path, {}); }
+Result<void> Replica::backup(const std::string& path) { return backup_with(path, {}); }
 
-Result<void> Replica::backup(const std::string& path, const BackupOptions& options) {
+Result<void> Replica::backup_with(const std::string& path, const BackupOptions& options) {
   if (auto allowed = check_may_back_up(state_, options); !allowed) return allowed;
   const auto made = make_backup(state_, path);
   if (!made) return tl::unexpected(made.error());
@@ -175,9 +175,9 @@ Result<void> Replica::backup(const std::string& path, const BackupOptions& optio
                      first.key + "\" in keyspace \"" + first.keyspace + "\": keep your older backups");
 }
 
-Result<DamagedData> Replica::checked_backup(const std::string& path) { return checked_backup(path, {}); }
+Result<DamagedData> Replica::checked_backup(const std::string& path) { return checked_backup_with(path, {}); }
 
-Result<DamagedData> Replica::checked_backup(const std::string& path, const BackupOptions& options) {
+Result<DamagedData> Replica::checked_backup_with(const std::string& path, const BackupOptions& options) {
   if (const auto allowed = check_may_back_up(state_, options); !allowed)
     return tl::unexpected(allowed.error());
   // A backup must rescue the data even if this fails.

@@ -77,12 +77,12 @@ PendingCall Replica::wait_until_synced_async(std::chrono::milliseconds timeout, 
   return HealthAdmin(*this).wait_async({}, timeout, std::move(done));
 }
 
-Result<void> Replica::wait_until_synced(std::chrono::milliseconds timeout, SyncOptions options) {
+Result<void> Replica::wait_until_synced_with(std::chrono::milliseconds timeout, SyncOptions options) {
   return HealthAdmin(*this).wait({}, timeout, work_to_await(options));
 }
 
-PendingCall Replica::wait_until_synced_async(std::chrono::milliseconds timeout, SyncOptions options,
-                                             Completion<void> done) {
+PendingCall Replica::wait_until_synced_with_async(std::chrono::milliseconds timeout, SyncOptions options,
+                                                  Completion<void> done) {
   return HealthAdmin(*this).wait_async({}, timeout, std::move(done), work_to_await(options));
 }
 

@@ -109,7 +109,7 @@ class Life {
     const std::vector<std::string> peers = host.linked_stores();
     const std::uint64_t connections = site_.world().network().connections();
     if (!host.call([&](Replica& /*replica*/, Node& node) {
-          return node.wait_until_synced(call_patience, {.strict = is_strict});
+          return node.wait_until_synced_with(call_patience, {.strict = is_strict});
         }))
       return;
     // A peer whose link ends during the wait doesn't count.
