@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <functional>
 #include <map>
+#include <span>
 #include <utility>
 
 #include "tests/support/random.h"
@@ -25,7 +26,10 @@ class Author {
     for (std::size_t left = 4 + random_.below(8); left > 0; --left) {
       const std::size_t before = story_.size();
       (this->*pick(subjects_))();
-      if (story_.size() > before) pause();
+      if (story_.size() == before) continue;
+      const bool is_weak = std::ranges::any_of(std::span(story_).subspan(before), weakens_copies);
+      pause();
+      if (is_weak && random_.chance(1, 3)) give_up();
     }
     if (random_.chance(1, 2)) add("wait", {"32s"});
     if (random_.chance(1, has(&Author::damage) ? 2 : 8)) start_device();
@@ -109,6 +113,19 @@ class Author {
   void pause() {
     if (random_.chance(1, 3)) return;
     add("wait", {any({"5ms", "100ms", "100ms", "1s", "1s", "1s", "3s", "3s", "6s", "13s", "13s", "32s"})});
+  }
+
+  // A proof matters most if a copy goes just after another one has become doubtful.
+  static bool weakens_copies(const Step& step) {
+    const Words verbs = {"lose",       "stop",       "freeze",        "isolate",      "start-over",
+                         "lose-files", "lose-write", "lose-database", "damage-value", "overwrite"};
+    return std::ranges::count(verbs, step.verb) > 0;
+  }
+
+  void give_up() {
+    const std::string name = random_.chance(1, 2) ? device() : running();
+    const std::string verb = any({"leave", "leave", "discard", "start-over"});
+    verb == "leave" ? end(name, verb) : on(name, verb);
   }
 
   // ---- the subjects ----
@@ -255,7 +272,9 @@ class Author {
     const std::string name = random_.chance(3, 4) ? hub() : running();
     const std::string verb = any({"lose-database", "lose-write", "lose-write", "damage-value", "start-over"});
     on(verb == "start-over" ? device() : name, verb);
-    if (verb == "lose-write" && random_.chance(1, 2)) on(name, "overwrite");
+    if (verb != "lose-write" || random_.chance(1, 2)) return;
+    on(name, "overwrite");
+    add("wait", {"3s"});
   }
 
   void restrict() {

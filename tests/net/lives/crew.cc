@@ -58,6 +58,12 @@ bool Crew::bootstrap(Host& host) {
   return has_begun;
 }
 
+// Hubs read their copies again only for a lasting one, and not for a device that a policy limits.
+Writes Crew::writes_to_prove(Host& host) {
+  const bool is_limited = !host.kind().is_hub && site_.keyring().links() == Keyring::Links::certificates;
+  return host.kind().is_lasting() && !is_limited ? oracle_.look_at(host) : oracle_.look_trustingly_at(host);
+}
+
 void Crew::part(std::vector<Host*> hosts, bool leaves) {
   std::erase_if(hosts, [](const Host* each) { return !each->runs(); });
   hosts.erase(std::unique(hosts.begin(), hosts.end()), hosts.end());
@@ -67,7 +73,7 @@ void Crew::part(std::vector<Host*> hosts, bool leaves) {
   calls.reserve(hosts.size());
   for (Host* const host : hosts) {
     calls.push_back(virt::Scheduler::get().start([&, host] {
-      const Writes writes = oracle_.look_at(*host);
+      const Writes writes = writes_to_prove(*host);
       const Result<void> result = host->call([&](Replica& /*replica*/, Node& node) {
         return leaves ? node.leave_within(patience) : node.stop_within(patience);
       });
@@ -90,7 +96,7 @@ void Crew::part(std::vector<Host*> hosts, bool leaves) {
 void Crew::discard(Host& host) {
   if (!host.runs()) return;
   host.begin_stop();
-  const Writes writes = oracle_.look_at(host);
+  const Writes writes = writes_to_prove(host);
   const auto last = host.call([](Replica& replica, Node& /*node*/) { return replica.last_copies(patience); });
   if (!last || !last->empty()) return host.cancel_stop();
   oracle_.check_partings({{&host, "discard", writes}});
@@ -136,7 +142,8 @@ void Crew::hand_over(Host& host) {
 
 void Crew::drop_on_device(Host& host, const std::string& call, const std::function<void(Replica&)>& drop) {
   if (!host.runs() || host.kind().is_hub) return;
-  const Writes before = oracle_.look_at(host);
+  oracle_.observe();
+  const Writes before = oracle_.look_trustingly_at(host);
   host.call([&](Replica& replica, Node& /*node*/) { drop(replica); });
   oracle_.check_device_drop(host, call, before);
 }

@@ -55,6 +55,7 @@ class Crew {
   void launch(Host& host, Host::Plan plan, bool is_restored);
   void watch_readiness(Host& host);
   void drop_on_device(Host& host, const std::string& call, const std::function<void(Replica&)>& drop);
+  Writes writes_to_prove(Host& host);
   void part(std::vector<Host*> hosts, bool leaves);
 
   Site& site_;

@@ -107,7 +107,8 @@ Writes Ledger::held_by(Host& host) const {
   if (of(Sort::file).none()) return held;
   // A replica deletes its files a moment after it has given them up, and lists lost ones until it looks.
   const std::vector<std::string> paths = attached_files_in(host.files());
-  for (const auto& file : host.call([](Replica& replica, Node& /*node*/) { return replica.files().list("app"); })) {
+  for (const auto& file :
+       host.call([](Replica&replica, Node& /*node*/) { return replica.files().list("app"); })) {
     const std::string hash = hash_text(file.file.hash);
     const auto is_its_path = [&](const std::string& path) { return path.ends_with(hash); };
     const auto entry = std::ranges::find(entries_, hash, &Entry::key);

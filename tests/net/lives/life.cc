@@ -94,7 +94,6 @@ class Life {
         {"revoke", [this](Host& host) { ledger_.write(host, timed); }},
         {"log-in", [this](Host& host) { ledger_.write(host, session); }},
         {"attach", [this](Host& host) { ledger_.attach(host); }},
-        {"overwrite", DiskFaults::overwrite},
         {"sync", [this](Host& host) { sync(host, false); }},
         {"sync-strictly", [this](Host& host) { sync(host, true); }},
         {"confirm", [this](Host& host) { confirm(host); }}};
@@ -206,6 +205,7 @@ class Life {
         {"lose-files", [&] { disks_.lose_files(host_of(step)); }},
         {"lose-database", [&] { disks_.lose_database(host_of(step)); }},
         {"lose-write", [&] { disks_.lose_write(host_of(step)); }},
+        {"overwrite", [&] { DiskFaults::overwrite(host_of(step)); }},
         {"damage-value", [&] { disks_.damage_value(host_of(step)); }}};
     const auto fault = faults.find(step.verb);
     if (fault != faults.end()) fault->second();

@@ -46,6 +46,7 @@ void Oracle::handle_start(Host& host, bool is_restored) {
 
 void Oracle::handle_drop(Host& host) {
   copy_of(host).has.reset();
+  copy_of(host).dropped_at = site_.world().age();
   read(host);
 }
 
@@ -61,6 +62,7 @@ void Oracle::read(Host& host) {
   Copy& copy = copy_of(host);
   const Writes before = copy.has;
   copy.has = ledger_.held_by(host);
+  copy.had |= copy.has;
   if (!host.kind().is_hub) copy.aside = ledger_.set_aside_by(host);
   const Writes lost = before & ~copy.has & ~copy.aside & ~may_expire_;
   if (lost.none() || copy.is_damaged) return;
@@ -102,6 +104,9 @@ void Oracle::check_synced(Host& host, const std::vector<std::string>& peers, con
   for (const std::string& store : peers) {
     if (!exists(store) || copies_.at(store).is_damaged) continue;
     const Copy& peer = copies_.at(store);
+    // The wait covers only the keyspaces that both sides list, and a drop takes one off the list for a
+    // moment.
+    if (peer.dropped_at && site_.world().age() - *peer.dropped_at < std::chrono::seconds(1)) continue;
     Writes lacking = writes & comparable() & ~peer.has;
     if (!peer.host->kind().is_hub) lacking &= ~ledger_.of(Ledger::Sort::order);
     if (lacking.any())

@@ -60,6 +60,9 @@ class Oracle {
   const Ledger& ledger() const { return ledger_; }
   // Reads the replica. Returns what it has, with what it has set aside.
   Writes look_at(Host& host);
+  // Like look_at(), for a call that asks no hub to read its copy. Leaves out what a peer's disk has lost
+  // unnoticed, because only unequal digests could show that.
+  Writes look_trustingly_at(Host& host);
   // Returns whether the store is in some memory or on some disk.
   bool exists(const std::string& store) const;
 
@@ -85,12 +88,14 @@ class Oracle {
     Host* host = nullptr;
     Micros started_at{0};
     Writes has{};
+    Writes had{};  // At any time.
     Writes aside{};
     std::optional<Writes> when_ready{};
     std::map<std::string, Writes> others_at_start{};  // What the stores had that were ready then.
     std::set<std::string> gone_at_start{};
     bool was_bootstrapped = false;
     bool is_damaged = false;
+    std::optional<Micros> dropped_at{};
     std::map<std::string, Micros> met{};  // The hubs that it must count, and when it last had a link to each.
     std::set<std::string> greeted{};      // The stores to which it has ever had a link.
     std::set<std::string> lasting{};      // The lasting hubs that it or its peers have met.

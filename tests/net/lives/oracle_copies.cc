@@ -1,11 +1,30 @@
 // The part of the oracle that checks how a copy goes.
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <filesystem>
 
 #include "tests/net/lives/oracle.h"
 
 namespace syncline::lives {
+
+Writes Oracle::look_trustingly_at(Host& host) {
+  const auto digests = [](Host& each) {
+    return each.call([](Replica& replica, Node& /*node*/) { return replica.keyspace("app").digests(); });
+  };
+  const auto is_known_to_differ = [&](Host& other) {
+    if (!other.runs() || site_.world().age() - changed_at_ < std::chrono::seconds(3)) return false;
+    const DigestPair ours = digests(host);
+    const DigestPair theirs = digests(other);
+    return ours.context == theirs.context && ours.state != theirs.state &&
+           std::ranges::count(host.linked_stores(), other.store()) > 0;
+  };
+  Writes writes = look_at(host);
+  for (const auto& [store, other] : copies_)
+    if (other.host != &host && other.is_damaged && exists(store) && !is_known_to_differ(*other.host))
+      writes &= ~(other.had & ~other.has & ~ledger_.of(Ledger::Sort::file));
+  return writes;
+}
 
 void Oracle::check_partings(const std::vector<Parting>& partings) {
   std::set<const Host*> leaving;
@@ -58,8 +77,13 @@ void Oracle::check_device_drop(Host& host, const std::string& call, const Writes
   Writes lost = before & ~may_expire_;
   // A device that is offline goes by what it knew last.
   const bool is_offline = host.linked_stores().empty();
-  for (const auto& [store, copy] : copies_)
-    if (exists(store) || is_offline) lost &= ~(copy.has | copy.aside);
+  for (const auto& [store, copy] : copies_) {
+    if (copy.host == &host || !is_offline) {
+      if (exists(store)) lost &= ~(copy.has | copy.aside);
+    } else {
+      lost &= ~copy.had;
+    }
+  }
   if (lost.any())
     report("copy/" + call, fmt::format("{} has given up {}, which no store has or has set aside", host.name(),
                                        ledger_.describe(lost)));
