@@ -11,6 +11,13 @@ bool refuses_connections(const AddressBook& book, const std::string& address) {
   return entry != book.entries().end() && entry->second.fault == LinkFault::nobody_listens;
 }
 
+// The name of one host keeps its last record when it no longer exists. It is then like a fixed address.
+bool is_listed(const SeedNames& names, const std::string& address) {
+  return std::ranges::any_of(names.all(), [&](const auto& each) {
+    return (each.second.is_pool() || each.second.is_fresh()) && each.second.records().contains(address);
+  });
+}
+
 }  // namespace
 
 void MetHubs::handle_greeted(const LinkPeer& hub, Milliseconds now) {
@@ -52,7 +59,7 @@ bool MetHubs::is_replaced(const Hub& hub, const View& view) const {
 bool MetHubs::has_surely_ended(const Hub& hub, const View& view) const {
   if (!hub.is_ephemeral) return false;
   return refuses_connections(view.book, hub.address) ||
-         (has_successor(hub) && !view.names.has_record(hub.address));
+         (has_successor(hub) && !is_listed(view.names, hub.address));
 }
 
 bool MetHubs::tend(const View& view, AddressBook& book, Milliseconds forget_after, Milliseconds now) {
