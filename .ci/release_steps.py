@@ -100,6 +100,7 @@ STEPS = {
         + ("!tests/service/kafka_test.py", "!tests/service/keycloak_test.py")
     ),
     "damage": Step((*BESIDE_CPP, *tests_except("service"), *DAEMON_TESTS)),
+    "lives": Step((*BESIDE_CPP, *tests_except("net", "demos", "support"), "tests/*_test.py")),
     "docs": Step(
         (*LINT, *CI, *PAGES, *KOTLIN, "SECURITY.md", "*.cc", "bench/*", "demos/*", "packaging/*")
         + (*tests_except(), "!tests/docs/reference_pages_test.py"),

@@ -104,6 +104,9 @@ test-earlier: deps-clang syncline web-build
 	@JOBS=$(JOBS) WEB_TOOLS=$(WEB_TOOLS) tests/releases/earlier_daemons
 damage: syncline
 	@python3 -B tests/service/damage_campaign.py
+lives: syncline
+	@$(BUILD) --preset release -j $(JOBS) --target lives_test
+	@build/release/tests/net/lives/lives_test search 1000 20000
 test-java-servers: syncline
 	@for server in kafka kafka3 keycloak; do cmake/install-java-server $$server; done
 	@$(BUILD) --preset release -j $(JOBS) --target kafka_broker_test
@@ -146,4 +149,4 @@ same-trace: deps deps-clang build/release/build.ninja build/release-clang/build.
 .PHONY: partners-build tests-build warnings \
   test-java-servers test-searches test-full asan tsan tsan-quick shared clang asan-clang asan-quick asan-core-build \
   tsan-quick-build asan-core asan-wide tsan-wide test-all release-check test-newest test-earlier upgrade-from-0.1 deep \
-  damage soak fuzz mutants cluster upgrade same-trace
+  damage lives soak fuzz mutants cluster upgrade same-trace

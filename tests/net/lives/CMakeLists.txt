@@ -20,6 +20,7 @@ syncline_test(lives_test
     verdict.h
     links_test.cc
     search_test.cc
+    stories_test.cc
     ../virtual/world_test.cc
     ../../demos/sessions/cloud.cc ../../demos/sessions/cloud.h ../../demos/sessions/lives_test.cc
   LINKS syncline::net syncline_dep::fmt syncline_virtual

@@ -1,4 +1,4 @@
-// The search of whole lives, and the stories that it has found.
+// The search of whole lives, and its parts.
 #include "tests/net/lives/search.h"
 
 #include <gmock/gmock.h>
@@ -29,6 +29,11 @@ TEST(Story, ShrinksToTheStepsThatMatter) {
   };
   const Story story = parse_story("start a lasting; kill a; start c device; write c; wait 3s; kill c; calm");
   EXPECT_EQ(text_of(shrink(story, kills_after_write)), "write a; kill a");
+}
+
+TEST(Lives, KeepEachPromise) {
+  const std::string failures = search({.first_seed = 1, .lives = scaled(200)});
+  EXPECT_TRUE(failures.empty()) << failures;
 }
 
 TEST(Lives, OneSeedGivesOneLife) {

@@ -1,0 +1,170 @@
+// Short stories, each of which fails if one rule of beginning or ending is left out. Most are shrunk failures
+// of the search. `lives_test play` shows what happens in one.
+#include <gmock/gmock.h>
+
+#include "tests/net/lives/search.h"
+
+namespace syncline::lives {
+namespace {
+
+void expect_to_pass(std::string_view story) {
+  for (const Violation& each : play_apart(parse_story(story)).violations)
+    ADD_FAILURE() << each.check << " fails " << each.detail;
+}
+
+// ---- how a replica begins ----
+
+TEST(Stories, ARefusedHubBeginsNoCluster) {
+  expect_to_pass(
+      "set links secret; start a lasting; settle; write a; replace-secret; start b lasting; wait 32s; "
+      "calm");
+}
+
+TEST(Stories, WithNeverTheFirstPodWaitsForTheOthers) {
+  expect_to_pass(
+      "set join pods; set bootstrap never; start a lasting; start b lasting; start c lasting; "
+      "bootstrap a; settle; write b; wait 1s; stop a b c; wipe a; start a lasting; wait 80s; calm");
+}
+
+TEST(Stories, ANewHubWaitsForItsDevices) {
+  expect_to_pass(
+      "set bootstrap 30s; start a ephemeral; start b device; bootstrap a; settle; write b; stop a; "
+      "wait 20s; start c ephemeral; await c; calm");
+}
+
+TEST(Stories, APartialAnswerIsNotTheLastWord) {
+  expect_to_pass(
+      "set bootstrap 30s; start a ephemeral; bootstrap a; settle; write a; dns b partial; "
+      "start b ephemeral; await b; calm");
+}
+
+TEST(Stories, ABeginningIsVisible) {
+  expect_to_pass("start a lasting; settle; write a; stop a; start b lasting; wait 1s; calm");
+}
+
+TEST(Stories, ADeployHidesNoPartition) {
+  expect_to_pass(
+      "start a ephemeral; start b ephemeral; start c ephemeral; settle; isolate c; wait 13s; isolate d; "
+      "start d ephemeral; await d; leave c; wait 32s; calm");
+}
+
+TEST(Stories, ANewHubMissesALastingOne) {
+  expect_to_pass("start a lasting; start b lasting; wait 100ms; stop b; start c ephemeral; wait 32s; calm");
+}
+
+TEST(Stories, DoubtEndsAmongFixedAddresses) {
+  expect_to_pass(
+      "set join pods; start a ephemeral; start b ephemeral; wait 100ms; lose a; wait 32s; "
+      "start c ephemeral; calm");
+}
+
+TEST(Stories, ANewHubMakesNoBackup) {
+  expect_to_pass("start a lasting; settle; write a; start b lasting; back-up b; calm");
+}
+
+TEST(Stories, HalfOfTheClocksEraseNothing) {
+  expect_to_pass(
+      "set expiry on; start a ephemeral; start b lasting; start c lasting; start d ephemeral; settle; "
+      "revoke a; log-in a; clock b 1h; isolate b; clock a 1h; isolate a; wait 32s; calm");
+}
+
+TEST(Stories, ADeadFamilyKeepsNoHubWaiting) {
+  expect_to_pass("set families dead-ipv6; start a lasting; start b lasting; calm");
+}
+
+TEST(Stories, ADeviceThatStartsOverWhileItLoadsIsNotReady) {
+  expect_to_pass(
+      "start a lasting; lose-write a; write a; start b ephemeral-device; wait 32s; start-over b; "
+      "wait 1s; calm");
+}
+
+// ---- how a copy goes ----
+
+TEST(Stories, ALastingHubDoesNotLeaveToAnEphemeralOne) {
+  expect_to_pass("start a ephemeral; start b lasting; settle; write a; wait 1s; leave b; calm");
+}
+
+TEST(Stories, ALastingHubHandsNothingOverToAnEphemeralOne) {
+  expect_to_pass("start a ephemeral; start b lasting; settle; write a; wait 1s; hand-over b; calm");
+}
+
+TEST(Stories, TwoHubsThatStopDoNotRelyOnEachOther) {
+  expect_to_pass("set writes steady; start a ephemeral; start b ephemeral; wait 1s; leave b a; calm");
+}
+
+TEST(Stories, AnHeirNeedsItsDatabase) {
+  expect_to_pass(
+      "start a lasting; start b lasting; settle; write a; wait 1s; lose-database b; leave a; calm");
+}
+
+TEST(Stories, AnHeirReadsItsCopyAgain) {
+  expect_to_pass("start a lasting; start b lasting; settle; write a; wait 1s; lose-write b; leave a; calm");
+}
+
+TEST(Stories, AnEarlierAcknowledgementIsNoProof) {
+  expect_to_pass(
+      "start a ephemeral; start b ephemeral-device; settle; write a; wait 1s; lose a; stop b; calm");
+}
+
+TEST(Stories, AnHeirIsReady) {
+  expect_to_pass(
+      "set bootstrap never; start a ephemeral; start b ephemeral-device; write b; wait 1s; stop b; calm");
+}
+
+TEST(Stories, AnHeirHasEqualDigests) {
+  expect_to_pass(
+      "set links certificates; start a lasting; start b ephemeral-device; settle; lose-write a; "
+      "overwrite a; wait 3s; leave b; calm");
+}
+
+TEST(Stories, AnHeirHasTheAttachedFiles) {
+  expect_to_pass(
+      "start a ephemeral; start b lasting; settle; attach a; wait 3s; lose-files b; leave a; calm");
+}
+
+TEST(Stories, ADeviceKeepsTheLastCopyOfOtherWriters) {
+  expect_to_pass(
+      "start a ephemeral; settle; write a; start b ephemeral-device; wait 1s; stop a; stop b; calm");
+}
+
+TEST(Stories, ADeviceDoesNotLeaveWithWorkSetAside) {
+  expect_to_pass("start a lasting; start b ephemeral-device; settle; write b; start-over b; leave b; calm");
+}
+
+TEST(Stories, ADeviceKeepsTheOnlyGoodCopy) {
+  expect_to_pass(
+      "set links certificates; start a lasting; start b device; settle; lose-write a; overwrite a; "
+      "wait 3s; start-over b; calm");
+}
+
+TEST(Stories, AnAdoptionSavesWhatADamagedHubHasLost) {
+  expect_to_pass("set links certificates; start a lasting; start b device; lose-write a; lose-write a; calm");
+}
+
+// ---- sync and health ----
+
+TEST(Stories, AStrictWaitFailsForDeniedWork) {
+  expect_to_pass(
+      "set links certificates; start a lasting; start b ephemeral-device; settle; order b; "
+      "sync-strictly b; calm");
+}
+
+TEST(Stories, MembersWithoutAMajorityAreNotHealthy) {
+  expect_to_pass(
+      "start a lasting; start b lasting; settle; members a; wait 3s; stop b; forget b; wait 32s; calm");
+}
+
+TEST(Stories, AMemberThatLeavesTakesNoMajorityAlong) {
+  expect_to_pass("start a lasting; start b lasting; members a; wait 1s; leave b; wait 32s; calm");
+}
+
+TEST(Stories, AHubThatNoPeerCanLoadFromIsNotHealthy) {
+  expect_to_pass("start a lasting; lose-write a; start b device; calm");
+}
+
+TEST(Stories, ADeviceNoticesThatTheClockOfItsHubWasSet) {
+  expect_to_pass("start a ephemeral; clock a 1h; start b ephemeral-device; wait 1s; calm");
+}
+
+}  // namespace
+}  // namespace syncline::lives
