@@ -133,9 +133,16 @@ Result<Mender::Plan> Mender::prepare_copy(LostCopies& copy) {
   return plan;
 }
 
+// Keeps the copies that peers have sent, although they may lack some rows. The version covers their dots, so
+// the next pass from here would otherwise remove them at those peers.
 Result<Mender::Plan> Mender::prepare_absence() const {
   Plan plan;
   if (const auto measured = measure_lost(plan); !measured) return tl::unexpected(measured.error());
+  if (copies_ != nullptr) {
+    plan.copies = std::make_unique<LostCopies>(*copies_);
+    for (const auto& [leaf, value] : plan.copies->values)
+      if (keyspace_.leaves().lost().waits(leaf)) plan.told[leaf] = value;
+  }
   plan.mends = true;
   return plan;
 }
