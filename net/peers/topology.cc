@@ -222,7 +222,9 @@ bool Topology::is_blocked(const LinkPeer& peer) const {
 
 bool Topology::is_linked(const std::string& address, const AddressBook::Entry& entry,
                          const LinkPeers& links) {
-  return links.lead_to(address) || (entry.node && links.lead_to(*entry.node));
+  if (entry.node && links.lead_to(*entry.node)) return true;
+  // Another store may claim the address at which one has answered. Only a dial shows who is there now.
+  return entry.reason == AddressBook::Reason::reached ? links.is_greeting(address) : links.lead_to(address);
 }
 
 bool Topology::may_dial(const std::string& address, const AddressBook::Entry& entry,
