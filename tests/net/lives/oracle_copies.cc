@@ -76,8 +76,12 @@ void Oracle::check_device_drop(Host& host, const std::string& call, const Writes
   observe();
   Writes lost = before & ~may_expire_;
   // A device that is offline goes by what it knew last.
-  const bool is_offline = host.linked_stores().empty();
+  const bool is_offline = std::ranges::none_of(host.linked_stores(), [&](const std::string& store) {
+    return exists(store) && site_.can_link(host, *copies_.at(store).host);
+  });
   for (const auto& [store, copy] : copies_) {
+    // No hub looks at its files again for these calls.
+    if (copy.is_damaged && copy.host != &host) lost &= ~(copy.had & ledger_.of(Ledger::Sort::file));
     if (copy.host == &host || !is_offline) {
       if (exists(store)) lost &= ~(copy.has | copy.aside);
     } else {

@@ -1,6 +1,8 @@
 // The part of the oracle that checks the claim to be healthy.
 #include <fmt/core.h>
 
+#include <algorithm>
+
 #include "tests/net/lives/oracle.h"
 
 namespace syncline::lives {
@@ -62,7 +64,10 @@ void Oracle::check_majorities(Host& hub) {
     if (!replica.members().value_or(std::vector<Member>()).empty())
       if (const auto fresh = replica.keyspace("app").catch_up(patience); !fresh)
         report("healthy/members", fmt::format("{} is healthy, but {}", hub.name(), to_string(fresh.error())));
-    if (replica.voters("agreed/jobs").empty()) return;
+    // A voter says where it runs on its first link. If it has lost its vote before, only it reports that.
+    const std::vector<Voter> voters = replica.voting("agreed/jobs").voters;
+    if (std::ranges::all_of(voters, [](const Voter& each) { return each.state == Voter::State::unknown; }))
+      return;
     const auto count = [](Update& tx) { tx.counter("checks").add(1); };
     if (const auto agreed = replica.keyspace("agreed/jobs").agree(count, patience); !agreed)
       report("healthy/voters", fmt::format("{} is healthy, but {}", hub.name(), to_string(agreed.error())));

@@ -20,7 +20,8 @@ void Oracle::check_ready() {
     return has_begun_cluster(*each) ? 0 : each->kind().is_hub ? 1 : 2;
   });
   for (Host* const host : hosts)
-    if (host->runs() && host->is_ready() && !was_ready(*host)) handle_ready(*host);
+    if (host->runs() && (has_begun_cluster(*host) || host->is_ready()) && !was_ready(*host))
+      handle_ready(*host);
 }
 
 void Oracle::handle_ready(Host& host) {

@@ -39,9 +39,10 @@ bool Remedies::follow(Host& host, const Finding& finding, bool has_lasted) {
   switch (finding.code) {
     case hub_away:
     case seed_missing:
-      if (site_.host_at(finding.subject) != &host)
-        return finding.subject.empty() ? forget_gone_hubs(host) : forget_if_gone(finding.subject);
-      // The hub misses the store that had its address before.
+      if (finding.subject.empty()) return forget_gone_hubs(host);
+      if (forget_if_gone(finding.subject)) return true;
+      if (site_.host_at(finding.subject) != &host) return false;
+      // The hub misses a store that had this address before.
       return host.call(
           [&](Replica& /*replica*/, Node& node) { return node.forget(finding.subject).has_value(); });
     case joining:

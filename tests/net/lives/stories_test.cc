@@ -58,6 +58,10 @@ TEST(Stories, DoubtEndsAmongFixedAddresses) {
       "start c ephemeral; calm");
 }
 
+TEST(Stories, DoubtEndsWhenANewStoreTakesTheAddress) {
+  expect_to_pass("start a ephemeral; start b lasting; settle; wipe b; start b lasting; calm");
+}
+
 TEST(Stories, ANewHubMakesNoBackup) {
   expect_to_pass("start a lasting; settle; write a; start b lasting; back-up b; calm");
 }
@@ -139,6 +143,11 @@ TEST(Stories, ADeviceKeepsTheOnlyGoodCopy) {
 
 TEST(Stories, AnAdoptionSavesWhatADamagedHubHasLost) {
   expect_to_pass("set links certificates; start a lasting; start b device; lose-write a; lose-write a; calm");
+}
+
+TEST(Stories, GivingUpDamageErasesNothingOnAnotherHub) {
+  expect_to_pass(
+      "set writes steady; start a lasting; start b lasting; isolate b; wait 32s; damage-value b; calm");
 }
 
 // ---- sync and health ----
