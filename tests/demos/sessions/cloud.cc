@@ -41,6 +41,8 @@ void Cloud::stop(Id id) {
 
 void Cloud::kill(Id id) {
   world_.kill(process(id));
+  // Its container goes soon afterwards, and the address is silent from then on.
+  virt::Scheduler::get().after(Millis(100), [&machine = process(id).machine()] { machine.set_up(false); });
   instances_.erase(id);
   publish_name();
 }

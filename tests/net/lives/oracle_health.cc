@@ -31,13 +31,30 @@ std::set<const Host*> Oracle::side_of(Host& hub) {
   return side;
 }
 
+// An ephemeral hub that no joined name lists looks dead once a new hub has started. Without any name, that
+// takes `forget_after`, which no partition may outlast.
+bool Oracle::seems_replaced(Host& hub, const Host& absent, Micros linked_at) {
+  const bool has_successor = std::ranges::any_of(copies_, [&](const auto& each) {
+    const Copy& other = each.second;
+    return other.host->kind().is_hub && other.started_at >= linked_at &&
+           (other.host == &hub || copy_of(hub).greeted.contains(each.first));
+  });
+  if (!absent.kind().is_ephemeral || !has_successor) return false;
+  if (site_.seeds() == Site::Seeds::addresses)
+    return site_.world().age() - linked_at >= Site::forget_after - std::chrono::seconds(2);
+  const bool has_name = site_.seeds() == Site::Seeds::name || absent.name() <= "c";
+  return !has_name || site_.world().names().answers(hub.machine()) != virt::NameServer::Answers::right;
+}
+
 void Oracle::check_partition(Host& hub, bool is_healthy) {
   const std::set<const Host*> side = side_of(hub);
   std::map<std::string, Micros>& met = copy_of(hub).met;
   std::size_t hidden = 0;
   for (const auto& [store, linked_at] : met) {
     const Host* const other = copies_.at(store).host;
-    if (exists(store) && other->is_on() && !side.contains(other) && !retired_.contains(store)) ++hidden;
+    if (exists(store) && other->is_on() && !side.contains(other) && !retired_.contains(store) &&
+        !seems_replaced(hub, *other, linked_at))
+      ++hidden;
   }
   if (hidden > side.size() && is_healthy)
     report("healthy/partition", fmt::format("{} is healthy, but {} hubs are on its side and {} are hidden",
