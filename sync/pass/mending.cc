@@ -150,7 +150,15 @@ Result<Mender::Plan> Mender::prepare_absence() const {
 std::size_t Mender::mend(Plan& plan) {
   if (!plan.mends) {
     if (plan.outdates_lost) keyspace_.forget_what_was_lost();
-    if (plan.outdates_lost || plan.copies != nullptr) copies_ = std::move(plan.copies);
+    if (plan.copies != nullptr) {
+      copies_ = std::move(plan.copies);
+    } else if (plan.outdates_lost) {
+      // These copies fit no version any more, so they can repair nothing. But giving up must keep them.
+      if (copies_ == nullptr)
+        copies_ = std::make_unique<LostCopies>(std::vector<std::string>(), keyspace_.version());
+      copies_->keys = 0;
+      for (const auto& [leaf, theirs] : plan.told) copies_->values[std::string(leaf)] = theirs;
+    }
     return 0;
   }
   copies_.reset();
