@@ -150,6 +150,12 @@ TEST(Stories, GivingUpDamageErasesNothingOnAnotherHub) {
       "set writes steady; start a lasting; start b lasting; isolate b; wait 32s; damage-value b; calm");
 }
 
+TEST(Stories, GivingUpDamageKeepsWhatAnAdoptionHasBrought) {
+  expect_to_pass(
+      "set links certificates; start a lasting; start b ephemeral-device; bootstrap a; write a; "
+      "damage-value a; write b; calm");
+}
+
 // ---- sync and health ----
 
 TEST(Stories, AStrictWaitFailsForDeniedWork) {
