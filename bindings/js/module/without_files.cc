@@ -23,6 +23,8 @@ Result<bool> SqliteStore::scrub(std::size_t) { has_no_file(); }
 FileHealth SqliteStore::health() const { has_no_file(); }
 FileHealth SqliteStore::counts() const { has_no_file(); }
 bool DeferredIo::has_work() const { has_no_file(); }
+os::OrError<os::File> os::File::open(const std::string&, Use, unsigned) { has_no_file(); }
+os::File::~File() { has_no_file(); }
 bool os::exists(const std::string&) { has_no_file(); }
 std::error_code os::remove_file(const std::string&) { has_no_file(); }
 // NOLINTEND(readability-convert-member-functions-to-static,readability-named-parameter,performance-*)
