@@ -1,5 +1,7 @@
 #include "store/dropping/copy_proof.h"
 
+#include <algorithm>
+
 #include "store/reading/members.h"
 #include "sync/delivery/delivery_tracker.h"
 #include "sync/names/holding.h"
@@ -14,6 +16,13 @@ bool is_denied_to_device(const WriteAccess& access, const std::string& name) {
   const KeyspaceState* const keyspace = access.engine().find_keyspace(name);
   return keyspace != nullptr && !access.engine().is_hub() && has_delivery(name) &&
          access.engine().delivery_desk().state_of(*keyspace, access.now()).obstacle == Obstacle::no_access;
+}
+
+// A departure takes no reread from an earlier request, because the hub's disk may have failed since. But a
+// daemon's last step continues the departure that it has proven, whose keyspaces are still withdrawn.
+bool takes_earlier_rereads(Engine& engine, CopyProof::Asks asks) {
+  const auto is_withdrawn = [&](const std::string& name) { return engine.holding().is_dropping(name); };
+  return asks != CopyProof::Asks::versions || std::ranges::any_of(engine.keyspace_names(), is_withdrawn);
 }
 
 const char* words_about_heir(CopyProof::State state) {
@@ -59,7 +68,9 @@ CopyProof::CopyProof(const WriteAccess& access, Links& links, FileConnector& fil
       files_(files),
       log_(log),
       asks_(asks),
-      rereads_since_(access.now().monotonic - reread_lifetime),
+      rereads_since_(access.now().monotonic - (takes_earlier_rereads(access.engine(), asks)
+                                                   ? reread_lifetime
+                                                   : std::chrono::minutes(0))),
       file_heirs_(files) {}
 
 // ---- the rules ----

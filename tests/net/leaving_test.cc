@@ -158,6 +158,17 @@ TEST_F(LastingHub, CountsNoHubWhoseDatabaseIsGone) {
   EXPECT_THAT(outcome_of(old.node->leave_within(patience)), HasSubstr("has lost its store"));
 }
 
+TEST_F(LastingHub, LetsItsHeirReadAgainForEachRequest) {
+  Peer heir(folder / "heir.db");
+  join(heir);
+  ASSERT_EQ(last_copies_at(old), "");
+  const auto answered_at = old.replica.now().monotonic;
+  ASSERT_TRUE(eventually([&] { return old.replica.now().monotonic > answered_at; }));
+  const auto read_before = heir.replica.metrics().leaves_scrubbed;
+  EXPECT_EQ(outcome_of(old.node->leave_within(patience)), "ok");
+  EXPECT_GT(heir.replica.metrics().leaves_scrubbed, read_before);
+}
+
 TEST_F(LastingHub, LeavesToARestoredHubUnderSteadyWrites) {
   ASSERT_TRUE(old.replica.backup(folder / "heir.db"));
   Peer heir(folder / "heir.db");
