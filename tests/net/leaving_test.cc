@@ -211,6 +211,15 @@ TEST_F(LastingHub, KeepsTheMajoritiesOfVotersAndMembers) {
   EXPECT_THAT(outcome_of(old.node->leave_within(patience)), HasSubstr("the voters of \"agreed/locks\""));
 }
 
+TEST_F(LastingHub, StaysIfTheMembersHaveLostTheirMajorityAlready) {
+  Peer heir(folder / "heir.db");
+  join(heir);
+  const Peer away, also_away;
+  for (const Peer* member : {&std::as_const(old), &away, &also_away})
+    ASSERT_TRUE(old.replica.add_member(member->replica.member_id()));
+  EXPECT_THAT(outcome_of(old.node->leave_within(patience)), HasSubstr("only 0 of 3 members"));
+}
+
 TEST_F(LastingHub, IsNoHeirOfWorkThatADeviceHasSetAside) {
   Peer till(folder / "till.db");
   till.start(attached({old.address()}));

@@ -54,7 +54,7 @@ Result<void> check_other_members(const Replica& replica, bool is_hub, bool ends_
     const auto listed = std::ranges::count_if(all, counts);
     const auto staying = std::ranges::count_if(present, counts);
     const auto remaining = ends_membership ? listed - 1 : listed;
-    if (2 * (staying + 1) > listed && remaining > 0 && 2 * staying <= remaining)
+    if (remaining > 0 && 2 * staying <= remaining)
       return failure(Errc::invalid_argument,
                      fmt::format("without this replica, only {} of {} members could confirm a write: first "
                                  "start those that are away, or change the list of members",
