@@ -127,15 +127,18 @@ MetHubs::View Topology::view_of(const LinkPeers& links) const {
   return {links, names_, book_, !names_.all().empty() && std::ranges::all_of(names_.all(), is_reached)};
 }
 
-// Among lasting hubs alone, HubList tells new ones of the absent.
+// Among lasting hubs alone, HubList tells new ones of the absent. But hubs on loopback keep no such list.
 HubDoubts Topology::doubts(const MetHubs::View& view, bool is_cut_off) const {
-  if (is_device() || !(options_.ephemeral || has_met_ephemeral_)) return {};
-  HubDoubts all = met_.doubts(view, is_cut_off);
-  // These are from an earlier run, or from that list.
+  const bool is_among_ephemeral = options_.ephemeral || has_met_ephemeral_;
+  if (is_device() || (!is_among_ephemeral && may_leave_machine(options_))) return {};
+  HubDoubts all = is_among_ephemeral ? met_.doubts(view, is_cut_off) : HubDoubts();
   for (const auto& [address, entry] : book_.entries()) {
     if (entry.reason == AddressBook::Reason::told || entry.self || entry.is_apart || entry.failures == 0)
       continue;
-    if (!met_.contains(*entry.node) && !is_former(entry, view.links))
+    // A hub that loads from this one may have nothing to do with another group.
+    const bool is_of_other_group = entry.prefixes && entry.prefixes->is_narrow() && !entry.is_kin;
+    const bool is_left_out = is_among_ephemeral ? met_.contains(*entry.node) : is_of_other_group;
+    if (!is_left_out && !is_former(entry, view.links))
       all.hubs.push_back({MissedHub::Kind::lasting, address, store_of(*entry.node)});
   }
   return all;

@@ -234,6 +234,26 @@ TEST(Doubt, OfACutOffHubOutlivesItsReplacement) {
   }));
 }
 
+TEST(Doubt, AmongLastingHubsOnLoopbackEndsWithAReturnOrWithForgetting) {
+  Peer survivor(quick());
+  Peer returning(quick({survivor.address()})), lost(quick({survivor.address()}));
+  const std::string lost_address = lost.address();
+  ASSERT_TRUE(returning.node->wait_until_synced(60s) && lost.node->wait_until_synced(60s));
+  returning.node->stop();
+  lost.node->stop();
+  Peer heir(quick({survivor.address()}));
+  const auto missed = [&] {
+    return std::ranges::count(heir.replica.findings(), Finding::Code::hub_away, &Finding::code);
+  };
+  ASSERT_TRUE(eventually([&] { return missed() == 2; }));
+  returning.start(quick({survivor.address()}));
+  EXPECT_TRUE(eventually([&] { return missed() == 1; }));
+  ASSERT_TRUE(survivor.node->forget(lost_address));
+  EXPECT_TRUE(eventually([&] { return is_healthy(heir.replica.findings()); }));
+  returning.node->leave();
+  EXPECT_TRUE(eventually([&] { return heir.node->peers().size() == 1; }));
+}
+
 TEST(Doubt, AboutALastingHubReachesHubsThatNeverMetIt) {
   Peer lasting(quick());
   const std::string address = lasting.address();
