@@ -20,6 +20,14 @@ bool any_transport(const Transports& transports, bool Surroundings::*fact) {
                      [&](const auto& each) { return each.second.*fact; });
 }
 
+// Hubs with narrower prefixes have only a part of this hub's data, and a silent hub may have the rest. With
+// `bootstrap_after`, the owner has said how long to wait for it.
+bool may_miss_other_parts(const Transports& transports) {
+  return std::ranges::any_of(transports, [](const auto& each) {
+    return each.second.bootstrap_after && !each.second.unanswered.empty();
+  });
+}
+
 bool has_mark_file(const std::string& path) { return !path.empty() && os::exists(path); }
 
 // After a failure, the next run at worst waits again: a disk that can't take a mark takes no data either.
@@ -145,7 +153,8 @@ bool Joining::tend(Millis now) {
 bool Joining::bootstrap(Millis now) {
   if (!is_awaited()) return false;
   const Company company = look_at_hubs(now);
-  if (company.awaits_data || company.has_whole || company.has_part) return false;
+  if (company.awaits_data || company.has_whole) return false;
+  if (company.has_part && !may_miss_other_parts(transports_)) return false;
   begin_cluster({.at = now, .was_ordered = true, .passed_over = unanswered()});
   return true;
 }
@@ -263,7 +272,7 @@ bool Joining::has_data(const Company& company) const {
   const bool is_attaching = any_transport(transports_, &Surroundings::is_attaching);
   const bool has_all_parts = company.has_part && !company.awaits_data && !is_attaching;
   if (!engine_.is_hub()) return (company.has_whole && !is_attaching) || has_all_parts;
-  return company.has_whole || (has_all_parts && company.is_introduced);
+  return company.has_whole || (has_all_parts && company.is_introduced && !may_miss_other_parts(transports_));
 }
 
 }  // namespace syncline

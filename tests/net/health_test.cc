@@ -155,6 +155,21 @@ TEST(Bootstrap, WithNeverOnlyTheCallBeginsAClusterAndOnceIsEnough) {
   EXPECT_TRUE(restarted.replica.check_ready());
 }
 
+TEST(Bootstrap, WithNeverAPartOfTheDataIsNotEnoughWhileAHubIsSilent) {
+  SilentHub whole;
+  Replica part = Replica::open({.hold = {"menu"}}).value();
+  const Version written = part.keyspace("menu").update([](Update& tx) { tx.counter("n").add(1); }).value();
+  const Node narrow = Node::start(part, quick()).value();
+  Replica waiting = Replica::open({.hold = {""}}).value();
+  const NodeOptions options = bootstrapping(NodeOptions::never, {narrow.address(), whole.address()});
+  Node node = Node::start(waiting, options).value();
+  ASSERT_TRUE(eventually([&] { return waiting.keyspace("menu").version().includes(written); }));
+  EXPECT_FALSE(node.wait_until_synced(2s));
+  EXPECT_FALSE(waiting.check_ready());
+  EXPECT_EQ(node.bootstrap(), true);
+  EXPECT_TRUE(waiting.check_ready());
+}
+
 TEST(Bootstrap, AfterADurationNamesTheSilentSeedAlsoToItsHeirs) {
   SilentHub old;
   const auto started = std::chrono::steady_clock::now();
