@@ -5,6 +5,7 @@
 #include "service/data/key_form.h"
 #include "service/data/refusal.h"
 #include "service/events/journals.h"
+#include "store/health/health_admin.h"
 
 namespace syncline::service {
 namespace {
@@ -17,6 +18,10 @@ std::string event_text(std::string_view kind, std::string_view id_line, std::str
 constexpr std::string_view more_follows = R"(,"more":true)";
 // Replaces the reader's cursor while it has only some parts. Its old cursor no longer describes its data.
 constexpr std::string_view no_cursor = "id: partial\n";
+
+// A comment, because a heartbeat would say that the reader is up to date.
+constexpr std::string_view first_sync_comment = ": waiting for the cluster's data\n";
+constexpr milliseconds first_sync_pause{1'000};
 
 }  // namespace
 
@@ -33,6 +38,13 @@ EventStream::~EventStream() {
 
 std::optional<std::string> EventStream::poll() {
   if (!options_.is_allowed()) return std::nullopt;
+  // A snapshot of a replica that still lacks its cluster's data would empty the reader's copy.
+  const bool resumes = !options_.cursor.empty() && cursor_.run != journal_->end().run;
+  if (resumes && HealthAdmin(replica_).is_joining()) {
+    if (replica_.now().monotonic < heartbeat_due_) return std::string();
+    heartbeat_due_ = replica_.now().monotonic + first_sync_pause;
+    return std::string(first_sync_comment);
+  }
   std::string part = next_part();
   const milliseconds now = replica_.now().monotonic;
   if (part.empty() && now >= heartbeat_due_) part = "event: heartbeat\n" + id_line() + "data: {}\n\n";

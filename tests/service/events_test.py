@@ -63,6 +63,17 @@ class Events(Case):
         event = next(restored.events(headers={"Last-Event-ID": cursor}))
         self.assertEqual((event["event"], set(event["keys"])), ("snapshot", {"old", "new"}))
 
+    def test_a_resumed_reader_waits_for_the_first_sync(self):
+        old = Daemon(self, "old")
+        old.update({"reg": "kept", "set": 1})
+        cursor = next(old.events())["cursor"]
+        new = Daemon(self, "new", "--bootstrap-after", "never")
+        with new.send("GET", "/v1/events", headers={"Last-Event-ID": cursor}) as stream:
+            self.assertEqual(stream.readline(), b": waiting for the cluster's data\n")
+            new.cli("join", old.address)
+            data = next(line for line in stream if line.startswith(b"data: "))
+        self.assertEqual(set(json.loads(data[6:])["keys"]), {"kept"})
+
     def test_a_reader_may_come_before_a_peer_brings_the_keyspace(self):
         a, b = self.pair()
         events, seen = b.events(prefix="cart/"), {}
