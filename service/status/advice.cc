@@ -342,9 +342,12 @@ std::string advice_for_missing_voters(const Finding& finding, bool is_device) {
 
 std::string advice_for_joining(const Finding& finding) {
   const auto* const fault = std::get_if<LinkFault>(&finding.cause);
-  const std::string way_out = "If no data exists anywhere, run: syncline bootstrap";
+  const std::string way_out =
+      "If no data exists anywhere, or this hub has all that is left, run: syncline bootstrap";
   if (fault != nullptr) return fmt::format("{} {}", advice_for_link(*fault, true), way_out);
-  return absl::StrReplaceAll(finding.remedy, {{"If no data exists anywhere, bootstrap this hub.", way_out}});
+  return absl::StrReplaceAll(
+      finding.remedy,
+      {{"If no data exists anywhere, or this hub has all that is left, bootstrap it.", way_out}});
 }
 
 std::string advice_with_placeholders(const Finding& finding, bool is_device) {

@@ -103,7 +103,7 @@ void Diagnosis::check_joining() {
                                ? "Wait until it has."
                                : "Wait until it has, or check why no answer came from " + silent + ".";
   const std::string lack = "This new replica hasn't received its cluster's data yet";
-  const std::string way_out = " If no data exists anywhere, bootstrap this hub.";
+  const std::string way_out = " If no data exists anywhere, or this hub has all that is left, bootstrap it.";
   if (facts_.joining == refused && facts_.around && facts_.around->refusal) {
     const RefusedLink& link = *facts_.around->refusal;
     add(Code::joining, Level::warning, {},
