@@ -1,15 +1,25 @@
 // Headless Chromium with a profile on disk, and the faults that tests inflict on it.
 import { once } from 'node:events';
+import { existsSync } from 'node:fs';
 
 import { chromium } from 'playwright-core';
 
 import { findProgram, scratchFolder } from './programs.mjs';
 import { PATIENCE_MS } from './until.mjs';
 
+// The shell is the same engine without windows and toolbars, which take a third of the time of a test.
+// Debian's script on the PATH would stay its parent, and kill() needs a browser that leads its process group.
+const SHELL = '/usr/lib/chromium/chromium-headless-shell';
+
+function browserProgram() {
+  if (!process.env.CHROMIUM && existsSync(SHELL)) return SHELL;
+  return findProgram('CHROMIUM', 'chromium', 'chromium-browser', 'google-chrome');
+}
+
 /** Starts a browser. With the `profile` of an earlier one, it has that one's data. */
 export async function launch({ profile = scratchFolder(), args = [], serviceWorkers = 'block' } = {}) {
   const context = await chromium.launchPersistentContext(profile, {
-    executablePath: findProgram('CHROMIUM', 'chromium', 'chromium-browser', 'google-chrome'),
+    executablePath: browserProgram(),
     args: ['--disable-gpu', '--disable-quic', ...args],
     serviceWorkers,
     timeout: PATIENCE_MS,
