@@ -7,6 +7,7 @@
 #include "crdt/document/costs.h"
 #include "crdt/document/creating.h"
 #include "crdt/document/rendering.h"
+#include "crdt/document/spelling.h"
 #include "crdt/leaf_map.h"
 #include "crdt/sequence/text_logic.h"
 
@@ -61,7 +62,10 @@ bool lacks_unseen_part(const JsonNode& current, const JsonNode* base, const Json
 // base, but not if the peer has edited inside it.
 void erase_member(Sink& sink, const Spot& member, const JsonNode& base, const JsonNode& current) {
   const bool is_one_value = member.form() == Form::value || member.form() == Form::pieces;
-  const bool is_replaced = !are_same(&base, &current) && (is_one_value || !is_like(&base, current));
+  // A base with exact integers may have rounded ones, too. That is no change of a peer.
+  const Respelled seen(sink, {&current, &base, &base}, Integers::maybe_rounded);
+  const bool is_replaced =
+      !are_same(seen.revision().base, &current) && (is_one_value || !is_like(&base, current));
   if (!is_replaced || !has_concurrent_writes(sink)) erase_spot(sink, member);
 }
 
