@@ -90,7 +90,10 @@ void OpenCall::block(Millis end, std::function<void(Millis)> work, Then give_up)
   const auto why_not = [](const WriteAccess&) {
     return Error{Errc::timeout, "earlier calls took all the time, so this one didn't begin: try again"};
   };
-  await({.why_not = why_not}, end, [is_taken, give_up = std::move(give_up)](Result<void> why) {
+  // A call without time asks for what is known now. It would lose the race against its own deadline.
+  constexpr Millis time_to_begin{5'000};
+  const Millis last_start = end > now() ? end : now() + time_to_begin;
+  await({.why_not = why_not}, last_start, [is_taken, give_up = std::move(give_up)](Result<void> why) {
     if (!is_taken->exchange(true)) give_up(std::move(why));
   });
   auto job = [self = shared_from_this(), is_taken, end, work = std::move(work)] {
