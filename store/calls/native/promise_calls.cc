@@ -92,7 +92,7 @@ void OpenCall::block(Millis end, std::function<void(Millis)> work, Then give_up)
   };
   // A call without time asks for what is known now. It would lose the race against its own deadline.
   constexpr Millis time_to_begin{5'000};
-  const Millis last_start = end > now() ? end : now() + time_to_begin;
+  const Millis last_start = end > end_after(Millis(0)) ? end : now() + time_to_begin;
   await({.why_not = why_not}, last_start, [is_taken, give_up = std::move(give_up)](Result<void> why) {
     if (!is_taken->exchange(true)) give_up(std::move(why));
   });
