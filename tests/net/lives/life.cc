@@ -42,6 +42,7 @@ class Life {
   Host& host_of(const Step& step, std::size_t place = 0) { return site_.host(step.words.at(place)); }
   std::vector<Host*> hosts_of(const Step& step) {
     std::vector<Host*> all;
+    all.reserve(step.words.size());
     for (const std::string& name : step.words) all.push_back(&site_.host(name));
     return all;
   }

@@ -12,11 +12,11 @@ namespace syncline::virt {
 inline Endpoint endpoint_of(const sockaddr* address) {
   std::array<char, INET6_ADDRSTRLEN> ip{};
   if (address->sa_family == AF_INET) {
-    const auto* const four = static_cast<const sockaddr_in*>(static_cast<const void*>(address));
+    const auto* const four = reinterpret_cast<const sockaddr_in*>(address);
     uv_ip4_name(four, ip.data(), ip.size());
     return {ip.data(), ntohs(four->sin_port)};
   }
-  const auto* const six = static_cast<const sockaddr_in6*>(static_cast<const void*>(address));
+  const auto* const six = reinterpret_cast<const sockaddr_in6*>(address);
   uv_ip6_name(six, ip.data(), ip.size());
   return {ip.data(), ntohs(six->sin6_port)};
 }

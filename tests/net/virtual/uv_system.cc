@@ -27,7 +27,7 @@ int uv_getaddrinfo(uv_loop_t* /*loop*/, uv_getaddrinfo_t* request, uv_getaddrinf
 
 void uv_freeaddrinfo(addrinfo* found) {
   while (found != nullptr) {
-    delete static_cast<sockaddr_storage*>(static_cast<void*>(found->ai_addr));
+    delete reinterpret_cast<sockaddr_storage*>(found->ai_addr);
     delete std::exchange(found, found->ai_next);
   }
 }
