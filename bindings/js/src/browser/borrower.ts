@@ -20,6 +20,8 @@ interface Borrowed {
   /** `loading` begins with the first loan, and ends when the data has arrived. */
   state: 'asked' | 'loading' | 'ready';
   readonly loaded: Deferred;
+  /** Says that the front wants the keyspace only if the keeper still has it. */
+  readonly ifStored: boolean;
   /** The actor of the last loan. */
   actor?: string | undefined;
   /** The newest change whose saving is watched, with the version that includes it. */
@@ -62,9 +64,10 @@ export class Borrower {
     const line = (this.#line = new KeeperLine(receive));
     for (const [id, { question }] of this.#questions) line.post({ ...question, id });
     const keyspaces = [...this.#keyspaces.keys()];
-    const held = keyspaces.filter((name) => this.#keyspaces.get(name)?.state !== 'asked');
+    const lent = keyspaces.filter((name) => this.#keyspaces.get(name)?.state !== 'asked');
+    const held = [...new Set([...lent, ...keyspaces.filter((name) => this.#keyspaces.get(name)?.ifStored)])];
     const actorOf = (name: string) => (this.#wasAway ? undefined : this.#keyspaces.get(name)?.actor);
-    const actors = new Map(held.map((name) => [name, actorOf(name)]));
+    const actors = new Map(lent.map((name) => [name, actorOf(name)]));
     return { line: line.name, keyspaces, held: { store: this.#store, keyspaces: held }, actors };
   }
 
@@ -86,12 +89,12 @@ export class Borrower {
     this.#keyspaces.delete(keyspace);
   }
 
-  load(keyspace: string): Promise<void> {
+  load(keyspace: string, ifStored: boolean): Promise<void> {
     let borrowed = this.#keyspaces.get(keyspace);
     if (!borrowed) {
-      borrowed = { state: 'asked', loaded: new Deferred(), mark: undefined, firstSync: 'awaited' };
+      borrowed = { state: 'asked', loaded: new Deferred(), ifStored, mark: undefined, firstSync: 'awaited' };
       this.#keyspaces.set(keyspace, borrowed);
-      this.#line?.post({ type: 'borrow', keyspace, copyFor: RELEASE });
+      this.#line?.post({ type: 'borrow', keyspace, copyFor: RELEASE, ifStored });
     }
     return borrowed.loaded.promise;
   }

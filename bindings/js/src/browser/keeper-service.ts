@@ -144,7 +144,7 @@ export class KeeperService {
         front.receive(message.frames, message.newsSeen);
         break;
       case 'borrow':
-        front.lend(message.keyspace, message.copyFor === RELEASE);
+        front.handleBorrowing(message);
         break;
       case 'command':
         this.#commandEndsAt = performance.now() + COMMAND_MS;

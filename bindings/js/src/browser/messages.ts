@@ -22,7 +22,7 @@ export interface Hello {
   /** The name of the channel on which the front waits. */
   readonly line: string;
   readonly keyspaces: readonly string[];
-  /** Those of them that a keeper of this store has lent before. Older releases leave it out. */
+  /** Those of them that this store had before, and that it must not add again. Older releases leave it out. */
   readonly held?: { readonly store: string | undefined; readonly keyspaces: readonly string[] };
   /** The actors under which the front can go on writing, by keyspace. Older releases leave it out. */
   readonly actors?: ReadonlyMap<string, string | undefined>;
@@ -84,9 +84,19 @@ export interface News {
 
 export type ToFront = News | { type: 'answer'; id: number; problem: Problem | undefined } | { type: 'bye' };
 
+/** Asks for a loan. Older releases leave out the optional members. */
+export interface Borrowing {
+  readonly type: 'borrow';
+  readonly keyspace: string;
+  /** The release of a front that takes a copy. */
+  readonly copyFor?: string;
+  /** Says that the keeper must not add the keyspace if it has dropped it. */
+  readonly ifStored?: boolean;
+}
+
 export type ToKeeper =
   | { type: 'frames'; frames: readonly Uint8Array[]; newsSeen: number; wish: Wish }
-  | { type: 'borrow'; keyspace: string; copyFor?: string } // `copyFor` is the release of a front that takes a copy.
+  | Borrowing
   | (Question & { id: number });
 
 /** A message that gets an `answer`. */

@@ -10,6 +10,7 @@ import type { Report, Work } from '../link/status.js';
 import type { WorkTable } from '../link/work-table.js';
 import { lockNames } from './locks.js';
 import {
+  type Borrowing,
   Channel,
   type Hello,
   type Loan,
@@ -73,13 +74,11 @@ export class ServedFront {
     this.#line = new Channel(hello.line, ({ keeper, message }) => {
       if (keeper === host.keeper) host.handleMessage(this, message);
     });
-    const dropped = new Set(hello.held?.store === host.replica.storeId ? hello.held.keyspaces : []);
-    for (const keyspace of host.replica.keyspaces()) dropped.delete(keyspace);
+    const held = new Set(hello.held?.store === host.replica.storeId ? hello.held.keyspaces : []);
     const actors = hello.release === RELEASE ? hello.actors : undefined;
     for (const keyspace of hello.keyspaces) {
-      const wasEvicted = host.replica.isEvicted(keyspace);
-      if (wasEvicted || dropped.has(keyspace)) this.#loans.push({ keyspace, wasDropped: true, wasEvicted });
-      else this.lend(keyspace, false, (actor) => !!actors?.has(keyspace) && actors.get(keyspace) !== actor);
+      if (this.#refuseIfLost(keyspace, held.has(keyspace))) continue;
+      this.#lend(keyspace, false, (actor) => !!actors?.has(keyspace) && actors.get(keyspace) !== actor);
     }
     const leave = (): void => void setTimeout(host.handleGone.bind(host, this), FAREWELL_MS);
     navigator.locks
@@ -87,8 +86,21 @@ export class ServedFront {
       .catch(() => undefined); // close() has withdrawn the request.
   }
 
-  /** If the front `mayStartOver` under the lent actor, it gets a copy, so that its tab never shows a part. */
-  lend(keyspace: string, wantsCopy: boolean, mayStartOver?: (actor: string) => boolean): void {
+  handleBorrowing({ keyspace, copyFor, ifStored = false }: Borrowing): void {
+    if (!this.#refuseIfLost(keyspace, ifStored)) this.#lend(keyspace, copyFor === RELEASE);
+  }
+
+  // A loan adds its keyspace. So a front that knows of the keyspace from before a drop must get none.
+  #refuseIfLost(keyspace: string, wasStored: boolean): boolean {
+    const { replica } = this.#host;
+    const wasEvicted = replica.isEvicted(keyspace);
+    const isLost = wasEvicted || (wasStored && !replica.has(keyspace));
+    if (isLost) this.#loans.push({ keyspace, wasDropped: true, wasEvicted });
+    return isLost;
+  }
+
+  // If the front `mayStartOver` under the lent actor, it gets a copy, so that its tab never shows a part.
+  #lend(keyspace: string, wantsCopy: boolean, mayStartOver?: (actor: string) => boolean): void {
     const { replica } = this.#host;
     try {
       // The judge would undo the writes of this tab without a word.

@@ -93,10 +93,11 @@ export class Tab implements Backend {
     return this.#served.promise;
   }
 
-  async load(keyspace: string): Promise<void> {
-    // agree() writes its requests to a second keyspace.
-    const names = new Set([keyspace, keyspace.replace(/^agreed\//, 'votes/')]);
-    await Promise.all([...names].map((name) => this.#borrower.load(name)));
+  async load(keyspace: string, { ifStored = false } = {}): Promise<void> {
+    // agree() writes its requests to a second keyspace. That comes first, or the other could be lost while it loads.
+    if (keyspace.startsWith('agreed/'))
+      await this.#borrower.load(keyspace.replace('agreed/', 'votes/'), false);
+    await this.#borrower.load(keyspace, ifStored);
   }
 
   newUnsavedWrites(): UnsavedWrites {

@@ -265,7 +265,11 @@ export class Keeper extends Device {
     return this.core.answer().read() as readonly string[];
   }
 
-  /** Is also right after a restart without a hub. */
+  has(keyspace: string): boolean {
+    return this.delivery(keyspace).keyspace !== '';
+  }
+
+  /** Is also right after a restart without a hub. Its `keyspace` is empty if the keeper lacks the keyspace. */
   delivery(keyspace: string): Delivery {
     this.calls.keeper_delivery(this.about(keyspace));
     return this.core.answer().read() as Delivery;

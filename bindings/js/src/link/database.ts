@@ -115,6 +115,24 @@ export class Database {
     });
   }
 
+  /** @internal Like keyspace(), but does nothing if this device lacks the keyspace, or loses it meanwhile. */
+  openStored(name: string): Promise<void> {
+    const isStored = () => this.#workspace.board.workIn(name) !== undefined;
+    return this.#inTurn(name, async () => {
+      // Another tab may have opened it again since a drop.
+      while (isStored() && !this.#workspace.keyspaces.has(name)) {
+        this.#checkOpen();
+        try {
+          await this.#backend.load(name, { ifStored: true });
+          if (isStored()) this.#workspace.open(name, this.#backend);
+        } catch (thrown) {
+          if (!(thrown instanceof SynclineError) || !['denied', 'closed'].includes(thrown.code)) throw thrown;
+          if (thrown.code === 'denied') return;
+        }
+      }
+    });
+  }
+
   /** Returns the sorted names of the keyspaces on this device that begin with `prefix`. */
   keyspaces(prefix = ''): string[] {
     this.#checkOpen();
@@ -160,10 +178,10 @@ export class Database {
 
   /**
    * Like startOver(), but removes the keyspace from this device, if it is there. Its objects then throw `closed` in
-   * all tabs. The hub keeps its data.
+   * all tabs. The hub keeps its data. A later call of keyspace() waits for this one, and brings the keyspace back.
    */
   drop(keyspace: string): Promise<void> {
-    return this.#giveUp('drop', keyspace);
+    return this.#inTurn(keyspace, () => this.#giveUp('drop', keyspace));
   }
 
   /** Disconnects all tabs from the hub, or connects them at once. The choice ends with the last tab. */
@@ -250,8 +268,8 @@ export class Database {
     return true;
   }
 
-  // Opens and closes a keyspace in the order of the calls. Never runs `work` at once, because the caller may be inside
-  // update(), where the replica takes no other calls.
+  // Opens, closes and drops a keyspace in the order of the calls. Never runs `work` at once, because the caller may be
+  // inside update(), where the replica takes no other calls.
   #inTurn<T>(name: string, work: () => Promise<T>): Promise<T> {
     const done = Promise.resolve(this.#lastCalls.get(name)).then(work, work);
     this.#lastCalls.set(name, done);

@@ -35,6 +35,8 @@ export class SingleReplica implements Backend {
   readonly #commands: Deferred[] = [];
   /** For each keyspace that was emptied: the last report from before that, which may still wait at the gate. */
   readonly #emptied = new Map<string, number>();
+  /** The keyspaces that have gone since the last report was taken. That report may still wait at the gate. */
+  readonly #lost = new Set<string>();
   #reports = 0;
   #stopped: Promise<void> | undefined;
 
@@ -68,8 +70,7 @@ export class SingleReplica implements Backend {
     this.#uplink = new Uplink(keeper, access, this.wake.bind(this), this.#followRoles.bind(this));
     workspace.setStorage(journal === NO_JOURNAL ? 'memory' : 'ok');
     workspace.board.setPersistent(journal !== NO_JOURNAL);
-    workspace.setAside.replace(keeper.setAside());
-    workspace.grants.replace(keeper.grants());
+    this.#showLists(keeper.setAside(), keeper.grants());
     workspace.handleFiles(this.#takeFileUpdate());
     workspace.handleReport(this.#uplink.takeReport());
     this.wake();
@@ -153,8 +154,23 @@ export class SingleReplica implements Backend {
       this.#workspace.board.setIncomplete(this.#emptied.keys());
     }
     this.#workspace.handleGivenUp(keyspace, kind);
+    if (kind === 'drop' || kind === 'evict') this.#handleLoss(keyspace);
     this.wake();
     this.#files.handleDrop();
+  }
+
+  // The application has just lost the keyspace's data, so the status doesn't wait for the disk. The work that was set
+  // aside must show in the same moment, or logout() wouldn't ask.
+  #handleLoss(keyspace: string): void {
+    this.#lost.add(keyspace);
+    this.#uplink.work.repeatAll();
+    this.#workspace.board.remove(keyspace);
+    this.#showLists(this.#keeper.setAside(), this.#keeper.grants());
+  }
+
+  #showLists(setAside: string, grants: string): void {
+    this.#workspace.setAside.replace(setAside);
+    this.#workspace.grants.replace(grants);
   }
 
   #collect(outbox: Outbox): number {
@@ -165,10 +181,12 @@ export class SingleReplica implements Backend {
     this.#followRoles();
     this.#workspace.handleFiles(this.#takeFileUpdate());
     for (const { progress } of open) outbox.push(progress.noteSaved.bind(progress, progress.written));
+    this.#lost.clear();
     outbox.push(this.#handleReport.bind(this, this.#uplink.takeReport(), ++this.#reports));
-    const { setAside, grants } = this.#workspace;
-    outbox.push(setAside.replace.bind(setAside, this.#keeper.setAside()));
-    outbox.push(grants.replace.bind(grants, this.#keeper.grants()));
+    const [setAside, grants] = [this.#keeper.setAside(), this.#keeper.grants()];
+    outbox.push(() => {
+      if (this.#lost.size === 0) this.#showLists(setAside, grants);
+    });
     this.#uplink.collectAnswers(outbox);
     for (const done of this.#commands.splice(0)) outbox.push(done.resolve);
     return dueIn;
@@ -177,7 +195,8 @@ export class SingleReplica implements Backend {
   #handleReport(report: Report, number: number): void {
     for (const [keyspace, last] of this.#emptied) if (last < number) this.#emptied.delete(keyspace);
     this.#workspace.board.setIncomplete(this.#emptied.keys());
-    this.#workspace.handleReport(report);
+    const work = report.work.filter(({ keyspace }) => !this.#lost.has(keyspace));
+    this.#workspace.handleReport({ ...report, work });
   }
 
   // After a failed sync, nobody knows what the file holds. Only opening it again tells.

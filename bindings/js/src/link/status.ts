@@ -191,6 +191,13 @@ export class StatusBoard {
     this.touch();
   }
 
+  /** Removes a keyspace ahead of the keeper's report. Only a whole report may bring it back. */
+  remove(keyspace: string): void {
+    for (const all of [this.#work, this.#unsynced, this.#deliveries]) all.delete(keyspace);
+    this.#lists = undefined;
+    this.touch();
+  }
+
   setConnection(connection: ConnectionState): void {
     this.setReport({ connection, problem: null, work: [], isPartial: true });
   }

@@ -51,14 +51,22 @@ export class WorkTable {
     const { count, names } = this.#keeper.takeNews();
     const stale = new Set(obstacle === this.#obstacle ? [...names, ...this.#polled] : this.#all.keys());
     this.#obstacle = obstacle;
-    if (count !== this.#count || names.some((name) => !this.#all.has(name))) this.#list(count);
+    // Only the count shows a new keyspace of votes. It may hide a loss, because it includes Syncline's own keyspaces.
+    let isListStale = count !== this.#count || names.some((name) => !this.#all.has(name));
     for (const name of stale) {
       const former = this.#all.get(name);
       const work = former && this.#read(name);
       if (!work || JSON.stringify(work) === JSON.stringify(former)) continue;
+      isListStale ||= work.delivery.keyspace !== name;
       this.#all.set(name, work);
       this.#changed?.set(name, work);
     }
+    if (isListStale) this.#list(count);
+  }
+
+  /** Makes the next takeChanges() return all work. */
+  repeatAll(): void {
+    this.#changed = undefined;
   }
 
   /** Returns the work that has changed since the last call, or else all of it. */

@@ -10,6 +10,7 @@ import type { Grant } from '../grants/grants.js';
 import { LinkedKeyspace } from '../linked/index.js';
 import { FirstSync } from './first-sync.js';
 import { ListCopy } from './list-copy.js';
+import { Listeners } from './listeners.js';
 import { errorOf, evictionOf, type Problem } from './problem.js';
 import { Progress } from './progress.js';
 import { type Report, StatusBoard, type StorageState } from './status.js';
@@ -20,8 +21,11 @@ export interface Backend {
   readonly replica: ReplicaRef;
   readonly fileStore: FileStore;
   readonly hasHub: boolean;
-  /** Resolves when the replica has all of the keyspace that is on disk. */
-  load(keyspace: string): Promise<void>;
+  /**
+   * Resolves when the replica has all of the keyspace that is on disk. Rejects with `denied` if it is evicted, and with
+   * `closed` if it is dropped meanwhile. With `ifStored`, it never adds the keyspace to the disk.
+   */
+  load(keyspace: string, options?: { ifStored?: boolean }): Promise<void>;
   /** Returns the place for the writes of a keyspace, if the backend may have to repeat them. */
   newUnsavedWrites?(): UnsavedWrites;
   /** Frees the tab's copy of a keyspace, if the backend has such copies. */
@@ -53,6 +57,8 @@ export class Workspace {
   readonly board = new StatusBoard(this.#open);
   readonly setAside = new ListCopy<SetAsideItem>();
   readonly grants = new ListCopy<Grant>();
+  /** They hear that an open keyspace was dropped or evicted. */
+  readonly losses = new Listeners();
   readonly #files = new FileBoard();
   readonly #watchers = new Set<() => void>();
   readonly #pins = new Set<(name: string) => boolean>();
@@ -177,6 +183,7 @@ export class Workspace {
     this.#noteKeyspacesChanged();
     open?.firstSync.set(ending);
     open?.keyspace.end(ending);
+    if (how !== 'closed') this.losses.tell();
     this.#files.listeners.tell();
   }
 

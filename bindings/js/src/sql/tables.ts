@@ -65,10 +65,8 @@ export class Tables {
   readonly #narrow = new Map<string, Copy>();
   /** The keyspaces that this tab has open. Those that the declaration doesn't cover have no value. */
   readonly #keyspaces = new Map<string, Keyspace | undefined>();
-  readonly #stopWatching: () => void;
-  readonly #unpin: () => void;
-  readonly #stopWatchingSqlite: () => void;
-  #stopWatchingDrops: (() => void) | undefined;
+  /** The functions that end the watches on the database and on SQLite. */
+  readonly #stops: (() => void)[];
   #revision = 0;
   #ending: SynclineError | undefined;
 
@@ -83,14 +81,19 @@ export class Tables {
     if (image) context.declared.restore(db.core, image.survey);
     this.#all = new Copy(this.#context, context.declared.layout.schema, image);
     if (image) discard([image.pages]);
-    this.#stopWatchingSqlite = context.sqlite.onFailure((error) => this.#end(error));
-    this.#unpin = db.workspace.pin((name) => context.declared.covers(db.core, name));
+    const follow = this.#followKeyspaces.bind(this);
     let { keyspaces } = db.status;
-    this.#stopWatching = db.watchStatus((status) => {
-      if (db.workspace.ending) this.#end(db.workspace.ending);
-      else if (status.keyspaces !== keyspaces) this.#load().catch((error: unknown) => this.#live.fail(error));
-      ({ keyspaces } = status);
-    });
+    this.#stops = [
+      context.sqlite.onFailure((error) => this.#end(error)),
+      db.workspace.pin((name) => context.declared.covers(db.core, name)),
+      // If a keyspace returns before this tab hears of its loss, the status never changes.
+      db.workspace.losses.add(follow),
+      db.grants.watch(follow),
+      db.watchStatus((status) => {
+        if (db.workspace.ending || status.keyspaces !== keyspaces) follow();
+        ({ keyspaces } = status);
+      }),
+    ];
   }
 
   /** @internal */
@@ -191,9 +194,7 @@ export class Tables {
     const write = (image: Omit<Image, 'survey'>) =>
       shelf.write({ ...image, survey: declared.survey(this.#db.core) });
     const { workspace } = this.#db;
-    this.#stopWatchingDrops = workspace.watchKeyspaces(() =>
-      shelf.forget((name) => !workspace.keyspaces.has(name)),
-    );
+    this.#stops.push(workspace.losses.add(() => shelf.forget((name) => !workspace.keyspaces.has(name))));
     this.#saver = new Saver(write, this.#all, declared.prefixes, () => this.#prepare());
     if (this.#all.drift.keys === Infinity) await this.#saver.save();
     else this.#saver.wake();
@@ -213,11 +214,25 @@ export class Tables {
     }
   }
 
-  /** Opens these keyspaces, and those on this device that the declaration covers. */
+  /** Takes the rows of lost keyspaces out of live queries at once, and adds those of new ones when they have loaded. */
+  #followKeyspaces(): void {
+    const { ending } = this.#db.workspace;
+    if (ending) {
+      this.#end(ending);
+      return;
+    }
+    this.#live.wake();
+    this.#load().catch((error: unknown) => this.#live.fail(error));
+  }
+
+  /** Opens these keyspaces, and those that the declaration covers for as long as they are on this device. */
   async #load(named: readonly string[] = []): Promise<void> {
-    const { declared } = this.#context;
-    const stored = this.#db.status.keyspaces.filter((name) => declared.covers(this.#db.core, name));
-    await Promise.all([...named, ...stored].map((name) => this.#db.keyspace(name)));
+    const [db, { declared }] = [this.#db, this.#context];
+    const stored = db.status.keyspaces.filter((name) => declared.covers(db.core, name));
+    await Promise.all([
+      ...named.map((name) => db.keyspace(name)),
+      ...stored.map((name) => db.openStored(name)),
+    ]);
     this.#prepare();
     this.#wake();
   }
@@ -271,10 +286,7 @@ export class Tables {
   #end(ending: SynclineError): void {
     if (this.#ending) return;
     this.#ending = ending;
-    this.#stopWatching();
-    this.#stopWatchingDrops?.();
-    this.#unpin();
-    this.#stopWatchingSqlite();
+    for (const stop of this.#stops) stop();
     for (const copy of [this.#all, ...this.#narrow.values()]) copy.close();
     this.#saver?.stop();
     this.#context.declared.close();
@@ -284,10 +296,11 @@ export class Tables {
 
 /**
  * Opens the tables of a declaration, which may also be its JSON text. Opens the keyspaces that it names, so they
- * sync from now on. A prefix covers the keyspaces on this device, also later ones.
+ * sync from now on. A prefix covers the keyspaces on this device, also later ones. If the device loses a keyspace,
+ * the tables go on without its rows.
  *
  * Rejects with `invalid_argument` for a wrong declaration or named query, and with `network` if SQLite's module
- * can't be loaded.
+ * can't be loaded. Also rejects like Database.keyspace() for a keyspace that the declaration names in full.
  */
 export function openTables(
   db: Database,

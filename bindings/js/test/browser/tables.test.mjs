@@ -5,6 +5,7 @@ import { fileURLToPath } from 'node:url';
 
 import { build } from 'vite';
 
+import { loaded, openDevice, rules } from '../support/sharing.mjs';
 import { crash, launch } from './harness/chromium.mjs';
 import { add, count, openTab, status, tryOpen, withJournal } from './harness/plain.mjs';
 import { scratchFolder } from './harness/programs.mjs';
@@ -145,6 +146,58 @@ test('dropping, starting over and logging out remove stored tables, and rows nev
   await page.evaluate(() => window.db.logout({ confirm: () => true }));
   const databases = await page.evaluate(() => indexedDB.databases());
   assert.ok(!databases.some(({ name }) => name.endsWith('/gone')));
+});
+
+test('a removal, a deletion and a drop reach the lists and live queries of all tabs, also of new ones', async (t) => {
+  const shared = await startSite({ root, rules, policy: 'user:* {user} write' });
+  t.after(shared.stop);
+  const ada = await openDevice(t, shared, 'ada');
+  const names = ['removed', 'deleted', 'dropped', 'stays'].map((id, at) => `team/ada/${at}-${id}`);
+  for (const name of names) {
+    await (await loaded(ada, name)).doc('card/1').put({ title: 'Plan' }).synced();
+    await ada.grants.set(name, 'bob', 'editor');
+  }
+  const pages = [];
+  const startApp = async () => {
+    const page = await browser.visit(shared.url);
+    assert.equal(await tryOpen(page, 'bob'), 'opened');
+    pages.push(page);
+    await page.evaluate(() => window.showCards());
+  };
+  const screen = () => {
+    const { db, shown } = window;
+    return [db.keyspaces(), db.status.deliveries.map(({ keyspace }) => keyspace), shown];
+  };
+  const allShow = async (kept) => {
+    for (const page of pages)
+      await until(() => page.evaluate(screen), [['bob', ...kept], ['bob', ...kept], kept]);
+  };
+  await startApp();
+  await pages[0].evaluate((names) => Promise.all(names.map((name) => window.db.keyspace(name))), names);
+  await startApp();
+  await allShow(names);
+
+  const losses = [
+    (name) => ada.grants.set(name, 'bob', null),
+    (name) => ada.grants.deleteKeyspace(name),
+    (name) => pages[0].evaluate((name) => window.db.drop(name), name),
+  ];
+  for (const [at, lose] of losses.entries()) {
+    await pages[1].evaluate(async (name) => {
+      window.db.setOnline(false);
+      await (await window.db.keyspace(name)).doc('card/2').put({ title: 'Unsent' }).saved();
+    }, names[at]);
+    await lose(names[at]);
+    await pages[1].evaluate(() => window.db.setOnline(true));
+    if (at === 0) await startApp();
+    await allShow(names.slice(at + 1));
+    for (const page of pages) assert.equal(await status(page, 'setAside'), at + 1);
+  }
+
+  // Another tab's keeper starts from the disk.
+  await pages.shift().close();
+  await add(pages[0], 1, 'synced');
+  await allShow(names.slice(-1));
 });
 
 test('under a full quota, tables work without being stored, and make room for changes', async (t) => {

@@ -144,6 +144,28 @@ test('a removal clears the journal, tables and files, and sets waiting work asid
   assert.deepEqual((await loaded(again, name)).keys(), ['card/1']);
 });
 
+test('a first item in the list of set-aside work hides no removal from the status or a live query', async (t) => {
+  const { name, ada, bob, bobs } = await share(t, 'screen');
+  await (await bob.keyspace('team/bob/own')).doc('card/9').put({ title: 'Own' }).synced();
+  const declaration = { keyspaces: 'team/*', tables: { cards: { prefix: 'card/', columns: ['title'] } } };
+  let shown;
+  (await openTables(bob, declaration)).watch(
+    'SELECT key FROM cards',
+    [],
+    ({ result }) => (shown = result.rows),
+  );
+  bob.setOnline(false);
+  await bobs.doc('card/1').merge({ title: 'Mine' }).saved();
+  await ada.grants.set(name, 'bob', null);
+  const lists = () => [bob.keyspaces(), bob.status.deliveries.map(({ keyspace }) => keyspace)];
+  const listed = new Promise((resolve) => bob.setAside.watch(() => resolve(lists())));
+  bob.setOnline(true);
+  assert.deepEqual(await listed, [['team/bob/own'], ['team/bob/own']]);
+  await until(() => shown, [['card/9']]);
+  assert.deepEqual((await openTables(bob, declaration)).query('SELECT key FROM cards').rows, [['card/9']]);
+  await assert.rejects(openTables(bob, { ...declaration, keyspaces: name }), { code: 'denied' });
+});
+
 test('deleting a keyspace evicts it from the devices of all members', async (t) => {
   const { name, ada, bob } = await share(t, 'deleted');
   await ada.grants.deleteKeyspace(name);

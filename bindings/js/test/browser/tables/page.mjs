@@ -12,6 +12,15 @@ TableWriter.prototype.write = function (...row) {
 
 window.syncline = syncline;
 
+/** Starts like an app: keeps the keyspaces of all cards in `shown`, by a live query. */
+window.showCards = async () => {
+  const cards = { prefix: 'card/', columns: ['title'] };
+  const tables = await openTables(window.db, { keyspaces: 'team/*', tables: { cards } });
+  tables.watch('SELECT DISTINCT keyspace FROM cards ORDER BY 1', [], ({ result, error }) => {
+    window.shown = error?.message ?? result.rows.flat();
+  });
+};
+
 /** Opens the tables anew. Returns how many rows that wrote, what SQL shows, and what the keyspaces have. */
 window.reopen = async (columns = ['title', 'tags']) => {
   const { db } = window;
