@@ -2,6 +2,7 @@
 import { type ErrorCode, SynclineError } from '../core/errors.js';
 import type { HubAccess } from './hub-socket.js';
 import { errorOf, messageOf, NO_HUB } from './problem.js';
+import { untilAborted } from './until.js';
 
 export type HubLogin = Pick<HubAccess, 'identity' | 'fetchToken'>;
 
@@ -28,7 +29,7 @@ export async function askHub(
   let refusal: SynclineError;
   let status = 0;
   try {
-    const token = await fetchToken();
+    const token = await untilAborted(signal, fetchToken);
     const headers: Record<string, string> = token ? { authorization: `Bearer ${token}` } : {};
     // The hub then refuses the token of another user, who may have logged in on this computer meanwhile.
     if (token && own) headers['syncline-name'] = encodeURIComponent(own);

@@ -37,3 +37,13 @@ export async function until(
     stop();
   });
 }
+
+/** Settles like `work`, or else when the signal is aborted. The work may go on then. */
+export async function untilAborted<T>(signal: AbortSignal | undefined, work: () => Promise<T>): Promise<T> {
+  signal?.throwIfAborted();
+  const done = new Deferred<T>();
+  const abort = () => done.reject(signal?.reason);
+  signal?.addEventListener('abort', abort);
+  work().then(done.resolve, done.reject);
+  return done.promise.finally(() => signal?.removeEventListener('abort', abort));
+}

@@ -92,6 +92,19 @@ test('each failure of a call has its code', async (t) => {
   await assert.rejects(ada.grants.of(name), { code: 'closed' });
 });
 
+test('a signal ends a call while the token function hangs', async (t) => {
+  const db = await openDevice(t, site, 'ada', { token: () => new Promise(() => undefined), online: false });
+  const controller = new AbortController();
+  const { signal } = controller;
+  const calls = [
+    db.grants.of('team/ada/hangs', { signal }),
+    db.grants.accept('code', { signal }),
+    db.keyspacesAtHub('', { signal }),
+  ];
+  controller.abort();
+  await Promise.all(calls.map((call) => assert.rejects(call, { name: 'AbortError' })));
+});
+
 test('the writer of a change has a name, also after leaving', async (t) => {
   const { name, ada, bob, adas, bobs } = await share(t, 'writers');
   const seen = new Promise((resolve) => adas.watch('card/2', resolve));
