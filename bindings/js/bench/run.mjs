@@ -3,6 +3,7 @@
 // The case `records` is a large database. It takes [--records COUNT] and [--csv FILE].
 // The case `provider` counts the bytes of a Y.Doc's first sync.
 // The case `closed` types beside many closed keyspaces. It takes [--keyspaces COUNT].
+// The case `photos` uploads a backlog of photos. It takes [--photos COUNT].
 // Ends with the status 1 if a figure misses its limit.
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
@@ -12,6 +13,7 @@ import { build, preview } from 'vite';
 import { launch } from '../test/browser/harness/chromium.mjs';
 import { scratchFolder } from '../test/browser/harness/programs.mjs';
 import { compareClosedKeyspaces } from './closed-keyspaces.mjs';
+import { comparePhotos } from './photos.mjs';
 import { compareFirstSync } from './provider.mjs';
 import { compareRecords } from './records/compare.mjs';
 import { judge, printRow } from './report.mjs';
@@ -29,6 +31,7 @@ const { values: options } = parseArgs({
     trace: { type: 'string' },
     records: { type: 'string', default: '50000' },
     keyspaces: { type: 'string', default: '5000' },
+    photos: { type: 'string', default: '3000' },
     csv: { type: 'string' },
   },
 });
@@ -91,6 +94,9 @@ if ('provider'.match(options.only)) await compareFirstSync(typing.slice(0, 30_00
 
 if ('closed'.match(options.only))
   await compareClosedKeyspaces({ count: Number(options.keyspaces), rounds: Number(options.rounds) });
+
+if ('photos'.match(options.only))
+  await comparePhotos({ count: Number(options.photos), rounds: Number(options.rounds) });
 
 const { module, scripts, total } = await downloadBytes();
 printRow('kB with brotli', ['module', 'scripts', 'total']);

@@ -122,7 +122,7 @@ export class KeeperService {
       keeper: this.#parts.id,
       replica: this.#parts.keeper,
       judged: this.#parts.settings.identity.judged ?? [],
-      takeFileUpdate: this.#parts.files.reader(),
+      fileNews: this.#parts.files.reader(),
       work: this.#uplink.work,
       givenUp: (keyspace) => this.#commands.givenUp(keyspace),
       handleMessage: (from, message) => {

@@ -3,7 +3,7 @@ import { discard } from '../core/buffers.js';
 import type { GivenUp } from '../core/delivery.js';
 import { SynclineError } from '../core/errors.js';
 import { COPY_BYTES_MAX, type FrontLink, type Keeper } from '../core/replication.js';
-import type { FileUpdate } from '../files/types.js';
+import type { FileReader } from '../files/types.js';
 import type { Outbox } from '../link/gate.js';
 import { type Problem, problemOf } from '../link/problem.js';
 import type { Report, Work } from '../link/status.js';
@@ -37,7 +37,7 @@ export interface FrontHost {
   /** The keeper's option `judged`. */
   readonly judged: readonly string[];
   readonly work: WorkTable;
-  takeFileUpdate(): FileUpdate | undefined;
+  readonly fileNews: FileReader;
   givenUp(keyspace: string): GivenUp['kind'] | undefined;
   handleMessage(front: ServedFront, message: ToKeeper): void;
   /** Reports that the front's page or link has ended. */
@@ -153,7 +153,7 @@ export class ServedFront {
     this.#setAside = replica.setAside();
     const grants = replica.grants() === this.#grants ? undefined : replica.grants();
     this.#grants = grants ?? this.#grants;
-    const files = this.#host.takeFileUpdate();
+    const files = this.#host.fileNews.take();
     if (
       isDue ||
       hasNewWork ||
@@ -182,6 +182,7 @@ export class ServedFront {
     this.#line.close();
     this.#closed.abort();
     this.#link.close();
+    this.#host.fileNews.close();
   }
 
   // Returns how many bytes a further copy in the next message may have.

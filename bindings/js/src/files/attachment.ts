@@ -2,7 +2,7 @@ import type { Core } from '../core/core.js';
 import { invalidArgument, SynclineError } from '../core/errors.js';
 import { keepRaw } from '../core/kinds.js';
 import { errorOf, NO_HUB } from '../link/problem.js';
-import { until } from '../link/until.js';
+import { until, untilAborted } from '../link/until.js';
 import type { WaitOptions } from '../linked/waits.js';
 import { checkTransfer, type FileBoard } from './file-board.js';
 import { describe, type Described } from './references.js';
@@ -75,7 +75,7 @@ export class Attachment {
   /** Calls `notify` after status() has changed. Returns a function that stops the calls. */
   watch(notify: (status: FileStatus) => void): () => void {
     let last = this.status();
-    return this.#context.board.listeners.add(() => {
+    return this.#context.board.watch(this.#file.name, () => {
       if (last !== this.status()) notify((last = this.status()));
     });
   }
@@ -97,7 +97,8 @@ export class Attachment {
           (thrown: unknown) => (request = { thrown }),
         )
         .then(check);
-      return context.board.listeners.add(check);
+      const stops = [context.board.watch(this.#file.name, check), context.board.endings.add(check)];
+      return () => stops.forEach((stop) => stop());
     };
     const isMet = () => {
       if (request === 'open') return false;
@@ -133,10 +134,11 @@ export class Attachment {
   async blob(options: WaitOptions = {}): Promise<Blob> {
     if (!this.status().readable) await this.fetch(options);
     const { name, size, safeType } = this.#file;
-    return this.#use(async () => {
+    const read = async () => {
       const blob = await this.#context.store.read(name, 0, size);
       return blob.size === size ? blob.slice(0, size, safeType) : undefined;
-    });
+    };
+    return untilAborted(options.signal, () => this.#use(read));
   }
 
   /** Returns a new `blob:` URL of blob(), for an `<img>` or a link. Free it with URL.revokeObjectURL(). */

@@ -6,7 +6,7 @@ import { problemOf } from '../link/problem.js';
 import { type Job, Jobs, type Outcome } from './jobs.js';
 import { describe, prefixOf } from './references.js';
 import type { FileStore, StoredFile } from './store.js';
-import type { FileCommand, FileNews, FileUpdate } from './types.js';
+import type { FileCommand, FileNews, FileReader } from './types.js';
 
 interface ExchangeCalls {
   files_restore(...facts: number[]): void;
@@ -31,6 +31,8 @@ const COMMANDS: readonly FileCommand['kind'][] = [
 const obstacleOf = (code: ErrorCode) => (code === 'damaged' ? 1 : code === 'disk_full' ? 2 : 6);
 
 const RECORD_FORMAT = 1;
+// The place of `is_dropped` among the facts of a record.
+const IS_DROPPED_AT = 6;
 const LEFTOVER_MS = 86_400_000;
 // Later work waits for another event, because its timer would keep an offline process running.
 const DUE_MS_MAX = 2_000;
@@ -45,8 +47,11 @@ export class KeeperFiles {
   readonly #jobs: Jobs;
   /** The last work on each file that has some. */
   readonly #queues = new Map<string, Promise<unknown>>();
-  readonly #known = new Map<string, { news: FileNews; revision: number }>();
-  #revision = 0;
+  readonly #known = new Map<string, FileNews>();
+  /** For each reader: the news that it has yet to take. */
+  readonly #untold = new Set<Map<string, FileNews>>();
+  /** The files whose last record says that they were given up with their keyspace. */
+  readonly #dropped = new Set<string>();
   /** It is 0 after stop(). */
   #host: number;
 
@@ -79,7 +84,7 @@ export class KeeperFiles {
   /** Resolves when the command's effect is in the store, and in the next update of each reader. */
   async run(command: FileCommand): Promise<void> {
     const { kind, keyspace, reference } = command;
-    if (['attach', 'fetch', 'pin'].includes(kind) && !this.#keeper.keyspaces().includes(keyspace))
+    if (['attach', 'fetch', 'pin'].includes(kind) && !this.#keeper.has(keyspace))
       throw new SynclineError('closed', `this device has dropped the keyspace "${keyspace}"`);
     const { name } = describe(this.#core, keyspace, reference);
     this.collect();
@@ -95,17 +100,19 @@ export class KeeperFiles {
     return this.#known.size > 0 && dueIn < DUE_MS_MAX ? dueIn : Infinity;
   }
 
-  /** Returns a function that tells what has changed since its last call, if anything has. */
-  reader(): () => FileUpdate | undefined {
-    let seen = -1;
-    return () => {
-      if (seen === this.#revision) return undefined;
-      const news = [...this.#known.values()]
-        .filter(({ revision }) => revision > seen)
-        .map((each) => each.news);
-      const isWhole = seen < 0;
-      seen = this.#revision;
-      return { isWhole, news };
+  reader(): FileReader {
+    const untold = new Map(this.#known);
+    let isWhole = true;
+    this.#untold.add(untold);
+    return {
+      take() {
+        if (!isWhole && untold.size === 0) return undefined;
+        const update = { isWhole, news: [...untold.values()] };
+        isWhole = false;
+        untold.clear();
+        return update;
+      },
+      close: () => void this.#untold.delete(untold),
     };
   }
 
@@ -136,8 +143,9 @@ export class KeeperFiles {
       if (describe(this.#core, keyspace, reference).name !== name) return undefined;
       const [bytes = 0, copies = 0, isSafe = 0, isPinned = 0, wasDropped = 0, ...more] = facts;
       // A crash may have come between an eviction and the removal of its files.
-      const isGone = this.#keeper.isEvicted(keyspace) && !this.#keeper.keyspaces().includes(keyspace);
+      const isGone = this.#keeper.isEvicted(keyspace) && !this.#keeper.has(keyspace);
       const isDropped = wasDropped || Number(isGone);
+      if (isDropped) this.#dropped.add(name);
       this.#core.input().text(keyspace).text(reference);
       this.#calls.files_restore(bytes, copies, isSafe, isPinned, isDropped, ...more);
       // The journal lacks a keyspace that has nothing but files. It must be open for their transfer.
@@ -175,11 +183,13 @@ export class KeeperFiles {
     const work = (answer.read() as Job[]).map((job) => this.#enqueue(job.name, () => this.#do(job)));
     for (const [name, ...facts] of answer.read() as [string, ...unknown[]][]) {
       const text = facts.length > 0 ? JSON.stringify([RECORD_FORMAT, ...facts]) : undefined;
+      if (text) this.#dropped[facts[IS_DROPPED_AT] ? 'add' : 'delete'](name);
       work.push(this.#enqueue(name, () => this.store.setRecord(name, text)));
     }
-    for (const news of answer.read() as FileNews[]) {
-      if (news.status.state === 'elsewhere' && !this.#known.has(news.name)) continue;
-      this.#known.set(news.name, { news, revision: ++this.#revision });
+    for (const told of answer.read() as FileNews[]) {
+      if (told.status.state === 'elsewhere' && !this.#known.has(told.name)) continue;
+      const news = { ...told, isSetAside: this.#dropped.has(told.name) };
+      for (const all of [this.#known, ...this.#untold]) all.set(news.name, news);
     }
     return { dueIn, work };
   }

@@ -43,7 +43,8 @@ export async function readBytes(
 export class ChunkWriter {
   readonly #store: FileStore;
   readonly #name: string;
-  readonly #chunk = new Uint8Array(CHUNK_BYTES);
+  /** It grows up to CHUNK_BYTES, so that a small file costs little. */
+  #chunk = new Uint8Array();
   #offset: number;
   #filled = 0;
 
@@ -61,6 +62,7 @@ export class ChunkWriter {
   async add(bytes: Uint8Array): Promise<void> {
     for (let at = 0; at < bytes.length;) {
       const piece = bytes.subarray(at, at + CHUNK_BYTES - this.#filled);
+      this.#makeRoom(this.#filled + piece.length);
       this.#chunk.set(piece, this.#filled);
       at += piece.length;
       if ((this.#filled += piece.length) === CHUNK_BYTES) await this.finish();
@@ -71,5 +73,12 @@ export class ChunkWriter {
   async finish(): Promise<void> {
     await this.#store.write(this.#name, this.#offset, this.#chunk.subarray(0, this.#filled));
     [this.#offset, this.#filled] = [this.size, 0];
+  }
+
+  #makeRoom(size: number): void {
+    const former = this.#chunk;
+    if (size <= former.length) return;
+    this.#chunk = new Uint8Array(Math.min(Math.max(size, 2 * former.length), CHUNK_BYTES));
+    this.#chunk.set(former);
   }
 }

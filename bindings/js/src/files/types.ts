@@ -19,6 +19,8 @@ export interface FileNews {
   readonly reference: string;
   /** Whether it waits for a hub. A file that was set aside doesn't. */
   readonly isUnsent: boolean;
+  /** Whether it was given up with its keyspace. Older releases leave it out. */
+  readonly isSetAside?: boolean;
   /** The error of a call that meets the obstacle. */
   readonly code: ErrorCode;
   readonly status: FileStatus;
@@ -28,6 +30,13 @@ export interface FileUpdate {
   /** The news covers all files that the keeper knows. */
   readonly isWhole: boolean;
   readonly news: readonly FileNews[];
+}
+
+/** One tab's place in the keeper's news about files. */
+export interface FileReader {
+  /** Returns what has changed since the last call, if anything has. The first update is whole. */
+  take(): FileUpdate | undefined;
+  close(): void;
 }
 
 /** A call that only the keeper can carry out. Repeating it does no harm. */

@@ -5,10 +5,10 @@ import { errorOf, NO_HUB } from '../link/problem.js';
 import { until } from '../link/until.js';
 import type { WaitOptions } from '../linked/waits.js';
 import type { Attachment, FileContext } from './attachment.js';
-import { checkTransfer } from './file-board.js';
+import { checkTransfer, type Upload } from './file-board.js';
 import { admit, prefixOf, referenceOf } from './references.js';
 import { CHUNK_BYTES, ChunkWriter } from './store.js';
-import type { FileSource } from './types.js';
+import type { FileNews, FileSource } from './types.js';
 
 const isBlob = (source: unknown): source is Blob => hasTag(source, 'Blob') || hasTag(source, 'File');
 
@@ -32,8 +32,11 @@ async function* piecesOf(source: FileSource): AsyncGenerator {
   }
 }
 
-export async function* contentOf(file: Attachment): AsyncGenerator<Uint8Array> {
-  for (let at = 0; at < file.size; at += CHUNK_BYTES) yield file.read(at, CHUNK_BYTES);
+export async function* contentOf(file: Attachment, signal?: AbortSignal): AsyncGenerator<Uint8Array> {
+  for (let at = 0; at < file.size; at += CHUNK_BYTES) {
+    yield file.read(at, CHUNK_BYTES);
+    signal?.throwIfAborted();
+  }
 }
 
 /** Hashes and stores a draft in this tab, which the keeper then takes over. Returns the reference. */
@@ -71,6 +74,13 @@ export async function attach(
   }
 }
 
+/** Throws if the file has met an obstacle, or was given up. A file that was erased needs no hub any more. */
+function checkUpload(news: FileNews | undefined): void {
+  if (news?.isUnsent) checkTransfer(news);
+  else if (!news || (news.isSetAside && news.status.copies === 0))
+    throw new SynclineError('denied', 'a file was given up before a hub had it: see `setAside`');
+}
+
 /** Waits for the files that are unsent now, in one keyspace or in all. */
 export function whenUploaded(
   context: FileContext,
@@ -78,21 +88,29 @@ export function whenUploaded(
   options: WaitOptions,
 ): Promise<void> {
   const { board } = context;
-  let waiting = [...board.unsent.values()].filter((file) => file.keyspace === (keyspace ?? file.keyspace));
+  const isInside = (upload: Upload) => upload.keyspace === (keyspace ?? upload.keyspace);
+  // An app may wait after each file of a backlog, so a wait keeps a count instead of all names.
+  const unchecked = [...board.unsent.values()].filter(isInside);
+  const last = unchecked.at(-1)?.number ?? 0;
+  let left = unchecked.length;
   const isMet = () => {
     context.checkOpen();
-    waiting = waiting.flatMap(({ name }) => {
-      const news = board.get(name);
-      if (news?.status.copies) return [];
-      if (!news?.isUnsent)
-        throw new SynclineError('denied', 'a file was given up before a hub had it: see `setAside`');
-      if (!context.hasHub) throw errorOf(NO_HUB);
-      checkTransfer(news);
-      return [news];
-    });
-    return waiting.length === 0;
+    if (left > 0 && !context.hasHub) throw errorOf(NO_HUB);
+    for (const { name } of unchecked.splice(0)) {
+      checkUpload(board.get(name));
+      if (!board.unsent.has(name)) --left;
+    }
+    return left === 0;
   };
-  const late = (ms: number) =>
-    `no hub has stored ${waiting.length} of the files within ${ms} ms: see their status()`;
-  return until({ isMet, late, watch: (check) => board.listeners.add(check) }, options);
+  const watch = (check: () => void) => {
+    const follow = (upload: Upload) => {
+      if (upload.number > last || !isInside(upload)) return;
+      unchecked.push(upload);
+      check();
+    };
+    const stops = [board.watchUploads(follow), board.endings.add(check)];
+    return () => stops.forEach((stop) => stop());
+  };
+  const late = (ms: number) => `no hub has stored ${left} of the files within ${ms} ms: see their status()`;
+  return until({ isMet, late, watch }, options);
 }

@@ -2,6 +2,10 @@
 export class Listeners {
   readonly #all = new Set<{ notify: () => void }>();
 
+  get size(): number {
+    return this.#all.size;
+  }
+
   /** Returns a function that stops the calls. */
   add(notify: () => void): () => void {
     const listener = { notify };

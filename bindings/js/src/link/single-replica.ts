@@ -4,7 +4,7 @@ import type { ReplicaRef } from '../core/replica.js';
 import type { Keeper } from '../core/replication.js';
 import type { KeeperFiles } from '../files/keeper-files.js';
 import type { FileStore } from '../files/store.js';
-import type { FileCommand, FileUpdate } from '../files/types.js';
+import type { FileCommand, FileReader } from '../files/types.js';
 import { Deferred } from './deferred.js';
 import { Gate, type Journal, type Outbox } from './gate.js';
 import type { HubAccess } from './hub-socket.js';
@@ -25,7 +25,7 @@ export class SingleReplica implements Backend {
   readonly hasHub: boolean;
   readonly #keeper: Keeper;
   readonly #files: KeeperFiles;
-  readonly #takeFileUpdate: () => FileUpdate | undefined;
+  readonly #fileNews: FileReader;
   readonly #journal: OwnJournal;
   readonly #workspace: Workspace;
   readonly #gate: Gate;
@@ -50,7 +50,7 @@ export class SingleReplica implements Backend {
     this.hasHub = access.identity.hub !== undefined;
     this.#keeper = keeper;
     this.#files = files;
-    this.#takeFileUpdate = files.reader();
+    this.#fileNews = files.reader();
     files.wake = this.wake.bind(this);
     this.#journal = journal;
     this.#workspace = workspace;
@@ -71,7 +71,7 @@ export class SingleReplica implements Backend {
     workspace.setStorage(journal === NO_JOURNAL ? 'memory' : 'ok');
     workspace.board.setPersistent(journal !== NO_JOURNAL);
     this.#showLists(keeper.setAside(), keeper.grants());
-    workspace.handleFiles(this.#takeFileUpdate());
+    workspace.handleFiles(this.#fileNews.take());
     workspace.handleReport(this.#uplink.takeReport());
     this.wake();
   }
@@ -115,7 +115,7 @@ export class SingleReplica implements Backend {
   async runOnFile(command: FileCommand): Promise<void> {
     await this.#files.run(command).finally(() => {
       if (this.#workspace.ending) throw this.#workspace.ending;
-      this.#workspace.handleFiles(this.#takeFileUpdate());
+      this.#workspace.handleFiles(this.#fileNews.take());
     });
   }
 
@@ -179,7 +179,7 @@ export class SingleReplica implements Backend {
     for (const { keyspace } of open) keyspace.tend();
     const dueIn = Math.min(this.#uplink.collect(outbox), this.#files.collect());
     this.#followRoles();
-    this.#workspace.handleFiles(this.#takeFileUpdate());
+    this.#workspace.handleFiles(this.#fileNews.take());
     for (const { progress } of open) outbox.push(progress.noteSaved.bind(progress, progress.written));
     this.#lost.clear();
     outbox.push(this.#handleReport.bind(this, this.#uplink.takeReport(), ++this.#reports));

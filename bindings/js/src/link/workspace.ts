@@ -184,7 +184,7 @@ export class Workspace {
     open?.firstSync.set(ending);
     open?.keyspace.end(ending);
     if (how !== 'closed') this.losses.tell();
-    this.#files.listeners.tell();
+    this.#files.endings.tell();
   }
 
   /** Calls `notify` after `keyspaces` has gained or lost one. Returns a function that stops the calls. */
@@ -228,7 +228,7 @@ export class Workspace {
       progress.setObstacle(ending);
       keyspace.end(ending);
     }
-    this.#files.listeners.tell();
+    this.#files.endings.tell();
     if (storage === 'logged_out') {
       this.handleFiles({ isWhole: true, news: [] });
       this.grants.replace('[]');

@@ -11,6 +11,7 @@ import type { FileSource } from '../files/types.js';
 import { attach, contentOf, whenUploaded } from '../files/uploads.js';
 import { Listeners } from '../link/listeners.js';
 import type { Verdict } from '../link/progress.js';
+import { untilAborted } from '../link/until.js';
 import { KeyspaceEdits, shownEdit } from './edits.js';
 import { KeyspacePresence, type Presence } from './presence.js';
 import { type WaitCalls, type WaitOptions, Waits } from './waits.js';
@@ -143,13 +144,17 @@ export class LinkedKeyspace<Schema = AnySchema> extends Keyspace<Schema> {
   async copyFile(from: Attachment, options: WaitOptions = {}): Promise<void> {
     if (!(from instanceof Attachment)) throw invalidArgument('the result of file()', from);
     if (!from.status().readable) await from.fetch(options);
-    if ((await this.attach(contentOf(from), from.type)) !== from.reference)
+    const { signal } = options;
+    if (
+      (await untilAborted(signal, () => this.attach(contentOf(from, signal), from.type))) !== from.reference
+    )
       throw new SynclineError('damaged', "the file's bytes don't match its hash: evict it, and try again");
   }
 
   /**
    * Resolves when a hub has stored the files that wait in this keyspace now. Waits without a limit unless `timeout`
-   * is given. Rejects with the obstacle of a refused file, whose bytes stay, and with `no_peer` without a hub.
+   * is given. Rejects with the obstacle of a refused file, whose bytes stay, and with `no_peer` without a hub. A file
+   * whose last reference is erased no longer waits.
    */
   uploaded(options: WaitOptions = {}): Promise<void> {
     return whenUploaded(this.#files, this.name, options);

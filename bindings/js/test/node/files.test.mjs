@@ -132,6 +132,42 @@ test('a file that was erased offline waits for no upload, also after a restart',
   await until(() => db.status.unsentFiles, 1);
 });
 
+test('a wait ends when its last file is erased, and ignores later files and other keyspaces', async (t) => {
+  const { db, data } = await device(t, 'retaken', { online: false });
+  const [first, second] = [await data.attach(bytesOf(1)), await data.attach(bytesOf(2))];
+  await (await db.keyspace('other')).attach(bytesOf(3));
+  const uploaded = data.uploaded();
+  await data.attach(bytesOf(4));
+  await data.doc('check').put({ first, second }).saved();
+  data.doc('check').at('/first').erase();
+  await until(() => db.status.unsentFiles, 3);
+  await assert.rejects(data.uploaded({ timeout: 0 }), { code: 'timeout', message: /2 of the files/ });
+  data.doc('check').erase();
+  await uploaded;
+});
+
+test('a wait fails if its file is set aside', async (t) => {
+  for (const giveUp of ['drop', 'startOver']) {
+    const { db, data } = await device(t, giveUp);
+    await data.loaded();
+    db.setOnline(false);
+    const reference = await data.attach(bytesOf(5));
+    const failed = assert.rejects(db.uploaded(), { code: 'denied', message: /setAside/ });
+    await db[giveUp](data.name);
+    await failed;
+    assert.deepEqual(db.setAside.list()[0].files, [reference]);
+  }
+});
+
+test('a signal also ends the calls on a file that is here', async (t) => {
+  const { db, data } = await device(t, 'signals', { online: false });
+  const [file, other] = [data.file(await data.attach(bytesOf(2 * MiB))), await db.keyspace('copies')];
+  const controller = new AbortController();
+  const calls = [file.blob(controller), file.url(controller), other.copyFile(file, controller)];
+  controller.abort();
+  await Promise.all(calls.map((call) => assert.rejects(call, { name: 'AbortError' })));
+});
+
 test('changed bytes are never uploaded, and lost ones come again', async (t) => {
   const { db, data, directory } = await device(t, 'damage', { online: false });
   const file = data.file(await data.attach(new Blob(['right'])));
