@@ -58,6 +58,16 @@ TEST(Quarantine, ADroppedKeyspaceTakesItsLeavesAlong) {
   EXPECT_EQ(quarantine.released(), 0U);
 }
 
+TEST(Quarantine, ADoubtedLeafIsSavedOnlyIfItsKeyspaceKeepsIt) {
+  Quarantine quarantine;
+  for (const StoredPlace& place : {StoredPlace(1, "a"), StoredPlace(1, "b"), StoredPlace(2, "c")})
+    quarantine.doubt(place);
+  EXPECT_TRUE(quarantine.empty());
+  quarantine.release({1, "a"}, true);
+  quarantine.keep_doubted(1);
+  EXPECT_EQ(quarantine.unsaved(), std::vector{StoredPlace(1, "b")});
+}
+
 TEST(Quarantine, HasALimit) {
   Quarantine quarantine;
   for (std::size_t i = 0; i < Quarantine::leaves_max; ++i)

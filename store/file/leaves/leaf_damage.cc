@@ -5,6 +5,7 @@
 
 #include "crdt/leaf_key.h"
 #include "fmt/core.h"
+#include "sync/state/leaf_digests.h"
 
 namespace syncline {
 
@@ -205,6 +206,8 @@ Result<void> LeafDamage::begin_repairs(std::int64_t keyspace, const KeyspaceReco
 }
 
 Result<void> LeafDamage::end_repairs(std::int64_t keyspace, const KeyspaceRecord& part) {
+  // The version now covers changes of lost leaves that the engine has skipped. None may read as absent.
+  if (part.digests.state == LeafDigests::unknown) quarantine_.keep_doubted(keyspace);
   if (quarantine_.empty()) return {};
   for (const auto& [leaf, value] : part.leaves) {
     if (!quarantine_.note_written({keyspace, leaf})) continue;

@@ -49,7 +49,8 @@ class LeafDamage {
   // ---- transactions ----
   // Deletes the rows of each reported range that the record repairs. Call it before the leaves are written.
   Result<void> begin_repairs(std::int64_t keyspace, const KeyspaceRecord& part);
-  // Takes the leaves that the record has written off the store's list.
+  // Takes the leaves that the record has written off the store's list. If the record skips changes of lost
+  // leaves, puts all of those on the list.
   Result<void> end_repairs(std::int64_t keyspace, const KeyspaceRecord& part);
   // Adds new damage to the store's list.
   Result<void> save();

@@ -50,6 +50,20 @@ void Quarantine::note_saved() {
   replaced_.merge(replacing_);
 }
 
+void Quarantine::doubt(const StoredPlace& place) {
+  if (!contains(place) && range_at(place.first, place.second) == nullptr) doubted_.insert(place);
+}
+
+// Ignores `leaves_max`, because these leaves are no sign of further damage.
+void Quarantine::keep_doubted(std::int64_t keyspace) {
+  for (auto at = doubted_.lower_bound({keyspace, {}}); at != doubted_.end() && at->first == keyspace;
+       at = doubted_.erase(at)) {
+    if (contains(*at)) continue;
+    load(*at);
+    unsaved_.push_back(*at);
+  }
+}
+
 std::optional<LeafRange> Quarantine::begin_repair(const StoredPlace& place) {
   const auto* const named = range_at(place.first, place.second);
   if (named == nullptr || named->first != place.second || !is_reported(place)) return std::nullopt;
@@ -85,6 +99,7 @@ bool Quarantine::note_written(const StoredPlace& place) {
 }
 
 void Quarantine::release(const StoredPlace& place, bool erased) {
+  doubted_.erase(place);
   if (range_at(place.first, place.second) != nullptr) return;
   if (leaves_.erase(place) > 0) {
     ++released_;
@@ -97,6 +112,7 @@ void Quarantine::release(const StoredPlace& place, bool erased) {
 
 void Quarantine::drop(std::int64_t keyspace) {
   ranges_.erase(keyspace);
+  std::erase_if(doubted_, [&](const StoredPlace& one) { return one.first == keyspace; });
   std::erase_if(leaves_, [&](const auto& one) { return one.first.first == keyspace; });
 }
 

@@ -51,6 +51,13 @@ class Quarantine {
   // A transaction was committed, with these leaves.
   void note_saved();
 
+  // ---- leaves in a gap ----
+  // Notes that a read of this leaf has failed, so the engine takes it for lost. A restart forgets that.
+  void doubt(const StoredPlace& place);
+  // Quarantines the doubted leaves of a keyspace, so that they stay lost after a restart.
+  void keep_doubted(std::int64_t keyspace);
+  bool has_doubted() const { return !doubted_.empty(); }
+
   // ---- ranges, for rows that stand for many leaves ----
   // Gives a range to a leaf that was added, unless it lies in another one's.
   void add_range(const StoredPlace& place, LeafRange range) {
@@ -81,6 +88,7 @@ class Quarantine {
 
  private:
   std::map<StoredPlace, std::optional<Gap>> leaves_;
+  std::set<StoredPlace> doubted_;
   std::map<std::int64_t, LeafRanges> ranges_;
   // The ranges that the running transaction replaces, and those whose transaction waits for the disk.
   std::map<StoredPlace, LeafRange> replacing_, replaced_;

@@ -64,9 +64,9 @@ Result<std::optional<std::string_view>> StoredLeaves::find(const Keyspace& keysp
   const StoredPlace place(keyspace.id, leaf);
   if (*found == RowState::damaged)
     if (auto done = damage_.examine(place); !done) return tl::unexpected(done.error());
-  if (*found == RowState::damaged || quarantine().may_be(place))
-    return tl::unexpected(damaged_leaf(keyspace.name, leaf));
-  return std::nullopt;
+  if (*found == RowState::absent && !quarantine().may_be(place)) return std::nullopt;
+  quarantine().doubt(place);
+  return tl::unexpected(damaged_leaf(keyspace.name, leaf));
 }
 
 // Puts the value of a whole leaf into `found_`.
@@ -300,7 +300,8 @@ void StoredLeaves::note(std::int64_t keyspace, const KeyspaceRecord& part) {
   if (quarantine().end_repairs()) cache_.clear();
   for (const auto& [leaf, value] : part.leaves) {
     cache_.update(keyspace, leaf, value);
-    if (!quarantine().empty()) quarantine().release({keyspace, leaf}, value.empty());
+    if (!quarantine().empty() || quarantine().has_doubted())
+      quarantine().release({keyspace, leaf}, value.empty());
   }
 }
 
