@@ -6,6 +6,7 @@
 
 #include "net/admission/entrance.h"
 #include "service/restore/restore_report.h"
+#include "store/access/interruption.h"
 #include "store/health/departure.h"
 
 namespace syncline::service {
@@ -185,7 +186,8 @@ std::shared_ptr<GrantService> Daemon::grants() const {
   return node ? Entrance::of(*node).admission->credentials()->grants() : nullptr;
 }
 
-Result<std::vector<LastCopy>> Daemon::begin_leaving(std::chrono::milliseconds timeout, LeaveOptions chosen) {
+Result<std::vector<LastCopy>> Daemon::begin_leaving(std::chrono::milliseconds timeout, LeaveOptions chosen,
+                                                    const std::function<bool()>& is_cancelled) {
   if (!node || !options.on_leave)
     return failure(Errc::unsupported, "only the program around this service can stop it");
   const std::unique_lock turn(leaving, std::try_to_lock);
@@ -196,9 +198,15 @@ Result<std::vector<LastCopy>> Daemon::begin_leaving(std::chrono::milliseconds ti
     return std::max<std::chrono::milliseconds>(deadline - replica.now().monotonic, std::chrono::seconds(2));
   };
   Departure departure({.node = Entrance::of(*node).session.node});
+  const Interruption interruption(is_cancelled);
+  const auto check_wanted = [&]() -> Result<void> {
+    if (is_cancelled()) return failure(Errc::aborted, "the caller has cancelled the request");
+    return {};
+  };
   // The long part of the proof comes first, so that a refusal costs the callers no write.
   Result<void> ready;
   if (!chosen.force) ready = check_duties(replica).and_then([&] { return health.prove(departure, timeout); });
+  if (ready) ready = check_wanted();
   if (ready) {
     health.pause_intake(true);
     if (!writes.close(time_left()) && !chosen.force)
@@ -207,6 +215,7 @@ Result<std::vector<LastCopy>> Daemon::begin_leaving(std::chrono::milliseconds ti
   }
   if (ready)
     ready = chosen.force ? health.decide(departure, time_left()) : health.prove(departure, time_left());
+  if (ready) ready = check_wanted();
   if (ready && std::ranges::any_of(replica.members().value_or(std::vector<Member>()), &Member::self))
     ready = replica.remove_member(replica.member_id());
   if (!ready) {
@@ -230,8 +239,7 @@ void Daemon::stop() {
   // The calls below may wait for minutes, and none of them can answer any more.
   if (leaves) bridges.stop();
   // After begin_leaving(), only the end of the membership is left to deliver.
-  if (node && leaves)
-    options.on_left(node->leave_with(Service::leaving_time, {.force = writes.is_closed()}));
+  if (node && leaves) options.on_left(node->leave_with(Service::leaving_time, {.force = writes.is_closed()}));
   waiting_workers.stop();
   key_workers.stop();
   file_workers.stop();

@@ -57,8 +57,9 @@ struct Daemon {
   // Returns null unless this is a hub with grants.
   std::shared_ptr<GrantService> grants() const;
   // Hands the data over, ends the membership, and asks for the stop. On error, the daemon goes on. Returns
-  // what is lost, which is nothing without `force`.
-  Result<std::vector<LastCopy>> begin_leaving(std::chrono::milliseconds timeout, LeaveOptions chosen);
+  // what is lost, which is nothing without `force`. Fails with `aborted` once `is_cancelled` returns true.
+  Result<std::vector<LastCopy>> begin_leaving(std::chrono::milliseconds timeout, LeaveOptions chosen,
+                                              const std::function<bool()>& is_cancelled);
   void stop();
 
   const SharedReplica shared;  // Makes the daemon's watchers and completions run at once.
@@ -77,7 +78,7 @@ struct Daemon {
   RulesInUse write_rules{replica, options};
   TableCatalog catalog{replica, options};
   QueryAllowances query_allowances;
-  std::optional<Node> node;      // BackupApi has neither a node nor a server.
+  std::optional<Node> node;  // BackupApi has neither a node nor a server.
   std::optional<Expiry> expiry;
   Bridges bridges;
   std::unique_ptr<HttpServer> server;  // Its streams use the parts above.

@@ -154,9 +154,14 @@ Response change_address(Call& call) {
 
 Response post_leave(Call& call) {
   const bool is_forced = is_flag_set(call, "force");
-  auto left = call.daemon.begin_leaving(patience_to_prove(call), {.force = is_forced});
+  auto left = call.daemon.begin_leaving(patience_to_prove(call), {.force = is_forced}, [&call] {
+    return call.request.has_hung_up && call.request.has_hung_up->load();
+  });
   if (!left && !is_forced && left.error().code != Errc::closed && left.error().code != Errc::unsupported)
     left.error().detail += "; to leave anyway, add --force";
+  // The daemon goes on, so the status must not say that the request may have taken effect.
+  if (!left && left.error().code == Errc::timeout)
+    throw Refusal(503, name(Errc::timeout), left.error().detail);
   return last_copies_response(call, or_refuse(std::move(left)));
 }
 

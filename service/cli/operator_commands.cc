@@ -104,14 +104,14 @@ int run_leave(const CommandLine& line) {
   const Json answer = ask_for_proof(line, Client::Method::post, "/v1/leave");
   const std::string lost = last_copies_text(answer);
   return show(line, answer,
-              lost.empty() ? "The other hubs have the data, and the daemon stops now.\n"
+              lost.empty() ? "No data exists only here, so the daemon stops now.\n"
                            : lost + "The daemon stops now. Keep its data folder if you need this data.\n");
 }
 
 int run_last_copies(const CommandLine& line) {
   const Json answer = ask_for_proof(line, Client::Method::get, "/v1/last-copies");
   const std::string lost = last_copies_text(answer);
-  show(line, answer, lost.empty() ? "Other hubs keep all that this daemon has.\n" : lost);
+  show(line, answer, lost.empty() ? "No data exists only on this daemon.\n" : lost);
   return lost.empty() ? done : answer_is_no;
 }
 

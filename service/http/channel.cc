@@ -1,7 +1,10 @@
 #include "service/http/channel.h"
 
+#include <sys/socket.h>
+
 #include <algorithm>
 #include <boost/asio/post.hpp>
+#include <cerrno>
 
 namespace syncline::service {
 
@@ -41,6 +44,19 @@ void Channel::write_some(asio::const_buffer buffer, Done done) {
   retry_tls([this, buffer](
                 std::size_t* bytes) { return SSL_write_ex(tls_.get(), buffer.data(), buffer.size(), bytes); },
             std::move(done));
+}
+
+void Channel::watch_hang_up(std::weak_ptr<std::atomic<bool>> flag) {
+  socket_.async_wait(
+      AnySocket::wait_read, [weak = weak_from_this(), flag = std::move(flag)](ErrorCode error) {
+        const std::shared_ptr<Channel> self = weak.lock();
+        const std::shared_ptr<std::atomic<bool>> has_hung_up = flag.lock();
+        if (error || !self || !has_hung_up) return;
+        char next = 0;
+        const ssize_t peeked = ::recv(self->socket_.native_handle(), &next, 1, MSG_PEEK | MSG_DONTWAIT);
+        if (peeked < 0 && (errno == EAGAIN || errno == EINTR)) return self->watch_hang_up(flag);
+        *has_hung_up = peeked <= 0;
+      });
 }
 
 // Repeats a call of OpenSSL whenever the socket is ready for it, until it succeeds or fails.

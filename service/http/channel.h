@@ -48,6 +48,9 @@ class Channel : public std::enable_shared_from_this<Channel> {
   // Writes all bytes. Closes the channel if the caller reads them too slowly.
   void write(std::string bytes, std::function<void(ErrorCode)> done);
 
+  // Sets the flag if the caller closes the connection before it sends more. Doesn't keep the channel alive.
+  void watch_hang_up(std::weak_ptr<std::atomic<bool>> flag);
+
   // Closes the channel after ServerOptions::timeout, unless one of these two is called before.
   void start_timeout();
   void stop_timeout() { seat_.end_waiting(); }

@@ -133,6 +133,10 @@ class Connection : public std::enable_shared_from_this<Connection> {
     if (now_->part_handler) return hand_over_part(true, nullptr);
     channel_->stop_timeout();
     now_->request.body = std::move(parser.get().body());
+    if (now_->request.method == "POST" && now_->request.body.empty()) {
+      now_->request.has_hung_up = std::make_shared<std::atomic<bool>>(false);
+      channel_->watch_hang_up(now_->request.has_hung_up);
+    }
     now_->handler(std::move(now_->request), [self = shared_from_this()](Response response) mutable {
       const Executor executor = self->channel_->executor();
       // Gives `self` away, so that the connection always ends on the server's thread.

@@ -1,6 +1,7 @@
 // Requests and responses, as the HTTP server and the API exchange them.
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <functional>
@@ -27,6 +28,8 @@ struct Request {
   bool is_local = false;                  // The request came over the local socket.
   bool is_head = false;                   // `method` is GET, but the server sends no body.
   std::optional<std::uint64_t> length{};  // Of the body, unless it comes in chunks.
+  // For a POST without a body: becomes true if the caller closes its connection before the response.
+  std::shared_ptr<std::atomic<bool>> has_hung_up{};
 
   // Returns the value of a header, or an empty text if there is none.
   std::string_view header(std::string_view name) const;

@@ -55,7 +55,7 @@ bool Departure::hands_over(const Parts& parts) const {
 bool Departure::counts(const Parts& parts, const std::string& keyspace) const {
   Engine& engine = parts.access.engine();
   const bool has_own_writes = engine.pending(*engine.find_keyspace(keyspace)) > 0;
-  if (keyspace == members_keyspace) return terms_.kind == Kind::leave && (engine.is_hub() || has_own_writes);
+  if (keyspace == members_keyspace) return terms_.kind != Kind::stop && (engine.is_hub() || has_own_writes);
   if (!has_delivery(keyspace)) return false;
   if (!terms_.keyspaces.empty() && std::ranges::count(terms_.keyspaces, keyspace) == 0) return false;
   return terms_.kind != Kind::stop || (has_own_writes && !is_agreed(keyspace));

@@ -10,7 +10,7 @@ import unittest
 from pathlib import Path
 from unittest import mock
 
-from harness import IS_SMALL, PATIENCE, Case, Daemon, eventually, syncline
+from harness import IS_SMALL, PATIENCE, Case, Daemon, LocalConnection, eventually, syncline
 
 
 def peers(daemon):
@@ -26,7 +26,7 @@ class Leaving(Case):
         a, b = self.pair()
         b.cli("members", "add", json.loads(b.cli("members", "--json"))["self"])
         b.cli("put", "new", "k", "7")
-        self.assertIn("Other hubs keep all", b.cli("last-copies"))
+        self.assertIn("No data exists only", b.cli("last-copies"))
         b.cli("leave", "--timeout", "50s")
         with contextlib.suppress(OSError):  # The daemon may have ended.
             self.assertRefused(b.ask("PUT", "/v1/data", {"value": 1}, key="late"), 503, "closed")
@@ -47,6 +47,37 @@ class Leaving(Case):
         self.assertIn("unheld: no other hub is known", hub.cli("last-copies", status=1))
         self.assertIn("Keep its data folder", hub.cli("leave", "--force"))
         self.assertEqual(hub.process.wait(PATIENCE), 0)
+
+    def test_an_empty_hub_names_no_other_and_both_commands_count_alike(self):
+        hub = Daemon(self, "a")
+        self.assertNotIn("hubs", hub.cli("last-copies"))
+        hub.cli("members", "add", json.loads(hub.cli("members", "--json"))["self"])
+        hub.cli("put", "shop", "k", "7")
+        listed = json.loads(hub.cli("last-copies", "--json", status=1))["last_copies"]
+        self.assertEqual(json.loads(hub.cli("leave", "--force", "--json"))["last_copies"], listed)
+        self.assertEqual(hub.process.wait(PATIENCE), 0)
+
+    def test_a_leave_that_times_out_or_is_interrupted_changes_nothing(self):
+        a, b = self.pair()
+        b.cli("put", "shop", "k", "7")
+        eventually(lambda: syncline("--data", b.folder, "last-copies").returncode == 0)
+        a.process.send_signal(signal.SIGSTOP)
+        self.addCleanup(a.process.send_signal, signal.SIGCONT)
+        self.assertEqual(syncline("--data", b.folder, "leave", "--timeout", "100ms").returncode, 2)
+
+        def is_leaving():
+            return "leaving already" in syncline("--data", b.folder, "leave", "--timeout", "0s").stderr
+
+        with contextlib.ExitStack() as callers:
+
+            def call_again():  # A call is refused if it meets one of is_leaving().
+                caller = callers.enter_context(contextlib.closing(LocalConnection(b)))
+                caller.request("POST", "/v1/leave?timeout=10m")
+                return is_leaving()
+
+            eventually(call_again)
+        eventually(lambda: not is_leaving())
+        b.cli("put", "shop", "k", "8")
 
 
 class Ephemeral(Case):
