@@ -110,7 +110,7 @@ enum class Pace : std::uint8_t {
 struct PeerGreeted {
   std::array<std::uint8_t, 16> node;
   std::string address;
-  bool attached;  // It is a device, and takes this replica for one of its hubs.
+  bool attached;           // It is a device, and takes this replica for one of its hubs.
   bool ephemeral = false;  // It ends with its process.
 };
 // The peer sent addresses of other nodes.
@@ -290,6 +290,8 @@ class SYNCLINE_EXPORT Session {
   bool ask_reread(std::string_view keyspace, std::chrono::milliseconds since, Time now);
   // Returns the peer's answer to ask_reread(). `damaged` stays until the next answer.
   Reread reread(std::string_view keyspace) const;
+  // Forgets the answer `sound`, so that the next ask_reread() sends a question.
+  void forget_reread(std::string_view keyspace);
   // Returns whether the peer answers ask_reread().
   bool peer_rereads() const;
   // Returns whether the peer waits for answer_reread().
@@ -330,6 +332,8 @@ class SYNCLINE_EXPORT Session {
   bool peer_excludes(std::string_view keyspace) const;
   // Returns Hello::guards_drops of the peer.
   bool peer_guards_drops() const;
+  // Returns whether the peer says that its drops count no hub that leaves. Older releases don't say so.
+  bool peer_heeds_leaving() const;
   // Returns whether the peer has asked what this replica has on disk, and wasn't answered yet.
   bool must_answer() const;
   // Returns by how much Engine::news() has grown since the last call, only because the peer, a hub, pushed an

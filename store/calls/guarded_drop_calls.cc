@@ -146,7 +146,7 @@ Result<void> KeyspaceAdmin::drop_copies(std::span<const std::string> names,
   call.begin(*access);
   auto idle = wait_for_heirs(turn.lock(), turn->committer, turn->notifier, call, timeout);
   Result<void> done = idle ? call.carry_out(std::move(*idle), turn->drops) : tl::unexpected(idle.error());
-  if (turn.is_open()) proof.end(turn.open_access());
+  if (turn.is_open()) proof.end_with(turn.open_access(), done);
   return turn.finish(std::move(done));
 }
 

@@ -185,7 +185,7 @@ Result<std::size_t> Replica::hand_over(std::string_view prefix, std::chrono::mil
   Result<std::size_t> dropped =
       idle ? call.carry_out(std::move(*idle), turn->drops) : tl::unexpected(idle.error());
   if (turn.is_open()) holding.end_leaving(prefix);
-  if (turn.is_open()) proof.end(turn.open_access());
+  if (turn.is_open()) proof.end_with(turn.open_access(), dropped.map([](std::size_t) {}));
   return turn.finish(std::move(dropped));
 }
 

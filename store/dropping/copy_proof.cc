@@ -133,13 +133,16 @@ std::optional<CopyProof::State> CopyProof::ask_version(const std::shared_ptr<Lin
     return State::unanswered;
   }
   if (!hub.answer_even_in_doubt(keyspace, number)) return State::unanswered;
-  if (asks_ == Asks::promises && !hub.answer(keyspace, number)) return State::in_doubt;
+  // An older hub's drop may have got its answer from here before this hub said that it leaves.
+  const bool may_rely_on_us = withdrawn_.contains(keyspace) && !hub.peer_heeds_leaving();
+  if ((asks_ == Asks::promises || may_rely_on_us) && !hub.answer(keyspace, number)) return State::in_doubt;
   return std::nullopt;
 }
 
 Reread CopyProof::ask_reread(const WriteAccess& access, const std::shared_ptr<LinkState>& link,
                              const std::string& keyspace) {
   if (asks_ == Asks::nothing || access.engine().is_ephemeral()) return Reread::unsupported;
+  questions_.try_emplace({link->tag, keyspace}, 0);
   if (link->session->ask_reread(keyspace, rereads_since_, access.now())) links_.wake_later(link);
   return link->session->reread(keyspace);
 }
@@ -155,7 +158,16 @@ void CopyProof::withdraw(const WriteAccess& access, const std::string& keyspace)
   if (withdrawn_.insert(keyspace).second) access.engine().holding().begin_dropping(keyspace);
 }
 
+void CopyProof::end_with(const WriteAccess& access, const Result<void>& outcome) {
+  if (!outcome && outcome.error().code == Errc::timeout) questions_.clear();
+  end(access);
+}
+
 void CopyProof::end(const WriteAccess& access) {
+  for (const auto& link : links_.all())
+    for (auto at = questions_.lower_bound({link->tag, {}});
+         link->session && at != questions_.end() && at->first.first == link->tag; ++at)
+      link->session->forget_reread(at->first.second);
   for (const std::string& name : withdrawn_) {
     access.engine().holding().end_dropping(name);
     for (const auto& link : links_.all())

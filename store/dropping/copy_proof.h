@@ -51,7 +51,8 @@ class CopyProof {
   enum class Asks : std::uint8_t {
     nothing,   // The caller can't wait, so what the hubs said last must do.
     checks,    // To check their data and files. Use it only for hubs that would never rely on this copy.
-    versions,  // Also which versions they have now. An answer in doubt counts, because it is still true.
+    versions,  // Also which versions they have now. An answer in doubt counts, because it is still true,
+               // unless it may come from a drop that relies on this copy.
     promises,  // Also that they aren't in doubt. Drops tell each other in no other way.
   };
 
@@ -77,8 +78,11 @@ class CopyProof {
               const Version& version);
   // Call it when a hub's copy goes because of this heir. Warns once if the heir has only given its word.
   void note_heir(const WriteAccess& access, const Session& hub);
-  // Ends the questions, and takes withdraw() back. Wake the links afterwards.
+  // Ends the questions, and takes withdraw() back. The hubs' rereads then count for no other request. Wake
+  // the links afterwards.
   void end(const WriteAccess& access);
+  // Like end(), but after a `timeout`, the rereads still count if the caller repeats the request.
+  void end_with(const WriteAccess& access, const Result<void>& outcome);
 
  private:
   // A call that repeats one that timed out takes its late answers. Otherwise a large keyspace could never go.
@@ -95,7 +99,8 @@ class CopyProof {
   const Asks asks_;
   const std::chrono::milliseconds rereads_since_;
   FileHeirs file_heirs_;
-  std::map<std::pair<Audiences::Tag, std::string>, std::uint64_t> questions_;  // By link and keyspace.
+  // By link and keyspace: the number of the question about the version, or 0 if only a reread was asked for.
+  std::map<std::pair<Audiences::Tag, std::string>, std::uint64_t> questions_;
   std::set<std::string> withdrawn_;
   std::set<std::string> warned_of_;  // Stores.
 };

@@ -17,7 +17,8 @@ enum class Feature : std::uint8_t {
   judged = 4,
   rereads = 5,
   copy_checks = 6,
-  in_memory = 7,  // The sender is a hub whose copies end with its process.
+  in_memory = 7,      // The sender is a hub whose copies end with its process.
+  heeds_leaving = 8,  // The sender is a hub whose drops count no hub that leaves. `in_memory` implies it.
 };
 
 class FeatureList {

@@ -36,6 +36,9 @@ class RereadQuestions {
     const auto found = asked_.find(keyspace);
     return found == asked_.end() ? Reread::awaited : found->second.result;
   }
+  void forget_sound(std::uint32_t keyspace) {
+    if (result(keyspace) == Reread::sound) asked_.erase(keyspace);
+  }
   // Ignores an answer without a question.
   void handle_answer(std::uint32_t keyspace, Reread result, Millis now) {
     const auto found = asked_.find(keyspace);

@@ -55,9 +55,9 @@ FeatureList Session::Impl::served_features() const {
   if (!link.edits.prefixes().empty()) served.add(Feature::judged);
   // A limited device could keep the hub's cache of pages empty.
   if (link.options.rereads && link.peer.rules().may_introduce()) served.add(Feature::rereads);
-  // An ephemeral hub has said so in its greeting.
-  if (link.options.tells_health && engine.is_hub() && !engine.has_store() && !engine.is_ephemeral())
-    served.add(Feature::in_memory);
+  // An ephemeral hub has said in its greeting that its copies end.
+  if (link.options.tells_health && engine.is_hub())
+    served.add(engine.has_store() || engine.is_ephemeral() ? Feature::heeds_leaving : Feature::in_memory);
   return served;
 }
 

@@ -56,6 +56,14 @@ Reread Session::reread(std::string_view keyspace) const {
   return impl_->rereads ? impl_->rereads->result(impl_->shared.number_of(keyspace)) : Reread::awaited;
 }
 
+void Session::forget_reread(std::string_view keyspace) {
+  if (established() && impl_->rereads) impl_->rereads->forget_sound(impl_->shared.number_of(keyspace));
+}
+
+bool Session::peer_heeds_leaving() const {
+  return impl_->link.peer.serves(Feature::heeds_leaving) || is_to_memory();
+}
+
 bool Session::peer_rereads() const { return impl_->link.peer.serves(Feature::rereads); }
 
 bool Session::is_to_memory() const { return impl_->link.peer.serves(Feature::in_memory); }

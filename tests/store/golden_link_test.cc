@@ -97,6 +97,17 @@ TEST_F(GoldenLink, AHubSaysThatItIsInMemory) {
   EXPECT_FALSE(teller.is_to_memory());
 }
 
+TEST_F(GoldenLink, AHubSaysThatItsDropsHeedLeaving) {
+  sending.declare_hub();
+  sending.declare_ephemeral();
+  SessionOptions options{.node = {1}};
+  options.tells_health = true;
+  Session teller(sending, options, now), hearer(hub, {.node = {2}}, now);
+  EXPECT_EQ(carry(teller, hearer, FeatureMessage::list), golden("heeds-leaving.bin"));
+  EXPECT_TRUE(hearer.peer_heeds_leaving());
+  EXPECT_FALSE(teller.peer_heeds_leaving());
+}
+
 TEST_F(GoldenLink, AHubTellsItsDoubts) {
   SessionOptions first{.node = {1}}, second{.node = {2}};
   first.tells_health = second.tells_health = true;
