@@ -428,8 +428,9 @@ class SYNCLINE_EXPORT Replica {
   // A replica in memory also cuts each recent log to 64 KiB, but keeps the changes that no peer has.
   Result<void> trim_memory();
   // Stops waiting for a peer to repair the keyspace: takes its quarantined leaves for absent, and all others
-  // as they are. Peers may lose their values in those leaves, too, so read docs/operate/durability.md first.
-  // Fails with `invalid_argument` for an unknown keyspace, `unsupported` for an agreed one, and like a write.
+  // as they are. This removes nothing at peers: a hub that still has the data brings it back, and so may a
+  // device (docs/operate/durability.md). Fails with `invalid_argument` for an unknown keyspace, with
+  // `unsupported` for an agreed one, and like a write.
   Result<void> give_up_damage(std::string_view keyspace);
   // Ends the report FileHealth::has_lost_commits. Changes no data. Fails with `disk_full` or `storage`.
   Result<void> give_up_lost_commits();

@@ -202,6 +202,8 @@ syncline_library(sync
     pass/incoming_passes.h
     pass/leaf_symbols.cc
     pass/leaf_symbols.h
+    pass/loss_marks.cc
+    pass/loss_marks.h
     pass/mending.cc
     pass/mending.h
     pass/merging.cc
@@ -431,6 +433,6 @@ syncline_compile_cold(syncline_sync
   "(agreed|beacons|edits|refused)/" "attachments/(file_|references)" "delivery/delivery[.]"
   "link/(health_message|rules_exchange|stall_probe)"
   "own/(delivery_facts|drop_notes|lent_actors|offered_changes|offline_prints|own_work)"
-  "rules/rules_file"
+  "pass/loss_marks" "rules/rules_file"
   "session/(beacon|grant|health|refusal)_exchange"
   "session/(copy_check|file_messages|requests|rereads|rival_orders|role_changes)")

@@ -464,7 +464,10 @@ class SYNCLINE_EXPORT Engine {
   // Returns whether the leaves were found not to match the digest, and no repair has ended that.
   bool is_unsound(const KeyspaceState& keyspace) const;
   // Takes the lost leaves for absent, and makes the digest match the others. This isn't a removal: a peer
-  // that still has them brings them back in a repair. Fails like scan(). O(leaves).
+  // that still has them brings them back in a repair. One hidden change tells the peers so. Fails like
+  // scan(). O(leaves).
+  Result<void> give_up_lost_at(KeyspaceState& keyspace, Time now);
+  // Like give_up_lost_at(), with the time of the newest change that the engine has seen.
   Result<void> give_up_lost(KeyspaceState& keyspace);
 
   // Returns whether poll_record() would return a record.

@@ -293,8 +293,12 @@ bool Engine::is_unsound(const KeyspaceState& keyspace) const {
   return keyspace.leaf_digests().is_distrusted();
 }
 
+Result<void> Engine::give_up_lost_at(KeyspaceState& keyspace, Time now) {
+  return impl_->intake.give_up_lost(impl_->keyspaces.of(keyspace), now);
+}
+
 Result<void> Engine::give_up_lost(KeyspaceState& keyspace) {
-  return impl_->intake.give_up_lost(impl_->keyspaces.of(keyspace));
+  return give_up_lost_at(keyspace, {.wall = Hlc::to_wall(impl_->clock.last())});
 }
 
 void Engine::set_read_only(bool on) {

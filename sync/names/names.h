@@ -35,7 +35,7 @@ inline bool is_common_actor(const ActorId& actor) {
   return std::equal(common_actor_mark.begin(), common_actor_mark.end(), actor.bytes.begin());
 }
 
-// The types of leaves that only this folder reads and writes, apart from sync/names/expiry_marks.h.
+// The types of leaves that only this folder reads and writes, apart from the marks of expiry and of losses.
 inline constexpr auto vote_type = static_cast<Type>(125);     // In votes: what a voter accepted.
 inline constexpr auto request_type = static_cast<Type>(126);  // In votes: what a replica wants to change.
 inline constexpr auto order_type =

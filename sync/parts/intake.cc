@@ -95,8 +95,10 @@ Result<bool> Intake::merge_pass(OpenKeyspace& keyspace, StagedPass& pass, Time n
   const std::vector<StampedDot> ahead = pass.merge != nullptr
                                             ? pass.merge->stamps_ahead()
                                             : stamps_ahead(pass, keyspace.version(), stamp_limit);
-  auto merged = pass.merge != nullptr ? pass.merge->finish(keyspace.mender)
-                                      : PassMerge(keyspace, keyspace.deliveries, pass).run(keyspace.mender);
+  auto merged =
+      pass.merge != nullptr
+          ? pass.merge->finish(keyspace.mender)
+          : PassMerge(keyspace, keyspace.deliveries, pass).run(keyspace.mender, Hlc::from_wall(now.wall));
   if (!merged || merged->disagrees)
     keyspace.actors().truncate(actors_before);  // Nothing of the pass was merged.
   if (!merged) return tl::unexpected(merged.error());
@@ -190,14 +192,16 @@ Result<void> Intake::write_again(OpenKeyspace& keyspace, std::vector<OnlyHere> d
   return write_own(keyspace, rows, now);
 }
 
-Result<void> Intake::write_own(OpenKeyspace& keyspace, std::vector<RowView>& rows, Time now) {
+Result<void> Intake::write_own(OpenKeyspace& keyspace, std::vector<RowView>& rows, Time now,
+                               std::span<const FoundLeaf* const> known) {
   rules::skip_forbidden_keys(write_rules_.check_for(keyspace), rows);
   if (rows.empty()) return {};
   const std::uint32_t self = own_.writer(keyspace);
   const std::vector<IndexedDot> dependencies = keyspace.dependencies();
   ++reports_.metrics().changes_local;
   return keyspace.changes.apply(
-      {self, keyspace.version()[self] + 1, clock_.next_present(now.wall), dependencies, rows}, Origin::here);
+      {self, keyspace.version()[self] + 1, clock_.next_present(now.wall), dependencies, rows}, Origin::here,
+      known);
 }
 
 }  // namespace syncline

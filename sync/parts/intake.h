@@ -38,8 +38,8 @@ class Intake {
   // ---- lost leaves, without a pass (replacing_lost.cc) ----
   // Repairs them with a device's copy if that fits the digest. Returns whether it did.
   Result<bool> take_copy(OpenKeyspace& keyspace, LostCopies& copy);
-  // See Engine::give_up_lost().
-  Result<void> give_up_lost(OpenKeyspace& keyspace);
+  // See Engine::give_up_lost_at().
+  Result<void> give_up_lost(OpenKeyspace& keyspace, Time now);
 
   // ---- passes that may be too large for memory (large_passes.cc) ----
   // Adds a chunk to the pass that the keyspace receives. Before the closing chunk, set the pass's digests. If
@@ -61,7 +61,10 @@ class Intake {
                             Time now);
   // Writes changes of this replica again that hubs lack although their versions cover them.
   Result<void> write_again(OpenKeyspace& keyspace, std::vector<OnlyHere> dots, Time now);
-  Result<void> write_own(OpenKeyspace& keyspace, std::vector<RowView>& rows, Time now);
+  Result<void> mark_loss(OpenKeyspace& keyspace, std::string_view loss, Time now);
+  // `known` is empty, or has the leaf of the only row.
+  Result<void> write_own(OpenKeyspace& keyspace, std::vector<RowView>& rows, Time now,
+                         std::span<const FoundLeaf* const> known = {});
 
   const EngineOptions& options_;
   Hlc& clock_;

@@ -58,8 +58,8 @@ Result<void> Intake::stage_chunk(OpenKeyspace& keyspace, StagedPass& pass, Stage
 Result<void> Intake::begin_slices(OpenKeyspace& keyspace, StagedPass& pass, StagedChunk closing, Time now) {
   const std::uint32_t actors_before = keyspace.actors().size();
   const std::uint64_t stamp_limit = Hlc::limit_after(Hlc::from_wall(now.wall), options_.drift_max);
-  auto merge =
-      std::make_shared<SlicedMerge>(keyspace, keyspace.deliveries, pass, std::move(closing), stamp_limit);
+  auto merge = std::make_shared<SlicedMerge>(keyspace, keyspace.deliveries, pass, std::move(closing),
+                                             stamp_limit, Hlc::from_wall(now.wall));
   auto checked = merge->check_version();
   if (checked) checked = check_orders(keyspace, merge->version());
   if (!checked) {

@@ -1,6 +1,10 @@
 // Ends the loss of leaves on a hub that no other hub can repair.
+#include <array>
+
 #include "fmt/core.h"
+#include "sync/names/names.h"
 #include "sync/parts/intake.h"
+#include "sync/pass/loss_marks.h"
 
 namespace syncline {
 namespace {
@@ -31,13 +35,31 @@ Result<bool> Intake::take_copy(OpenKeyspace& keyspace, LostCopies& copy) {
   return drain(keyspace).map([] { return true; });
 }
 
-Result<void> Intake::give_up_lost(OpenKeyspace& keyspace) {
+Result<void> Intake::give_up_lost(OpenKeyspace& keyspace, Time now) {
   auto plan = keyspace.mender.prepare_absence();
   if (!plan) return tl::unexpected(plan.error());
+  const bool is_damaged = keyspace.leaves().lost().waiting() > 0 || keyspace.leaf_digests().is_distrusted();
+  const auto loss = describe_loss(keyspace);
+  if (!loss) return tl::unexpected(loss.error());
   replace_lost_leaves(keyspace, *plan);
+  // The mark goes into the same record, so no peer gets a pass without it.
+  Result<void> marked = is_damaged ? mark_loss(keyspace, *loss, now) : Result<void>();
   reports_.note_news();
   reports_.queue_events(keyspace);
-  return {};
+  return marked;
+}
+
+// Hubs take no pass from a replica that may only read, so it needs no mark.
+Result<void> Intake::mark_loss(OpenKeyspace& keyspace, std::string_view loss, Time now) {
+  const std::string& name = keyspace.name();
+  if (keyspace.deliveries.access() < Access::write || is_agreed(name) || is_local_keyspace(name)) return {};
+  const std::uint32_t self = own_.writer(keyspace);
+  const std::string leaf = loss_mark_leaf({keyspace.actors()[self], keyspace.version()[self] + 1});
+  std::vector<RowView> rows{{leaf, {}, true, Hlc::from_wall(now.wall), loss}};
+  // The leaf is new. Reading it could fail, because the store knows of the damage until the commit.
+  const FoundLeaf absent = keyspace.leaves().place_of_absent(leaf);
+  const std::array known{&absent};
+  return write_own(keyspace, rows, now, known);
 }
 
 }  // namespace syncline

@@ -113,6 +113,21 @@ bool PassMerge::is_live_elsewhere(std::string_view leaf, IndexedDot dot) {
   return run.dot.actor == dot.actor && dot.counter - run.dot.counter < run.count && run.leaf != leaf;
 }
 
+// A pass that the log names has only leaves that were written, and each write replaces what was given up.
+Result<void> PassMerge::heed_marks(std::span<const std::string_view> sent, std::uint64_t now) {
+  if (!pass_.full && !pass_.by_digests) return {};
+  marks_.emplace(keyspace_, pass_.version(), now);
+  for (const std::string_view value : sent) marks_->add(value);
+  return pass_.full ? Result<void>() : marks_->add_own();
+}
+
+// Returns whether the sender may lack a dot of the leaf in `runs_` although no change has removed it.
+bool PassMerge::was_given_up(std::string_view leaf, const IndexedDot& dot) const {
+  const auto is_known = [this](const IndexedLive& run) { return keyspace_.version().contains(run.dot); };
+  return marks_ && marks_->cover(leaf, dot) &&
+         std::all_of(runs_.theirs.begin(), runs_.theirs.end(), is_known);
+}
+
 Result<void> PassMerge::merge_leaf(std::string_view leaf, std::string_view theirs,
                                    const LocalVersion& theirs_version) {
   if (keyspace_.leaves().lost().waits(leaf)) return {};  // mend() handles it.
@@ -153,7 +168,7 @@ std::string_view PassMerge::merge_values(std::string_view leaf, std::string_view
     return !repair && !reused;
   };
   const auto theirs_covers = [&](const IndexedDot& dot) {
-    if (!theirs_version.contains(dot)) return false;
+    if (!theirs_version.contains(dot) || (!repair && was_given_up(leaf, dot))) return false;
     const bool reused = is_live_elsewhere(leaf, dot);
     if (reused) ++outcome_.reused;
     // The sender takes no repair from a replica that may not carry.
@@ -231,9 +246,17 @@ Result<void> PassMerge::check_digests() const {
 }
 
 // Merges each leaf of the pass with ours. Reads all leaves before it writes any.
-Result<void> PassMerge::merge_leaves() {
-  Result<void> merged;
-  if (pass_.full && !(keyspace_.in_memory() && keyspace_.leaves().count() == 0)) merged = merge_absent();
+Result<void> PassMerge::merge_leaves(std::uint64_t now) {
+  std::vector<std::string_view> marks;
+  for (const StagedChunk& chunk : pass_.chunks) {
+    auto at = std::partition_point(chunk.leaves.begin(), chunk.leaves.end(),
+                                   [](const auto& each) { return each.first < loss_marks_prefix; });
+    for (; at != chunk.leaves.end() && at->first.starts_with(loss_marks_prefix); ++at)
+      marks.emplace_back(at->second);
+  }
+  Result<void> merged = heed_marks(marks, now);
+  if (merged && pass_.full && !(keyspace_.in_memory() && keyspace_.leaves().count() == 0))
+    merged = merge_absent();
   if (!merged) return merged;
   for_each_staged(pass_, [&](const StagedChunk& chunk, std::string_view leaf, std::string_view value) {
     merged = merge_leaf(leaf, value, pass_.by_digests ? pass_.version() : chunk.version);
@@ -267,7 +290,7 @@ void PassMerge::load_leaves() {
   }
 }
 
-Result<MergeOutcome> PassMerge::run(Mender& mender) {
+Result<MergeOutcome> PassMerge::run(Mender& mender, std::uint64_t now) {
   if (const auto checked = check_digests(); !checked) {
     if (!pass_.has_other_senders) return tl::unexpected(checked.error());
     return MergeOutcome{.disagrees = true};  // The senders' states may differ at one version.
@@ -290,7 +313,7 @@ Result<MergeOutcome> PassMerge::run(Mender& mender) {
   if (is_first) {
     log_pass(before);
     load_leaves();
-  } else if (const auto merged = merge_leaves(); !merged) {
+  } else if (const auto merged = merge_leaves(now); !merged) {
     return tl::unexpected(merged.error());
   }
   const std::size_t mended = mender.mend(*plan);

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -10,6 +11,7 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "sync/own/deliveries.h"
+#include "sync/pass/loss_marks.h"
 #include "sync/pass/mending.h"
 
 namespace syncline {
@@ -67,10 +69,12 @@ class PassMerge {
   //
   // A repair removes nothing, because the versions can't be trusted (I6). If the log says that a dot was
   // removed, the dot is in `resurrected`. The engine then removes it again by an ordinary change, which every
-  // replica can follow.
-  Result<MergeOutcome> run(Mender& mender);
+  // replica can follow. `now` is a timestamp, for LossMarks.
+  Result<MergeOutcome> run(Mender& mender, std::uint64_t now);
 
   // ---- single steps, for a SlicedMerge ----
+  // Reads the loss marks, before any leaf is merged. `sent` has the values of those in the pass.
+  Result<void> heed_marks(std::span<const std::string_view> sent, std::uint64_t now);
   Result<void> merge_leaf(std::string_view leaf, std::string_view theirs, const LocalVersion& theirs_version);
   // Returns the merged leaves that wait until everything was read.
   std::vector<Edit>& edits() { return edits_; }
@@ -83,7 +87,8 @@ class PassMerge {
 
  private:
   Result<void> check_digests() const;
-  Result<void> merge_leaves();
+  Result<void> merge_leaves(std::uint64_t now);
+  bool was_given_up(std::string_view leaf, const IndexedDot& dot) const;
   std::string_view merge_values(std::string_view leaf, std::string_view mine, std::string_view theirs,
                                 const LocalVersion& theirs_version);
   Result<void> merge_absent();
@@ -97,6 +102,7 @@ class PassMerge {
   const Deliveries& deliveries_;
   StagedPass& pass_;
   const DotBits* live_dots_;
+  std::optional<LossMarks> marks_;
   MergeOutcome outcome_;
   bool changed_ = false;
   std::vector<Edit> edits_;

@@ -28,15 +28,17 @@ SlicedMerge::Walk::Walk(SlicedMerge& of, std::size_t dots_bytes_max)
       ranges(std::size_t{1} << RangeDigests::bits) {}
 
 SlicedMerge::SlicedMerge(KeyspaceState& keyspace, const Deliveries& deliveries, const StagedPass& pass,
-                         StagedChunk closing, std::uint64_t stamp_limit)
+                         StagedChunk closing, std::uint64_t stamp_limit, std::uint64_t now)
     : keyspace_(keyspace),
       deliveries_(deliveries),
       pass_(pass),
       slice_bytes_(keyspace.pass_room().slice_bytes()),
       stamp_limit_(stamp_limit),
+      began_at_(now),
       staged_(keyspace.name(), keyspace.actors(), keyspace.pass_room().staging(), pass, std::move(closing)) {
   summary_.kind = pass.kind;
   summary_.full = pass.full;
+  summary_.by_digests = pass.by_digests;
   summary_.check = pass.check;
   summary_.chunks.emplace_back().version = **staged_.version_of(staged_.closing_chunk());  // It is in memory.
   begin_walk();
@@ -64,6 +66,7 @@ Result<bool> SlicedMerge::step() {
     const auto has_tidied = keyspace_.tidy_slice();
     if (!has_tidied) return tl::unexpected(has_tidied.error());
     if (*has_tidied) return false;
+    if (const auto heeded = heed_marks(); !heeded) return tl::unexpected(heeded.error());
     walk.stage = keyspace_.leaves().count() > 0 ? Stage::surveying : Stage::merging;
   }
   if (walk.stage == Stage::surveying) return survey().map([] { return false; });
@@ -81,6 +84,15 @@ Result<bool> SlicedMerge::step() {
     if (const auto merged = merge_slice(); !merged) return tl::unexpected(merged.error());
   hide_edits(std::move(*taken_back));
   return false;
+}
+
+Result<void> SlicedMerge::heed_marks() {
+  const auto slice = staged_.gather(&LossMarks::lie_between, any_size);
+  if (!slice) return tl::unexpected(slice.error());
+  std::vector<std::string_view> marks;
+  marks.reserve(slice->copies.size());
+  for (const StagedLeaves::Copy& copy : slice->copies) marks.push_back(copy.value);
+  return walk_->merging.heed_marks(marks, began_at_);
 }
 
 Result<void> SlicedMerge::survey() {

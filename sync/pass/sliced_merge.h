@@ -29,9 +29,10 @@ namespace syncline {
 class SlicedMerge {
  public:
   // Adds the actors of the pass to the keyspace. `pass` has the sender's digests, and all chunks but
-  // `closing`, none of them in memory. Stamps above `stamp_limit` count for stamps_ahead().
+  // `closing`, none of them in memory. Stamps above `stamp_limit` count for stamps_ahead(). `now` is a
+  // timestamp, for LossMarks.
   SlicedMerge(KeyspaceState& keyspace, const Deliveries& deliveries, const StagedPass& pass,
-              StagedChunk closing, std::uint64_t stamp_limit);
+              StagedChunk closing, std::uint64_t stamp_limit, std::uint64_t now);
 
   // Returns the sender's last version, with the keyspace's indices and with the pass's numbers.
   const LocalVersion& version() const { return summary_.version(); }
@@ -94,6 +95,7 @@ class SlicedMerge {
 
   void begin_walk();
   bool has_overflowed() const;
+  Result<void> heed_marks();
   Result<void> survey();
   Result<void> merge_slice();
   Result<std::vector<std::string>> read_own(StagedLeaves::Slice& slice, std::vector<Own>& own);
@@ -119,6 +121,7 @@ class SlicedMerge {
   const StagedPass& pass_;
   const std::size_t slice_bytes_;
   const std::uint64_t stamp_limit_;
+  const std::uint64_t began_at_;
   StagedLeaves staged_;
   // What the steps of merging.cc and mending.cc see of the pass: its kind and version, and the lost leaves.
   StagedPass summary_;

@@ -77,7 +77,7 @@ syncline_test(engine_search_test
   LABELS full
   DEEP)
 syncline_test(sliced_merge_test
-  SOURCES lost_range_test.cc peers.h resumed_pass_test.cc sliced_merge_test.cc slices.h
+  SOURCES given_up_test.cc lost_range_test.cc peers.h resumed_pass_test.cc sliced_merge_test.cc slices.h
   LINKS syncline_sim TIMEOUT 600 DEEP)
 syncline_test(adoption_test SOURCES adoption_test.cc border.h peers.h search_worlds.h LINKS syncline_sim LABELS full DEEP)
 syncline_test(own_work_search_test SOURCES border.h own_work_search_test.cc peers.h search_worlds.h LINKS syncline_sim TIMEOUT 900 LABELS full DEEP)

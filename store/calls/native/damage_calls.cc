@@ -25,7 +25,8 @@ Result<void> Replica::give_up_damage(std::string_view name) {
   turn->file.report_damage(engine, turn->log);
   if (engine.lost_leaves(*keyspace).empty() && !engine.is_unsound(*keyspace))
     return turn.finish(Result<void>());
-  if (const auto done = engine.give_up_lost(*keyspace); !done) return turn.fail(done.error());
+  if (const auto done = engine.give_up_lost_at(*keyspace, access->now()); !done)
+    return turn.fail(done.error());
   turn->links.wake_later();
   return turn.finish(turn->committer.commit(std::move(*access), Need::durable).stored);
 }

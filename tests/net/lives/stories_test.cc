@@ -150,6 +150,12 @@ TEST(Stories, GivingUpDamageErasesNothingOnAnotherHub) {
       "set writes steady; start a lasting; start b lasting; isolate b; wait 32s; damage-value b; calm");
 }
 
+TEST(Stories, AKeyThatADamagedHubHasSkippedStaysLostAfterARestart) {
+  expect_to_pass(
+      "start a lasting; start b lasting; start c ephemeral-device; settle; write c; start d device; "
+      "leave c b; damage-value a; write d; wait 1s; leave a; calm");
+}
+
 TEST(Stories, GivingUpDamageKeepsWhatAnAdoptionHasBrought) {
   expect_to_pass(
       "set links certificates; start a lasting; start b ephemeral-device; bootstrap a; write a; "

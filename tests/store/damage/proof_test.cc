@@ -1,6 +1,8 @@
 // No replica claims more than it has proven: neither a hub that confirms a drop, nor a device's delivery.
 #include <filesystem>
 
+#include "store/health/departure.h"
+#include "store/health/health_admin.h"
 #include "store/keyspaces/keyspace_admin.h"
 #include "tests/store/damage/damage_fixture.h"
 #include "tests/store/delivery_fixture.h"
@@ -107,6 +109,31 @@ TEST_F(Heir, ReadsAgainIfItsAnswerIsOld) {
   EXPECT_THAT(hand_over(), HasSubstr("is still reading its copy"));
   run(500ms);
   EXPECT_THAT(hand_over(), HasSubstr("has a damaged copy"));
+}
+
+TEST_F(Heir, ReadsAgainAfterARequestThatGotItsAnswer) {
+  link_with_file();
+  Departure question({.kind = Departure::Kind::question});
+  ASSERT_TRUE(HealthAdmin(old).look(question));
+  run(1s);
+  must(HealthAdmin(old).prove(question, 0ms));
+  HealthAdmin(old).end(question, true);
+  overwrite(path, read(path).find("note of 570."), "garbage");
+  EXPECT_THAT(hand_over(), HasSubstr("is still reading its copy"));
+}
+
+TEST_F(Heir, OfAnOlderReleaseDoesNotCountForALeaveWhileItDrops) {
+  link_with_file();                   // Like an older release, this link doesn't tell of leaving.
+  Departure its_drop({}), leave({});  // Both answer in doubt.
+  static_cast<void>(HealthAdmin(*heir).look(its_drop));
+  ASSERT_TRUE(HealthAdmin(old).look(leave));
+  run(1s);
+  const Result<void> refused = HealthAdmin(old).prove(leave, 0ms);
+  ASSERT_FALSE(refused);
+  EXPECT_THAT(refused.error().detail, HasSubstr("is dropping it too"));
+  HealthAdmin(*heir).end(its_drop, true);
+  run(1s);
+  must(HealthAdmin(old).prove(leave, 0ms));
 }
 
 TEST_F(Heir, ThatCannotReadAgainCountsWithAWarning) {
@@ -297,6 +324,18 @@ TEST_F(LostWrite, SoDoesALargePassThatIsRejectedWithoutAWord) {
   ASSERT_EQ(load_into(fresh), "");
   run_with_chores(1s);
   EXPECT_TRUE(hub_reports_damage());
+}
+
+TEST_F(LostWrite, GivingItUpErasesNothingOnADeviceThatIsBehindTheLog_R_DUR_6) {
+  put(*hub, "news", 1);
+  must(hub->scrub());
+  must(hub->give_up_damage("shop"));
+  must(hub->purge());
+  connect();
+  run_with_chores(10s);
+  EXPECT_THAT(must(shop().to_json()), HasSubstr("NEWER 251"));
+  EXPECT_EQ(must(hub->keyspace("shop").to_json()), must(shop().to_json()));
+  EXPECT_EQ(shop().digests(), hub->keyspace("shop").digests());
 }
 
 TEST_F(LostWrite, UnequalDigestsMakeBothSidesCheckAndAnAdoptionKeepsTheGoodCopy) {
