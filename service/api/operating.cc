@@ -159,9 +159,6 @@ Response post_leave(Call& call) {
   });
   if (!left && !is_forced && left.error().code != Errc::closed && left.error().code != Errc::unsupported)
     left.error().detail += "; to leave anyway, add --force";
-  // The daemon goes on, so the status must not say that the request may have taken effect.
-  if (!left && left.error().code == Errc::timeout)
-    throw Refusal(503, name(Errc::timeout), left.error().detail);
   return last_copies_response(call, or_refuse(std::move(left)));
 }
 

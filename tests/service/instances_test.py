@@ -63,7 +63,7 @@ class Leaving(Case):
         eventually(lambda: syncline("--data", b.folder, "last-copies").returncode == 0)
         a.process.send_signal(signal.SIGSTOP)
         self.addCleanup(a.process.send_signal, signal.SIGCONT)
-        self.assertEqual(syncline("--data", b.folder, "leave", "--timeout", "100ms").returncode, 2)
+        self.assertEqual(syncline("--data", b.folder, "leave", "--timeout", "100ms").returncode, 3)
 
         def is_leaving():
             return "leaving already" in syncline("--data", b.folder, "leave", "--timeout", "0s").stderr
