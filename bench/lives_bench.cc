@@ -4,14 +4,19 @@
 //
 // Three ephemeral nodes share 1,000 sessions, and are replaced one by one. Each life counts, and renews a
 // session. The program compares a new instance after LIVES (5,000) with one after 50. It also compares reads
-// of a counter with 1,000 writers and with one.
+// of a counter with 1,000 writers and with one, and sweeps over 100,000 live sessions and over 1,000.
+//
+// With 0 lives, it only measures the sweeps.
 #include <fmt/core.h>
 #include <malloc.h>
 #include <syncline/net.h>
 
 #include <algorithm>
 #include <chrono>
+#include <cstdint>
+#include <ctime>
 #include <deque>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -105,9 +110,69 @@ double read_ns(Keyspace& keyspace, const char* key, bool after_write) {
   return median_of(times);
 }
 
+double heap_in_use() { return static_cast<double>(mallinfo2().uordblks + mallinfo2().hblkhd); }
+
+// A lone hub with live sessions. Nothing sweeps it but sweep_us().
+class SweptHub {
+ public:
+  explicit SweptHub(int count) : count_(count) {
+    for (int first = 0; first < count; first += 1'000) write(first, 1'000, 1);
+    const double before = heap_in_use();
+    expiry_ = Expiry::start(replica_, R"({"edge": {"expire": {"session/*": {"at": "/until"}}}})").value();
+    sweep_us(0);
+    bytes_per_key_ = (heap_in_use() - before) / count;
+  }
+
+  double bytes_per_key() const { return bytes_per_key_; }
+  // Renews so many sessions, and returns the processor time of the next sweep.
+  double sweep_us(int renewals) {
+    write(writes_, renewals, 7'919);
+    const std::clock_t start = std::clock();
+    SYNCLINE_ASSERT(expiry_->sweep().value() == 0);
+    return 1e6 * static_cast<double>(std::clock() - start) / CLOCKS_PER_SEC;
+  }
+
+ private:
+  void write(int first, int count, std::int64_t stride) {
+    const std::int64_t until = replica_.now().wall / 1s + 3'600;
+    edge_
+        .update([&](Update& tx) {
+          for (int i = first; i < first + count; ++i)
+            tx.doc(fmt::format("session/{:016x}", i * stride % count_))
+                .put(fmt::format(R"({{"user":"ada","until":{}}})", until + ++writes_));
+        })
+        .value();
+  }
+
+  int count_;
+  int writes_ = 0;
+  double bytes_per_key_ = 0;
+  Replica replica_ = Replica::open({.host_runs = true}).value();
+  Keyspace edge_ = replica_.keyspace("edge");
+  std::optional<Expiry> expiry_;
+};
+
+void compare_sweeps() {
+  SweptHub few(1'000);
+  SweptHub many(100'000);
+  for (const int renewals : {0, 8}) {
+    std::vector<double> of_few, of_many;
+    for (int i = 0; i < 51; ++i) {
+      of_few.push_back(few.sweep_us(renewals));
+      of_many.push_back(many.sweep_us(renewals));
+    }
+    fmt::print(
+        "a sweep after {} renewals: {:.1f} us over 1,000 sessions, {:.1f} us over 100,000: {:.2f} times\n",
+        renewals, median_of(of_few), median_of(of_many), median_of(of_many) / median_of(of_few));
+  }
+  fmt::print("the sweeps keep {:.1f} bytes for each session\n", many.bytes_per_key());
+}
+
 }  // namespace
 
 int main(int count, char** words) {
+  compare_sweeps();
+  if (count > 1 && std::stoi(words[1]) == 0) return 0;
   const int lives = std::max(1'100, count > 1 ? std::stoi(words[1]) : 5'000);
   Deployment deployment;
   const Deployment::Cost young = deployment.live_until(50);

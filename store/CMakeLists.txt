@@ -203,12 +203,16 @@ syncline_library(store UMBRELLA
     edits/edits_json.cc
     edits/edits_json.h
     edits/judge_access.h
+    expiry/deadline_index.cc
+    expiry/deadline_index.h
     expiry/deadlines.h
     expiry/expiry.cc
     expiry/expiry_rules.cc
     expiry/expiry_rules.h
     expiry/keyspace_sweep.cc
     expiry/keyspace_sweep.h
+    expiry/keyspace_sweeps.cc
+    expiry/keyspace_sweeps.h
     expiry/sweeper.cc
     expiry/sweeper.h
     file/backup_reader.cc

@@ -78,8 +78,8 @@ class SYNCLINE_EXPORT Expiry {
              std::optional<std::chrono::milliseconds> ttl = std::nullopt) const;
 
   // Sweeps all keyspaces now, and returns how many keys it erased. Fails with the first error of a keyspace,
-  // like Keyspace::update(). Fails with `invalid_argument` in a watcher that a sweep runs. O(documents with a
-  // rule).
+  // like Keyspace::update(). Fails with `invalid_argument` in a watcher that a sweep runs. The first sweep
+  // reads all documents with a rule. Later ones read the neighbours of the keys that have changed or ended.
   Result<std::uint64_t> sweep();
   // Returns a report on each keyspace with a rule, sorted by name.
   std::vector<ExpiryReport> reports() const;

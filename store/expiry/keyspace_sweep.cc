@@ -39,16 +39,19 @@ bool remove_all(Transaction& transaction, std::string_view prefix, std::size_t& 
 
 }  // namespace
 
-void KeyspaceSweep::Remains::add(const ExpiryRule& rule, std::optional<seconds> deadline, seconds now) {
-  ++keys;
-  if (!deadline) return;
-  if (*deadline > now) {
-    next = std::min(next, *deadline);
-    return;
-  }
-  ++expired;
-  (rule.at.empty() ? oldest.timed : oldest.renewable) = std::min(oldest.of(rule), *deadline);
-  newest = std::max(newest, *deadline);
+KeyspaceSweep::KeyspaceSweep(Keyspace keyspace, const ExpiryRules& rules)
+    : keyspace_(std::move(keyspace)), report_{.keyspace = keyspace_.name()} {
+  for (const ExpiryRule& rule : rules.all())
+    if (rule.covers(report_.keyspace)) ruled_.push_back({&rule});
+}
+
+void KeyspaceSweep::note_change(std::string_view key) {
+  for (Ruled& each : ruled_)
+    if (key.starts_with(each.rule->keys.prefix())) each.index.note_change(key);
+}
+
+void KeyspaceSweep::note_all() {
+  for (Ruled& each : ruled_) each.index.note_all();
 }
 
 void KeyspaceSweep::run(const SweepRound& round) {
@@ -64,24 +67,12 @@ Result<void> KeyspaceSweep::sweep(const SweepRound& round) {
   if (!round.members) return tl::unexpected(round.members.error());
   const Time time = round.replica.now();
   const seconds now = std::chrono::floor<seconds>(time.wall);
-  const DigestPair state = keyspace_.digests();
   ClockMarks marks;
   if (auto read = keyspace_.read([&](Reader& reader) { marks = ClockMarks::read(reader); }); !read)
     return read;
   take_role(round, marks);
-  const Times until = horizons(marks, now);
-  const bool has_news = state != walked_ || remains_.next <= now || now < remains_.newest ||
-                        remains_.oldest.renewable <= until.renewable || remains_.oldest.timed <= until.timed;
-  if (has_news && (!round.may_rest || next_walk_ <= time.monotonic)) {
-    Remains found;
-    for (const ExpiryRule& rule : round.rules.all()) {
-      if (!rule.covers(report_.keyspace)) continue;
-      if (auto walked = walk(round, rule, now, found); !walked) return walked;
-    }
-    remains_ = found;
-    walked_ = state;
-    next_walk_ = time.monotonic + std::chrono::milliseconds(found.keys / walked_keys_per_ms);
-  }
+  if (!round.may_rest || next_walk_ <= time.monotonic)
+    if (auto walked = walk_all(round, horizons(marks, now), time); !walked) return walked;
   // Among members, the others leave the keys to the first one for a while.
   const seconds delay = others_.empty() ? seconds(0) : 2 * mark_pause;
   const seconds unwitnessed =
@@ -90,6 +81,7 @@ Result<void> KeyspaceSweep::sweep(const SweepRound& round) {
       (role_ != Role::bystander && role_ != Role::alone && remains_.oldest.timed <= now - delay) ||
       (witnessed(marks).has_value() && unwitnessed <= least_mark(marks, now)) ||
       (needs_grace(marks) && remains_.oldest.renewable <= now - round.grace);
+  calling_since_ = wants_roll_call_ ? std::optional(calling_since_.value_or(time.monotonic)) : std::nullopt;
   const bool is_outnumbered = wants_roll_call_ && witnessed_.by_most == seconds::min();
   outnumbered_since_ =
       is_outnumbered ? std::optional(outnumbered_since_.value_or(time.monotonic)) : std::nullopt;
@@ -161,7 +153,7 @@ bool KeyspaceSweep::needs_grace(const ClockMarks& marks) const {
   return role_ == Role::ephemeral || (role_ == Role::first_member && marks.has(ClockMarks::ephemeral));
 }
 
-KeyspaceSweep::Times KeyspaceSweep::horizons(const ClockMarks& marks, seconds now) const {
+Times KeyspaceSweep::horizons(const ClockMarks& marks, seconds now) const {
   if (role_ == Role::bystander) return {seconds::min(), seconds::min()};
   const seconds marked = least_mark(marks, std::min(witnessed(marks).value_or(now), now));
   const seconds timed = std::min(called_.timed, now);
@@ -170,9 +162,37 @@ KeyspaceSweep::Times KeyspaceSweep::horizons(const ClockMarks& marks, seconds no
   return {seconds::min(), timed};
 }
 
-Result<void> KeyspaceSweep::walk(const SweepRound& round, const ExpiryRule& rule, seconds now,
-                                 Remains& remains) {
-  std::string from;
+Result<void> KeyspaceSweep::walk_all(const SweepRound& round, const Times& until, const Time& now) {
+  const seconds wall = std::chrono::floor<seconds>(now.wall);
+  Remains found;
+  std::uint64_t keys = 0;
+  for (Ruled& each : ruled_) {
+    const std::vector<DeadlineIndex::Range> ranges = each.index.take_ranges(wall, until);
+    for (const DeadlineIndex::Range& range : ranges) {
+      const Result<std::uint64_t> kept = walk(round, each, range, wall);
+      if (!kept) {
+        each.index.note_all();
+        return tl::unexpected(kept.error());
+      }
+      keys += *kept;
+    }
+    each.index.finish(ranges);
+    found.add(each.index.total());
+  }
+  remains_ = found;
+  next_walk_ = now.monotonic + std::chrono::milliseconds(keys / walked_keys_per_ms);
+  return {};
+}
+
+Result<std::uint64_t> KeyspaceSweep::walk(const SweepRound& round, Ruled& ruled,
+                                          const DeadlineIndex::Range& range, seconds now) {
+  const ExpiryRule& rule = *ruled.rule;
+  std::uint64_t kept = 0;
+  const auto keep = [&](const std::string& key, std::optional<seconds> deadline) {
+    ++kept;
+    ruled.index.add(key, Remains::of(rule, deadline, now));
+  };
+  std::string from = range.from;
   for (bool has_more = true; std::exchange(has_more, false) && !round.stops;) {
     std::vector<std::string> due;
     Result<void> done = keyspace_.read([&](Reader& reader) {
@@ -180,30 +200,32 @@ Result<void> KeyspaceSweep::walk(const SweepRound& round, const ExpiryRule& rule
       std::size_t seen = 0;
       const auto visit = [&](const LeafGroup& group) {
         if (group.key < from) return true;  // Another type under the last key.
+        if (range.end && group.key >= *range.end) return false;
         has_more = ++seen > slice_keys;
         from = group.key;
         if (has_more) return false;
         const bool fits = rule.at.empty() || group.type == Type::document;
         if (!fits || round.rules.find(report_.keyspace, group.key) != &rule) {
-          remains.add(rule, std::nullopt, now);
+          keep(group.key, std::nullopt);
           return true;
         }
         from.push_back('\0');
         const std::optional<seconds> end = end_of(reader, rule, group.key, now);
-        end&&* end <= erased_until ? due.push_back(group.key) : remains.add(rule, end, now);
+        end.value_or(seconds::max()) <= erased_until ? due.push_back(group.key) : keep(group.key, end);
         return !rule.keys.sorts_by_time() || end <= now;
       };
       for_each_group(reader, rule.keys.prefix(), visit, std::string(from));
     });
-    if (done) done = erase(round, rule, due);
-    if (!done) return done;
+    if (done) done = erase(round, ruled, due);
+    if (!done) return tl::unexpected(done.error());
   }
-  return {};
+  return kept;
 }
 
 // Reads the marks and deadlines again in the change that erases, because a renewal may have come meanwhile.
-Result<void> KeyspaceSweep::erase(const SweepRound& round, const ExpiryRule& rule,
+Result<void> KeyspaceSweep::erase(const SweepRound& round, Ruled& ruled,
                                   const std::vector<std::string>& keys) {
+  const ExpiryRule& rule = *ruled.rule;
   if (keys.empty()) return {};
   if (auto allowed = KeyspaceAdmin(round.replica).check_may_delete(); !allowed) return allowed;
   if (std::ranges::count(round.replica.health().unsound, report_.keyspace) > 0)
@@ -215,7 +237,10 @@ Result<void> KeyspaceSweep::erase(const SweepRound& round, const ExpiryRule& rul
       const std::size_t room_max = std::min(change_bytes, tx.leaves().leaf_limits().change_bytes_max / 2 + 1);
       // Only a large key is erased in parts. A document ends with its first leaf.
       for (std::size_t room = room_max; key != keys.end() && room > room_max / 2; ++key) {
-        if (end_of(tx, rule, *key, until).value_or(seconds::max()) > until) continue;
+        if (end_of(tx, rule, *key, until).value_or(seconds::max()) > until) {
+          ruled.index.note_change(*key);  // It stays, and the index lacks it.
+          continue;
+        }
         const bool is_garbage = !rule.at.empty() && !tx.doc(*key).exists();
         const std::string prefix = is_garbage ? leaf_prefix(*key, Type::document) : Place(*key).path();
         if (!remove_all(tx.leaves(), prefix, room)) return;

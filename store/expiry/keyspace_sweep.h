@@ -8,10 +8,12 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
 #include "store/expiry.h"
+#include "store/expiry/deadline_index.h"
 #include "store/expiry/deadlines.h"
 #include "store/health/roll_call.h"
 #include "store/watch/companion.h"
@@ -37,16 +39,21 @@ struct SweepRound {
 
 class KeyspaceSweep {
  public:
-  explicit KeyspaceSweep(Keyspace keyspace)
-      : keyspace_(std::move(keyspace)), report_{.keyspace = keyspace_.name()} {}
+  // The rules must outlive it.
+  KeyspaceSweep(Keyspace keyspace, const ExpiryRules& rules);
 
+  // Note that this key may have changed, or any. run() learns of changes in no other way.
+  void note_change(std::string_view key);
+  void note_all();
   // Lets other threads in between its slices. On error, the report has the reason.
   void run(const SweepRound& round);
   const ExpiryReport& report() const { return report_; }
   // Returns whether keys wait that a roll call could let this hub erase.
   bool wants_roll_call() const { return wants_roll_call_; }
   void handle_turnout(const SweepRound& round, const RollCall::Turnouts& turnouts);
-  // Returns since when keys wait because too few hubs answer, on the monotonic clock.
+  // Return since when keys wait for roll calls, and since when too few hubs answer these. Both times are on
+  // the monotonic clock.
+  std::optional<std::chrono::milliseconds> calling_since() const { return calling_since_; }
   std::optional<std::chrono::milliseconds> outnumbered_since() const { return outnumbered_since_; }
 
  private:
@@ -59,27 +66,15 @@ class KeyspaceSweep {
     bystander,     // A device, or a hub that may lack data. It writes nothing.
     unlisted,      // One of several hubs without members. One mark keeps each from taking itself for alone.
   };
-  // A time for each kind of key.
-  struct Times {
-    seconds renewable;
-    seconds timed;  // The key has its time in its name.
-
-    seconds of(const ExpiryRule& rule) const { return rule.at.empty() ? timed : renewable; }
-  };
   // What the clocks of a share of the hubs had reached at the last roll call.
   struct Witnessed {
     seconds by_half = seconds::min();
     seconds by_most = seconds::min();
   };
-  // The keys that a walk has left in place.
-  struct Remains {
-    std::uint64_t keys = 0;
-    std::uint64_t expired = 0;
-    Times oldest{seconds::max(), seconds::max()};  // Of the deadlines that have come.
-    seconds newest = seconds::min();
-    seconds next = seconds::max();  // No other key is over before this time.
-
-    void add(const ExpiryRule& rule, std::optional<seconds> deadline, seconds now);
+  // The keys of one rule.
+  struct Ruled {
+    const ExpiryRule* rule;
+    DeadlineIndex index{};
   };
 
   Result<void> sweep(const SweepRound& round);
@@ -90,8 +85,11 @@ class KeyspaceSweep {
   bool needs_grace(const ClockMarks& marks) const;
   // Returns up to which deadlines this hub may erase.
   Times horizons(const ClockMarks& marks, seconds now) const;
-  Result<void> walk(const SweepRound& round, const ExpiryRule& rule, seconds now, Remains& remains);
-  Result<void> erase(const SweepRound& round, const ExpiryRule& rule, const std::vector<std::string>& keys);
+  Result<void> walk_all(const SweepRound& round, const Times& until, const Time& now);
+  // Returns how many keys it has read and left in place.
+  Result<std::uint64_t> walk(const SweepRound& round, Ruled& ruled, const DeadlineIndex::Range& range,
+                             seconds now);
+  Result<void> erase(const SweepRound& round, Ruled& ruled, const std::vector<std::string>& keys);
   Result<void> mark(const SweepRound& round, const ClockMarks& marks, const Time& now);
   void describe(const SweepRound& round, const ClockMarks& marks, const Time& now);
 
@@ -99,17 +97,18 @@ class KeyspaceSweep {
   ExpiryReport report_;
   Role role_ = Role::bystander;
   std::vector<std::string> others_;  // The other members that count for the keyspace.
-  Remains remains_;
+  std::vector<Ruled> ruled_;
+  Remains remains_;                               // Of all rules, after the last walk.
   Times called_{seconds::min(), seconds::min()};  // The horizons that the last roll call allows.
   Witnessed witnessed_;
   bool knows_outsider_ = false;  // Another hub is no member, so no mark has its clock.
   bool wants_roll_call_ = false;
-  bool lacks_witness_ = false;        // No other hub has told its clock in the last roll call.
-  std::optional<DigestPair> walked_;  // The keyspace at the start of that walk.
+  bool lacks_witness_ = false;  // No other hub has told its clock in the last roll call.
   // These are on the monotonic clock.
   std::chrono::milliseconds next_walk_ = std::chrono::milliseconds::min();
   std::chrono::milliseconds next_mark_ = std::chrono::milliseconds::min();
   std::optional<std::chrono::milliseconds> waiting_since_;
+  std::optional<std::chrono::milliseconds> calling_since_;
   std::optional<std::chrono::milliseconds> outnumbered_since_;
 };
 

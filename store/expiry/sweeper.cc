@@ -15,10 +15,26 @@ constexpr std::chrono::seconds roll_call_pause{10};
 constexpr std::chrono::minutes lateness_max{5};
 constexpr std::size_t keyspaces_per_ms = 5;  // Many keyspaces make the pause longer.
 
+// Returns the hub whose clock is furthest behind, if that makes erasing late. Returns null if most hubs are
+// so far behind, because then this hub's clock is the wrong one.
+const HealthFacts::LinkedHub* slowest_of_minority(const std::vector<HealthFacts::LinkedHub>& hubs) {
+  const HealthFacts::LinkedHub* slowest = nullptr;
+  std::size_t slow = 0;
+  std::size_t others = 1;
+  for (const HealthFacts::LinkedHub& hub : hubs) {
+    if (!hub.clock_lead) continue;
+    const bool is_slow = *hub.clock_lead <= -lateness_max;
+    ++(is_slow ? slow : others);
+    if (is_slow && (slowest == nullptr || hub.clock_lead < slowest->clock_lead)) slowest = &hub;
+  }
+  return slow <= others ? slowest : nullptr;
+}
+
 }  // namespace
 
 Result<void> Sweeper::start() {
   if (auto outside = host_.check_outside(); !outside) return outside;
+  keyspaces_.emplace(host_, rules_);
   started_ = host_.now();
   due_ms_ = (started_ + round_pause).count();
   HealthAdmin(*replica()).add_source(std::shared_ptr<FindingSource>(shared_from_this(), this));
@@ -43,7 +59,7 @@ void Sweeper::shut_down() {
   stopped_.notify_all();
   host_.detach(*this);
   thread_.wait();
-  if (const auto round = round_mutex_.take()) keyspaces_.clear();
+  if (const auto round = round_mutex_.take()) keyspaces_.reset();
 }
 
 void Sweeper::run() {
@@ -82,7 +98,7 @@ Result<std::uint64_t> Sweeper::sweep(bool may_rest) {
 void Sweeper::call_roll(const SweepRound& round) {
   if (!roll_call_ && (!round.may_rest || host_.now() >= next_roll_call_)) {
     std::set<std::string, std::less<>> names;
-    for (const auto& [name, sweep] : keyspaces_)
+    for (const auto& [name, sweep] : keyspaces_->all())
       if (sweep.wants_roll_call()) names.insert(name);
     if (!names.empty()) roll_call_.emplace(std::move(names));
   }
@@ -90,33 +106,34 @@ void Sweeper::call_roll(const SweepRound& round) {
   if (!turnouts) return;
   roll_call_.reset();
   next_roll_call_ = host_.now() + roll_call_pause;
-  for (auto& [name, sweep] : keyspaces_) sweep.handle_turnout(round, *turnouts);
+  for (auto& [name, sweep] : keyspaces_->all()) sweep.handle_turnout(round, *turnouts);
 }
 
 Result<std::uint64_t> Sweeper::sweep_all(const SweepRound& round) {
   const std::vector<std::string> names = replica()->keyspaces();
-  std::erase_if(keyspaces_, [&](const auto& each) { return !std::ranges::binary_search(names, each.first); });
+  keyspaces_->follow(*replica(), names);
   call_roll(round);
   std::vector<ExpiryReport> reports;
+  std::vector<std::string> calling;
   std::vector<std::string> outnumbered;
   Result<std::uint64_t> erased = 0;
-  for (const std::string& name : names) {
-    if (stops_ || !rules_.covers(name)) continue;
-    const std::optional<Keyspace> keyspace = replica()->find_keyspace(name);
-    if (!keyspace) continue;
-    KeyspaceSweep& each = keyspaces_.try_emplace(name, *keyspace).first->second;
+  for (auto& [name, each] : keyspaces_->all()) {
+    if (stops_) break;
     const std::uint64_t before = each.report().erased;
     each.run(round);
     const ExpiryReport& report = reports.emplace_back(each.report());
-    const std::optional<std::chrono::milliseconds> since = each.outnumbered_since();
-    if (since && round.has_transport && !report.needs_members &&
-        replica()->now().monotonic >= *since + lateness_max)
-      outnumbered.push_back(name);
+    const auto is_long = [&](std::optional<std::chrono::milliseconds> since) {
+      return since && round.has_transport && !report.needs_members &&
+             replica()->now().monotonic >= *since + lateness_max;
+    };
+    if (is_long(each.calling_since())) calling.push_back(name);
+    if (is_long(each.outnumbered_since())) outnumbered.push_back(name);
     if (erased) *erased += report.erased - before;
     if (erased && report.error) erased = tl::unexpected(*report.error);
   }
   due_ms_ = (host_.now() + round_pause + std::chrono::milliseconds(names.size() / keyspaces_per_ms)).count();
   const std::lock_guard lock(mutex_);
+  calling_ = std::move(calling);
   reports_ = std::move(reports);
   outnumbered_ = std::move(outnumbered);
   return erased;
@@ -163,17 +180,27 @@ void Sweeper::diagnose(Diagnosis& diagnosis) const {
                      absl::StrJoin(late->waiting_for, ", ")),
          "Check that they run, with the same rules and a correct clock. If one is gone for good, remove the "
          "member.");
-  const auto alone =
-      std::ranges::find_if(all, [this](const ExpiryReport& each) { return is_outnumbered(each.keyspace); });
-  if (late == all.end() && alone != all.end())
+  if (late != all.end()) return;
+  const auto first_among = [&](const std::vector<std::string>& names) {
+    return std::ranges::find_if(all,
+                                [&](const ExpiryReport& each) { return is_among(names, each.keyspace); });
+  };
+  const HealthFacts::LinkedHub* const slow = slowest_of_minority(diagnosis.facts().hubs);
+  if (const auto alone = first_among(outnumbered_); alone != all.end()) {
     warn(Finding::Code::expiry_late, *alone, "too few hubs have confirmed the time",
          "Check the network. If the others are gone for good, start new hubs, or forget their addresses.")
         .cause = Errc::no_peer;
+  } else if (const auto held = first_among(calling_); held != all.end() && slow != nullptr) {
+    warn(Finding::Code::expiry_late, *held,
+         fmt::format("the clock of {} is {} behind", slow->label, duration_text(-*slow->clock_lead)),
+         "Set that clock, for example by NTP, or stop that hub.")
+        .store = slow->store;
+  }
 }
 
-bool Sweeper::is_outnumbered(const std::string& keyspace) const {
+bool Sweeper::is_among(const std::vector<std::string>& names, const std::string& keyspace) const {
   const std::lock_guard lock(mutex_);
-  return std::ranges::binary_search(outnumbered_, keyspace);
+  return std::ranges::binary_search(names, keyspace);
 }
 
 std::vector<ExpiryReport> Sweeper::reports() const {

@@ -7,15 +7,15 @@
 #include <chrono>
 #include <condition_variable>
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "store/dependents/dependent.h"
-#include "store/expiry/keyspace_sweep.h"
+#include "store/expiry/keyspace_sweeps.h"
 #include "store/health/health_admin.h"
 #include "store/system/thread_waits.h"
 
@@ -43,7 +43,7 @@ class Sweeper : public Dependent, public Companion, public FindingSource {
   void shut_down() override;
   Result<std::uint64_t> sweep_all(const SweepRound& round);
   void call_roll(const SweepRound& round);
-  bool is_outnumbered(const std::string& keyspace) const;
+  bool is_among(const std::vector<std::string>& names, const std::string& keyspace) const;
 
   const CompanionHost host_;
   const ExpiryRules rules_;
@@ -52,7 +52,7 @@ class Sweeper : public Dependent, public Companion, public FindingSource {
   std::atomic<std::int64_t> due_ms_ = 0;
 
   os::CallMutex round_mutex_;
-  std::map<std::string, KeyspaceSweep> keyspaces_;
+  std::optional<KeyspaceSweeps> keyspaces_;  // From start() until shut_down().
   std::optional<RollCall> roll_call_;
   std::chrono::milliseconds next_roll_call_ = std::chrono::milliseconds::min();
   std::chrono::milliseconds started_{0};
@@ -60,7 +60,8 @@ class Sweeper : public Dependent, public Companion, public FindingSource {
   mutable std::mutex mutex_;  // Guards everything below. Never take the replica's lock under it.
   std::condition_variable stopped_;
   std::vector<ExpiryReport> reports_;
-  std::vector<std::string> outnumbered_;  // The keyspaces that have long waited for a majority, sorted.
+  std::vector<std::string> calling_;      // The keyspaces that have long waited for roll calls, sorted.
+  std::vector<std::string> outnumbered_;  // Those of them that have long lacked a majority.
 };
 
 }  // namespace syncline::expiring

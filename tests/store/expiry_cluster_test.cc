@@ -212,6 +212,7 @@ class ClockedCluster {
       for (Wire& wire : wires_) EXPECT_TRUE(wire.sync());
     }
   }
+  void set_clock(std::size_t hub, std::chrono::seconds wall) { hubs_[hub].wall = wall; }
   Replica& first() { return hubs_[0].replica; }
 
  private:
@@ -288,6 +289,23 @@ TEST(ClockSearch, AHubThatWaitsForAMajoritySaysSo) {
   EXPECT_TRUE(is_late());
   EXPECT_GT(cluster.erased_within(2, 2), 0U);
   EXPECT_FALSE(is_late());
+}
+
+TEST(ClockSearch, AHubThatWaitsForASlowClockNamesItUnlessItsOwnIsTheOddOne) {
+  ClockedCluster cluster({.hubs = 3, .others = ClockScene::Others::ephemeral});
+  const auto lateness = [&] {
+    const std::vector<Finding> all = cluster.first().findings();
+    const auto late = std::ranges::find(all, Finding::Code::expiry_late, &Finding::code);
+    return late != all.end() ? late->what : "";
+  };
+  EXPECT_EQ(cluster.erased_within(3, 1), 0U);
+  cluster.run(5, 1min);
+  EXPECT_EQ(lateness(), "");
+  cluster.set_clock(1, 100h);
+  cluster.run(2);
+  EXPECT_THAT(lateness(), testing::ContainsRegex("not erased: the clock of .* behind"));
+  EXPECT_GT(cluster.erased_within(3, 3), 0U);
+  EXPECT_EQ(lateness(), "");
 }
 
 class ExpiryOfDevices : public DeviceAndHub {

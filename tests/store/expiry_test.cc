@@ -1,8 +1,12 @@
 // Rules, deadlines and sweeps on one replica.
 #include <future>
+#include <map>
+#include <set>
 
+#include "store/expiry/deadline_index.h"
 #include "tests/store/expiry_fixture.h"
 #include "tests/support/folder.h"
+#include "tests/support/random.h"
 
 namespace syncline {
 namespace {
@@ -162,6 +166,148 @@ TEST_F(LoneExpiry, AMarkKeepsItsBytesAndIsNoKey) {
   EXPECT_EQ(must(hub.shop.to_json()), "{}");
   EXPECT_TRUE(must(hub.shop.changes_since({})).empty());
   EXPECT_EQ(batches, 0U);
+}
+
+// ---- what a sweep reads ----
+
+class LeafCountingStore : public MapStore {
+ public:
+  Result<std::optional<std::string_view>> find(std::string_view keyspace, std::string_view leaf) override {
+    ++leaves_read;
+    return MapStore::find(keyspace, leaf);
+  }
+  Result<void> scan(std::string_view keyspace, std::string_view from,
+                    absl::FunctionRef<bool(std::string_view leaf, std::string_view value)> visit) override {
+    return MapStore::scan(keyspace, from, [&](std::string_view leaf, std::string_view value) {
+      ++leaves_read;
+      return visit(leaf, value);
+    });
+  }
+
+  std::size_t leaves_read = 0;
+};
+
+class SweepCosts : public ExpiringHubs {
+ protected:
+  struct Costs {
+    std::size_t idle, after_writes, after_ends;
+  };
+
+  // Returns how many leaves the sweeps read from a store with so many sessions.
+  Costs costs_among(std::size_t sessions) {
+    const auto store = std::make_shared<LeafCountingStore>();
+    ExpiringHub& hub = add_hub({.store = store});
+    const auto key = [&](std::size_t number) { return "session/" + std::to_string(10'000 + number); };
+    const auto read_at = [&](std::chrono::seconds wall) {
+      hub.replica.trim_memory();
+      store->leaves_read = 0;
+      sweep_at(hub, wall);
+      return store->leaves_read;
+    };
+    must(hub.shop.update([&](Update& tx) {
+      for (std::size_t i = 0; i < sessions; ++i)
+        hub.expiry.put(tx, key(i), "{}", i % (sessions / 2) == 40 ? 10s : 1h);
+    }));
+    EXPECT_GE(read_at(0s), sessions);
+    const std::size_t idle = read_at(1s);
+    hub.renew(key(100), 2h);
+    hub.put(key(200) + "b", 2h);
+    must(hub.count("visits"));
+    const std::size_t after_writes = read_at(2s);
+    const std::size_t after_ends = read_at(20s) + read_at(21s);
+    EXPECT_EQ(hub.report().erased, 2U);
+    return {idle, after_writes, after_ends};
+  }
+};
+
+TEST_F(SweepCosts, DoNotGrowWithTheLiveSessions) {
+  const Costs few = costs_among(500);
+  const Costs many = costs_among(5'000);
+  EXPECT_LE(many.idle, 2 * few.idle);
+  EXPECT_LE(many.after_writes, 2 * few.after_writes);
+  EXPECT_LE(many.after_ends, 2 * few.after_ends);
+}
+
+TEST(DeadlineIndex, StaysSmallWhileKeysComeAndGo) {
+  using expiring::DeadlineIndex;
+  DeadlineIndex index;
+  std::set<std::string> keys;
+  const auto walk = [&] {
+    const auto ranges = index.take_ranges(0s, {0s, 0s});
+    for (const DeadlineIndex::Range& range : ranges)
+      for (auto key = keys.lower_bound(range.from); key != keys.end() && (!range.end || *key < *range.end);
+           ++key)
+        index.add(*key, {});
+    index.finish(ranges);
+  };
+  for (int i = 2'000; i > 1'000; --i) {
+    index.note_change(*keys.insert(std::to_string(i)).first);
+    walk();
+  }
+  EXPECT_LE(index.stretch_count(), 2 * keys.size() / DeadlineIndex::stretch_keys_max);
+  while (!keys.empty()) {
+    index.note_change(keys.extract(keys.begin()).value());
+    walk();
+  }
+  EXPECT_EQ(index.stretch_count(), 1U);
+}
+
+// The hub erases only up to the mark of a second member, so expired keys wait. Its clock also goes back.
+TEST_F(ExpiringHubs, SweepsMissNoKeyWhateverChangesBetweenThem) {
+  ExpiringHub* hub = &add_hub();
+  ExpiringHub* other = &add_hub();
+  if (other->replica.member_id() < hub->replica.member_id()) std::swap(hub, other);
+  for (const ExpiringHub& each : hubs) must(hub->replica.add_member(each.replica.member_id()));
+  Random random(1);
+  std::map<std::string, std::chrono::seconds> deadlines;
+  std::chrono::seconds now = 100s;
+  for (int round = 0; round < 150; ++round) {
+    must(hub->shop.update([&](Update& tx) {
+      for (std::size_t left = round % 50 == 0 ? 300 : random.below(6); left > 0; --left) {
+        const std::chrono::seconds deadline = now + std::chrono::seconds(random.below(60)) - 5s;
+        const std::chrono::seconds time = ExpiringHub::epoch + deadline;
+        const std::string session = "session/" + std::to_string(random.below(400));
+        if (random.chance(1, 3)) {
+          const std::string rate = "rate/" + std::to_string((time - 2min).count()) + "/" + session;
+          tx.reg(rate).set(1);
+          deadlines[rate] = deadline;
+        } else if (random.chance(1, 5)) {
+          tx.erase(session);
+          deadlines.erase(session);
+        } else {
+          tx.doc(session).put(R"({"until":)" + std::to_string(time.count()) + "}");
+          deadlines[session] = deadline;
+        }
+      }
+    }));
+    const std::chrono::seconds mark = now - std::chrono::seconds(random.below(20));
+    must(hub->shop.update([&](Update& tx) {
+      expiring::ClockMarks::write(tx.leaves(), other->replica.member_id(), ExpiringHub::epoch + mark);
+    }));
+    now += std::chrono::seconds(random.below(6)) - 2s;
+    const auto erased =
+        std::erase_if(deadlines, [&](const auto& each) { return each.second <= std::min(mark, now); });
+    ASSERT_EQ(sweep_at(*hub, now), erased) << round;
+    const auto expired =
+        std::ranges::count_if(deadlines, [&](const auto& each) { return each.second <= now; });
+    ASSERT_EQ(hub->report().expired, static_cast<std::uint64_t>(expired)) << round;
+  }
+  EXPECT_GT(hub->report().erased, 300U);
+}
+
+TEST_F(LoneExpiry, ASweepFindsTheKeysOfAStateTransferAndAfterADrop) {
+  ExpiringHub& source = add_hub();
+  must(hub.replica.add_member(hub.replica.member_id()));
+  for (const char* const key : {"session/1", "session/2"}) {
+    sweep_at(hub, 0s);
+    source.put(key, 1s);
+    must(source.replica.purge());
+    meet(hub, source);
+    EXPECT_EQ(sweep_at(hub, 2s), 1U) << key;
+    meet(hub, source);
+    must(hub.replica.drop_keyspace("shop"));
+    hub.replica.keyspace("shop");
+  }
 }
 
 TEST(ExpiryThread, ErasesByItselfAndTheManualsExampleWorks) {
