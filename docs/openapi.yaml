@@ -1706,7 +1706,7 @@ paths:
       tags: [Operating]
       x-needs: operating
       summary: Finish a restore, so that the doctor no longer reports it
-      description: Also ends the finding `grants_outdated`.
+      description: Also ends the finding `grants_outdated`, unless a device refuses a keyspace.
       responses:
         '200':
           description: The restore is finished.

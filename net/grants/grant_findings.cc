@@ -52,6 +52,51 @@ void diagnose_held_deletions(const Keyspace& grants, Diagnosis& diagnosis) {
   }));
 }
 
+// Leaves out the entries that may still come from other hubs.
+std::vector<NewerEntry> lost_entries(std::vector<NewerEntry> entries, const GrantService& hub,
+                                     Diagnosis& diagnosis) {
+  constexpr std::chrono::seconds spreading_time{5};  // For a change that another hub has just decided.
+  if (entries.empty()) return entries;
+  const GrantReport report = hub.report();
+  if (!report.serves_users() || !diagnosis.shows(report.keyspace)) return {};
+  const std::vector<VoterReport>& all = diagnosis.voters();
+  const auto voters = std::ranges::find(all, report.keyspace, &VoterReport::keyspace);
+  const bool decides_alone = report.state == GrantReport::State::alone ||
+                             (voters != all.end() && voters->reach().size() == 1 && voters->is_voter());
+  if (decides_alone) return entries;
+  if (voters == all.end() || !voters->can_decide() ||
+      !HealthAdmin(diagnosis.replica()).has_newest(report.keyspace))
+    return {};
+  const Time now = diagnosis.replica().now();
+  std::erase_if(entries, [&](const NewerEntry& each) { return now.monotonic < each.heard + spreading_time; });
+  return entries;
+}
+
+// A serial is a time. No new role could exceed one from the future, and thereby end the finding.
+Finding::Level level_of_entry(const NewerEntry& entry, Diagnosis& diagnosis) {
+  const std::chrono::milliseconds latest = diagnosis.replica().now().wall + diagnosis.facts().drift_max;
+  const bool is_credible = !entry.is_doubted && std::cmp_less_equal(entry.serial, latest.count());
+  return is_credible ? Finding::Level::warning : Finding::Level::notice;
+}
+
+void diagnose_older_grants(const std::vector<NewerEntry>& entries, Diagnosis& diagnosis) {
+  const auto credible = std::ranges::find_if(entries, [&](const NewerEntry& each) {
+    return level_of_entry(each, diagnosis) == Finding::Level::warning;
+  });
+  const NewerEntry& first = credible != entries.end() ? *credible : entries.front();
+  diagnosis
+      .add(
+          Finding::Code::grants_outdated, level_of_entry(first, diagnosis), first.user,
+          fmt::format(
+              "A device of the user '{}' knows a later change of a role in \"{}\" than this hub{}, so "
+              "removed users may have their roles again",
+              first.user, first.keyspace,
+              entries.size() > 1 ? fmt::format(" (like those of {} more)", entries.size() - 1) : ""),
+          "If this hub's disk went back to a snapshot, close the replica, declare it as restored, and repeat "
+          "the later changes of roles. If the device is wrong, set that user's role again.")
+      .keyspace = first.keyspace;
+}
+
 }  // namespace
 
 // The voters of other generations no longer matter, and a lone hub takes the vote by itself.
@@ -83,42 +128,19 @@ void diagnose_grants(const GrantReport& report, bool has_users, Diagnosis& diagn
 }
 
 void diagnose_newer_entries(GrantService& hub, Diagnosis& diagnosis) {
-  constexpr std::chrono::seconds spreading_time{5};  // For a change that another hub has just decided.
-  const GrantReport report = hub.report();
-  std::vector<NewerEntry> entries = hub.newer_entries();
-  if (entries.empty() || !report.serves_users() || !diagnosis.shows(report.keyspace)) return;
-  const std::vector<VoterReport>& all = diagnosis.voters();
-  const auto voters = std::ranges::find(all, report.keyspace, &VoterReport::keyspace);
-  const bool decides_alone = report.state == GrantReport::State::alone ||
-                             (voters != all.end() && voters->reach().size() == 1 && voters->is_voter());
-  const Time now = diagnosis.replica().now();
-  if (!decides_alone) {
-    if (voters == all.end() || !voters->can_decide() ||
-        !HealthAdmin(diagnosis.replica()).has_newest(report.keyspace))
-      return;
-    std::erase_if(entries,
-                  [&](const NewerEntry& each) { return now.monotonic < each.heard + spreading_time; });
-    if (entries.empty()) return;
+  const std::vector<NewerEntry> entries = lost_entries(hub.newer_entries(), hub, diagnosis);
+  if (!entries.empty()) diagnose_older_grants(entries, diagnosis);
+  for (const NewerEntry& each : lost_entries(hub.lockouts(), hub, diagnosis)) {
+    Finding& finding =
+        diagnosis.add(Finding::Code::grants_outdated, level_of_entry(each, diagnosis), each.user,
+                      fmt::format("A device of the user '{}' refuses \"{}\", because it knows a removal or a "
+                                  "deletion that this hub lacks",
+                                  each.user, each.keyspace),
+                      "If this user shall have the keyspace, set the role again. Otherwise repeat the "
+                      "removal or the deletion.");
+    finding.keyspace = each.keyspace;
+    finding.cause = Errc::denied;
   }
-  // A serial is a time. No new role could exceed one from the future, and thereby end the finding.
-  const auto is_credible = [&](const NewerEntry& each) {
-    return !each.is_doubted &&
-           std::cmp_less_equal(each.serial, (now.wall + diagnosis.facts().drift_max).count());
-  };
-  const auto credible = std::ranges::find_if(entries, is_credible);
-  const NewerEntry& first = credible != entries.end() ? *credible : entries.front();
-  diagnosis
-      .add(
-          Finding::Code::grants_outdated,
-          is_credible(first) ? Finding::Level::warning : Finding::Level::notice, first.user,
-          fmt::format(
-              "A device of the user '{}' knows a later change of a role in \"{}\" than this hub{}, so "
-              "removed users may have their roles again",
-              first.user, first.keyspace,
-              entries.size() > 1 ? fmt::format(" (like those of {} more)", entries.size() - 1) : ""),
-          "If this hub's disk went back to a snapshot, close the replica, declare it as restored, and repeat "
-          "the later changes of roles. If the device is wrong, set that user's role again.")
-      .keyspace = first.keyspace;
 }
 
 void diagnose_roles(Diagnosis& diagnosis) {

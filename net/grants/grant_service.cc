@@ -46,9 +46,13 @@ class StoredGrants final : public GrantSource {
     Reader reader(engine, *grants);
     return GrantReader<Reader>(reader, *setting_->rules).went_with_creator(keyspace);
   }
-  void hear_known(Engine& engine, const std::string& user, const Grant& entry, Time now) const override {
-    newer_->hear(engine, engine.find_keyspace(setting_->keyspace), *setting_->rules,
-                 {user, entry.keyspace, entry.serial, now.monotonic});
+  void hear_known(Engine& engine, const std::string& user, const Grant& entry, Access given,
+                  Time now) const override {
+    const KeyspaceState* const grants = engine.find_keyspace(setting_->keyspace);
+    const NewerEntry heard{user, entry.keyspace, entry.serial, now.monotonic};
+    newer_->hear(engine, grants, *setting_->rules, heard);
+    if (grants != nullptr && entry.evicts() && given != Access::none)
+      newer_->hear_lockout(engine, *grants, *setting_->rules, heard);
   }
 
  private:
@@ -164,6 +168,11 @@ class RunningGrants final : public GrantService, public std::enable_shared_from_
   std::vector<NewerEntry> newer_entries() override {
     const auto setting = cache_.setting();
     return newer_->review(in_use(), *setting->rules, host_);
+  }
+
+  std::vector<NewerEntry> lockouts() override {
+    const auto setting = cache_.setting();
+    return newer_->review_lockouts(in_use(), *setting->rules, host_);
   }
 
   Result<void> dismiss_newer_entries(bool were_wrong) override {

@@ -89,7 +89,10 @@ class SYNCLINE_EXPORT GrantService : public GrantAuthority {
   virtual GrantReport report() const = 0;
   // Returns them sorted by user.
   virtual std::vector<NewerEntry> newer_entries() = 0;
-  // Ends them for good. With `were_wrong`, the later ones of their users are doubted.
+  // Returns the newer entries that keep a device from a keyspace which this hub would give it, sorted by user
+  // and keyspace. Only a later change of that role ends one.
+  virtual std::vector<NewerEntry> lockouts() = 0;
+  // Ends the newer_entries() for good. With `were_wrong`, the later ones of their users are doubted.
   virtual Result<void> dismiss_newer_entries(bool were_wrong) = 0;
 
   // Proves that a change can be decided, by asking the voters. A lone hub takes its vote back for that.

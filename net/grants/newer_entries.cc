@@ -1,6 +1,7 @@
 #include "net/grants/newer_entries.h"
 
 #include <algorithm>
+#include <iterator>
 #include <string_view>
 #include <utility>
 
@@ -78,6 +79,55 @@ Result<void> NewerEntries::dismiss(const std::vector<NewerEntry>& entries, bool 
     if (auto stored = host.store_fact(dismissal_fact(each.user), fact); !stored) return stored;
   }
   return {};
+}
+
+void NewerEntries::hear_lockout(Engine& engine, const KeyspaceState& grants, const RulesFile& rules,
+                                NewerEntry entry) {
+  Reader reader(engine, grants);
+  // A creator may have any name. A keyspace that began after the backup is gone, as its device knows.
+  const bool exists = engine.find_keyspace(entry.keyspace) != nullptr ||
+                      GrantReader<Reader>(reader, rules).entry(entry.keyspace, entry.user).serial != 0;
+  if (!exists || !is_newer_than_grants(entry, reader, rules) || reader.error()) return;
+  const std::lock_guard lock(mutex_);
+  std::size_t of_user = 0;
+  for (auto each = lockouts_.lower_bound({entry.user, {}});
+       each != lockouts_.end() && each->second.user == entry.user;) {
+    const bool stays = is_newer_than_grants(each->second, reader, rules) || reader.error();
+    if (stays) ++of_user;
+    each = stays ? std::next(each) : lockouts_.erase(each);
+  }
+  Lockouts::key_type key{entry.user, entry.keyspace};
+  if (const auto known = lockouts_.find(key); known != lockouts_.end()) {
+    known->second.serial = std::max(known->second.serial, entry.serial);
+  } else if (of_user < GrantSource::removals_heard_max && lockouts_.size() < lockouts_max) {
+    lockouts_.emplace(std::move(key), std::move(entry));
+  }
+}
+
+std::vector<NewerEntry> NewerEntries::review_lockouts(const Keyspace& grants, const RulesFile& rules,
+                                                      const ReplicaGrants& host) {
+  std::unique_lock lock(mutex_);
+  Lockouts heard = lockouts_;
+  lock.unlock();  // hear_lockout() takes it under the replica's lock.
+  std::vector<NewerEntry> open;
+  for (auto& each : heard) {
+    NewerEntry& entry = each.second;
+    bool is_open = true;
+    // On error, the check of the data reports the damage.
+    static_cast<void>(
+        grants.read([&](Reader& reader) { is_open = is_newer_than_grants(entry, reader, rules); }));
+    if (is_open) {
+      const RoleEntry dismissed = RoleEntry::from(host.fact(dismissal_fact(entry.user)));
+      entry.is_doubted = dismissed.role == dismissed_as_wrong && entry.serial > dismissed.serial;
+      open.push_back(std::move(entry));
+      continue;
+    }
+    const std::lock_guard forgetting(mutex_);
+    if (const auto found = lockouts_.find(each.first);
+        found != lockouts_.end() && found->second.serial == entry.serial)
+      lockouts_.erase(found);
+  }
+  return open;
 }
 
 }  // namespace syncline::granting

@@ -2,6 +2,9 @@
 //
 // They are the only sign that a hub's disk went back to a snapshot. But a device can lie, so they only feed a
 // finding. Any thread may call it.
+//
+// A newer removal is also a *lockout* if this hub would give the keyspace: the device refuses it until the
+// role changes again. So no operator can dismiss a lockout.
 #pragma once
 
 #include <chrono>
@@ -10,6 +13,7 @@
 #include <map>
 #include <mutex>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "net/grants/grant_reader.h"
@@ -22,6 +26,7 @@ class NewerEntries {
  public:
   // Each user has one entry. Further users are heard when they connect again.
   static constexpr std::size_t users_max = 1'024;
+  static constexpr std::size_t lockouts_max = 1'024;
 
   // `grants` is null if the hub has none. Call it under the replica's lock.
   void hear(Engine& engine, const KeyspaceState* grants, const RulesFile& rules, NewerEntry entry);
@@ -31,9 +36,17 @@ class NewerEntries {
   static Result<void> dismiss(const std::vector<NewerEntry>& entries, bool were_wrong,
                               const ReplicaGrants& host);
 
+  // Like hear() and review(), for lockouts.
+  void hear_lockout(Engine& engine, const KeyspaceState& grants, const RulesFile& rules, NewerEntry entry);
+  std::vector<NewerEntry> review_lockouts(const Keyspace& grants, const RulesFile& rules,
+                                          const ReplicaGrants& host);
+
  private:
+  using Lockouts = std::map<std::pair<std::string, std::string>, NewerEntry>;  // By user and keyspace.
+
   std::mutex mutex_;
   std::map<std::string, NewerEntry> by_user_;
+  Lockouts lockouts_;
 };
 
 }  // namespace syncline::granting

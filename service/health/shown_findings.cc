@@ -127,7 +127,7 @@ std::map<std::string_view, std::vector<Remark>> remarks_for(const Call& call, co
     if (count == listed_max) level = log_level_of(each.level);
     if (count++ >= listed_max) continue;
     std::string advice = advice_for(each, is_device, call.caller.may(Access::read, each.keyspace));
-    if (each.code == Code::grants_outdated && is_restore_open(call.daemon))
+    if (each.code == Code::grants_outdated && each.cause == Finding::Cause() && is_restore_open(call.daemon))
       advice = "Repeat that change. Finish with: syncline restored --done";
     remarks[check_of(each.code)].push_back({log_level_of(each.level), std::move(each.what), std::move(advice),
                                             to_string(each.code), std::move(each.subject)});

@@ -36,6 +36,7 @@ std::string with_names(std::string advice, const Finding& finding, bool names_ke
   const std::string_view subject = finding.subject;
   if (code == hub_away || code == hub_indirect || code == seed_missing) fill("forget ", "ADDRESS", subject);
   if (code == member_away || code == members_missing) fill("remove ", "ID", subject);
+  if (code == grants_outdated) fill("KEYSPACE ", "USER", subject);
   if (code == deletion_held) fill("delete-user ", "USER", subject);
   if (code == work_refused || code == changes_lost || code == peer_differs || code == peer_stalled) {
     fill("adopt ", "NAME", subject);
@@ -355,6 +356,10 @@ std::string advice_with_placeholders(const Finding& finding, bool is_device) {
   if (const char* const advice = advice_for_unsound(finding)) return advice;
   if (finding.code == expiry_late && finding.cause == Finding::Cause(Errc::no_peer))
     return advice_for_code(cut_off);
+  if (finding.code == expiry_late && !finding.store.empty()) return finding.remedy;
+  if (finding.code == grants_outdated && finding.cause == Finding::Cause(Errc::denied))
+    return "If this user shall have the keyspace, run: syncline grant KEYSPACE USER ROLE. Otherwise "
+           "repeat the removal or the deletion.";
   if (finding.code == cut_off && is_device) return finding.remedy;
   if (const char* const advice = advice_for_code(finding.code)) return advice;
   const std::string word = shell_word(finding.subject);

@@ -31,6 +31,9 @@ struct OpenKeyspace;
 // A hub's copy of the grants. It only reads the engine.
 class GrantSource {
  public:
+  // A device names so many removals at once, and a hub keeps so many for each user.
+  static constexpr std::size_t removals_heard_max = 16;
+
   virtual ~GrantSource() = default;
   // Returns whether this is the keyspace with the grants, or that of its votes.
   virtual bool is_secret(std::string_view keyspace) const = 0;
@@ -40,7 +43,9 @@ class GrantSource {
   // grants then know of no role that this user has ever had there.
   virtual bool went_with_other(Engine& engine, std::string_view keyspace, std::string_view user) const = 0;
   // Takes the word of a user's device that it has got this entry from a hub. That changes no right.
-  virtual void hear_known(Engine& engine, const std::string& user, const Grant& entry, Time now) const = 0;
+  // `given` is the access that this hub gives the device in that keyspace.
+  virtual void hear_known(Engine& engine, const std::string& user, const Grant& entry, Access given,
+                          Time now) const = 0;
 };
 
 // A request of a device to its hub. Only store/grants/ reads the bytes.

@@ -1,6 +1,9 @@
 #include "sync/session/grant_exchange.h"
 
+#include <algorithm>
+#include <functional>
 #include <utility>
+#include <vector>
 
 #include "sync/grants/peer_roles.h"
 #include "sync/rules/rules_file.h"
@@ -96,7 +99,7 @@ Result<void> GrantExchange::handle(std::string_view body, Time now) {
     ByteReader in(body);
     const std::optional<Grant> known = take_grant(in);
     if (!known || !may_have_rules(known->keyspace)) return failure(Errc::malformed, "grants: a wrong entry");
-    grants_.source()->hear_known(engine_, roles->user(), *known, now);
+    grants_.source()->hear_known(engine_, roles->user(), *known, link_.peer.rules().of(known->keyspace), now);
   }
   if (!is_device()) return {};  // Only its hubs may make a replica give up data.
   if (kind == GrantMessage::entries) return take_entries(ByteReader(body));
@@ -140,7 +143,8 @@ void GrantExchange::follow(const Grant& entry) {
   if (is_newer && keyspace != nullptr && former && !former->role.empty() && former->role != entry.role)
     grants_.note_new_role(*keyspace);
   if (grants_.entry(entry.keyspace)) link_.peer.note_told(entry);
-  if (former && (former->serial > entry.serial || (known_said_ != 0 && former->serial == known_said_)))
+  if (former && (former->serial > entry.serial || (known_said_ != 0 && former->serial == known_said_) ||
+                 (known_said_ != 0 && former->evicts() && is_newer)))
     may_know_more_ = true;
   // The hub's list may come much later, or lack the keyspace.
   if (is_newer && keyspace != nullptr && entry.access > Access::none)
@@ -148,16 +152,25 @@ void GrantExchange::follow(const Grant& entry) {
 }
 
 // Names the newest entry that the hub hasn't sent. A hub whose disk went back has no other way to notice
-// that.
+// that. Before it come the removals that the hub contradicts, because each keeps a keyspace from this device.
 void GrantExchange::tell_known() {
-  Grant newest;
-  for (Grant& each : grants_.entries())
-    if (each.serial > newest.serial && (!link_.peer.has_told(each) || link_.peer.lags_behind(each)))
-      newest = std::move(each);
-  if (newest.serial == 0 || std::exchange(known_said_, newest.serial) == newest.serial) return;
-  std::string bytes;
-  put_grant(bytes, newest);
-  say(GrantMessage::known, bytes);
+  std::vector<Grant> known = grants_.entries();
+  std::erase_if(known, [this](const Grant& each) {
+    return each.serial == 0 || (link_.peer.has_told(each) && !link_.peer.lags_behind(each));
+  });
+  if (known.empty()) return;
+  std::ranges::stable_sort(known, std::greater(), &Grant::serial);
+  const Grant newest = known.front();
+  known.erase(known.begin());
+  std::erase_if(known, [this](const Grant& each) { return !each.evicts() || !link_.peer.lags_behind(each); });
+  known.resize(std::min(known.size(), GrantSource::removals_heard_max - 1));
+  if (std::exchange(known_said_, newest.serial) == newest.serial && known.empty() && !newest.evicts()) return;
+  known.push_back(newest);
+  for (const Grant& each : known) {
+    std::string bytes;
+    put_grant(bytes, each);
+    say(GrantMessage::known, bytes);
+  }
 }
 
 bool GrantExchange::send_due() {

@@ -15,7 +15,7 @@ from unittest import mock
 import slow_remedies_test  # noqa: F401 (It adds to FOLLOWED.)
 from attached import MIB, files_in, keep
 from damage_rounds import overwrite
-from grants_test import GRANTS, PLANS, RULES, Hub, mine
+from grants_test import GRANTS, PLANS, RULES, Hub, has, mine
 from harness import IS_SMALL, PATIENCE, ROOT, Daemon, eventually, needs, syncline
 from origin_test import roll_back_unnoticed
 from remedies import FOLLOWED, Finding, Following, advised, findings, follows, main, run
@@ -322,6 +322,43 @@ class Restores(Following, SecuredCase):
         syncline("--data", "hub", "delete-user", "carl", "--really", "carl")
         self.follow(hub, "Repeat that change", "restored --done")
         self.follow(hub, "Finish the restore, and then repeat", "delete-user", "--really", "carl")
+
+    @follows("If this user shall have the keyspace")
+    def test_give_back_what_a_restore_has_brought_back(self) -> None:
+        """Each removal is from after the backup. Bob's latest entry is of a keyspace that is lost."""
+        hub = Hub(self, "hub")
+        second, own, later = "project/ada/2", "project/carl/1", "project/ada/3"
+        for user, keyspace in ("ada", PLANS), ("ada", second), ("carl", own):
+            hub.write(user, keyspace)
+        for keyspace in PLANS, second:
+            hub.cli("grant", keyspace, "bob", "editor")
+        bob, carl = hub.device("bob", PLANS, second), hub.device("carl", own)
+        hub.cli("backup", "backup.db")
+        hub.cli("delete-keyspace", PLANS, "--really", PLANS)
+        hub.cli("grant", second, "bob", "none")
+        hub.cli("delete-user", "carl", "--really", "carl")
+        hub.cli("grant", later, "bob", "editor")
+        eventually(lambda: list(mine(bob)) == [later] and not has(carl, own))
+        carl.stop()
+        hub.restore()
+
+        def refused() -> list[Finding]:
+            return [each for each in findings(hub) if "shall have the keyspace" in each["advice"]]
+
+        eventually(lambda: len(refused()) == 2)
+        hub.cli("restored", "--done")
+        carl.start()
+        eventually(lambda: len(refused()) == 3)
+        hub.cli("restored", "--done")
+        self.assertEqual([each["level"] for each in refused()], ["warning"] * 3)
+        for finding in refused():
+            run(hub, finding, "grant", ROLE=["owner"])
+        self.assertEnds(hub, finding)
+        self.assertEqual(refused(), [])
+        for device, keyspace in (bob, PLANS), (bob, second), (carl, own):
+            eventually(lambda: mine(device).get(keyspace) == "owner")
+            device.cli("load", keyspace, "--timeout", "50s")
+            self.assertTrue(has(device, keyspace))
 
 
 class Voters(Following):

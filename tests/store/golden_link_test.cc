@@ -21,7 +21,7 @@ class GoldenLink : public ::testing::Test {
     bool is_secret(std::string_view) const override { return false; }
     std::uint64_t deleted_at(Engine&, std::string_view) const override { return 0; }
     bool went_with_other(Engine&, std::string_view, std::string_view) const override { return false; }
-    void hear_known(Engine&, const std::string& user, const Grant& entry, Time) const override {
+    void hear_known(Engine&, const std::string& user, const Grant& entry, Access, Time) const override {
       heard.emplace_back(user, entry);
     }
 
