@@ -247,11 +247,12 @@ class SYNCLINE_EXPORT Keyspace {
   Result<void> ask(std::string_view leaf, std::string_view request) const;
   // Returns the keys that changed since `version`, sorted. This includes removed keys. Where the log doesn't
   // reach back so far, it reads all keys. Then it fails with `version_too_old` if something may have been
-  // erased in that time, unless `version` is empty. It also fails so if `version` is ahead in this store's
-  // own actor, as after a rollback. In both cases, read everything. After a restore, see repairs().
+  // erased in that time, unless `version` is empty. It also fails so if `version` has writes of this
+  // store that a restore has undone. In both cases, read everything. Writes of others that a restore has undone
+  // look like those of a peer that is ahead, so compare repairs(), too.
   Result<std::vector<std::string>> changes_since(const Version& version) const;
   // Like changes_since(), but never reads all keys: fails with `version_too_old` wherever the log doesn't
-  // reach back so far. Ignores the part of `version` that this replica lacks.
+  // reach back so far. Both calls ignore the writes of peers that this replica lacks.
   Result<std::vector<std::string>> logged_changes_since(const Version& version) const;
   // Returns a number that grows when this replica changes data in a way that versions don't show. It does so
   // to repair damage, and after a copy of its store wrote under its id. Watchers get such changes, but

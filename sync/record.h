@@ -157,6 +157,9 @@ struct Head {
   // A store draws a greater number whenever it finds that it may be an older copy. Keyspace::repairs() adds
   // it.
   std::uint64_t restore_number = 0;
+  // The last dot of each actor under which the store wrote before it became a backup or an older copy. The
+  // counter may be 0. With these, Keyspace::changes_since() recognises versions that have lost changes.
+  std::vector<Dot> restored_writers{};
 };
 
 // Returns whether the store has written the keyspace as a device with a name, or with a hub.

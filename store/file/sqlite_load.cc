@@ -125,6 +125,16 @@ Result<void> load_repairs(SqliteDatabase& database, const RowNumbers& numbers, H
   });
 }
 
+Result<void> load_restored_writers(SqliteDatabase& database, Head& head) {
+  auto rows = database.connection().prepare("SELECT substr(name, 11), value FROM meta WHERE name GLOB 'repairs 0 *'");
+  if (!rows) return tl::unexpected(rows.error());
+  return rows->each([&]() -> Result<void> {
+    if (const auto actor = ActorId::from(rows->bytes(1)))
+      head.restored_writers.push_back({*actor, unsigned_of(rows->integer(0))});
+    return {};
+  });
+}
+
 // Skips rows that fail their checksum. Prints only help to tell copies of a store apart, and without known
 // writes more versions are too old. Call it after load_repairs().
 Result<void> load_prints(SqliteDatabase& database, const RowNumbers& numbers, Head& head) {
@@ -189,6 +199,7 @@ Result<void> load_contents(SqliteDatabase& database, RowNumbers& numbers, Quaran
                            Head& head) {
   auto done = load_actors(database, numbers, head);
   if (done) done = load_repairs(database, numbers, head);
+  if (done) done = load_restored_writers(database, head);
   if (done) done = load_prints(database, numbers, head);
   if (done) done = load_quarantine(database, numbers, quarantine, head);
   if (done) done = load_log_end(database, numbers, head);

@@ -26,6 +26,16 @@ bool is_own_list(const Part& keyspace) {
   return keyspace.self && keyspace.name == members_keyspace;
 }
 
+// Stores Head::restored_writers, and removes those that have written on or were dropped. The rows are named
+// like the repairs of no keyspace, because release 0.6 takes an unknown name for damage.
+Result<void> note_restored_writers(SqliteDatabase& database) {
+  return database.connection().execute(R"sql(
+      DELETE FROM meta WHERE name GLOB 'repairs 0 *'
+        AND name NOT IN (SELECT 'repairs 0 ' || counter || ' ' || hex(id) FROM actors);
+      INSERT OR REPLACE INTO meta SELECT 'repairs 0 ' || counter || ' ' || hex(actors.id), actors.id
+        FROM keyspaces, actors WHERE keyspace = keyspaces.id AND number = writer)sql");
+}
+
 }  // namespace
 
 // ---- opening and closing ----
@@ -290,6 +300,8 @@ Result<void> SqliteStore::forget_writers(const std::vector<WrittenHead>& written
       "WHERE keyspaces.id = ? AND keyspace = keyspaces.id AND number = writer");
   if (!keep_voter) return tl::unexpected(keep_voter.error());
   return transact([&]() -> Result<void> {
+    if (origin_.may_be_old() || origin_facts_.is_new)  // A store that is new and has writers is a backup.
+      if (auto noted = note_restored_writers(*database_); !noted) return noted;
     for (const auto& [id, hash, votes] : written) {
       if (votes)
         if (auto kept = keep_voter->bind(id).run(); !kept) return kept;

@@ -42,18 +42,28 @@ Result<std::vector<std::string>> Engine::touched_since(const KeyspaceState& keys
   return each_leaf_once(std::move(leaves));
 }
 
+// No peer is ahead in the present actor, so that shows a rollback which the store didn't notice. A peer can
+// be ahead in an actor from before a restore, such as the store that this one was copied from. So that actor
+// counts only until a peer has sent later changes of it.
+Result<void> Engine::check_none_lost(const KeyspaceState& keyspace, const Version& since) const {
+  const std::uint32_t self = impl_->keyspaces.of(keyspace).self();
+  for (const auto& [id, counter] : since.entries()) {
+    const std::uint32_t actor = keyspace.actors().find(id);
+    if (actor == ActorTable::none || counter <= keyspace.version()[actor]) continue;
+    if (actor == self || impl_->restored_writers.contains({id, keyspace.version()[actor]}))
+      return failure(Errc::version_too_old,
+                     "that version has changes that this store has lost, as by a restore: read all keys");
+  }
+  return {};
+}
+
 Result<std::vector<std::string>> Engine::changed_since(const KeyspaceState& keyspace,
                                                        const Version& since) const {
-  const LocalVersion seen = counters_in(keyspace, since);
-  // No peer is ahead in the present actor. So this store was rolled back without noticing it, and
-  // restore_number() is as before.
-  const std::uint32_t self = impl_->keyspaces.of(keyspace).self();
-  if (self != ActorTable::none && seen[self] > keyspace.version()[self])
-    return failure(Errc::version_too_old,
-                   "that version has changes that this store has lost, as by a rollback: read all keys");
+  if (const auto checked = check_none_lost(keyspace, since); !checked) return tl::unexpected(checked.error());
   auto touched = touched_since(keyspace, since);
   if (touched) return touched;
 
+  const LocalVersion seen = counters_in(keyspace, since);
   std::vector<std::string> leaves;
   if (!since.empty()) {  // A reader that has seen nothing needs no erasures.
     const LocalVersion& last = impl_->persisted.is_on ? keyspace.persisted_version() : keyspace.version();

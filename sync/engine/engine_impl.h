@@ -2,6 +2,7 @@
 #pragma once
 
 #include <deque>
+#include <set>
 
 #include "sync/parts/engine_parts.h"
 #include "sync/transaction/transaction_scratch.h"
@@ -59,6 +60,7 @@ struct Engine::Impl : EngineParts {
   PersistedReads persisted;
   std::uint64_t restore_number = 0;
   TransactionScratch scratch;
+  std::set<Dot> restored_writers;  // See Head::restored_writers.
 };
 
 }  // namespace syncline

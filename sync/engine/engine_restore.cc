@@ -31,6 +31,7 @@ Result<void> Engine::Impl::restore(Head head) {
 Result<std::unique_ptr<Engine>> Engine::restore(EngineOptions options, LeafSource& source, Head head) {
   auto impl = std::make_unique<Impl>(options, &source);
   impl->restore_number = head.restore_number;
+  impl->restored_writers.insert(head.restored_writers.begin(), head.restored_writers.end());
   if (const auto restored = impl->restore(std::move(head)); !restored)
     return tl::unexpected(restored.error());
   return std::unique_ptr<Engine>(new Engine(std::move(impl)));

@@ -187,7 +187,7 @@ TEST_F(StoredResuming, ForgetsItsWritesAfterARepairByAnEarlierRelease) {
 TEST_F(StoredResuming, NeedsNoNewKindOfRowInMeta) {
   restore(std::string(path));
   ASSERT_GT(open().keyspace("shop").repairs(), 0U);
-  EXPECT_EQ(ask("SELECT count(*) FROM meta WHERE name NOT IN "
+  EXPECT_EQ(ask("SELECT count(*) FROM meta WHERE name NOT GLOB 'repairs 0 *' AND name NOT IN "
                 "('closed', 'doubts', 'log', 'repairs 0', 'scrubbed', 'store')"),
             0);
 }
@@ -196,6 +196,62 @@ TEST_F(WatchSince, AStoreThatWasRolledBackUnnoticedRefusesItsLaterVersions) {
   const Version now = count("apples");
   const Version later = Version::up_to({*shop.actor(), now.size() + 1});
   EXPECT_EQ(code_of(shop.changes_since(later)), "version_too_old");
+}
+
+// A store that has set "price" to 10, was saved as a backup and as a copy, and has then set it to 12.
+class RestoredResuming : public WatchSince {
+ protected:
+  RestoredResuming() {
+    saved = set_price(open(folder / "shop.db"), 10);
+    must(open(folder / "shop.db").backup(folder / "backup.db"));
+    std::filesystem::copy_file(folder / "shop.db", folder / "copy.db");
+    lost = set_price(open(folder / "shop.db"), 12);
+  }
+  Replica open(const std::string& path) { return open_replica(clock, run += 10, {.path = path}); }
+  static Version set_price(Replica store, int price) {
+    return must(store.keyspace("shop").update([&](Update& tx) { tx.reg("price").set(price); }));
+  }
+
+  Folder folder;
+  std::uint64_t run = 0;
+  Version saved;
+  Version lost;
+};
+
+TEST_F(RestoredResuming, EachCallRefusesAVersionWithLostWritesAlsoAfterRestartsAndBackups) {
+  must(open(folder / "copy.db").backup(folder / "second.db"));
+  for (const char* const name : {"backup.db", "copy.db", "second.db", "backup.db", "copy.db"}) {
+    SCOPED_TRACE(name);
+    set_price(open(folder / name), 11);
+    Replica store = open(folder / name);
+    Keyspace restored = store.keyspace("shop");
+    EXPECT_EQ(code_of(restored.changes_since(lost)), "version_too_old");
+    EXPECT_EQ(code_of(restored.logged_changes_since(lost)), "version_too_old");
+    EXPECT_EQ(code_of(restored.watch("", lost, note())), "invalid_argument");
+    Version ahead = count("ahead");
+    ahead.merge(saved);
+    EXPECT_THAT(must(restored.changes_since(ahead)), testing::ElementsAre("price"));
+  }
+}
+
+TEST_F(RestoredResuming, TheOriginalIsMerelyAheadOnceItHasSentMore) {
+  Replica original = open(folder / "shop.db");
+  Replica seeded = open(folder / "backup.db");
+  ASSERT_TRUE(Wire(clock, original, seeded).sync());
+  const Version ahead = must(original.keyspace("shop").update([](Update& tx) { tx.reg("offer").set(1); }));
+  EXPECT_THAT(must(seeded.keyspace("shop").changes_since(lost)), testing::IsEmpty());
+  EXPECT_THAT(must(seeded.keyspace("shop").changes_since(ahead)), testing::IsEmpty());
+}
+
+TEST_F(RestoredResuming, KnowsTheWriterOfABackupOfTheFirstReleaseThatNotesIt) {
+  const std::string golden = source_path("tests/store/golden_passes/restored-writer-6.db");
+  if (std::getenv("SYNCLINE_WRITE_GOLDEN_WRITER") != nullptr)
+    std::filesystem::copy_file(folder / "backup.db", golden);
+  std::filesystem::copy_file(golden, folder / "golden.db");
+  Replica store = open(folder / "golden.db");
+  const auto [writer, counter] = store.keyspace("shop").version().entries().front();
+  EXPECT_EQ(code_of(store.keyspace("shop").changes_since(Version::up_to({writer, counter + 1}))),
+            "version_too_old");
 }
 
 TEST_F(WatchSince, EachRestoreOfOneBackupShowsThatChangesAreLost) {
