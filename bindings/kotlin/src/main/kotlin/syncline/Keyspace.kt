@@ -16,7 +16,11 @@ import kotlin.time.Duration
 
 /** One change, with the [events] that docs/c.md describes. Pass its [version] as `since` to resume. */
 @Serializable
-data class Change(val version: String, val local: Boolean, val replayed: Boolean, val events: List<JsonObject>)
+data class Change(val version: String, val local: Boolean, val replayed: Boolean, val events: List<JsonObject>) {
+    /** Whether the events have all that is there now. Clear what you mirror, and then apply them. */
+    var snapshot: Boolean = false
+        private set
+}
 
 /** What another replica shows; see docs/apps/presence.md. Its [name] is proven, and its [value] is JSON text. */
 @Serializable
@@ -80,11 +84,20 @@ class Keyspace internal constructor(
     /**
      * Emits each change under the keys with a prefix, and skips none. Without [since], the first has only the
      * present version. Fails with `LIMIT` if the collector falls 16 MiB behind, and with `VERSION_TOO_OLD`
-     * if [since] is too old or the keyspace is emptied.
+     * if [since] is too old or the keyspace is emptied. Fails with `INVALID_ARGUMENT` if the database lacks a part
+     * of [since], as after a restore.
      */
     @JvmOverloads
-    fun changes(prefix: String = "", since: String? = null): Flow<Change> {
-        val changes = replica.watch("watch", named, "prefix" to prefix, "since" to since.orEmpty()).transform {
+    fun changes(prefix: String = "", since: String? = null): Flow<Change> = changesAfter(prefix, since, false)
+
+    /** Like [changes], but if it can't tell what changed after [since], the first is a [Change.snapshot]. */
+    @JvmOverloads
+    fun changesOrSnapshot(prefix: String = "", since: String): Flow<Change> = changesAfter(prefix, since, true)
+
+    private fun changesAfter(prefix: String, since: String?, orSnapshot: Boolean): Flow<Change> {
+        val watched =
+            replica.watch("watch", named, "prefix" to prefix, "since" to since.orEmpty(), "or_snapshot" to orSnapshot)
+        val changes = watched.transform {
             if (it != JsonNull) emit(replica.resultOf<Change>(it))
             if (it == JsonNull && since == null) emit(Change(version(), false, false, emptyList()))
         }

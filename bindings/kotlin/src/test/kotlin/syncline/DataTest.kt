@@ -238,6 +238,25 @@ class DataTest : Case() {
         assertEquals(listOf(null, 99), seen)
     }
 
+    @Test fun `changes begin with a snapshot if they cannot resume`() = test {
+        val shop = inMemory().keyspace("shop")
+        shop.json("a").put("1")
+        val known = shop.version()
+        shop.json("b").put("2")
+        val other = inMemory().keyspace("shop")
+        other.json("c").put("3")
+        val foreign = other.version()
+
+        val refused = fails<SynclineException> { shop.changes(since = foreign).first() }
+        assertEquals(ErrorCode.INVALID_ARGUMENT, refused.code)
+        val all = shop.changesOrSnapshot(since = foreign).first()
+        assertEquals(true, all.snapshot)
+        assertEquals(listOf("""["a"]""", """["b"]"""), all.events.map { it["place"].toString() })
+        val resumed = shop.changesOrSnapshot(since = known).first()
+        assertEquals(false, resumed.snapshot)
+        assertEquals("""["b"]""", resumed.events.single()["place"].toString())
+    }
+
     @Test fun `changes resume from a version, and fail when the collector lags`() = test {
         val db = inMemory()
         val shop = db.keyspace("shop")
