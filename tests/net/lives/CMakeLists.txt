@@ -1,6 +1,7 @@
 # All tests in virtual time. The program also searches, plays and shrinks stories; see main.cc.
 syncline_test(lives_test
   SOURCES
+    alarms.cc alarms.h alarms_test.cc
     author.cc author.h
     choice.h
     crew.cc crew.h

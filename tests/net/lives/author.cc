@@ -10,6 +10,7 @@
 #include <span>
 #include <utility>
 
+#include "tests/net/lives/alarms.h"
 #include "tests/support/random.h"
 
 namespace syncline::lives {
@@ -376,6 +377,6 @@ class Author {
 
 }  // namespace
 
-Story make_story(std::uint64_t seed) { return Author(seed).write(); }
+Story make_story(std::uint64_t seed) { return with_alarms(Author(seed).write(), seed); }
 
 }  // namespace syncline::lives

@@ -4,6 +4,7 @@
 #include <map>
 #include <stdexcept>
 
+#include "tests/net/lives/alarms.h"
 #include "tests/net/lives/choice.h"
 #include "tests/net/lives/disk_faults.h"
 #include "tests/net/lives/ending.h"
@@ -29,9 +30,11 @@ class Life {
       if (!take_operation(step) && !take_fault(step))
         throw std::invalid_argument("a story can't have the step \"" + text_of(step) + "\"");
       oracle_.handle_change();
+      alarms_.handle_change();
     }
     if (hubs_on() < hubs) has_successor_ = false;
     oracle_.observe();
+    if (!is_over_) alarms_.check();
   }
 
  private:
@@ -93,6 +96,7 @@ class Life {
         {"write", [this](Host& host) { ledger_.write(host, value); }},
         {"order", [this](Host& host) { ledger_.write(host, order); }},
         {"revoke", [this](Host& host) { ledger_.write(host, timed); }},
+        {"expire-at-once", [this](Host& host) { alarms_.write_brief_key(host); }},
         {"log-in", [this](Host& host) { ledger_.write(host, session); }},
         {"attach", [this](Host& host) { ledger_.attach(host); }},
         {"sync", [this](Host& host) { sync(host, false); }},
@@ -234,6 +238,7 @@ class Life {
   Site site_;
   Ledger ledger_;
   Oracle oracle_{site_, ledger_};
+  Alarms alarms_{site_, oracle_};
   Crew crew_{site_, oracle_};
   DiskFaults disks_{site_, ledger_, oracle_, crew_};
   bool has_successor_ = false;  // A new hub has started since the last one has ended.

@@ -30,6 +30,7 @@ class Site {
 
   virt::World& world() { return world_; }
   Keyring& keyring() { return keyring_; }
+  bool has_expiry() const { return has_expiry_; }
   Seeds seeds() const { return seeds_; }
   std::optional<std::chrono::milliseconds> bootstrap_after() const { return bootstrap_after_; }
   const std::string& folder() const { return folder_; }

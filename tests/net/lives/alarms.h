@@ -1,0 +1,49 @@
+// The moves and checks about two warnings of hubs: one that must come, and one that must not.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+
+#include "tests/net/lives/oracle.h"
+#include "tests/net/lives/story.h"
+
+namespace syncline::lives {
+
+// Adds a slow clock, or a freeze after kills, to about half of the stories from the seed 100,000 on.
+Story with_alarms(Story story, std::uint64_t seed);
+
+class Alarms {
+ public:
+  // A hub must have erased a key or warned after this time. That is the grace, five minutes, and two roll
+  // calls.
+  static constexpr std::chrono::seconds expiry_time = Site::forget_after + std::chrono::seconds(330);
+
+  Alarms(Site& site, Oracle& oracle) : site_(site), oracle_(oracle) {}
+
+  // Writes a key that is over at once, by the right time.
+  void write_brief_key(Host& host);
+  // Notes that the operator or the world has changed something.
+  void handle_change() { changed_at_ = site_.world().age(); }
+  // Call it after each step.
+  void check();
+
+ private:
+  // The hubs that a hub counts for its majority.
+  struct Counted {
+    std::set<std::string> now{};
+    std::set<std::string> dead{};  // They have ended, and it has stopped counting them.
+  };
+
+  void check_counted(Host& hub);
+  void check_erased(Host& hub);
+
+  Site& site_;
+  Oracle& oracle_;
+  std::map<const Host*, Counted> counted_;
+  Micros changed_at_{0};
+};
+
+}  // namespace syncline::lives
