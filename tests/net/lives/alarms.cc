@@ -2,7 +2,6 @@
 
 #include <fmt/core.h>
 
-#include <algorithm>
 #include <utility>
 
 #include "store/health/health_admin.h"
@@ -51,14 +50,17 @@ void Alarms::write_brief_key(Host& host) {
 }
 
 void Alarms::check() {
+  std::set<std::string> counted_by_any;
+  for (const auto& [hub, counted] : counted_) counted_by_any.insert(counted.now.begin(), counted.now.end());
   std::erase_if(counted_, [](const auto& each) { return !each.first->is_on(); });
   for (Host* const hub : site_.running_hubs()) {
-    check_counted(*hub);
+    check_counted(*hub, counted_by_any);
     if (site_.world().age() - changed_at_ >= expiry_time) check_erased(*hub);
   }
 }
 
-void Alarms::check_counted(Host& hub) {
+// A hub may take over the doubt of a peer that has never stopped counting the dead one.
+void Alarms::check_counted(Host& hub, const std::set<std::string>& counted_by_any) {
   const auto around =
       hub.call([](Replica& replica, Node& /*node*/) { return HealthAdmin(replica).surroundings(); });
   if (!around) return;
@@ -66,8 +68,9 @@ void Alarms::check_counted(Host& hub) {
   const std::set<std::string> now(around->met.begin(), around->met.end());
   for (const std::string& store : std::exchange(counted.now, now))
     if (!now.contains(store) && !oracle_.exists(store)) counted.dead.insert(store);
-  if (std::ranges::any_of(now, [&](const std::string& store) { return counted.dead.contains(store); }))
-    oracle_.report("alarm/dead-hub-counts-again", hub.name() + " misses a hub that it had found dead");
+  for (const std::string& store : now)
+    if (counted.dead.erase(store) > 0 && !counted_by_any.contains(store))
+      oracle_.report("alarm/dead-hub-counts-again", hub.name() + " misses a hub that it had found dead");
 }
 
 void Alarms::check_erased(Host& hub) {

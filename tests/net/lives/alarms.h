@@ -17,8 +17,7 @@ Story with_alarms(Story story, std::uint64_t seed);
 
 class Alarms {
  public:
-  // A hub must have erased a key or warned after this time. That is the grace, five minutes, and two roll
-  // calls.
+  // A hub must have erased a key or warned after this time. It covers the grace and five minutes.
   static constexpr std::chrono::seconds expiry_time = Site::forget_after + std::chrono::seconds(330);
 
   Alarms(Site& site, Oracle& oracle) : site_(site), oracle_(oracle) {}
@@ -37,7 +36,7 @@ class Alarms {
     std::set<std::string> dead{};  // They have ended, and it has stopped counting them.
   };
 
-  void check_counted(Host& hub);
+  void check_counted(Host& hub, const std::set<std::string>& counted_by_any);
   void check_erased(Host& hub);
 
   Site& site_;
