@@ -248,8 +248,8 @@ class SYNCLINE_EXPORT Keyspace {
   // Returns the keys that changed since `version`, sorted. This includes removed keys. Where the log doesn't
   // reach back so far, it reads all keys. Then it fails with `version_too_old` if something may have been
   // erased in that time, unless `version` is empty. It also fails so if `version` has writes of this
-  // store that a restore has undone. In both cases, read everything. Writes of others that a restore has undone
-  // look like those of a peer that is ahead, so compare repairs(), too.
+  // store that a restore has undone. In both cases, read everything. Writes of others that a restore has
+  // undone look like those of a peer that is ahead, so compare repairs(), too.
   Result<std::vector<std::string>> changes_since(const Version& version) const;
   // Like changes_since(), but never reads all keys: fails with `version_too_old` wherever the log doesn't
   // reach back so far. Both calls ignore the writes of peers that this replica lacks.

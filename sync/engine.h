@@ -348,8 +348,8 @@ class SYNCLINE_EXPORT Engine {
   // doesn't reach back that far.
   Result<std::vector<std::string>> touched_since(const KeyspaceState& keyspace, const Version& since) const;
   // Like touched_since(), but where the log doesn't reach, finds the leaves by their live dots. That reads
-  // all leaves. Fails as `version_too_old` only if the log may lack an erasure and `since` isn't empty, or like
-  // check_none_lost().
+  // all leaves. Fails as `version_too_old` only if the log may lack an erasure and `since` isn't empty, or
+  // like check_none_lost().
   Result<std::vector<std::string>> changed_since(const KeyspaceState& keyspace, const Version& since) const;
   // Fails as `version_too_old` if `since` has changes that this store has made and lost.
   Result<void> check_none_lost(const KeyspaceState& keyspace, const Version& since) const;

@@ -165,7 +165,8 @@ Result<std::vector<std::string>> Keyspace::logged_changes_since(const Version& v
 }
 
 Result<std::vector<std::string>> Reader::logged_changes_since(const Version& version) const {
-  if (const auto checked = engine_.check_none_lost(keyspace_, version); !checked) return tl::unexpected(checked.error());
+  if (const auto checked = engine_.check_none_lost(keyspace_, version); !checked)
+    return tl::unexpected(checked.error());
   return keys_of_leaves(engine_.touched_since(keyspace_, version), is_judged());
 }
 

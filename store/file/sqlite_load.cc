@@ -126,7 +126,8 @@ Result<void> load_repairs(SqliteDatabase& database, const RowNumbers& numbers, H
 }
 
 Result<void> load_restored_writers(SqliteDatabase& database, Head& head) {
-  auto rows = database.connection().prepare("SELECT substr(name, 11), value FROM meta WHERE name GLOB 'repairs 0 *'");
+  auto rows =
+      database.connection().prepare("SELECT substr(name, 11), value FROM meta WHERE name GLOB 'repairs 0 *'");
   if (!rows) return tl::unexpected(rows.error());
   return rows->each([&]() -> Result<void> {
     if (const auto actor = ActorId::from(rows->bytes(1)))
