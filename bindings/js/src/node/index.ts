@@ -1,25 +1,21 @@
 // The package's entry for Node: one replica, with its journal in a file.
 import { readFile } from 'node:fs/promises';
 
-import WebSocket from 'ws';
-
 import { compile, instantiate, moduleUrl } from '../core/load.js';
 import { Keeper } from '../core/replication.js';
 import { FolderFiles } from '../files/folder-store.js';
 import { KeeperFiles } from '../files/keeper-files.js';
 import { filesInMemory } from '../files/memory-store.js';
 import { Database } from '../link/database.js';
-import type { Socket } from '../link/hub-socket.js';
 import { checkOptions, identityOf, type OpenOptions, tokenFetcher } from '../link/options.js';
 import { NO_JOURNAL, SingleReplica } from '../link/single-replica.js';
 import { Workspace } from '../link/workspace.js';
+import { Connector } from './connector.js';
+import { dial } from './dial.js';
 import { FileJournal, folderOf } from './file-journal.js';
 import { loadJournalFile } from './file-format.js';
 
 export * from '../link/public.js';
-
-// A dead link never answers its closing, and would keep the process running for half a minute.
-const SOCKET_OPTIONS: WebSocket.ClientOptions & { closeTimeout: number } = { closeTimeout: 1_000 };
 
 let compiled: WebAssembly.Module | undefined;
 
@@ -42,7 +38,7 @@ export async function open(name: string, options: OpenOptions = {}): Promise<Dat
   const access = {
     identity,
     fetchToken: tokenFetcher(options),
-    dial: (url: string, protocol: string) => new WebSocket(url, protocol, SOCKET_OPTIONS) as Socket,
+    dial: dial.bind(undefined, new Connector()),
   };
   const core = await instantiate(await loadModule(options.wasmUrl));
   const journal = options.storage === 'memory' ? undefined : await FileJournal.open(folder);
