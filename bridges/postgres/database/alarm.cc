@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <vector>
 
 #include "bridges/postgres/failure.h"
 
@@ -35,29 +36,39 @@ void Alarm::stop() {
   interrupt();
 }
 
-bool Alarm::wait_once(int socket, Need need, Clock::time_point until) {
+std::optional<std::size_t> Alarm::wait_once(std::span<const Watch> watches, Clock::time_point until) {
   using std::chrono::milliseconds;
   if (is_stopped_) give_up(Errc::aborted, "the bridge was stopped");
   const auto left = std::clamp(std::chrono::ceil<milliseconds>(until - Clock::now()), milliseconds(0),
                                milliseconds(std::chrono::minutes(1)));
-  const int events = (need != Need::output ? POLLIN : 0) | (need != Need::input ? POLLOUT : 0);
-  std::array<pollfd, 2> watched{{{socket, static_cast<short>(events), 0}, {pipe_[0], POLLIN, 0}}};
+  std::vector<pollfd> watched;
+  watched.reserve(watches.size() + 1);
+  for (const auto& [socket, need] : watches) {
+    const int events = (need != Need::output ? POLLIN : 0) | (need != Need::input ? POLLOUT : 0);
+    watched.push_back({socket, static_cast<short>(events), 0});
+  }
+  watched.push_back({pipe_[0], POLLIN, 0});
   ::poll(watched.data(), watched.size(), static_cast<int>(left.count()));
   std::array<char, 16> rings{};
-  for (bool has_more = watched[1].revents != 0; has_more;)
+  for (bool has_more = watched.back().revents != 0; has_more;)
     has_more = ::read(pipe_[0], rings.data(), rings.size()) > 0;
-  return watched[0].revents != 0;
+  for (std::size_t i = 0; i < watches.size(); ++i)
+    if (watched[i].revents != 0) return i;
+  return std::nullopt;
+}
+
+std::optional<std::size_t> Alarm::wait_for_any(std::span<const Watch> watches, Clock::time_point until) {
+  for (;;)
+    if (const auto ready = wait_once(watches, until); ready || Clock::now() >= until) return ready;
 }
 
 bool Alarm::wait(int socket, Need need, Clock::time_point until) {
-  while (!wait_once(socket, need, until))
-    if (Clock::now() >= until) return false;
-  return true;
+  return wait_for_any(std::array{Watch{socket, need}}, until).has_value();
 }
 
 bool Alarm::rest(int socket, Clock::time_point until) {
   while (!has_rung_.exchange(false) && Clock::now() < until)
-    if (wait_once(socket, Need::input, until)) return true;
+    if (wait_once(std::array{Watch{socket, Need::input}}, until)) return true;
   return false;
 }
 

@@ -6,6 +6,9 @@
 #include <array>
 #include <atomic>
 #include <chrono>
+#include <cstddef>
+#include <optional>
+#include <span>
 
 namespace syncline::postgres {
 
@@ -14,6 +17,10 @@ using Clock = std::chrono::steady_clock;
 class Alarm {
  public:
   enum class Need { input, output, either };
+  struct Watch {
+    int socket;
+    Need need;
+  };
 
   // Gives up with `limit` if the process has no file descriptor left.
   Alarm();
@@ -29,11 +36,13 @@ class Alarm {
 
   // Waits until the socket is ready. Returns false if `until` comes first.
   bool wait(int socket, Need need, Clock::time_point until);
+  // Like wait(), for several sockets. Returns the place of one that is ready.
+  std::optional<std::size_t> wait_for_any(std::span<const Watch> watches, Clock::time_point until);
   // Like wait() for input, but also returns false after ring().
   bool rest(int socket, Clock::time_point until);
 
  private:
-  bool wait_once(int socket, Need need, Clock::time_point until);
+  std::optional<std::size_t> wait_once(std::span<const Watch> watches, Clock::time_point until);
   void interrupt();
 
   std::array<int, 2> pipe_{-1, -1};

@@ -2,13 +2,18 @@
 
 #include <fmt/core.h>
 #include <libpq-fe.h>
+#include <netdb.h>
 
+#include <algorithm>
 #include <array>
 #include <charconv>
 #include <cstdint>
+#include <cstdlib>
+#include <cstring>
 #include <utility>
 
 #include "bridges/postgres/failure.h"
+#include "net/tcp/dial_order.h"
 
 namespace syncline::postgres {
 namespace {
@@ -41,6 +46,44 @@ std::pair<std::string, std::string> host_and_port(std::string_view server) {
   }
   if (server.starts_with('[') && server.ends_with(']')) server = server.substr(1, server.size() - 2);
   return {std::string(server), std::string(port)};
+}
+
+// Returns the addresses to try, in their order. One empty text leaves all to libpq, which also explains
+// errors.
+std::vector<std::string> addresses_of(const std::string& host) {
+  addrinfo hints{};
+  hints.ai_socktype = SOCK_STREAM;
+  addrinfo* found = nullptr;
+  const bool is_name =
+      !host.empty() && host[0] != '/' && host[0] != '@' && std::getenv("PGHOSTADDR") == nullptr;
+  if (!is_name || ::getaddrinfo(host.c_str(), nullptr, &hints, &found) != 0) return {""};
+  std::vector<sockaddr_storage> all;
+  for (const addrinfo* each = found; each != nullptr; each = each->ai_next)
+    std::memcpy(&all.emplace_back(), each->ai_addr, each->ai_addrlen);
+  ::freeaddrinfo(found);
+  alternate_families(all);
+  std::vector<std::string> texts;
+  for (const sockaddr_storage& each : all) {
+    std::array<char, NI_MAXHOST> text{};
+    const socklen_t size = each.ss_family == AF_INET ? sizeof(sockaddr_in) : sizeof(sockaddr_in6);
+    if (::getnameinfo(reinterpret_cast<const sockaddr*>(&each), size, text.data(), text.size(), nullptr, 0,
+                      NI_NUMERICHOST) == 0)
+      texts.emplace_back(text.data());
+  }
+  return texts.empty() ? std::vector<std::string>{""} : texts;
+}
+
+// How far a failed attempt came. The one that came furthest tells an operator most.
+enum class Setback { none, nobody_listens, unreachable, answered, login_refused };
+
+Setback setback_of(const PGconn* failed) {
+  if (failed == nullptr) return Setback::none;
+  const auto says = [failed](const char* text) {
+    return std::strstr(PQerrorMessage(failed), text) != nullptr;
+  };
+  if (says(":  28") || PQconnectionNeedsPassword(failed) != 0) return Setback::login_refused;
+  if (says("Connection refused")) return Setback::nobody_listens;
+  return says("Is the server running") ? Setback::unreachable : Setback::answered;
 }
 
 std::vector<const char*> pointers_to(const std::vector<std::string>& values) {
@@ -87,16 +130,63 @@ std::int64_t Rows::number(int row, int column) const {
 
 void Connection::Finish::operator()(pg_conn* connection) const { PQfinish(connection); }
 
+// libpq tries the addresses of a name in turn, and would wait at the first silent one until the timeout.
 Connection::Connection(const PostgresOptions& options, Alarm& alarm, std::string server, Kind kind,
-                       const char* address)
+                       std::span<const std::string> addresses)
     : options_(&options), alarm_(&alarm), server_(std::move(server)) {
   secrets_.add(options.password);
+  std::vector<Handle> running;
+  std::vector<Alarm::Watch> watches;  // One for each that runs.
+  Handle failed;
+  Clock::time_point next_at = Clock::now();
+  Clock::time_point until = next_at;
+  const auto follow = [&](Handle attempt, PostgresPollingStatusType state) {
+    if (state == PGRES_POLLING_OK) {
+      connection_ = std::move(attempt);
+    } else if (state == PGRES_POLLING_FAILED) {
+      if (setback_of(attempt.get()) > setback_of(failed.get())) failed = std::move(attempt);
+      next_at = Clock::now();
+    } else {
+      // A server that has answered gets more time for the login.
+      next_at =
+          Clock::now() + (PQstatus(attempt.get()) == CONNECTION_STARTED ? attempt_delay : fallback_delay);
+      watches.push_back({PQsocket(attempt.get()),
+                         state == PGRES_POLLING_READING ? Alarm::Need::input : Alarm::Need::output});
+      running.push_back(std::move(attempt));
+    }
+  };
+  while (!connection_ && !(addresses.empty() && running.empty())) {
+    if (!addresses.empty() && Clock::now() >= next_at) {
+      Handle attempt = start_connecting(kind, addresses.front());
+      addresses = addresses.subspan(1);
+      until = Clock::now() + options.timeout;
+      const auto state =
+          PQstatus(attempt.get()) == CONNECTION_BAD ? PGRES_POLLING_FAILED : PGRES_POLLING_WRITING;
+      follow(std::move(attempt), state);
+    } else if (const auto ready = alarm.wait_for_any(watches, addresses.empty() ? until : next_at)) {
+      Handle attempt = std::move(running[*ready]);
+      running.erase(running.begin() + static_cast<std::ptrdiff_t>(*ready));
+      watches.erase(watches.begin() + static_cast<std::ptrdiff_t>(*ready));
+      const PostgresPollingStatusType state = PQconnectPoll(attempt.get());
+      follow(std::move(attempt), state);
+    } else if (addresses.empty()) {
+      if (setback_of(failed.get()) < Setback::answered) fail_silent();
+      break;
+    }
+  }
+  if (!connection_) fail_connecting(failed.get());
+  PQsetErrorVerbosity(connection_.get(), PQERRORS_TERSE);
+  if (PQsetnonblocking(connection_.get(), 1) != 0) fail_broken();
+}
+
+Connection::Handle Connection::start_connecting(Kind kind, const std::string& address) const {
+  const PostgresOptions& options = *options_;
   const auto [host, port] = host_and_port(server_);
   const std::string settings = session_settings(options, kind);
   // libpq takes an empty value from its own variables, such as PGSSLMODE.
   const std::vector<std::pair<const char*, const char*>> words = {
       {"host", host.c_str()},
-      {"hostaddr", address},
+      {"hostaddr", address.c_str()},
       {"port", port.c_str()},
       {"dbname", options.database.c_str()},
       {"user", options.user.c_str()},
@@ -119,46 +209,29 @@ Connection::Connection(const PostgresOptions& options, Alarm& alarm, std::string
     names.push_back(name);
     values.push_back(value);
   }
-  connection_.reset(PQconnectStartParams(names.data(), values.data(), 0));
-  if (!connection_) give_up(Errc::limit, "there is no memory for a connection to PostgreSQL");
+  Handle attempt(PQconnectStartParams(names.data(), values.data(), 0));
+  if (!attempt) give_up(Errc::limit, "there is no memory for a connection to PostgreSQL");
   PQsetNoticeReceiver(
-      connection_.get(), [](void*, const PGresult*) {}, nullptr);
-  finish_connecting();
+      attempt.get(), [](void*, const PGresult*) {}, nullptr);
+  PQsetErrorVerbosity(attempt.get(),
+                      PQERRORS_VERBOSE);  // Only this form has the SQLSTATE of a refused login.
+  return attempt;
 }
 
-void Connection::finish_connecting() {
-  PGconn* const connection = connection_.get();
-  PQsetErrorVerbosity(connection, PQERRORS_VERBOSE);  // Only this form has the SQLSTATE of a refused login.
-  const Clock::time_point until = Clock::now() + options_->timeout;
-  auto state = PQstatus(connection) == CONNECTION_BAD ? PGRES_POLLING_FAILED : PGRES_POLLING_WRITING;
-  for (; state == PGRES_POLLING_READING || state == PGRES_POLLING_WRITING; state = PQconnectPoll(connection))
-    if (!alarm_->wait(socket(), state == PGRES_POLLING_READING ? Alarm::Need::input : Alarm::Need::output,
-                      until))
-      fail_silent();
-  if (state != PGRES_POLLING_OK) {
-    std::string_view why = PQerrorMessage(connection);
-    const bool is_refused =
-        why.find(":  28") != std::string_view::npos || PQconnectionNeedsPassword(connection) != 0;
-    // Each address of the name has an entry. One at which nothing listens says least.
-    for (std::size_t next = why.find("\nconnection to server");
-         next != std::string_view::npos && why.find("Connection refused") < next;
-         next = why.find("\nconnection to server"))
-      why.remove_prefix(next + 1);
-    why = why.substr(0, why.find('\n'));
-    if (const std::size_t begin = why.find("failed: "); begin != std::string_view::npos)
-      why.remove_prefix(begin + 8);
-    give_up(is_refused ? Errc::denied : Errc::network,
-            fmt::format("can't connect to PostgreSQL at {}: {}", server_, secrets_.quote(why)));
-  }
-  PQsetErrorVerbosity(connection, PQERRORS_TERSE);
-  if (PQsetnonblocking(connection, 1) != 0) fail_broken();
+void Connection::fail_connecting(const pg_conn* failed) const {
+  std::string_view why = PQerrorMessage(failed);
+  why = why.substr(0, why.find('\n'));
+  if (const std::size_t begin = why.find("failed: "); begin != std::string_view::npos)
+    why.remove_prefix(begin + 8);
+  give_up(setback_of(failed) == Setback::login_refused ? Errc::denied : Errc::network,
+          fmt::format("can't connect to PostgreSQL at {}: {}", server_, secrets_.quote(why)));
 }
 
 Connection Connection::open(const PostgresOptions& options, Alarm& alarm) {
   Error all{Errc::network, {}};
   for (const std::string& server : options.servers) {
     try {
-      return {options, alarm, server, Kind::sql};
+      return {options, alarm, server, Kind::sql, addresses_of(host_and_port(server).first)};
     } catch (const Failure& failure) {
       if (all.code != Errc::denied) all.code = failure.error.code;
       all.detail += (all.detail.empty() ? "" : "; ") + failure.error.detail;
@@ -168,7 +241,7 @@ Connection Connection::open(const PostgresOptions& options, Alarm& alarm) {
 }
 
 Connection Connection::sibling(Kind kind) const {
-  return {*options_, *alarm_, server_, kind, PQhostaddr(connection_.get())};
+  return {*options_, *alarm_, server_, kind, std::array{std::string(PQhostaddr(connection_.get()))}};
 }
 
 int Connection::socket() const { return PQsocket(connection_.get()); }

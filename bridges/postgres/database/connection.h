@@ -112,9 +112,13 @@ class Connection {
     void operator()(pg_conn* connection) const;
   };
 
+  using Handle = std::unique_ptr<pg_conn, Finish>;
+
+  // Takes the first of these addresses of the server that completes a login.
   Connection(const PostgresOptions& options, Alarm& alarm, std::string server, Kind kind,
-             const char* address = "");
-  void finish_connecting();
+             std::span<const std::string> addresses);
+  Handle start_connecting(Kind kind, const std::string& address) const;
+  [[noreturn]] void fail_connecting(const pg_conn* failed) const;
   const std::string* send_statement(const Statement& statement);
   // Returns the next result, or nothing at the end of a statement.
   std::optional<Rows> next_result(bool is_patient = false);
@@ -125,7 +129,7 @@ class Connection {
   Alarm* alarm_;
   std::string server_;
   bridges::Secrets secrets_;
-  std::unique_ptr<pg_conn, Finish> connection_;
+  Handle connection_;
   std::map<std::string, std::string, std::less<>> prepared_;  // The names of statements, by their SQL.
   std::size_t names_given_ = 0;
 };
