@@ -148,6 +148,10 @@ class Http {
     if (code == CURLE_OPERATION_TIMEDOUT && answer.status != 0) answer.end = End::timeout;
     if (code == CURLE_OK || answer.end != End::complete) return answer;
     if (stopping_()) return failure(Errc::closed, "the bridge stops");
+    if (code == CURLE_OPERATION_TIMEDOUT && is_still_resolving(receiver)) {
+      resolve_patiently(request.url);
+      return failure(Errc::no_peer, shown_address(request.url) + ": the name wasn't resolved in time");
+    }
     // If an open connection breaks, libcurl sends the request again over a new one. So it may have left
     // although the server can't be reached now.
     long sent_bytes = 0;
@@ -233,6 +237,34 @@ class Http {
     curl_easy_setopt(easy_.get(), CURLOPT_AWS_SIGV4, signer.scope.c_str());
     curl_easy_setopt(easy_.get(), CURLOPT_USERNAME, signer.id.c_str());
     curl_easy_setopt(easy_.get(), CURLOPT_PASSWORD, signer.secret.c_str());
+  }
+
+  bool is_still_resolving(const Receiver& receiver) const {
+    curl_off_t resolved_after = 0;
+    long sent_bytes = 0;
+    curl_easy_getinfo(easy_.get(), CURLINFO_NAMELOOKUP_TIME_T, &resolved_after);
+    curl_easy_getinfo(easy_.get(), CURLINFO_REQUEST_SIZE, &sent_bytes);
+    return resolved_after == 0 && sent_bytes == 0 && receiver.starts == 0 && files_.socket.empty();
+  }
+
+  // libcurl counts a lookup as a part of the request, and discards a late answer. So with a silent name
+  // server, all requests would fail alike. This puts the name into libcurl's cache for the next one, and
+  // opens no socket.
+  void resolve_patiently(const std::string& url) {
+    constexpr long resolve_timeout_ms = 35'000;
+    const curl_opensocket_callback refuse = [](void*, curlsocktype, curl_sockaddr*) -> curl_socket_t {
+      return CURL_SOCKET_BAD;
+    };
+    CURL* const easy = easy_.get();
+    curl_easy_reset(easy);
+    curl_easy_setopt(easy, CURLOPT_URL, url.c_str());
+    curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
+    curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, resolve_timeout_ms);
+    curl_easy_setopt(easy, CURLOPT_FRESH_CONNECT, 1L);
+    curl_easy_setopt(easy, CURLOPT_OPENSOCKETFUNCTION, refuse);
+    curl_multi_add_handle(multi_.get(), easy);
+    perform();
+    curl_multi_remove_handle(multi_.get(), easy);
   }
 
   // Waits for the end of the request. Looks ten times a second whether it must stop.

@@ -2,15 +2,39 @@
 #include "bridges/http.h"
 
 #include <arpa/inet.h>
+#include <dlfcn.h>
 #include <gtest/gtest.h>
+#include <netdb.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include <array>
+#include <atomic>
 #include <chrono>
+#include <cstdlib>
+#include <future>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <thread>
+#include <utility>
+
+static std::atomic<int> slow_lookups = 0;
+static std::promise<void> may_answer;
+
+// Replaces the function of the C library, also for libcurl. "slow.test" is this machine, but the answer is
+// late.
+extern "C" __attribute__((visibility("default"))) int getaddrinfo(const char* name, const char* port,
+                                                                  const addrinfo* hints, addrinfo** found) {
+  if (std::string_view(name) == "slow.test") {
+    ++slow_lookups;
+    static const std::shared_future<void> allowed = may_answer.get_future();
+    allowed.wait_for(std::chrono::seconds(1));  // After a timeout, libcurl waits for this thread.
+    name = "127.0.0.1";
+  }
+  return reinterpret_cast<decltype(&getaddrinfo)>(::dlsym(RTLD_NEXT, "getaddrinfo"))(name, port, hints,
+                                                                                     found);
+}
 
 namespace syncline::bridges {
 namespace {
@@ -78,6 +102,38 @@ TEST(Http, ARequestThatLeftIsNeverCalledUnsent) {
   const auto unsent = send(url);
   ASSERT_FALSE(unsent);
   EXPECT_EQ(unsent.error().code, Errc::no_peer);
+}
+
+TEST(Http, ALookupThatOutlastsItsRequestServesTheNextOne) {
+  const int closed_port = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  sockaddr_in address{};
+  address.sin_family = AF_INET;
+  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  socklen_t size = sizeof address;
+  ASSERT_EQ(::bind(closed_port, reinterpret_cast<sockaddr*>(&address), size), 0);
+  ASSERT_EQ(::getsockname(closed_port, reinterpret_cast<sockaddr*>(&address), &size), 0);
+  const std::string url = "http://slow.test:" + std::to_string(ntohs(address.sin_port));
+  ::setenv("no_proxy", "*", 1);
+  // The answer comes once the first request's time is over.
+  std::optional<std::chrono::steady_clock::time_point> begun;
+  bool has_answered = false;
+  Http http({}, [&] {
+    const auto now = std::chrono::steady_clock::now();
+    if (!begun) begun = now;
+    if (now - *begun >= std::chrono::milliseconds(10) && !std::exchange(has_answered, true))
+      may_answer.set_value();
+    return false;
+  });
+  const auto send = [&](std::chrono::milliseconds timeout) {
+    return http.send({Http::Method::post, url, "body", {}, timeout}, [](std::string_view) { return true; });
+  };
+  EXPECT_FALSE(send(std::chrono::milliseconds(10)));
+  const int lookups = slow_lookups;
+  const auto second = send(std::chrono::seconds(60));
+  ASSERT_FALSE(second);
+  EXPECT_EQ(second.error().code, Errc::no_peer);
+  EXPECT_EQ(slow_lookups, lookups);
+  ::close(closed_port);
 }
 
 TEST(Http, AnAddressIsShownWithoutItsCredentials) {
