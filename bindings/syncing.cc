@@ -74,6 +74,8 @@ NodeOptions parse_node_options(sl_text text) {
   given.read("tick_interval_ms", options.tick_interval);
   given.read("idle_interval_ms", options.idle_interval);
   given.read("push_interval_ms", options.push_interval);
+  given.read("rebalance_interval_ms", options.rebalance_interval);
+  given.read("resolve_timeout_ms", options.resolve_timeout);
   given.read("ephemeral", options.ephemeral);
   given.read("forget_after_ms", options.forget_after);
   options.bootstrap_after = parse_bootstrap_after(given);
@@ -95,6 +97,7 @@ NodeOptions parse_node_options(sl_text text) {
   given.read("jwt_access_claim", options.security.jwt.access_claim);
   given.read("proxy", options.proxy);
   LoginOptions logins = parse_login_options(given);
+  logins.fetching.resolve_timeout = options.resolve_timeout;
   given.finish();
   if (options.security.jwt.enabled())
     logins.providers.push_back(provider_of(std::exchange(options.security.jwt, {})));

@@ -89,6 +89,8 @@ syncline_library(net UMBRELLA
     mesh/guests.h
     mesh/hub_list.cc
     mesh/hub_list.h
+    mesh/hub_switches.cc
+    mesh/hub_switches.h
     mesh/hub_visits.cc
     mesh/hub_visits.h
     mesh/kept_addresses.cc
@@ -130,6 +132,8 @@ syncline_library(net UMBRELLA
     peers/failed_handshakes.h
     peers/hub_needs.cc
     peers/hub_needs.h
+    peers/hub_ranking.cc
+    peers/hub_ranking.h
     peers/link_peer.h
     peers/link_peers.cc
     peers/link_peers.h
@@ -144,6 +148,7 @@ syncline_library(net UMBRELLA
     peers/roster.cc
     peers/roster.h
     peers/seed_names.h
+    peers/slow_lookups.h
     peers/stall_clock.h
     peers/topology.cc
     peers/topology.h
@@ -152,6 +157,7 @@ syncline_library(net UMBRELLA
     system/system.h
     tcp/dial.cc
     tcp/dial.h
+    tcp/dial_order.h
     tcp/handle.h
     tcp/link_error.h
     tcp/listener.cc

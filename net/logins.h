@@ -47,7 +47,8 @@ struct KeyFetching {
   std::chrono::milliseconds interval = std::chrono::minutes(5);
   // Tokens with unknown keys cause at most one more download in this time.
   std::chrono::milliseconds pause = std::chrono::seconds(10);
-  std::chrono::milliseconds timeout = std::chrono::seconds(10);  // For a whole download.
+  std::chrono::milliseconds timeout = std::chrono::seconds(10);  // For a whole download, after the lookup.
+  std::chrono::milliseconds resolve_timeout = std::chrono::seconds(35);  // Like NodeOptions::resolve_timeout.
 };
 
 struct LoginOptions {

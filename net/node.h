@@ -173,7 +173,8 @@ struct NodeOptions {
   std::vector<std::string> join{};
   // Addresses of hubs, instead of `listen`, `advertise` and `join`. Makes this node a device: it connects to
   // two hubs, chosen at random from these and those that they name. If one is lost, it connects to another.
-  // If hubs hold different keyspaces, it does so for each group that it needs.
+  // If hubs hold different keyspaces, it does so for each group that it needs. A name stands for all its
+  // records.
   //
   // If all are URLs of daemons, such as "wss://hub.example", the device connects by WebSocket, and only to
   // these. It checks their certificates against Security::authority, or else against the system's
@@ -192,8 +193,8 @@ struct NodeOptions {
   // Closes a link after so long without a byte from the peer, or without the peer reading. At least two
   // ticks. If two ticks take longer than this default, the default is 15 s.
   std::chrono::milliseconds dead_after{10'000};
-  // For each of: resolving, connecting, and a caller's first step. Each round trip of the handshake may take
-  // twice as long.
+  // For each of: connecting to one address, and a caller's first step. Each round trip of the handshake may
+  // take twice as long.
   std::chrono::milliseconds handshake_timeout{5'000};
   std::chrono::milliseconds backoff_min{100};     // The pause after a first failure. It doubles...
   std::chrono::milliseconds backoff_max{15'000};  // ...up to this.
@@ -281,6 +282,12 @@ struct NodeOptions {
   // ignore this option.
   std::optional<std::chrono::milliseconds> bootstrap_after{};
   static constexpr std::chrono::milliseconds never = std::chrono::milliseconds::max();
+  // Limits each lookup of a name. The default outlasts the C library's two rounds over three name servers.
+  std::chrono::milliseconds resolve_timeout{35'000};
+  // On a device: the longest time between two looks for a better hub. So hubs that were added or
+  // restarted get their share of the devices. The old link stays until the new hub has caught up. Ten times
+  // `idle_interval` counts instead, if that is longer. With 0, the device stays with hubs that serve it.
+  std::chrono::milliseconds rebalance_interval{120'000};
 };
 SYNCLINE_DEPRECATED_USE_END
 

@@ -592,9 +592,10 @@ class SYNCLINE_EXPORT Replica::Link {
   Result<Loan> lend(std::string_view keyspace);
   // Like Session::choose_feed(). Call send() afterwards.
   void choose_feed(Feed::Kind kind);
-  // Like Session::take_arrivals() and Session::is_refused().
+  // Like Session::take_arrivals(), Session::is_refused() and Session::peer_vouches().
   Arrivals take_arrivals();
   bool is_refused() const;
+  bool peer_vouches() const;
   // Returns how many bytes have arrived since the last call as pieces of files that this replica asked for.
   std::size_t take_file_bytes();
   // Like Session::owes_grant_answer().

@@ -56,7 +56,8 @@ JwtProvider provider_of(const JwtOptions& options) {
 Result<void> check_login_options(const LoginOptions& options) {
   if (options.providers.empty() || options.providers.size() > providers_max)
     return wrong_login(fmt::format("JWTs need 1 to {} providers", providers_max));
-  for (const auto time : {options.fetching.interval, options.fetching.pause, options.fetching.timeout})
+  for (const auto time : {options.fetching.interval, options.fetching.pause, options.fetching.timeout,
+                          options.fetching.resolve_timeout})
     if (time.count() <= 0 || time > std::chrono::hours(24))
       return wrong_login("the interval, pause and timeout for fetching keys must be 1 ms to 24 h");
   std::set<std::string> names;

@@ -45,6 +45,7 @@ Mesh::Mesh(Replica& replica, NodeOptions options, uv_loop_t* loop, std::shared_p
       roster_talk_(replica, options_, topology_, links_),
       groups_(replica, options_, topology_, links_),
       visits_(replica, options_, topology_, links_),
+      switches_(replica, options_, topology_, links_),
       token_file_(identity().is_user() ? options_.security.token : "", identity().name),
       grants_(replica),
       dial_timer_(make_timer(loop, this)),
@@ -368,6 +369,8 @@ void Mesh::follow_groups() {
     changed_ = true;
     reporter_.handle_changed(*link);
     visits_.handle_listed(link->peer(), now());
+    if (switches_.is_on_trial(link->peer())) review_switch();
+    if (link->ended()) continue;
     if (!topology_.is_overfull(link->peer(), links_.peers())) {
       groups_.introduce(link->peer());
       continue;
@@ -380,6 +383,7 @@ void Mesh::follow_groups() {
 
 void Mesh::finish_event() {
   if (topology_.is_device() && network_.look()) reconnect();
+  if (!switches_.is_dialling()) candidate_dial_.reset();
   if (is_resting_ && !links_.are_quiet()) set_resting(false);
   if (state_ == State::running) follow_groups();
   if (changed_) {
@@ -415,17 +419,64 @@ void Mesh::review_hubs() {
   for (const TcpLink* reserve : review.taking_over) {
     reporter_.log(LogLevel::info, "switching to the reserve hub, because the active hub lags",
                   reserve->peer().shown());
+    // Otherwise, the next switch would give the lagging hub its role back.
+    for (const auto& [_, hub] : links_.peers().hubs())
+      if (hub->role == PeerState::Role::hub && topology_.needs().can_replace(reserve->peer(), *hub))
+        topology_.ranking().shun(*hub, false, now());
     topology_.prefer(reserve->peer());
     changed_ = true;
   }
-  if (TcpLink* const reserve = review.refusing) {
+  // During a switch, the device has one link too many on purpose.
+  if (TcpLink* const reserve = review.refusing; reserve != nullptr && !switches_.is_switching()) {
     const std::string reason = "neither hub accepts all keyspaces and changes of this device";
     reporter_.log(LogLevel::warning, reason, reserve->peer().shown());
     if (topology_.put_last(reserve->peer(), reason, links_.peers(), now())) dismiss(*reserve, reason);
-  } else if (review.needless != nullptr) {
+  } else if (review.needless != nullptr && !switches_.is_switching()) {
     dismiss(*review.needless, "this device has enough other hubs");
   }
   if (topology_.needs().handle_tick(now())) changed_ = true;
+  review_switch();
+}
+
+// ---- switching to another hub ----
+
+void Mesh::review_switch() {
+  const HubSwitches::Step step = switches_.review(now());
+  if (!step.dial.empty()) dial_candidate(step.dial);
+  if (step.takes_over != nullptr) {
+    reporter_.log(LogLevel::info, "switching to another hub", step.takes_over->peer().shown());
+    topology_.prefer(step.takes_over->peer());
+    changed_ = true;
+  }
+  if (step.leaves != nullptr) dismiss(*step.leaves, "this device has enough other hubs");
+}
+
+void Mesh::dial_candidate(const std::string& address) {
+  const Result<WebRoute> route = route_to(address);
+  const WebRoute way = route.value_or(WebRoute());
+  candidate_dial_ = make_dial(
+      address, route,
+      [this, address, way](Dial::Outcome connected) { handle_candidate(address, way, std::move(connected)); },
+      [this, is_proxy = !way.proxy.empty()](DialOrder& found) {
+        if (switches_.handle_resolved(found, is_proxy, now())) return true;
+        candidate_dial_.reset();
+        return false;
+      });
+}
+
+// The device lacks nothing, so neither this attempt nor its failure shows before the hub has greeted.
+void Mesh::handle_candidate(const std::string& address, const WebRoute& route, Dial::Outcome connected) {
+  candidate_dial_.reset();
+  if (connected) {
+    switches_.handle_connected(links_.add(std::move(*connected), address, route), now());
+  } else {
+    reporter_.log(LogLevel::debug, "dialling failed", address, to_string(connected.error()));
+    // The book forgets an address only after a failure.
+    if (switches_.handle_dial_failure(now()) && !dials_.contains(address))
+      topology_.handle_dial_failure(address, connected.error(), now());
+  }
+  changed_ = true;
+  finish_event();
 }
 
 // ---- dialling ----
@@ -439,23 +490,31 @@ void Mesh::dial_due() {
 }
 
 void Mesh::dial(const std::string& address) {
-  const auto start = [&](const Result<Address>& target, bool may_leave, const WebRoute& route) {
-    dials_[address] = std::make_unique<Dial>(
-        loop_, target, options_.handshake_timeout, may_leave,
-        [this, address, route](Dial::Outcome connected) {
-          handle_dialled(address, route, std::move(connected));
-        },
-        [this, address](const auto& found) { return handle_resolved(address, found); });
-  };
-  if (!is_url(address)) return start(parse_address(address), may_leave_machine(options_), {});
-  const HubUrl url = *parse_hub_url(address);
   const Result<WebRoute> route = route_to(address);
-  if (!route) return start(tl::unexpected(route.error()), false, {});
-  start(route->proxy.empty() ? url.address : (*parse_proxy(route->proxy)).address,
-        url.is_encrypted || options_.insecure_plaintext, *route);
+  dials_[address] = make_dial(
+      address, route,
+      [this, address, way = route.value_or(WebRoute())](Dial::Outcome connected) {
+        handle_dialled(address, way, std::move(connected));
+      },
+      [this, address](DialOrder& found) { return handle_resolved(address, found); });
+}
+
+std::unique_ptr<Dial> Mesh::make_dial(const std::string& address, const Result<WebRoute>& route,
+                                      std::function<void(Dial::Outcome)> done, Dial::Resolved resolved) {
+  const auto start = [&](const Result<Address>& target, bool may_leave) {
+    const Dial::Timeouts timeouts{.resolving = options_.resolve_timeout,
+                                  .connecting = options_.handshake_timeout};
+    return std::make_unique<Dial>(loop_, target, timeouts, may_leave, std::move(done), std::move(resolved));
+  };
+  if (!route) return start(tl::unexpected(route.error()), false);
+  if (!is_url(address)) return start(parse_address(address), may_leave_machine(options_));
+  const HubUrl url = *parse_hub_url(address);
+  return start(route->proxy.empty() ? url.address : (*parse_proxy(route->proxy)).address,
+               url.is_encrypted || options_.insecure_plaintext);
 }
 
 Result<WebRoute> Mesh::route_to(const std::string& url) {
+  if (!is_url(url)) return WebRoute();
   auto proxy = proxy_for(options_, url);
   if (options_.choose_proxy) resume_after_app();
   if (!proxy) return tl::unexpected(std::move(proxy.error()));
@@ -481,9 +540,10 @@ void Mesh::handle_dial_timer() {
   finish_event();
 }
 
-bool Mesh::handle_resolved(const std::string& name, const std::vector<sockaddr_storage>& found) {
+bool Mesh::handle_resolved(const std::string& name, DialOrder& found) {
   std::vector<std::string> records;
-  for (const sockaddr_storage& each : found) records.push_back(to_string(each));
+  for (const sockaddr_storage& each : found.preferred) records.push_back(to_string(each));
+  topology_.arrange(name, found, links_.peers(), now());
   if (topology_.handle_resolved(name, std::move(records), links_.peers(), now())) return true;
   cancel_dial(name);
   changed_ = true;
@@ -510,6 +570,8 @@ void Mesh::cancel_dial(const std::string& address) {
 }
 
 void Mesh::cancel_dials() {
+  candidate_dial_.reset();
+  if (TcpLink* const trial = switches_.cancel()) dismiss(*trial, "the switch to another hub was given up");
   while (!dials_.empty()) cancel_dial(std::string(dials_.begin()->first));
   changed_ = true;
 }
@@ -532,7 +594,7 @@ void Mesh::handle_greeted(TcpLink& link) {
   // Whether a new hub counts depends on whether this one is cut off now.
   if (!topology_.is_device() && !link.peer().is_device()) topology_.forget_absent(links_.peers(), now());
   if (const auto unwanted = topology_.handle_greeted(link.peer(), now())) return dismiss(link, *unwanted);
-  if (!probes_.empty()) choose_survivor(link);
+  if (!probes_.empty() && !switches_.is_on_trial(link.peer())) choose_survivor(link);
   if (link.ended()) return;
   for (const std::uint64_t duplicate : topology_.duplicates(link.peer(), links_.peers()))
     dismiss(links_.at(duplicate), "a second link to the same peer");
@@ -589,6 +651,7 @@ void Mesh::dismiss(TcpLink& link, const std::string& reason, Milliseconds linger
   links_.handle_ended(link);
   groups_.handle_ended(link.peer());
   visits_.handle_ended(link.peer(), now());
+  switches_.handle_ended(link.peer(), now());
   roster_talk_.handle_ended(link.peer());
   note_change(link.peer());
   reporter_.handle_closed(link.view(), Error{Errc::closed, reason});
@@ -601,7 +664,9 @@ void Mesh::handle_ended(TcpLink& link, const LinkError& reason) {
                             reason.code == Errc::timeout ? options_.dead_after : Milliseconds(0));
   note_change(link.peer());
   const bool was_visit = visits_.handle_ended(link.peer(), now());
-  if (was_visit || state_ == State::draining) return reporter_.handle_closed(link.view(), reason);
+  const bool was_trial = switches_.handle_ended(link.peer(), now());
+  if (was_visit || was_trial || state_ == State::draining)
+    return reporter_.handle_closed(link.view(), reason);
   reporter_.handle_failed(link.view(), reason);
   if (is_url(link.peer().dialled) && reason.fault() == LinkFault::bad_token)
     reporter_.login().handle_refused();

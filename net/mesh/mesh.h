@@ -18,6 +18,7 @@
 #include "net/mesh/group_talk.h"
 #include "net/mesh/guests.h"
 #include "net/mesh/hub_list.h"
+#include "net/mesh/hub_switches.h"
 #include "net/mesh/hub_visits.h"
 #include "net/mesh/kept_addresses.h"
 #include "net/mesh/links.h"
@@ -113,7 +114,7 @@ class Mesh final : private TcpLink::Owner {
   void finish_event() override;
 
   void handle_connection(Connected connected);
-  bool handle_resolved(const std::string& name, const std::vector<sockaddr_storage>& found);
+  bool handle_resolved(const std::string& name, DialOrder& found);
   void handle_dialled(const std::string& address, const WebRoute& route, Dial::Outcome connected);
   // Closes a link for a reason of our own, which doesn't count as a failure of the peer.
   void dismiss(TcpLink& link, const std::string& reason, Milliseconds linger = TcpLink::linger_max);
@@ -135,6 +136,12 @@ class Mesh final : private TcpLink::Owner {
   void follow_files();
   void dial_due();
   void dial(const std::string& address);
+  std::unique_ptr<Dial> make_dial(const std::string& address, const Result<WebRoute>& route,
+                                  std::function<void(Dial::Outcome)> done, Dial::Resolved resolved);
+  // Carries out the next step of a switch to another hub.
+  void review_switch();
+  void dial_candidate(const std::string& address);
+  void handle_candidate(const std::string& address, const WebRoute& route, Dial::Outcome connected);
   // Asks the app for a proxy. Fails like proxy_for().
   Result<WebRoute> route_to(const std::string& url);
   // Call it after a function of the app that may have taken long.
@@ -172,10 +179,12 @@ class Mesh final : private TcpLink::Owner {
   Guests guests_{reporter_, roster_talk_};
   GroupTalk groups_;
   HubVisits visits_;
+  HubSwitches switches_;
   TokenFile token_file_;
   const Grants grants_;
   std::uint64_t grants_seen_ = 0;                       // Their revision when the last link to a hub ended.
   std::map<std::string, std::unique_ptr<Dial>> dials_;  // The running ones, by address.
+  std::unique_ptr<Dial> candidate_dial_;                // Of a switch. Null unless it runs.
   NetworkWatch network_;
   std::map<std::uint64_t, std::uint64_t> probes_;  // Of the last reconnect(), by the numbers of the links.
   bool is_resting_ = false;

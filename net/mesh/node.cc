@@ -180,7 +180,8 @@ Result<void> Node::Impl::start() {
   if (auto outside = check_outside(); !outside) return outside;
   callbacks.guard(options);
   const auto fetch = options.loop != nullptr ? LoginCheck::Fetch::in_background : LoginCheck::Fetch::and_wait;
-  if (auto logins = LoginCheck::install(options.security, {}, fetch); !logins) return logins;
+  const LoginOptions for_jwt{.fetching = {.resolve_timeout = options.resolve_timeout}};
+  if (auto logins = LoginCheck::install(options.security, for_jwt, fetch); !logins) return logins;
   cluster = options.cluster;
   security = options.security;
   may_leave_machine = syncline::may_leave_machine(options);

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "net/names/web_address.h"
+
 namespace syncline {
 namespace {
 
@@ -41,7 +43,8 @@ void Reporter::handle_admitted(const LinkView& link) {
   log(LogLevel::info, "peer connected", link.peer.shown());
   show(link);
   if (link.peer.is_device()) add_device(link.peer);
-  if (options_.on_peer) events_.push_back(current(row_of(link)));
+  if (is_url(link.peer.dialled)) urls_.insert(link.peer.dialled);
+  if (options_.on_peer && urls_.count(link.peer.dialled) < 2) events_.push_back(current(row_of(link)));
 }
 
 // A device may be back before its old link has ended. The probe ends that link soon if it is dead. Meanwhile,
@@ -105,7 +108,10 @@ void Reporter::handle_ended(const LinkView& link, const LinkError& reason) {
   if (link.peer.admitted) remove_device(link.peer);
   news_.closed += traffic;
   has_news_ = true;
-  if (!options_.on_peer || !link.peer.admitted) return;
+  if (!link.peer.admitted) return;
+  if (is_url(link.peer.dialled)) urls_.erase(urls_.find(link.peer.dialled));
+  // To the app, a URL is one peer. It would take the end of the older link for being offline.
+  if (!options_.on_peer || urls_.contains(link.peer.dialled)) return;
   PeerState state = row_of(link).state;
   state.state = PeerState::State::waiting;
   state.last_error = to_string(reason);

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -79,6 +80,7 @@ class Reporter {
   const std::shared_ptr<Board> board_;
   const HealthAdmin health_{replica_};
   std::map<std::string, std::vector<DeviceLink>> devices_;  // By store and name; the newest link is last.
+  std::multiset<std::string> urls_;  // Of the admitted links. A URL has two while the device switches.
   Refusals refusals_;
   ExpiryWatch expiry_;
   LoginNeed login_;

@@ -95,6 +95,10 @@ Result<NodeOptions> checked(NodeOptions options) {
   if (options.dead_after < 2 * options.tick_interval) {
     return bad("dead_after must be at least two tick_intervals, or healthy peers would seem dead");
   }
+  if (options.resolve_timeout <= none || options.resolve_timeout > std::chrono::hours(24))
+    return bad("resolve_timeout must be above zero, and at most 24 hours");
+  if (options.rebalance_interval < none || options.rebalance_interval > std::chrono::hours(24))
+    return bad("rebalance_interval must be between zero and 24 hours");
   if (options.forget_after <= none) return bad("forget_after must be above zero");
   if (options.bootstrap_after && *options.bootstrap_after < none)
     return bad("bootstrap_after must not be negative");

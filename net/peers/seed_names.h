@@ -24,10 +24,7 @@ class SeedNames {
   class Name {
    public:
     const Records& records() const { return records_; }
-    bool is_pool() const {
-      const auto six = static_cast<std::size_t>(std::ranges::count_if(records_, is_ipv6));
-      return six > 1 || records_.size() - six > 1;
-    }
+    bool is_pool() const { return has_several_hosts(records_); }
     // Returns whether the last lookup has succeeded.
     bool is_fresh() const { return is_fresh_; }
     Milliseconds asked_at() const { return asked_at_; }
@@ -40,6 +37,10 @@ class SeedNames {
   };
 
   static bool is_ipv6(const std::string& record) { return record.starts_with('['); }
+  static bool has_several_hosts(const Records& records) {
+    const auto six = static_cast<std::size_t>(std::ranges::count_if(records, is_ipv6));
+    return six > 1 || records.size() - six > 1;
+  }
 
   // Returns whether the name had other records before.
   bool handle_records(const std::string& name, Records records, Milliseconds now) {

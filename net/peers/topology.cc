@@ -30,9 +30,11 @@ Topology::Topology(const NodeId& node, std::string address, const NodeOptions& o
              .failures_max = options.failures_max,
              .seed = options.seed,
              .keeps_ephemeral = options.attach.empty()}),
+      slow_(options.handshake_timeout),
       is_joining_(options.attach.empty()),
       refused_(options.backoff_max + 2 * options.handshake_timeout),
       hub_choice_(options.tick_interval, options.dead_after),
+      ranking_(options.seed),
       needs_(options.tick_interval) {}
 
 bool Topology::knows_hubs() const {
@@ -173,6 +175,8 @@ Surroundings Topology::surroundings(const LinkPeers& links) const {
                       .writers_max = options_.session.limits.actors_max};
   std::vector<std::string> held;
   for (const auto& [address, entry] : book_.entries()) {
+    // A name server that is later than usual may be about to fail.
+    if (entry.joined && slow_.contains(address)) around.is_searching = true;
     if (entry.self) {
       around.is_seed = around.is_seed || entry.is_seed();
     } else if (entry.is_apart) {
@@ -203,7 +207,6 @@ Surroundings Topology::surroundings(const LinkPeers& links) const {
   return around;
 }
 
-// Makes them due in a random order. Otherwise, all devices would choose the same two.
 void Topology::attach(const std::vector<std::string>& hubs, Milliseconds now) {
   for (const std::string& address : hubs) join(address, now);
   book_.retry_all(now);
@@ -236,16 +239,20 @@ bool Topology::may_dial(const std::string& address, const AddressBook::Entry& en
 Topology::Dials Topology::take_due(const LinkPeers& links, Milliseconds now) {
   Dials dials;
   HubNeeds::Candidates due;
+  HubNeeds::Candidates nearly_due;
   HubNeeds::Coming coming;
   std::size_t running = 0;
+  slow_.tend(now);
   for (auto* one : book_.in_turn()) {
     auto& [address, entry] = *one;
     if (is_looking() && entry.is_seed() && !entry.is_apart)
       entry.due = std::min(entry.due, now + resolve_soon_ticks * options_.tick_interval);
-    if (entry.dialling) ++running;
-    if (entry.dialling || links.is_greeting(address)) coming.push_back(&entry);
+    if (holds_dial(address, entry)) ++running;
+    if (holds_dial(address, entry) || links.is_greeting(address)) coming.push_back(&entry);
     if (!may_dial(address, entry, links)) continue;
+    if (slow_.size() >= options_.dials_max && !entry.joined && !numeric(entry.address)) continue;
     if (entry.due > now) {
+      if (entry.last_error.empty() && entry.due <= now + options_.backoff_min) nearly_due.push_back(one);
       dials.next = dials.next ? std::min(*dials.next, entry.due) : entry.due;
     } else {
       due.push_back(one);
@@ -253,7 +260,9 @@ Topology::Dials Topology::take_due(const LinkPeers& links, Milliseconds now) {
   }
   // The others are dialled when an attempt or a link ends.
   const std::size_t room = options_.dials_max - std::min(options_.dials_max, running);
-  put_in_order(due, links);
+  // A device chooses by its ranking, and not by a few milliseconds.
+  if (is_device() && !due.empty()) due.insert(due.end(), nearly_due.begin(), nearly_due.end());
+  put_in_order(due, links, now);
   if (is_device()) due = needs_.choose(due, std::move(coming), links, links.size() + running, room, now);
   due.resize(std::min(due.size(), room));
   for (auto* one : due) {
@@ -261,6 +270,9 @@ Topology::Dials Topology::take_due(const LinkPeers& links, Milliseconds now) {
     dials.due.push_back(one->first);
   }
   add_due_lookups(dials, links, now);
+  for (const std::string& address : dials.due)
+    if (!numeric(book_.find(address)->address)) slow_.handle_begun(address, now);
+  if (const auto slow_at = slow_.tend(now)) dials.next = std::min(dials.next.value_or(*slow_at), *slow_at);
   return dials;
 }
 
@@ -279,6 +291,7 @@ bool Topology::is_attaching(const LinkPeers& links) const {
 void Topology::handle_dialled(const std::string& address) {
   if (auto* entry = book_.find(address)) entry->dialling = false;
   refreshing_.erase(address);
+  slow_.handle_ended(address);
 }
 
 void Topology::handle_dial_failure(const std::string& address, const LinkError& reason, Milliseconds now) {
@@ -370,6 +383,7 @@ PeerState::Role Topology::role_of(const LinkPeer& peer, const LinkPeers& links) 
 bool Topology::put_last(const LinkPeer& hub, const std::string& reason, const LinkPeers& links,
                         Milliseconds now) {
   if (unlinked(links).empty()) return false;
+  ranking_.shun(hub, false, now);
   for (const std::string& address : {hub.dialled, hub.address})
     if (auto* const entry = book_.find(address)) {
       entry->fault = LinkFault::other;
@@ -394,6 +408,7 @@ void Topology::handle_failure(const LinkPeer& peer, const LinkError& reason, con
     refused_.handle_failure(peer.outbound() ? peer.dialled : host_of(peer.remote), peer.outbound(), reason,
                             now);
   if (peer.node && !peer.is_device() && !links.lead_to(*peer.node)) met_.handle_lost(*peer.node, peer.heard);
+  if (is_device()) ranking_.shun(peer, peer.node && now - peer.greeted >= options_.backoff_max, now);
   if (reason.code == Errc::wrong_cluster) book_.handle_stranger(peer.dialled);
   if (peer.outbound()) note_failure(peer.dialled, peer, reason, links, now);
   if (!peer.address.empty() && peer.address != peer.dialled) {

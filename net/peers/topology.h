@@ -17,10 +17,12 @@
 #include "net/peers/address_book.h"
 #include "net/peers/failed_handshakes.h"
 #include "net/peers/hub_needs.h"
+#include "net/peers/hub_ranking.h"
 #include "net/peers/link_peers.h"
 #include "net/peers/met_hubs.h"
 #include "net/peers/refused_links.h"
 #include "net/peers/seed_names.h"
+#include "net/peers/slow_lookups.h"
 #include "net/tcp/link_error.h"
 #include "store/health/surroundings.h"
 #include "sync/link/hub_choice.h"
@@ -76,6 +78,8 @@ class Topology {
   // Takes what a name that is being dialled has resolved to. Returns false if that ends the dial.
   bool handle_resolved(const std::string& name, std::vector<std::string> records, const LinkPeers& links,
                        Milliseconds now);
+  // For a device: puts the records of a name that is being dialled into the order in which it tries them.
+  void arrange(const std::string& name, DialOrder& records, const LinkPeers& links, Milliseconds now);
   // Records that dialling ended, or was cancelled.
   void handle_dialled(const std::string& address);
   void handle_dial_failure(const std::string& address, const LinkError& reason, Milliseconds now);
@@ -108,6 +112,9 @@ class Topology {
   // For a device: see Node::is_attaching().
   bool is_attaching(const LinkPeers& links) const;
   HubChoice& hub_choice() { return hub_choice_; }
+  HubRanking& ranking() { return ranking_; }
+  // For a device: returns the hubs without a link that it could switch to, the best first.
+  HubNeeds::Candidates spare_hubs(const LinkPeers& links, Milliseconds now);
   // For a device: makes all other hubs due before this one. Returns false if it knows none without a link.
   bool put_last(const LinkPeer& hub, const std::string& reason, const LinkPeers& links, Milliseconds now);
   // Returns the addresses of other peers, to send to this one.
@@ -171,7 +178,8 @@ class Topology {
   bool add_missed(const MissedHub& hub, const NodeId& node, Milliseconds now);
   HubDoubts doubts(const MetHubs::View& view, bool is_cut_off) const;
   void add_due_lookups(Dials& dials, const LinkPeers& links, Milliseconds now);
-  void put_in_order(HubNeeds::Candidates& due, const LinkPeers& links) const;
+  bool holds_dial(const std::string& address, const AddressBook::Entry& entry) const;
+  void put_in_order(HubNeeds::Candidates& due, const LinkPeers& links, Milliseconds now) const;
   void note_failure(const std::string& address, const LinkPeer& peer, const LinkError& reason,
                     const LinkPeers& links, Milliseconds now);
 
@@ -183,12 +191,14 @@ class Topology {
   SeedNames names_;
   std::set<std::string> refreshing_;  // Names whose running dial is only a lookup.
   std::set<std::string> unresolved_;  // Joined names whose name server has failed at the last lookup.
+  SlowLookups slow_;
   bool is_joining_;
   RefusedLinks refused_;
   MetHubs met_;
   bool has_met_ephemeral_ = false;
   FailedHandshakes failed_;
   HubChoice hub_choice_;
+  HubRanking ranking_;
   KeyspacePrefixes held_;
   HubNeeds needs_;
 };

@@ -4,6 +4,7 @@
 #include <tuple>
 #include <utility>
 
+#include "net/names/web_address.h"
 #include "net/peers/check_options.h"
 #include "net/peers/topology.h"
 
@@ -11,10 +12,12 @@ namespace syncline {
 
 // ---- joined names ----
 
-// A device needs only two hubs, so it takes the first record that answers.
+// A device needs only two hubs, so it dials the name itself; see arrange().
 bool Topology::handle_resolved(const std::string& name, std::vector<std::string> records,
                                const LinkPeers& links, Milliseconds now) {
   const AddressBook::Entry* const entry = book_.find(name);
+  if (entry != nullptr && entry->joined) slow_.handle_answer(name, now);
+  slow_.handle_ended(name);
   if (is_device() || entry == nullptr || !entry->joined) return true;
   refreshing_.erase(name);
   unresolved_.erase(name);
@@ -26,6 +29,18 @@ bool Topology::handle_resolved(const std::string& name, std::vector<std::string>
   book_.set_records(names_.records_of_pools(), now);
   book_.note_self(address_, node_);
   return !names_.is_pool(name) && !entry->self && entry->due <= now && !is_linked(name, *entry, links);
+}
+
+void Topology::arrange(const std::string& name, DialOrder& records, const LinkPeers& links,
+                       Milliseconds now) {
+  const AddressBook::Entry* const entry = book_.find(name);
+  if (!is_device() || entry == nullptr || !entry->joined) return;
+  std::set<std::string> taken;
+  for (const auto& [address, other] : book_.entries())
+    if (other.dialling || links.is_greeting(address)) taken.insert(address);
+  for (const auto& [_, hub] : links.hubs())
+    if (hub->dialled != name) taken.insert(to_string(hub->remote));
+  ranking_.arrange(name, records, taken, now);
 }
 
 bool Topology::has_answered(const std::string& address, const LinkPeers& links) const {
@@ -83,14 +98,36 @@ void Topology::add_due_lookups(Dials& dials, const LinkPeers& links, Millisecond
 
 // ---- the order of dials ----
 
+bool Topology::holds_dial(const std::string& address, const AddressBook::Entry& entry) const {
+  return entry.dialling && !slow_.contains(address);
+}
+
+HubNeeds::Candidates Topology::spare_hubs(const LinkPeers& links, Milliseconds now) {
+  HubNeeds::Candidates spare = book_.in_turn();
+  std::erase_if(spare, [&](const auto* one) {
+    const auto& [address, entry] = *one;
+    // Hubs tell the addresses behind a pool, but no URLs.
+    return entry.due > now || ranking_.is_shunned(address, now) ||
+           (ranking_.is_pool(address) && !is_url(address)) || !may_dial(address, entry, links) ||
+           links.lead_to(address) || is_former(entry, links);
+  });
+  std::ranges::sort(spare, {}, [this](const auto* one) { return ~ranking_.score(one->first); });
+  return spare;
+}
+
 // A dead address holds its dial until the timeout. So those that may be dead leave some dials to the others.
-void Topology::put_in_order(HubNeeds::Candidates& due, const LinkPeers& links) const {
+void Topology::put_in_order(HubNeeds::Candidates& due, const LinkPeers& links, Milliseconds now) const {
   using Entry = AddressBook::Entry;
   const auto count_dialling = [this](const auto& counts) {
-    return static_cast<std::size_t>(std::ranges::count_if(
-        book_.entries(), [&](const auto& one) { return one.second.dialling && counts(one.second); }));
+    return static_cast<std::size_t>(std::ranges::count_if(book_.entries(), [&](const auto& one) {
+      return holds_dial(one.first, one.second) && counts(one.second);
+    }));
   };
-  if (is_device()) {  // It keeps its random order, unless it is alone.
+  if (is_device()) {  // Hubs that have failed take turns after the others. If it is alone, a seed goes first.
+    std::ranges::stable_sort(due, {}, [&](const auto* one) {
+      const bool has_failed = !one->second.last_error.empty() || ranking_.is_shunned(one->first, now);
+      return std::pair(has_failed, has_failed ? 0 : ~ranking_.score(one->first));
+    });
     const auto seed = std::ranges::find_if(due, [](const auto* one) { return one->second.joined; });
     if (seed != due.end() && links.size() == 0 && count_dialling(std::mem_fn(&Entry::joined)) == 0)
       std::rotate(due.begin(), seed, seed + 1);
@@ -179,6 +216,7 @@ void Topology::handle_left(const NodeId& node) {
 
 bool Topology::forget(const std::string& address) {
   unresolved_.erase(address);
+  slow_.forget(address);
   refused_.forget(address);
   if (names_.forget(address)) book_.set_records(names_.records_of_pools(), Milliseconds(0));
   return book_.forget(address);

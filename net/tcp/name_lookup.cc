@@ -10,8 +10,8 @@
 namespace syncline {
 namespace {
 
-// Limits the threads of the process that a silent name server can hold.
-constexpr int lookups_max = 64;
+// Limits the threads of the process that a silent name server can hold. One node stays far below this.
+constexpr int lookups_max = 256;
 std::atomic<int> lookups_running = 0;
 
 // Without a callback, libuv resolves on this thread. It still wants a loop.

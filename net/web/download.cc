@@ -2,8 +2,10 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <array>
 #include <utility>
+#include <vector>
 
 #include "net/tcp/dial.h"
 #include "net/tls/web_tls.h"
@@ -19,8 +21,11 @@ class RunningDownload final : private Socket::User {
       : request_(request),
         is_cancelled_(is_cancelled),
         timer_(make_timer(loop, this)),
-        dial_(loop, request.proxy ? request.proxy->address : request.url.server.address, request.timeout / 2,
-              request.tls != nullptr, [this](Dial::Outcome made) { handle_dialled(std::move(made)); }) {
+        dial_(
+            loop, request.proxy ? request.proxy->address : request.url.server.address,
+            {.resolving = request.resolve_timeout, .connecting = request.timeout / 2}, request.tls != nullptr,
+            [this](Dial::Outcome made) { handle_dialled(std::move(made)); },
+            [this](DialOrder& order) { return handle_resolved(order.preferred); }) {
     start_timer<&RunningDownload::handle_timer>(timer_, check_interval, check_interval);
   }
 
@@ -33,12 +38,20 @@ class RunningDownload final : private Socket::User {
 
   void handle_timer() {
     if (is_cancelled_) fail({Errc::closed, "stopped"});
-    if (std::chrono::steady_clock::now() - begun_ >= request_.timeout)
+    if (begun_ && std::chrono::steady_clock::now() - *begun_ >= request_.timeout)
       fail({Errc::timeout, fmt::format("no whole answer came within {} ms", request_.timeout.count())});
+  }
+
+  bool handle_resolved(std::vector<sockaddr_storage>& addresses) {
+    begun_ = std::chrono::steady_clock::now();
+    const auto skipped = static_cast<std::ptrdiff_t>(request_.turn % addresses.size());
+    std::rotate(addresses.begin(), addresses.begin() + skipped, addresses.end());
+    return true;
   }
 
   void handle_dialled(Dial::Outcome connected) {
     if (!connected) return fail(connected.error());
+    if (!begun_) begun_ = std::chrono::steady_clock::now();
     socket_.emplace(std::move(connected->handle));
     if (const auto started = socket_->start(*this); !started) return fail(started.error());
     request_.proxy ? write(request_.proxy->request_for(request_.url.server.address)) : reach_server();
@@ -100,7 +113,7 @@ class RunningDownload final : private Socket::User {
 
   const DownloadRequest& request_;
   const std::atomic<bool>& is_cancelled_;
-  const std::chrono::steady_clock::time_point begun_ = std::chrono::steady_clock::now();
+  std::optional<std::chrono::steady_clock::time_point> begun_;  // Nothing while the dial has the only limit.
   Step step_ = Step::asking_proxy;
   HttpAnswer answer_{0};
   std::optional<Result<std::string>> result_;

@@ -23,7 +23,10 @@ Result<std::unique_ptr<KeySource>> FetchedKeys::open_url(const JwtProvider& prov
                                                          const KeyFetching& fetching) {
   const auto url = parse_web_url(provider.keys);
   if (!url) return failure(Errc::invalid_argument, "the URL of the keys for JWTs " + url.error().detail);
-  DownloadRequest request{.url = *url, .timeout = fetching.timeout, .bytes_max = KeySet::bytes_max};
+  DownloadRequest request{.url = *url,
+                          .timeout = fetching.timeout,
+                          .bytes_max = KeySet::bytes_max,
+                          .resolve_timeout = fetching.resolve_timeout};
   if (url->server.is_encrypted) {
     auto tls = TlsContext::read_for_urls({.authority = provider.authority}, {});
     if (!tls) return tl::unexpected(std::move(tls.error()));
@@ -97,6 +100,7 @@ bool FetchedKeys::fetch() {
   const auto text = download(request_, stops_);
   auto set = usable_keys_in(text);
   if (!set) {
+    ++request_.turn;
     fail(printable(set.error().detail));
     return false;
   }

@@ -13,7 +13,7 @@ std::span<const Command> all_commands() {
       "jwt-issuer-alias jwt-audience-claim jwt-require jwt-authority jwt-refresh jwt-proxy dev "
       "jwt-audience jwt-algorithms jwt-access-claim user proxy tables query-timeout sql-for-users log-level "
       "log-format rules grants behind-remote-proxy peers-max judged ephemeral forget-after "
-      "bootstrap-after push-interval idle-interval";
+      "bootstrap-after push-interval idle-interval rebalance-interval resolve-timeout";
   static const std::string keeps_files =
       " files-folder files-size-mib files-keyspace-mib files-daily-mib files-cache-mib files-free-mib "
       "files-keep"
@@ -161,6 +161,9 @@ std::span<const Option> all_options() {
       {"bootstrap-after", "DURATION|never", "How long a new hub looks for data before it begins a cluster"},
       {"push-interval", "DURATION", "Let the hubs of this device gather changes for up to 1s"},
       {"idle-interval", "DURATION", "How often this device compares while nothing changes (default 1s)"},
+      {"rebalance-interval", "DURATION",
+       "How often this device looks for a better hub; 0s for never (default 2m)"},
+      {"resolve-timeout", "DURATION", "How long the lookup of a name may take (default 35s)"},
       {"keyspaces", "PREFIX,...", "Fetch only these keyspaces from peers (default all)"},
       {"judged", "PREFIX,...", "Record the edits of these keyspaces, for a database to judge"},
       {"peers-max", "NUMBER", "Link to so many hubs of own groups, and as many others (default 256)"},

@@ -93,6 +93,14 @@ std::vector<std::string> login_warnings_of(const CommandLine& line) {
   return warnings;
 }
 
+std::chrono::milliseconds resolve_timeout_of(const CommandLine& line) {
+  if (!line.has("resolve-timeout")) return KeyFetching().resolve_timeout;
+  const std::chrono::milliseconds timeout =
+      parse_duration("--resolve-timeout", line.option("resolve-timeout"));
+  if (timeout.count() > 0 && timeout <= std::chrono::hours(24)) return timeout;
+  throw line.wrong("resolve-timeout", "takes 1ms to 24h, not " + line.option("resolve-timeout"));
+}
+
 LoginOptions login_options_of(const CommandLine& line) {
   std::vector<std::string> warnings;
   LoginOptions options{.providers = providers_in_flags(line, warnings)};
@@ -105,6 +113,7 @@ LoginOptions login_options_of(const CommandLine& line) {
   }
   KeyFetching& fetching = options.fetching;
   fetching.proxy = line.option("jwt-proxy");
+  fetching.resolve_timeout = resolve_timeout_of(line);
   if (line.has("jwt-refresh"))
     fetching.interval = parse_duration("--jwt-refresh", line.option("jwt-refresh"));
   if (fetching.interval < std::chrono::seconds(1) || fetching.interval > std::chrono::hours(24))

@@ -8,6 +8,8 @@ namespace syncline::service {
 
 // Throws a Refusal.
 LoginOptions login_options_of(const CommandLine& line);
+// Returns --resolve-timeout, which limits the lookups for keys and for links.
+std::chrono::milliseconds resolve_timeout_of(const CommandLine& line);
 // Returns what is suspicious about these flags.
 std::vector<std::string> login_warnings_of(const CommandLine& line);
 

@@ -83,6 +83,9 @@ NodeOptions node_options_of(const CommandLine& line) {
   node.bootstrap_after = bootstrap_after_of(line);
   node.push_interval = device_interval_of(line, "push-interval", "1s");
   node.idle_interval = device_interval_of(line, "idle-interval", "18h");
+  if (line.has("rebalance-interval"))
+    node.rebalance_interval = device_interval_of(line, "rebalance-interval", "24h");
+  node.resolve_timeout = resolve_timeout_of(line);
   if (node.ephemeral && !read_bridges(line.config(), !node.attach.empty()).bridges.empty())
     throw line.wrong("ephemeral",
                      "allows no bridges, because their election needs voters: run them on lasting hubs");

@@ -351,6 +351,10 @@ bool Replica::Link::is_refused() const {
   return impl_->ask(false, [](const Session& s) { return s.is_refused(); });
 }
 
+bool Replica::Link::peer_vouches() const {
+  return impl_->ask(false, [](const Session& s) { return s.peer_vouches(); });
+}
+
 bool Replica::Link::owes_grant_answer() const {
   return impl_->ask(false, [](const Session& s) { return s.owes_grant_answer(); });
 }

@@ -36,7 +36,7 @@ class OpenPort {
 // Dials the name. Returns the address that it reached, or the error.
 std::string dialled(Loop& loop, const std::string& name, milliseconds timeout = patience) {
   std::optional<std::string> found;
-  const Dial dial(loop.get(), Address{name, 1}, timeout, false, [&](Dial::Outcome connected) {
+  const Dial dial(loop.get(), Address{name, 1}, {patience, timeout}, false, [&](Dial::Outcome connected) {
     found = connected ? to_string(connected->remote) : to_string(connected.error());
   });
   EXPECT_TRUE(loop.run_until([&] { return found.has_value(); }));
@@ -56,7 +56,7 @@ TEST(Dial, TriesTheNextAddressAfterSilence) {
   const OpenPort open(loop);
   const SilentPort silent;
   set_name("shop.test", {silent.address(), open.address()});
-  EXPECT_EQ(dialled(loop, "shop.test", milliseconds(100)), open.address());
+  EXPECT_EQ(dialled(loop, "shop.test", std::chrono::hours(1)), open.address());
 }
 
 TEST(Dial, TriesTheNextAddressAfterOneThatPlaintextMayNotReach) {
@@ -79,11 +79,11 @@ TEST(Dial, ReturnsTheErrorOfTheLastAddress) {
   EXPECT_EQ(dialled(loop, "unknown.test").find("network: resolving: "), 0U);
 }
 
-TEST(Dial, TriesEightAddressesAtMost_R_RES_1) {
+TEST(Dial, TriesSoManyAddressesAtMost_R_RES_1) {
   Loop loop;
   const OpenPort open(loop);
   const DeadPort dead;
-  std::vector<std::string> addresses(7, dead.address());
+  std::vector<std::string> addresses(Dial::candidates_max - 1, dead.address());
   addresses.push_back(open.address());
   set_name("shop.test", addresses);
   EXPECT_EQ(dialled(loop, "shop.test"), open.address());

@@ -24,7 +24,7 @@ KNOWN_NAME = re.compile(
 ONLY_FOR_PROGRAMMERS = [
     *("tick_interval", "backoff_max", "write_queue_bytes_max", "peers_max", "device_changes_per_second"),
     *("idle_interval", "forget_after must", "function check_hub", "function choose_proxy"),
-    *("push_interval", "bootstrap_after must"),
+    *("push_interval", "bootstrap_after must", "resolve_timeout must", "rebalance_interval must"),
     *("check_token", "wait_until_synced()", "give_rights threw", "std::exception", "write_json: "),
     *("call wait_for() first", "SessionOptions::front", "can't follow append()"),
     *("cast it to std::int64_t", "WireLimits::", "a FeatureMessage", "on trial: call", "needs_details threw"),

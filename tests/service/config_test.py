@@ -101,12 +101,17 @@ class Configuration(Served):
         eventually(lambda: refused.search(a.ask("GET", "/metrics").body))
 
     def test_only_a_device_takes_intervals_for_pushes_and_idle_links(self) -> None:
-        for option, too_long in ("push-interval", "2s"), ("idle-interval", "19h"):
+        limits = ("push-interval", "2s"), ("idle-interval", "19h"), ("rebalance-interval", "25h")
+        for option, too_long in limits:
             self.assertIn(f"line 1: {option} is for devices", check(f'{option} = "1s"').stderr)
             refused = check(f'{option} = "{too_long}"\nattach = ["127.0.0.1:1"]')
             self.assertIn(f"line 1: {option} takes at most", refused.stderr)
         taken = check('push-interval = "250ms"\nidle-interval = "5s"\nattach = ["127.0.0.1:1"]')
         self.assertEqual(taken.returncode, 0, taken.stderr)
+
+    def test_a_lookup_needs_some_time(self) -> None:
+        self.assertIn("line 1: resolve-timeout takes 1ms to 24h", check('resolve-timeout = "0s"').stderr)
+        self.assertEqual(check('resolve-timeout = "1m"').returncode, 0)
 
     def test_a_proxy_on_another_machine_needs_its_own_option_and_tokens(self) -> None:
         Path("policy.txt").write_text("ada notes read\n")

@@ -140,7 +140,8 @@ class Replica:
             if isinstance(options.get(name), str):
                 options[name] = [options[name]]
         durations = ("tick_interval", "idle_interval", "push_interval", "forget_after", "bootstrap_after")
-        given = encode_options(options | {"cluster": cluster}, durations)
+        dialling = ("resolve_timeout", "rebalance_interval")
+        given = encode_options(options | {"cluster": cluster}, durations + dialling)
         handle = _native.sl_node_start(self._handle, given)
         handle.keep_open()
         return Node(handle)

@@ -17,8 +17,10 @@ syncline_test(lives_test
     search.cc search.h
     shrink.cc shrink.h
     site.cc site.h
+    spread.cc spread.h
     story.cc story.h
     verdict.h
+    dialling_test.cc
     links_test.cc
     search_test.cc
     stories_test.cc

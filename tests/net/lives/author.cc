@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "tests/net/lives/alarms.h"
+#include "tests/net/lives/spread.h"
 #include "tests/support/random.h"
 
 namespace syncline::lives {
@@ -377,6 +378,10 @@ class Author {
 
 }  // namespace
 
-Story make_story(std::uint64_t seed) { return with_alarms(Author(seed).write(), seed); }
+Story make_story(std::uint64_t seed) {
+  Story story = with_alarms(Author(seed).write(), seed);
+  if (seed >= 100'000) add_spreading(story, seed);
+  return story;
+}
 
 }  // namespace syncline::lives

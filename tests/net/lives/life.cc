@@ -8,6 +8,7 @@
 #include "tests/net/lives/choice.h"
 #include "tests/net/lives/disk_faults.h"
 #include "tests/net/lives/ending.h"
+#include "tests/net/lives/spread.h"
 
 namespace syncline::lives {
 namespace {
@@ -64,6 +65,8 @@ class Life {
       site_.world().wait_until([&] { return std::ranges::all_of(site_.hosts(), is_ready); },
                                2 * Site::seed_patience);
       site_.world().pass_time(std::chrono::seconds(1));
+    } else if (step.verb == "spread") {
+      watch_spreading(site_, oracle_);
     } else if (step.verb == "calm") {
       is_over_ = true;
       Ending(site_, ledger_, oracle_, crew_).run(has_successor_);

@@ -21,6 +21,10 @@ NameServer::Answers NameServer::answers(const Machine& asker) const {
 
 std::vector<std::string> NameServer::look_up(const Machine& asker, const std::string& name) {
   Asker& state = askers_[asker.number()];
+  if (state.answers == Answers::silent) {
+    Scheduler::get().pass_time(silent_delay);
+    return {};
+  }
   Scheduler::get().pass_time(state.answers == Answers::slow ? slow_delay : std::chrono::milliseconds(1));
   if (state.answers == Answers::absent) return {};
   const std::vector<std::string>& all = (state.answers == Answers::stale ? state.stale : records_)[name];

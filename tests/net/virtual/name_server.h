@@ -18,9 +18,11 @@ class NameServer {
     partial,  // Each has one record, and they take turns.
     stale,    // They have the records of the moment when this was set.
     absent,   // No name exists.
+    silent,   // Lookups take `silent_delay`, and find nothing.
   };
   // It is longer than NodeOptions::handshake_timeout, as when the first of two servers is down.
   static constexpr std::chrono::milliseconds slow_delay{5'100};
+  static constexpr std::chrono::seconds silent_delay{60};
 
   void set_records(const std::string& name, std::vector<std::string> ips);
   void set_answers(const Machine& asker, Answers answers);
