@@ -13,6 +13,9 @@ bool is_count(const Json& json) { return json.is_number_unsigned() && json.get<s
 bool is_duration(const Json& json) { return is_count(json) && json.get<std::uint64_t>() <= UINT32_MAX; }
 bool is_text(const Json& json) { return json.is_string(); }
 bool is_list(const Json& json) { return json.is_array() && std::all_of(json.begin(), json.end(), is_text); }
+bool is_text_map(const Json& json) {
+  return json.is_object() && std::all_of(json.begin(), json.end(), is_text);
+}
 
 }  // namespace
 
@@ -43,6 +46,10 @@ void Options::read(const char* name, std::string& to) { read_if(is_text, "a stri
 
 void Options::read(const char* name, std::vector<std::string>& to) {
   read_if(is_list, "an array of strings", name, to);
+}
+
+void Options::read(const char* name, std::map<std::string, std::string>& to) {
+  read_if(is_text_map, "an object of strings", name, to);
 }
 
 void Options::read(const char* name, std::vector<Options>& to) {

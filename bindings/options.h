@@ -4,6 +4,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -22,6 +23,7 @@ class Options {
   void read(const char* name, std::chrono::milliseconds& to);
   void read(const char* name, std::string& to);
   void read(const char* name, std::vector<std::string>& to);
+  void read(const char* name, std::map<std::string, std::string>& to);
   void read(const char* name, std::vector<Options>& to);
   void read_wide(const char* name, std::uint64_t& to);
 

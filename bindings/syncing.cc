@@ -80,6 +80,8 @@ NodeOptions parse_node_options(sl_text text) {
   given.read("forget_after_ms", options.forget_after);
   options.bootstrap_after = parse_bootstrap_after(given);
   given.read("wants_offers", options.session.wants_offers);
+  given.read("tags", options.tags);
+  given.read("watch_nodes", options.watch_nodes);
   given.read("secret", options.security.secret);
   given.read("authority", options.security.authority);
   given.read("certificate", options.security.certificate);

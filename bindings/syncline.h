@@ -360,6 +360,7 @@ void sl_interrupt_with(int (*give_up)(void* context), void* context);
 //   durable        This replica has the version on disk.
 //   majority, all  So many members confirm over direct links that they have the version on disk.
 //   stable         All members have the version on disk. This takes longer, but needs no direct links.
+// The call `confirm_hubs` waits for hubs that aren't members.
 sl_code sl_wait(sl_keyspace* keyspace, sl_text version, sl_text goal, uint32_t timeout_ms);
 // Waits until this replica has each change that a majority of the members has now. Fails with sl_timeout.
 sl_code sl_catch_up(sl_keyspace* keyspace, uint32_t timeout_ms);

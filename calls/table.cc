@@ -69,6 +69,7 @@ const CallTable& CallTable::all() {
     add_health_calls(*made);
     add_node_calls(*made);
     add_query_calls(*made);
+    add_tag_calls(*made);
     return made;
   }();
   return *table;

@@ -1554,6 +1554,42 @@ paths:
         4XX: {$ref: '#/components/responses/Refused'}
         5XX: {$ref: '#/components/responses/Failed'}
 
+  /v1/nodes:
+    get:
+      operationId: listNodes
+      tags: [Operating]
+      x-needs: name
+      summary: List the connected nodes, with their tags
+      description: Refuses the token of a user.
+      responses:
+        '200':
+          description: The nodes, with this one.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [nodes]
+                properties:
+                  nodes: {type: array, items: {$ref: '#/components/schemas/NodeInfo'}}
+        4XX: {$ref: '#/components/responses/Refused'}
+        5XX: {$ref: '#/components/responses/Failed'}
+
+  /v1/tags:
+    put:
+      operationId: setTags
+      tags: [Operating]
+      x-needs: operating
+      summary: Replace the tags of this node, until it stops
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {type: object, maxProperties: 16, additionalProperties: {type: string}}
+      responses:
+        '200': {$ref: '#/components/responses/Done'}
+        4XX: {$ref: '#/components/responses/Refused'}
+        5XX: {$ref: '#/components/responses/Failed'}
+
   /v1/bootstrap:
     post:
       operationId: bootstrap
@@ -2150,8 +2186,10 @@ components:
     confirm:
       name: confirm
       in: query
-      description: Waits until a number of members, a `majority` or `all` have the write.
-      schema: {type: string, pattern: '^([1-9][0-9]*|majority|all)$'}
+      description: >-
+        Waits until a number of members, a `majority` or `all` have the write. `hubs:2` needs no
+        members, and waits for any two hubs besides this daemon.
+      schema: {type: string, pattern: '^((hubs:)?[1-9][0-9]*|majority|all)$'}
     timeout:
       name: timeout
       in: query
@@ -2263,8 +2301,8 @@ components:
               version:
                 type: string
                 description: Names the edit for `/v1/verdict`, if a judged keyspace has changed.
-              held_by: {type: integer, description: How many members have confirmed the write.}
-              of: {type: integer, description: How many members there are.}
+              held_by: {type: integer, description: How many members or other hubs have the write.}
+              of: {type: integer, description: How many members or linked hubs there are.}
     Attached:
       description: The reference of the file.
       content:
@@ -2851,6 +2889,16 @@ components:
         cause: {"type": "string"}
         reason: {"type": "string", "description": "What would be lost, for people. It may change."}
         remedy: {"type": "string", "description": "What to do, for people. It may change."}
+    NodeInfo:
+      description: "A node that is connected to the cluster."
+      type: object
+      required: [store, name, address, hub, tags]
+      properties:
+        store: {"type": "string", "description": "The id of its store."}
+        name: {"type": "string", "description": "The name that it has proved, or an empty text."}
+        address: {"type": "string", "description": "Where peers can dial it, or an empty text."}
+        hub: {"type": "string", "description": "The store of a device's hub. It is empty for a hub."}
+        tags: {"type": "object", "additionalProperties": true, "description": "What it announces, as strings by their names."}
     OpenInvitation:
       description: "An invitation that can still be accepted."
       type: object

@@ -107,6 +107,7 @@ syncline_library(net UMBRELLA
     mesh/node_callbacks.h
     mesh/node_findings.cc
     mesh/node_findings.h
+    mesh/node_watchers.h
     mesh/refusals.cc
     mesh/refusals.h
     mesh/reporter.cc

@@ -94,6 +94,9 @@ struct PeerState {
   bool ephemeral = false;
 };
 
+// What a node announces about itself, as values by their names; see Node::set_tags().
+using NodeTags = std::map<std::string, std::string>;
+
 // A node that is connected to the cluster.
 struct NodeInfo {
   std::string store;    // The id of its store, as Replica::member_id() returns it there.
@@ -102,15 +105,17 @@ struct NodeInfo {
   std::string hub;      // For a device: the store of the hub that sends it all changes. Empty for a hub.
   // Since when it has been connected there, on the monotonic clock of Replica::now().
   std::chrono::milliseconds since{0};
+  NodeTags tags{};  // Empty until they arrive, which may be a moment after the node has appeared.
 
   bool is_hub() const { return hub.empty(); }
 };
 
 struct NodeEvent {
   enum class Kind {
-    appeared,  // The node is connected to the cluster.
-    moved,     // The device gets all changes from another hub than before.
-    left,      // The node said goodbye, or its last link closed four to five ticks ago, or timed out.
+    appeared,      // The node is connected to the cluster.
+    moved,         // The device gets all changes from another hub than before.
+    left,          // The node said goodbye, or its last link closed four to five ticks ago, or timed out.
+    tags_changed,  // The node has other tags than in its last event.
   };
   Kind kind{};
   NodeInfo node;
@@ -224,7 +229,7 @@ struct NodeOptions {
   // Called when a peer has connected, and when a connected peer was lost. Runs on ReplicaOptions::executor,
   // or else on the node's thread, where all links wait for it.
   std::function<void(const PeerState&)> on_peer{};
-  // Called like on_peer when another node appears, moves or leaves; see Node::nodes().
+  // Called like on_peer when another node appears, moves, changes its tags or leaves; see Node::nodes().
   std::function<void(const NodeEvent&)> on_node{};
   // A device learns of all nodes, like a hub. That costs some traffic whenever a node comes or goes. Hubs
   // don't tell the device of a user.
@@ -288,6 +293,7 @@ struct NodeOptions {
   // restarted get their share of the devices. The old link stays until the new hub has caught up. Ten times
   // `idle_interval` counts instead, if that is longer. With 0, the device stays with hubs that serve it.
   std::chrono::milliseconds rebalance_interval{120'000};
+  NodeTags tags{};  // The node's first tags. start() checks them like Node::set_tags().
 };
 SYNCLINE_DEPRECATED_USE_END
 
@@ -399,6 +405,18 @@ class SYNCLINE_EXPORT Node {
   // has a link, and their devices. A device sees itself and its hubs, unless NodeOptions::watch_nodes is set.
   // O(nodes).
   std::vector<NodeInfo> nodes() const;
+  // Calls `on_event` like NodeOptions::on_node, until the subscription ends or the node stops. To miss no
+  // change, call nodes() afterwards. Fails with `closed` after stop().
+  Result<Subscription> watch(std::function<void(const NodeEvent&)> on_event);
+  // Replaces the tags of this node, such as its zone and the address of its service. Other nodes show them in
+  // nodes() within two ticks, and may skip tags that were replaced meanwhile. Tags are never stored. A user's
+  // device neither has nor sees any. See docs/operate/tags.md.
+  //
+  // A node may have 16 tags, with 512 bytes for all names and values together. Both are printable ASCII, and
+  // a name is one word without '='. Fails with `limit` for more, with `invalid_argument` for other
+  // characters, with `denied` on a user's device, and with `closed` after stop(). The node then keeps its
+  // tags.
+  Result<void> set_tags(const NodeTags& tags);
   // Returns whether this device is about to connect to a group of hubs that it needs and has no link to. A
   // group whose hubs have all failed to answer doesn't count; peers() has their errors.
   bool is_attaching() const;

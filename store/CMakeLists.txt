@@ -428,6 +428,8 @@ syncline_library(store UMBRELLA
     quorum/deletion_holds.cc
     quorum/deletion_holds.h
     quorum/device_waits.h
+    quorum/hub_count.cc
+    quorum/hub_count.h
     quorum/majority_round.h
     quorum/member_watch.h
     quorum/quorums.cc

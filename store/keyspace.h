@@ -300,6 +300,10 @@ class SYNCLINE_EXPORT Keyspace {
   // Fails with `timeout`, which names the members that haven't answered this replica; the change stays and
   // may still spread. Fails with `invalid_argument` if there are fewer members than asked for; otherwise like
   // wait_for().
+  //
+  // With Quorum::hubs(), it waits for any hubs but this replica, and needs no members. A hub in memory counts
+  // once it has the version there, and a hub that is leaving doesn't count. A device asks each of its hubs.
+  // More hubs may still connect, so too few of them also end in `timeout`. A front fails with `unsupported`.
   Result<Reached> confirm(const Version& version, Quorum quorum, std::chrono::milliseconds timeout) const;
   // Waits until this replica has everything that a majority of the members had on disk when this was called.
   // Afterwards each read sees all writes that confirm() had confirmed by a majority before the call, on any

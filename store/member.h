@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>
@@ -26,24 +27,33 @@ struct Member {
   MemberShare share{};
 };
 
-// How many members must have a change; see Keyspace::confirm().
+// How many members, or how many hubs, must have a change; see Keyspace::confirm().
 class Quorum {
  public:
   static constexpr Quorum members(std::size_t count) { return {count, 0}; }
   static constexpr Quorum majority() { return {1, 2}; }
   static constexpr Quorum all() { return {0, 1}; }
+  // Needs no members: any hubs count, also ephemeral ones. The replica that waits never counts itself, so one
+  // hub is enough for a change to outlast that replica. `count` must be from 1 to `hubs_max`.
+  static constexpr Quorum hubs(std::size_t count) { return {count, of_hubs}; }
+  static constexpr std::size_t hubs_max = 1'024;
+
+  constexpr bool counts_hubs() const { return share_ == of_hubs; }
   // Returns how many that is out of `members`.
   constexpr std::size_t of(std::size_t members) const {
-    return fixed_ + (share_ == 0 ? 0 : members / share_);
+    return fixed_ + (share_ == 0 || counts_hubs() ? 0 : members / share_);
   }
 
  private:
+  static constexpr std::size_t of_hubs = SIZE_MAX;  // A value of `share_`.
+
   constexpr Quorum(std::size_t fixed, std::size_t share) : fixed_(fixed), share_(share) {}
   std::size_t fixed_;
   std::size_t share_;  // One in so many members, in addition to `fixed_`. 0 for none.
 };
 
-// The result of Keyspace::confirm().
+// The result of Keyspace::confirm(). With Quorum::hubs(), it counts the other hubs that this replica knows
+// of.
 struct Reached {
   std::size_t held_by = 0;  // Members that have the version on disk.
   std::size_t of = 0;       // Members that count for the keyspace.

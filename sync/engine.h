@@ -333,6 +333,7 @@ class SYNCLINE_EXPORT Engine {
   // Writes under the loan's actor from now on. Call it only if can_continue() returned true. Commits fail as
   // `no_peer` until the keyspace has the actor's earlier changes.
   void borrow(KeyspaceState& keyspace, const Loan& loan);
+  bool is_borrowed(const KeyspaceState& keyspace) const;
   // Returns everything but the leaves, for a new store that receives a copy of the keyspace. The copy has no
   // own actor, and only the part of the log that purge() would keep. Call it only when all changes are
   // persisted, and the logs are restored.

@@ -348,9 +348,9 @@ class SYNCLINE_EXPORT Session {
   std::vector<std::string> change_roles(AccessRules rules, Time now);
   // Returns whether this replica is a device, and the peer is a hub to which it pushes its changes.
   bool is_to_active_hub() const;
-  // Asks the peer to wait for members, and returns the number of the question in counts(). Returns nothing
-  // unless the peer may speak for the keyspace and knows this message. Also returns
-  // nothing while too many questions wait.
+  // Asks the peer to wait for members or hubs, and returns the number of the question in counts(). Returns
+  // nothing unless the peer may speak for the keyspace and knows this kind of question. Also returns nothing
+  // while too many questions wait.
   std::optional<std::uint64_t> ask_count(std::string_view keyspace, const AskCount& question);
   // Returns the questions about members that both sides have asked, with their answers.
   CountTalk& counts();

@@ -193,6 +193,10 @@ Result<void> take_prints(std::string_view body, Prints& prints, const WireLimits
 
 void put_presence(std::string& out, const Presence& presence);
 Result<void> take_presence(std::string_view body, Presence& presence);
+// Returns nothing if the message has no tags.
+std::string presence_tags(const Presence& presence);
+// Call it after take_presence().
+Result<void> take_presence_tags(std::string_view bytes, Presence& presence);
 
 void put_beacon(std::string& out, const Beacon& beacon);
 Result<void> take_beacon(std::string_view body, Beacon& beacon, const WireLimits& limits);

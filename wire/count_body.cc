@@ -59,7 +59,7 @@ Result<void> take_ask_count(std::string_view body, AskCount& ask, const WireLimi
   if (!keyspace || !number || !kind || !needed) return count_cut_short();
   if (*keyspace >= limits.keyspaces_max) return failure(Errc::limit, "count: keyspace index out of range");
   if (*needed > AskCount::members_max) return failure(Errc::limit, "count: too many members are needed");
-  if (*kind > static_cast<std::uint64_t>(AskCount::Kind::are_included))
+  if (*kind > static_cast<std::uint64_t>(AskCount::Kind::hubs_have_all))
     return failure(Errc::malformed, "count: unknown kind");
   ask.keyspace = static_cast<std::uint32_t>(*keyspace);
   ask.number = *number;

@@ -200,8 +200,12 @@ struct Decoder::State {
         message = Feed{static_cast<Feed::Kind>(kind)};
         return {};
       }
-      case MessageType::presence:
-        return take_presence(view(reader.getRoot<schema::Presence>().getBody()), message.emplace<Presence>());
+      case MessageType::presence: {
+        const auto root = reader.getRoot<schema::PresenceWithTags>();
+        Presence& presence = message.emplace<Presence>();
+        if (auto taken = take_presence(view(root.getBody()), presence); !taken) return taken;
+        return take_presence_tags(view(root.getTags()), presence);
+      }
       case MessageType::ask_count:
         return take_ask_count(view(reader.getRoot<schema::AskCount>().getBody()), message.emplace<AskCount>(),
                               limits);

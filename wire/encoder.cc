@@ -431,7 +431,13 @@ struct Encoder::State {
 
   std::vector<std::string> encode(const Presence& presence) {
     put_presence(body, presence);
-    return build_body<schema::Presence>(MessageType::presence);
+    const std::string tags = presence_tags(presence);
+    if (tags.empty()) return build_body<schema::Presence>(MessageType::presence);
+    return build<schema::PresenceWithTags>(MessageType::presence,
+                                           words_for(body.size()) + words_for(tags.size()), [&](auto root) {
+                                             root.setBody(as_data(body));
+                                             root.setTags(as_data(tags));
+                                           });
   }
 
   std::vector<std::string> encode(const AskCount& ask) {

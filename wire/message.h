@@ -13,6 +13,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <span>
 #include <string>
@@ -391,12 +392,31 @@ struct Presence {
   static constexpr std::size_t nodes_max = 1'024;     // In each list.
   static constexpr std::size_t text_bytes_max = 320;  // For each name and address.
 
+  // What one node announces about itself; see Node::set_tags().
+  struct Tags {
+    static constexpr std::size_t count_max = 16;
+    static constexpr std::size_t bytes_max = 512;  // Of all names and values together.
+
+    // Return whether a tag may have this name or value.
+    static bool is_name(std::string_view text) {
+      return !text.empty() && is_value(text) && text.find_first_of(" =") == std::string_view::npos;
+    }
+    static bool is_value(std::string_view text) {
+      return std::all_of(text.begin(), text.end(), [](char c) { return c >= ' ' && c <= '~'; });
+    }
+
+    std::uint64_t revision = 0;  // Grows with each change in the node's run. Tags with 0 aren't sent.
+    std::map<std::string, std::string> values{};
+    friend bool operator==(const Tags&, const Tags&) = default;
+  };
+
   struct Entry {
     Id node{};
     Id hub{};                  // The hub that sends it all changes. For a hub, its own id.
     std::string name;          // The name in the node's certificate. Empty if it has none.
     std::string address;       // Where the node can be dialled. Empty if it can't.
     std::uint64_t age_ms = 0;  // For how long it has been there.
+    Tags tags{};
     friend bool operator==(const Entry&, const Entry&) = default;
   };
 
@@ -405,6 +425,7 @@ struct Presence {
   std::vector<Entry> present;
   std::vector<Id> gone;
   std::vector<Id> left;  // Nodes that left the cluster for good, so nobody needs to dial them.
+  Tags tags{};           // The sender's own. Older peers ignore all tags.
 };
 
 // What the members are known to have of a keyspace. Peers pass it on unchanged, as gossip. While an epoch is
@@ -496,6 +517,10 @@ struct AskCount {
     have_version,  // Members that have `version` on disk.
     have_all,      // Members that have all that the hub had on disk when the question arrived.
     are_included,  // Members whose data the hub has on disk. The hub asks them after the question arrived.
+    // Like `have_version` and `have_all`, but the receiver's other hubs count, and `members` is empty. Only
+    // for a peer that serves Feature::hub_counts.
+    hubs_have_version,
+    hubs_have_all,
   };
 
   std::uint32_t keyspace = 0;
@@ -504,6 +529,8 @@ struct AskCount {
   std::uint16_t needed = 0;
   std::vector<std::uint64_t> members;  // Their ids, read as hexadecimal numbers.
   std::vector<Dot> version;
+
+  bool counts_hubs() const { return kind >= Kind::hubs_have_version; }
 };
 
 // Answers the AskCount with this number.

@@ -1,5 +1,5 @@
 // The body of Presence. It is short for many devices of one hub: each entry names its hub only if the
-// previous one has another.
+// previous one has another. Tags are in a field of their own, which older peers ignore.
 #include <algorithm>
 
 #include "wire/body.h"
@@ -75,6 +75,47 @@ Result<void> take_entry(ByteReader& in, const Presence::Id& previous_hub, Presen
   return {};
 }
 
+// Place 0 stands for the sender, and each further one for an entry.
+void put_tags(std::string& out, std::size_t place, const Presence::Tags& tags) {
+  if (tags.revision == 0) return;
+  put_varint(out, place);
+  put_varint(out, tags.revision);
+  put_varint(out, tags.values.size());
+  for (const auto& [name, value] : tags.values) {
+    put_text(out, name);
+    put_text(out, value);
+  }
+}
+
+// Takes its size off `bytes_left`, and copies nothing.
+Result<std::string_view> take_tag_text(ByteReader& in, std::size_t& bytes_left) {
+  const auto size = in.varint();
+  if (size && *size > bytes_left) return failure(Errc::limit, "presence: tags too long");
+  const auto bytes = size ? in.take(*size) : std::nullopt;
+  if (!bytes) return ends_early();
+  bytes_left -= bytes->size();
+  return *bytes;
+}
+
+Result<void> take_tags(ByteReader& in, Presence::Tags& tags) {
+  const auto revision = in.varint();
+  const auto count = in.varint();
+  if (!revision || !count) return ends_early();
+  if (*revision == 0) return failure(Errc::malformed, "presence: tags without a revision");
+  if (*count > Presence::Tags::count_max) return failure(Errc::limit, "presence: too many tags");
+  tags.revision = *revision;
+  std::size_t bytes_left = Presence::Tags::bytes_max;
+  for (std::uint64_t i = 0; i < *count; ++i) {
+    const auto name = take_tag_text(in, bytes_left);
+    const auto value = name ? take_tag_text(in, bytes_left) : name;
+    if (!value) return tl::unexpected(value.error());
+    if (!Presence::Tags::is_name(*name) || !Presence::Tags::is_value(*value) ||
+        !tags.values.emplace(*name, *value).second)
+      return failure(Errc::malformed, "presence: invalid tag");
+  }
+  return {};
+}
+
 }  // namespace
 
 void put_presence(std::string& out, const Presence& presence) {
@@ -114,6 +155,28 @@ Result<void> take_presence(std::string_view body, Presence& presence) {
   if (auto taken = take_ids(in, presence.gone); !taken) return taken;
   if (auto taken = take_ids(in, presence.left); !taken) return taken;
   if (in.left() != 0) return failure(Errc::malformed, "presence: bytes left over");
+  return {};
+}
+
+std::string presence_tags(const Presence& presence) {
+  std::string out;
+  put_tags(out, 0, presence.tags);
+  for (std::size_t i = 0; i < presence.present.size(); ++i) put_tags(out, i + 1, presence.present[i].tags);
+  return out;
+}
+
+Result<void> take_presence_tags(std::string_view bytes, Presence& presence) {
+  ByteReader in(bytes);
+  for (std::size_t next = 0; in.left() > 0;) {
+    const auto place = in.varint();
+    if (!place) return ends_early();
+    if (*place < next || *place > presence.present.size())
+      return failure(Errc::malformed, "presence: tags out of place");
+    const auto index = static_cast<std::size_t>(*place);
+    if (auto taken = take_tags(in, index == 0 ? presence.tags : presence.present[index - 1].tags); !taken)
+      return taken;
+    next = index + 1;
+  }
   return {};
 }
 

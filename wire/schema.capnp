@@ -210,6 +210,12 @@ struct Presence {
   body @0 :Data;
 }
 
+# Extends Presence. Only sent with tags, which older peers ignore.
+struct PresenceWithTags {
+  body @0 :Data;
+  tags @1 :Data;
+}
+
 struct AskCount {
   body @0 :Data;
 }

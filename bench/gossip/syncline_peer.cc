@@ -46,7 +46,7 @@ NodeOptions options_of(const std::vector<std::string>& words) {
     options.idle_interval = milliseconds_in(words[4]);
   }
   options.on_node = [live = 1](const NodeEvent& event) mutable {
-    if (event.kind == NodeEvent::Kind::moved) return;
+    if (event.kind != NodeEvent::Kind::appeared && event.kind != NodeEvent::Kind::left) return;
     live += event.kind == NodeEvent::Kind::appeared ? 1 : -1;
     say("live", std::to_string(live));
   };

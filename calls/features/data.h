@@ -76,6 +76,14 @@ inline PendingCall start_wait_for_goal(const Call& call, const Done& done) {
       [done](const Result<Reached>& reached) { done(reached.map([](const Reached&) {})); });
 }
 
+inline Quorum hubs_asked(const Call& call) {
+  return Quorum::hubs(static_cast<std::size_t>(std::min<std::uint64_t>(call.count("hubs"), SIZE_MAX)));
+}
+
+inline Result<std::size_t> holders_of(const Result<Reached>& reached) {
+  return reached.map([](const Reached& each) { return each.held_by; });
+}
+
 // Asks the peers for the rights that the call names. Their wait then ends with explain().
 class RightsRequest {
  public:
@@ -114,6 +122,19 @@ inline void add_data_calls(CallTable& table) {
               "Waits until a version is `here`, `durable`, on a `majority`, on `all`, or `stable`.",
               {open_keyspace, {"version", Takes::version}, {"goal", Takes::text, R"("here")"}}},
              wait_for_goal, start_wait_for_goal);
+  table.wait(
+      {"confirm_hubs",
+       "Waits until so many hubs besides this replica have a version, and returns how many do.",
+       {open_keyspace, {"version", Takes::version}, {"hubs", Takes::count, "1"}},
+       "integer"},
+      [](const Call& call) {
+        return holders_of(call.keyspace().confirm(call.version("version"), hubs_asked(call), call.timeout()));
+      },
+      [](const Call& call, const Done& done) {
+        return call.keyspace().confirm_async(
+            call.version("version"), hubs_asked(call), call.timeout(),
+            [done](const Result<Reached>& reached) { done(holders_of(reached)); });
+      });
   table.wait(
       {"catch_up", "Waits for each change that a majority of the members has now.", {open_keyspace}},
       [](const Call& call) { return call.keyspace().catch_up(call.timeout()); },

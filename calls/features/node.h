@@ -1,6 +1,10 @@
 // What an app asks of a node that is running; see net/node.h.
 #pragma once
 
+#include <algorithm>
+#include <array>
+#include <functional>
+
 #include "calls/table.h"
 #include "net/node.h"
 
@@ -21,6 +25,59 @@ inline std::string peers_json(const Node& node) {
     shown["last_error"] = peer.last_error;
   }
   return dump_json(json);
+}
+
+inline Json node_json(const NodeInfo& node) {
+  Json json;
+  json["store"] = node.store;
+  json["name"] = node.name;
+  json["address"] = node.address;
+  json["hub"] = node.hub;
+  json["tags"] = node.tags;
+  return json;
+}
+
+inline std::string nodes_json(const Node& node) {
+  Json json = Json::array();
+  for (const NodeInfo& each : node.nodes()) json.push_back(node_json(each));
+  return dump_json(json);
+}
+
+inline std::string node_event_json(const NodeEvent& event) {
+  constexpr std::array kinds = {"appeared", "moved", "left", "tags_changed"};
+  Json json;
+  json["kind"] = kinds.at(static_cast<std::size_t>(event.kind));
+  json["node"] = node_json(event.node);
+  return dump_json(json);
+}
+
+inline Result<void> set_node_tags(const Call& call) {
+  const Json& tags = call.json("tags");
+  if (!tags.is_object() || !std::all_of(tags.begin(), tags.end(), std::mem_fn(&Json::is_string)))
+    return failure(Errc::invalid_argument, R"(the tags must be an object of strings, such as {"zone":"a"})");
+  return call.node().set_tags(tags.get<NodeTags>());
+}
+
+inline void add_tag_calls(CallTable& table) {
+  table.record("NodeInfo", "A node that is connected to the cluster.",
+               {{"store", "string", "The id of its store."},
+                {"name", "string", "The name that it has proved, or an empty text."},
+                {"address", "string", "Where peers can dial it, or an empty text."},
+                {"hub", "string", "The store of a device's hub. It is empty for a hub."},
+                {"tags", "object", "What it announces, as strings by their names."}});
+  table.choice("NodeEventKind", "What has happened to a node.", Values::growing,
+               {"appeared", "moved", "left", "tags_changed"});
+  table.record("NodeEvent", "A change of another node.", {{"kind", "NodeEventKind"}, {"node", "NodeInfo"}});
+
+  constexpr Parameter node{"node", Takes::node};
+  table.answer({"node_list", "Returns the connected nodes, with their tags.", {node}, "[NodeInfo]"},
+               [](const Call& call) { return nodes_json(call.node()); });
+  table.watch({"node_watch", "Reports each change of another node in `node_list`.", {node}, "NodeEvent"},
+              [](const Call& call, const Emit& emit) {
+                return call.node().watch([emit](const NodeEvent& event) { emit(node_event_json(event)); });
+              });
+  table.answer({"node_set_tags", "Replaces the tags of this node.", {node, {"tags", Takes::json}}},
+               set_node_tags);
 }
 
 inline void add_node_calls(CallTable& table) {

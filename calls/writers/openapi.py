@@ -13,7 +13,7 @@ SCALARS: dict[str, dict[str, Any]] = {
     "object": {"type": "object", "additionalProperties": True},
 }
 RENAMED = {"FileStatus": "FileState"}  # Generated clients have this name.
-WITHOUT_ROUTE = {"Finding", "NodePeer", "NodePeers"}
+WITHOUT_ROUTE = {"Finding", "NodeEvent", "NodePeer", "NodePeers"}
 
 
 def schema_of(table: Table, kind: str) -> dict[str, Any]:

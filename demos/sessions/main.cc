@@ -60,6 +60,9 @@ int main(int count, char** words) try {
 
   const auto host = asio::ip::make_address(options.listen.substr(0, options.listen.rfind(':')));
   tcp::acceptor door(io, {host, static_cast<std::uint16_t>(std::stoi(words[1]))});
+  const std::string name = host.is_unspecified() ? asio::ip::host_name() : host.to_string();
+  const auto announced = sessions.announce(*node, name + ":" + std::to_string(door.local_endpoint().port()));
+  if (!announced) return fail(to_string(announced.error()));
   take_clients(door, sessions);
   take_signals(signals, io, *node);
   std::cout << "clients " << door.local_endpoint() << " peers " << node->address() << '\n' << std::flush;

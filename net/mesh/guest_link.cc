@@ -101,6 +101,7 @@ std::optional<std::string> GuestLink::send() {
     is_shut_out ? deny({Denial::Kind::no_access, error->detail}) : end(*error);
   }
   tell_of_nodes();
+  tell_own_tags();
   return std::nullopt;
 }
 
@@ -153,6 +154,10 @@ void GuestLink::drain_events() {
       if (!peer_.node) handle_greeting(*greeted);
     } else if (const auto* const presence = std::get_if<Presence>(&*event)) {
       if (presence->asks && peer_.may_see_nodes() && !nodes_due_) nodes_due_ = now();
+      if (peer_.admitted && peer_.may_see_nodes() && presence->tags.revision != 0)
+        entrance_.post([link = peer_.link, told = Presence{.tags = presence->tags}](Guests& guests) {
+          guests.handle_event(link, told);
+        });
     } else if (peer_.admitted && (adopted != nullptr || std::holds_alternative<Feed>(*event) ||
                                   std::holds_alternative<PeerLeft>(*event))) {
       if (adopted != nullptr) visit_->handle_adopted(*adopted);
@@ -181,6 +186,14 @@ void GuestLink::tell_of_nodes() {
   for (const Presence& each : entrance_.roster->news(Roster::Part::all, nodes_told_, now()))
     link_->send_presence(each);
   bell_->ring();
+}
+
+void GuestLink::tell_own_tags() {
+  if (has_ended_ || !peer_.admitted || !peer_.may_see_nodes()) return;
+  if (const std::optional<Presence> tags = entrance_.roster->own_tags(tags_told_)) {
+    link_->send_presence(*tags);
+    bell_->ring();
+  }
 }
 
 }  // namespace syncline

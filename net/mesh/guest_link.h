@@ -64,6 +64,7 @@ class GuestLink {
   void handle_greeting(const PeerGreeted& greeting);
   void note_verdict(bool has_heard);
   void tell_of_nodes();
+  void tell_own_tags();
   Milliseconds now() const { return replica_.now().monotonic; }
 
   Replica& replica_;
@@ -76,6 +77,7 @@ class GuestLink {
   std::optional<Denial> denial_;
   std::optional<Milliseconds> nodes_due_;    // When to tell the peer of other nodes. Nothing unless it asks.
   std::optional<std::uint64_t> nodes_told_;  // See Roster::news().
+  std::uint64_t tags_told_ = 0;              // See Roster::own_tags().
   std::optional<std::string> next_frame_;    // It didn't fit into the last message.
   Commit commit_ = Commit::none;
   Pace pace_ = Pace::steady;

@@ -16,6 +16,8 @@ void Guests::handle_event(std::uint64_t link, const SessionEvent& event) {
   const LinkPeer& peer = admitted_.at(link).peer;
   if (const auto* const feed = std::get_if<Feed>(&event)) {
     roster_.handle_event(peer, *feed);
+  } else if (const auto* const presence = std::get_if<Presence>(&event)) {
+    roster_.handle_tags(peer, presence->tags);
   } else if (const auto* const left = std::get_if<PeerLeft>(&event)) {
     roster_.handle_event(peer, *left);
   } else if (const auto* const adopted = std::get_if<PeerAdopted>(&event)) {
@@ -26,6 +28,7 @@ void Guests::handle_event(std::uint64_t link, const SessionEvent& event) {
 void Guests::handle_ended(const Guest& guest, const Error& reason) {
   reporter_.handle_failed(guest.view(), reason);
   if (admitted_.erase(guest.peer.link) == 0) return;
+  roster_.forget_link(guest.peer.link);
   nodes_.erase(nodes_.find(*guest.peer.node));
   if (!nodes_.contains(*guest.peer.node)) roster_.handle_ended(guest.peer);
 }

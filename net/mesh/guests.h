@@ -33,7 +33,7 @@ class Guests {
   void handle_event(std::uint64_t link, const SessionEvent& event);
   // Also takes a guest that was never admitted.
   void handle_ended(const Guest& guest, const Error& reason);
-  // Makes all guests look at their access and at adoptions.
+  // Makes all guests look at their access, at adoptions and at this node's tags.
   void wake() const {
     for (const auto& [_, guest] : admitted_) guest.wake();
   }

@@ -170,6 +170,11 @@ void Mesh::sync_now() {
   }
 }
 
+void Mesh::tell_tags() {
+  roster_talk_.tell_tags();
+  guests_.wake();
+}
+
 void Mesh::reconnect() {
   if (!topology_.is_device() || state_ != State::running) return;
   probes_.clear();

@@ -57,6 +57,8 @@ class Mesh final : private TcpLink::Owner {
   void join(const std::string& address);
   void forget(const std::string& address);
   void sync_now();
+  // Call it after Roster::set_own_tags().
+  void tell_tags();
   // See Node::reconnect().
   void reconnect();
   // Encrypts new links with these secrets or certificates. Ends the links whose peers they no longer

@@ -52,6 +52,11 @@ Result<void> check_is_here(const Replica& replica, std::string_view keyspace) {
   return failure(Errc::invalid_argument, "there is no keyspace \"" + std::string(keyspace) + "\" here");
 }
 
+Result<void> check_may_tag(const std::string& name, const NodeTags& tags) {
+  if (tags.empty() || !name.starts_with(user_prefix)) return {};
+  return failure(Errc::denied, "hubs take no tags from the device of a user: use presence in a keyspace");
+}
+
 }  // namespace
 
 struct Node::Impl final : Dependent, FindingSource {
@@ -61,7 +66,7 @@ struct Node::Impl final : Dependent, FindingSource {
   NodeOptions options;  // Until start().
   const NodeCallbacks callbacks;
   std::shared_ptr<Board> board = std::make_shared<Board>();
-  std::shared_ptr<const Roster> roster;
+  std::shared_ptr<Roster> roster;
   Entrance entrance;
   std::string cluster;
   Security security;
@@ -187,6 +192,7 @@ Result<void> Node::Impl::start() {
   may_leave_machine = syncline::may_leave_machine(options);
   is_device = !options.attach.empty();
   keyspaces = options.keyspaces;
+  const NodeTags tags = options.tags;
   dials_urls = syncline::dials_urls(options);
   allows_plain_urls = options.insecure_plaintext;
 
@@ -197,6 +203,7 @@ Result<void> Node::Impl::start() {
   // A node that can't start must not bind the replica to its cluster. So the node first opens its address...
   const Result<Mesh*> opened = host.open(*replica(), std::move(options), board);
   if (!opened) return tl::unexpected(opened.error());
+  if (auto allowed = check_may_tag((*opened)->identity().name, tags); !allowed) return allowed;
   // ...and binds the replica before it talks to any peer.
   if (auto declared = is_ephemeral ? health.declare_ephemeral() : Result<void>(); !declared) return declared;
   const bool is_new = is_ephemeral || health.is_new_store();  // What an earlier life has left may be old.
@@ -412,6 +419,22 @@ std::vector<PeerState> Node::peers(const std::vector<std::string>& keyspaces, st
 
 std::vector<NodeInfo> Node::nodes() const {
   return Dependent::find(impl_) ? impl_->roster->nodes() : std::vector<NodeInfo>();
+}
+
+Result<Subscription> Node::watch(std::function<void(const NodeEvent&)> on_event) {
+  return Dependent::with(impl_, [&](const Impl& node) -> Result<Subscription> {
+    if (!on_event) return failure(Errc::invalid_argument, "the watcher is empty: pass a function");
+    return node.callbacks.watch(node.replica(), std::move(on_event));
+  });
+}
+
+Result<void> Node::set_tags(const NodeTags& tags) {
+  return Dependent::with(impl_, [&](const Impl& node) {
+    return check_tags(tags).and_then([&] { return check_may_tag(node.name, tags); }).and_then([&] {
+      node.roster->set_own_tags(tags);
+      return node.post(&Mesh::tell_tags);
+    });
+  });
 }
 
 bool Node::is_attaching() const { return Dependent::find(impl_) && impl_->board->is_attaching(); }

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "net/logins.h"
+#include "net/mesh/node_watchers.h"
 #include "net/node.h"
 #include "store/dependents/callback_gate.h"
 
@@ -26,12 +27,17 @@ class NodeCallbacks {
     Security& security = options.security;
     guard_notice("on_peer", options.on_peer);
     guard_notice("on_node", options.on_node);
+    add_watchers(options.on_node);
     guard_notice("on_expiry", security.on_expiry);
     if (security.access) guard_access(security.access);
     if (security.check_token && security.check_token.target<JwtLogins>() == nullptr)
       guard_token_check(security.check_token);
     guard_question("the function check_hub", options.check_hub);
     guard_question("the function choose_proxy", options.choose_proxy);
+  }
+  // See Node::watch(). It gets the events of the `on_node` that guard() has set.
+  Subscription watch(const SharedReplica& replica, NodeWatchers::Notify on_event) const {
+    return watchers_->add(replica, std::move(on_event));
   }
   void run_posted(const std::function<void()>& work) const {
     hooks_->run("posted work", [&work] { work(); });
@@ -54,6 +60,13 @@ class NodeCallbacks {
     auto notify = std::make_shared<std::function<void(const Event&)>>(std::move(function));
     function = [gate = notices_, what, notify](const Event& event) {
       gate->notify(what, [notify, event] { (*notify)(event); });
+    };
+  }
+
+  void add_watchers(NodeWatchers::Notify& on_node) const {
+    on_node = [first = on_node, gate = notices_, watchers = watchers_](const NodeEvent& event) {
+      if (first) first(event);
+      watchers->notify(*gate, event);
     };
   }
 
@@ -93,6 +106,7 @@ class NodeCallbacks {
   // There are two, so that the node's thread never waits for the executor.
   std::shared_ptr<CallbackGate> notices_;
   std::shared_ptr<CallbackGate> hooks_;
+  std::shared_ptr<NodeWatchers> watchers_ = std::make_shared<NodeWatchers>();
 };
 
 }  // namespace syncline

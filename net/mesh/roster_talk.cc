@@ -12,6 +12,8 @@ namespace {
 // For so many ticks, a node counts as connected after its last link died. The next tick removes it.
 constexpr int grace_ticks = 4;
 constexpr std::size_t left_max = 256;
+// No change has this number, so Roster::news() restarts the list of a peer that was told so far.
+constexpr std::uint64_t told_in_vain = UINT64_MAX;
 
 // Peers refuse a list of nodes with anything but short ASCII, and the name of a user may have more.
 std::string listed_name(std::string_view name) {
@@ -29,7 +31,9 @@ RosterTalk::RosterTalk(const Replica& replica, const NodeOptions& options, Topol
       options_(options),
       topology_(topology),
       links_(links),
-      roster_(std::make_shared<Roster>(topology.node(), grace_ticks * options.tick_interval)) {}
+      roster_(std::make_shared<Roster>(topology.node(), grace_ticks * options.tick_interval)) {
+  roster_->set_own_tags(options.tags);
+}
 
 void RosterTalk::start() {
   if (!topology_.is_device()) list_self(topology_.node());
@@ -43,15 +47,18 @@ void RosterTalk::list_self(const NodeId& hub) {
 }
 
 Presence::Entry RosterTalk::entry_of(const LinkPeer& peer) const {
+  const auto tags = device_tags_.find(peer.link);
   return {.node = *peer.node,
           .hub = peer.is_device() ? topology_.node() : *peer.node,
           .name = peer.proof ? listed_name(peer.proof->name) : std::string(),
-          .address = peer.address};
+          .address = peer.address,
+          .tags = tags == device_tags_.end() ? Presence::Tags() : tags->second};
 }
 
 void RosterTalk::handle_admitted(TcpLink& link) {
   const LinkPeer& peer = link.peer();
   std::erase_if(left_, [&](const NodeId& left) { return on_same_store(left, *peer.node); });
+  tell_tags(link);
   if (peer.is_device()) return;  // It counts when it has chosen its feed.
   roster_->doubt(*peer.node, now());
   roster_->hear(*peer.node, {.present = {entry_of(peer)}}, now());
@@ -63,7 +70,9 @@ void RosterTalk::handle_admitted(TcpLink& link) {
 void RosterTalk::handle_active_hub(TcpLink& hub) {
   if (std::exchange(active_, hub.peer().link) == hub.peer().link) return;
   list_self(*hub.peer().node);
-  if (options_.watch_nodes) hub.replication().send_presence({.asks = true});
+  if (!options_.watch_nodes) return;
+  hub.replication().send_presence({.asks = true});
+  hub.send_frames();  // The list of the former hub counts only a little longer.
 }
 
 void RosterTalk::handle_event(const LinkPeer& peer, const Feed& feed) {
@@ -75,17 +84,35 @@ void RosterTalk::handle_event(const LinkPeer& peer, const Feed& feed) {
   }
 }
 
-// Devices only ask. Hubs send their own devices to a hub, and all nodes to a device.
+// Devices only ask, and tell their tags. Hubs send their own devices to a hub, and all nodes to a device.
 void RosterTalk::handle_event(TcpLink& link, const Presence& presence) {
   const LinkPeer& peer = link.peer();
+  handle_tags(peer, presence.tags);
+  if (const auto told = told_.find(peer.link); presence.asks && told != told_.end()) {
+    told->second = told_in_vain;  // It gets the whole list again, at the next tick.
+    return;
+  }
   if (peer.is_device()) {
     if (presence.asks && peer.may_see_nodes()) tell(link, told_[peer.link]);
     return;
   }
-  roster_->hear(*peer.node, presence, now());
+  const auto is_its_device = [&](const Presence::Entry& each) {
+    return each.hub == *peer.node && each.node != *peer.node;
+  };
+  if (topology_.is_device() || std::ranges::all_of(presence.present, is_its_device))
+    roster_->hear(*peer.node, presence, now());
   if (!peer.may_list_hubs()) return;
   for (const NodeId& node : presence.left)
     if (!links_.peers().lead_to(node)) forget(node);
+}
+
+// Anybody may be able to sign up as a user, and could then pose as an instance of a service.
+void RosterTalk::handle_tags(const LinkPeer& peer, const Presence::Tags& tags) {
+  if (tags.revision == 0 || !peer.may_see_nodes()) return;
+  if (peer.is_device()) device_tags_[peer.link] = tags;  // Its reserve hub lists it only later.
+  Presence::Entry entry = entry_of(peer);
+  entry.tags = tags;
+  roster_->hear_tags(peer.is_device() ? topology_.node() : *peer.node, entry);
 }
 
 void RosterTalk::handle_event(const LinkPeer& peer, const PeerLeft&) {
@@ -102,16 +129,54 @@ void RosterTalk::forget(const NodeId& node) {
   if (left_.size() > left_max) left_.pop_front();
 }
 
+void RosterTalk::forget_link(std::uint64_t link) {
+  told_.erase(link);
+  tags_told_.erase(link);
+  device_tags_.erase(link);
+}
+
 void RosterTalk::handle_ended(const LinkPeer& peer, std::chrono::milliseconds silence) {
-  told_.erase(peer.link);
-  if (!peer.admitted || links_.peers().lead_to(*peer.node)) return;
+  forget_link(peer.link);
+  if (!peer.admitted || (peer.is_device() && links_.peers().lead_to(*peer.node))) return;
+  // A second link to a hub has put its list in doubt, but the hub may have closed that link unused.
+  for (const LinkPeer* const other : links_.peers().of(*peer.node)) {
+    if (!other->admitted || other->is_device()) continue;
+    if (!topology_.is_device()) return links_.at(other->link).replication().send_presence({.asks = true});
+    if (options_.watch_nodes) active_.reset();  // So handle_active_hub() asks again.
+    return;
+  }
+  // A hub's silence says nothing about the other nodes, and this device's next hub needs time to list them.
+  if (topology_.is_device() && !peer.is_device()) roster_->doubt_list(*peer.node, now());
   const auto since = now() - silence;
   peer.is_device() ? roster_->doubt_device(*peer.node, since) : roster_->doubt(*peer.node, since);
   if (active_ == peer.link) roster_->doubt_device(topology_.node(), now());
 }
 
+void RosterTalk::tell_tags() {
+  owes_tags_ = false;
+  for (TcpLink* link : links_.open())
+    if (!link->ended() && link->peer().admitted && tell_tags(*link)) link->send_frames();
+}
+
+// Like tell(), it lets nothing queue up for a peer that doesn't read.
+bool RosterTalk::tell_tags(TcpLink& link) {
+  if (!link.peer().may_see_nodes()) return false;
+  const auto before = tags_told_.find(link.peer().link);
+  std::uint64_t told = before == tags_told_.end() ? 0 : before->second;
+  const std::optional<Presence> tags = roster_->own_tags(told);
+  if (!tags) return false;
+  if (before != tags_told_.end() && link.gauges()->write_queue_bytes > 0) {
+    owes_tags_ = true;
+    return false;
+  }
+  link.replication().send_presence(*tags);
+  tags_told_[link.peer().link] = told;
+  return true;
+}
+
 void RosterTalk::tell_all() {
   roster_->expire(now());
+  if (owes_tags_) tell_tags();
   std::vector<TcpLink*> ready;
   for (auto& [number, told] : told_)
     if (tell(links_.at(number), told)) ready.push_back(&links_.at(number));

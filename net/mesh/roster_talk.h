@@ -2,6 +2,7 @@
 //
 // A hub sends its own devices to all other hubs, and all nodes to those of its devices that ask. It gathers
 // changes for a tick, so a thousand devices that come or go at once make one message for each peer.
+// Each node sends its own tags to all its peers at once. The device of a user neither gets nor gives tags.
 //
 // Use this class on the loop's thread only.
 #pragma once
@@ -39,9 +40,14 @@ class RosterTalk {
   void handle_event(const LinkPeer& peer, const Feed& feed);
   void handle_event(TcpLink& link, const Presence& presence);
   void handle_event(const LinkPeer& peer, const PeerLeft& left);
+  void handle_tags(const LinkPeer& peer, const Presence::Tags& tags);
   // `silence` is how long the link was dead before it ended.
   void handle_ended(const LinkPeer& peer, std::chrono::milliseconds silence = {});
+  // Like handle_ended(), if another link to the peer goes on.
+  void forget_link(std::uint64_t link);
 
+  // Sends this node's tags to the peers that lack them. Call it after Roster::set_own_tags().
+  void tell_tags();
   // Sends what changed to each peer that gets lists. Call it once a tick.
   void tell_all();
   // Calls NodeOptions::on_node for what happened since the last call.
@@ -56,6 +62,7 @@ class RosterTalk {
   Presence::Entry entry_of(const LinkPeer& peer) const;
   // Returns whether there was something to tell. Then the link has frames to send.
   bool tell(TcpLink& link, Told& told) const;
+  bool tell_tags(TcpLink& link);
   void forget(const NodeId& node);
 
   const Replica& replica_;
@@ -66,6 +73,10 @@ class RosterTalk {
   std::map<std::uint64_t, Told> told_;   // The peers that get lists, by the numbers of their links.
   std::optional<std::uint64_t> active_;  // The link to the hub that sends this device all changes.
   std::deque<NodeId> left_;              // The last nodes that left for good. New hubs hear of them.
+  // By the numbers of the links: the revision of this node's tags that a peer has, and the tags of devices.
+  std::map<std::uint64_t, std::uint64_t> tags_told_;
+  std::map<std::uint64_t, Presence::Tags> device_tags_;
+  bool owes_tags_ = false;  // A peer that doesn't read may lack this node's tags.
 };
 
 }  // namespace syncline

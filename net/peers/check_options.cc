@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "net/peers/roster.h"
 #include "net/system/system.h"
 #include "net/tls/tls_context.h"
 #include "sync/names/names.h"
@@ -102,6 +103,7 @@ Result<NodeOptions> checked(NodeOptions options) {
   if (options.forget_after <= none) return bad("forget_after must be above zero");
   if (options.bootstrap_after && *options.bootstrap_after < none)
     return bad("bootstrap_after must not be negative");
+  if (auto tags = check_tags(options.tags); !tags) return tl::unexpected(std::move(tags.error()));
   if (options.backoff_max < options.backoff_min) return bad("backoff_max must be at least backoff_min");
   if (options.write_queue_bytes_max < write_queue_bytes_min)
     return bad("write_queue_bytes_max must be at least 4096");

@@ -1,8 +1,12 @@
 #include "net/peers/roster.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <tuple>
 #include <utility>
+
+#include "net/text/printable.h"
 
 namespace syncline {
 namespace {
@@ -10,7 +14,44 @@ namespace {
 // A century. A peer may send any number, and times must not overflow.
 constexpr std::uint64_t age_ms_max = std::uint64_t{100} * 365 * 24 * 3'600 * 1'000;
 
+bool is_entry_of_hub(const Presence::Entry& entry) { return entry.hub == entry.node; }
+
+// Returns whether the tags of both entries have one author. Both must have the same id.
+bool have_one_author(const Presence::Entry& a, const Presence::Entry& b) {
+  return is_entry_of_hub(a) == is_entry_of_hub(b) && (is_entry_of_hub(a) || a.name == b.name);
+}
+
+// Gives `entry` the tags of `other` if these are newer. Returns whether it did.
+bool take_newer_tags(Presence::Entry& entry, const Presence::Entry& other) {
+  const bool is_newer = other.tags.revision > entry.tags.revision && have_one_author(entry, other);
+  if (is_newer) entry.tags = other.tags;
+  return is_newer;
+}
+
 }  // namespace
+
+Result<void> check_tags(const NodeTags& tags) {
+  using Tags = Presence::Tags;
+  std::uint64_t bytes = 0;
+  for (const auto& [name, value] : tags) bytes += std::uint64_t{name.size()} + value.size();
+  if (tags.size() > Tags::count_max || bytes > Tags::bytes_max)
+    return failure(Errc::limit,
+                   fmt::format("{} tags have {} bytes, but a node may have {} tags with {} bytes: "
+                               "put larger data into a keyspace",
+                               tags.size(), bytes, Tags::count_max, Tags::bytes_max));
+  for (const auto& [name, value] : tags) {
+    if (!Tags::is_name(name))
+      return failure(
+          Errc::invalid_argument,
+          fmt::format("a tag can't have the name \"{}\": use printable ASCII without spaces and '='",
+                      printable(name)));
+    if (!Tags::is_value(value))
+      return failure(Errc::invalid_argument,
+                     fmt::format("the tag \"{}\" can't have the value \"{}\": use printable ASCII", name,
+                                 printable(value)));
+  }
+  return {};
+}
 
 void Roster::Changes::add(const NodeId& node) {
   ++end;
@@ -40,17 +81,26 @@ void Roster::put(const NodeId& by, const Presence::Entry& entry, Milliseconds no
     }
     row = rows_.try_emplace(entry.node).first;
   }
-  row->second.name = entry.name;
-  row->second.address = entry.address;
   auto& listings = row->second.listings;
   auto mine =
       std::find_if(listings.begin(), listings.end(), [&](const Listing& one) { return one.by == by; });
   if (mine == listings.end()) mine = listings.insert(mine, Listing{.by = by});
-  mine->hub = entry.hub;
+  const Presence::Entry former = std::exchange(mine->entry, entry);
+  take_newer_tags(mine->entry, former);  // A new link brings the tags only after the greeting.
   mine->since = now - Milliseconds(std::min(entry.age_ms, age_ms_max));
   mine->doubted.reset();
   touched_.insert(entry.node);
   if (by == self_ && entry.node != self_) own_changes_.add(entry.node);
+}
+
+void Roster::hear_tags(const NodeId& by, const Presence::Entry& entry) {
+  const std::lock_guard lock(mutex_);
+  const auto row = rows_.find(entry.node);
+  if (row == rows_.end()) return;
+  const auto listing = std::ranges::find(row->second.listings, by, &Listing::by);
+  if (listing == row->second.listings.end() || !take_newer_tags(listing->entry, entry)) return;
+  if (by == self_) own_changes_.add(entry.node);
+  settle(row);
 }
 
 template <class Predicate>
@@ -63,6 +113,23 @@ void Roster::drop(Rows::value_type& row, const Predicate& is_over) {
   });
 }
 
+// ---- the tags of this node ----
+
+void Roster::set_own_tags(const NodeTags& tags) {
+  const std::lock_guard lock(mutex_);
+  if (tags == own_tags_) return;
+  own_tags_ = tags;
+  ++own_revision_;
+  if (const auto row = rows_.find(self_); row != rows_.end()) settle(row);
+}
+
+std::optional<Presence> Roster::own_tags(std::uint64_t& told) const {
+  if (told == own_revision_) return std::nullopt;
+  const std::lock_guard lock(mutex_);
+  told = own_revision_;
+  return Presence{.tags = {told, own_tags_}};
+}
+
 // ---- doubts ----
 
 void Roster::doubt(const NodeId& by, Milliseconds now) {
@@ -73,6 +140,12 @@ void Roster::doubt(const NodeId& by, Milliseconds now) {
   for (Listing& listing : row->second.listings)
     if (listing.by == by && !listing.doubted) listing.doubted = now;
   touched_.insert(by);
+  settle();
+}
+
+void Roster::doubt_list(const NodeId& by, Milliseconds now) {
+  const std::lock_guard lock(mutex_);
+  doubt_others(by, now);
   settle();
 }
 
@@ -123,36 +196,48 @@ void Roster::settle() {
   for (const NodeId& node : std::exchange(touched_, {})) settle(rows_.find(node));
 }
 
-// If several hubs list a device, it has just moved. So the newest entry counts.
 void Roster::settle(Rows::iterator row) {
-  auto& [node, state] = *row;
-  const std::optional<NodeId> before = state.hub;
+  Row& state = row->second;
+  const auto report = [&](NodeEvent::Kind kind) {
+    if (row->first != self_) events_.push_back({kind, info(state)});
+  };
   if (state.listings.empty()) {
-    if (!before) return static_cast<void>(rows_.erase(row));  // It came and went in one message.
-  } else {
-    const Listing& best = *std::max_element(
-        state.listings.begin(), state.listings.end(), [](const Listing& a, const Listing& b) {
-          return std::tuple(!a.doubted, a.since, a.by) < std::tuple(!b.doubted, b.since, b.by);
-        });
-    state.hub = best.hub;
-    state.since = best.since;
-    if (before == state.hub) return;
+    if (state.shown) {  // Otherwise, it came and went in one message.
+      all_changes_.add(row->first);
+      report(NodeEvent::Kind::left);
+    }
+    return static_cast<void>(rows_.erase(row));
   }
-  const auto kind = state.listings.empty() ? NodeEvent::Kind::left
-                    : before               ? NodeEvent::Kind::moved
-                                           : NodeEvent::Kind::appeared;
-  all_changes_.add(node);
-  if (node != self_) events_.push_back({kind, info(*row)});
-  if (state.listings.empty()) rows_.erase(row);
+  const std::optional<Presence::Entry> before = std::exchange(state.shown, std::nullopt);
+  show(state);
+  const Presence::Entry& shown = *state.shown;
+  if (before && before->hub == shown.hub && before->tags == shown.tags) return;
+  all_changes_.add(row->first);
+  if (!before) return report(NodeEvent::Kind::appeared);
+  if (before->hub != shown.hub) report(NodeEvent::Kind::moved);
+  if (before->tags.values != shown.tags.values) report(NodeEvent::Kind::tags_changed);
 }
 
-NodeInfo Roster::info(const Rows::value_type& row) {
-  const auto& [node, state] = row;
-  return {.store = store_of(node),
-          .name = state.name,
-          .address = state.address,
-          .hub = *state.hub == node ? std::string() : store_of(*state.hub),
-          .since = state.since};
+// If several hubs list a device, it has just moved. So the newest entry counts. Its hub may not have the
+// newest tags yet.
+void Roster::show(Row& row) const {
+  const Listing& best = *std::ranges::max_element(row.listings, {}, [](const Listing& one) {
+    return std::tuple(is_entry_of_hub(one.entry), !one.doubted, one.since, one.by);
+  });
+  Presence::Entry& shown = row.shown.emplace(best.entry);
+  row.since = best.since;
+  for (const Listing& listing : row.listings) take_newer_tags(shown, listing.entry);
+  if (shown.node == self_) shown.tags = {own_revision_, own_tags_};
+}
+
+NodeInfo Roster::info(const Row& row) {
+  const Presence::Entry& shown = *row.shown;
+  return {.store = store_of(shown.node),
+          .name = shown.name,
+          .address = shown.address,
+          .hub = is_entry_of_hub(shown) ? std::string() : store_of(shown.hub),
+          .since = row.since,
+          .tags = shown.tags.values};
 }
 
 std::vector<NodeEvent> Roster::take_events() {
@@ -164,7 +249,7 @@ std::vector<NodeInfo> Roster::nodes() const {
   const std::lock_guard lock(mutex_);
   std::vector<NodeInfo> nodes;
   nodes.reserve(rows_.size());
-  for (const Rows::value_type& row : rows_) nodes.push_back(info(row));
+  for (const Rows::value_type& row : rows_) nodes.push_back(info(row.second));
   return nodes;
 }
 
@@ -177,16 +262,11 @@ RosterMetrics Roster::metrics() const {
 
 std::optional<Presence::Entry> Roster::entry(const Rows::value_type& row, Part part, Milliseconds now) const {
   const auto& [node, state] = row;
-  if (part == Part::own_devices) {
-    const bool is_mine = node != self_ && std::any_of(state.listings.begin(), state.listings.end(),
-                                                      [&](const Listing& one) { return one.by == self_; });
-    if (!is_mine) return std::nullopt;
-  }
-  return Presence::Entry{.node = node,
-                         .hub = part == Part::own_devices ? self_ : *state.hub,
-                         .name = state.name,
-                         .address = state.address,
-                         .age_ms = static_cast<std::uint64_t>((now - state.since).count())};
+  const auto mine = std::ranges::find(state.listings, self_, &Listing::by);
+  if (part == Part::own_devices && (node == self_ || mine == state.listings.end())) return std::nullopt;
+  Presence::Entry told = part == Part::own_devices ? mine->entry : *state.shown;
+  told.age_ms = static_cast<std::uint64_t>((now - state.since).count());
+  return told;
 }
 
 std::vector<Presence> Roster::news(Part part, std::optional<std::uint64_t>& told, Milliseconds now) const {

@@ -4,9 +4,14 @@
 // stranger. The lists come as Presence messages over the links between hubs. When a link ends, its list is in
 // doubt, but counts a little longer: the link may come back, and devices of a dead hub attach to another.
 //
-// Any thread may call nodes(), metrics() and news(). Only the loop's thread may call the others.
+// A node's id is its own claim, but its name and whether it is a hub are proved. So a row never mixes the
+// tags of one name with another name, and a device can't take the row of a hub.
+//
+// Any thread may call nodes(), metrics(), news() and the functions for this node's tags. Only the loop's
+// thread may call the others.
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -23,6 +28,9 @@
 
 namespace syncline {
 
+// Fails like Node::set_tags() if a node can't have these tags.
+Result<void> check_tags(const NodeTags& tags);
+
 class Roster {
  public:
   using Milliseconds = std::chrono::milliseconds;
@@ -36,8 +44,12 @@ class Roster {
 
   // Takes what `by` says. This node's own list is the one of `self`.
   void hear(const NodeId& by, const Presence& news, Milliseconds now);
+  // Takes only the tags of `entry`, if `by` lists that node and they are newer.
+  void hear_tags(const NodeId& by, const Presence::Entry& entry);
   // Puts the whole list of `by` in doubt, because a link to this hub ended or began.
   void doubt(const NodeId& by, Milliseconds now);
+  // Like doubt(), but leaves out the hub itself.
+  void doubt_list(const NodeId& by, Milliseconds now);
   // Puts one device of this node in doubt, because its link ended.
   void doubt_device(const NodeId& node, Milliseconds now);
   // Removes what was in doubt for longer than `grace`.
@@ -45,12 +57,18 @@ class Roster {
   // Removes everything, because this node stops.
   void clear();
 
+  // Replaces the tags of this node. They must have passed check_tags().
+  void set_own_tags(const NodeTags& tags);
+  // Returns the message with this node's tags, unless their revision is `told`. Moves `told` to now.
+  std::optional<Presence> own_tags(std::uint64_t& told) const;
+
   // What a peer gets: hubs get the devices of this node, and devices get all nodes.
   enum class Part { own_devices, all };
   // Returns what changed since `told`, and moves it to now. Returns the whole list if `told` has no value or
   // is too old. O(changes), or O(nodes) for the whole list.
   std::vector<Presence> news(Part part, std::optional<std::uint64_t>& told, Milliseconds now) const;
-  // Returns which nodes appeared, moved and left since the last call, except for this one.
+  // Returns which nodes appeared, moved, changed their tags and left since the last call, except for this
+  // one.
   std::vector<NodeEvent> take_events();
 
   std::vector<NodeInfo> nodes() const;
@@ -59,15 +77,13 @@ class Roster {
  private:
   struct Listing {
     NodeId by;  // Whose list it is.
-    NodeId hub;
+    Presence::Entry entry;
     Milliseconds since;
     std::optional<Milliseconds> doubted;
   };
   struct Row {
-    std::string name;
-    std::string address;
     std::vector<Listing> listings;
-    std::optional<NodeId> hub;  // What nodes() shows. Nothing while the row is new.
+    std::optional<Presence::Entry> shown;  // By nodes(). Nothing while the row is new.
     Milliseconds since{0};
   };
   // The nodes that changed last.
@@ -86,7 +102,8 @@ class Roster {
   // Works out what nodes() shows of the rows that changed.
   void settle();
   void settle(Rows::iterator row);
-  static NodeInfo info(const Rows::value_type& row);
+  void show(Row& row) const;
+  static NodeInfo info(const Row& row);
   // Returns nothing if the node isn't in this part.
   std::optional<Presence::Entry> entry(const Rows::value_type& row, Part part, Milliseconds now) const;
 
@@ -100,6 +117,8 @@ class Roster {
   Changes own_changes_;  // Of the devices of this node.
   Changes all_changes_;
   std::vector<NodeEvent> events_;
+  NodeTags own_tags_;
+  std::atomic<std::uint64_t> own_revision_ = 0;  // Of `own_tags_`. Readers need no lock.
 };
 
 }  // namespace syncline

@@ -151,6 +151,8 @@ Response post_members(Call& call);
 Response post_voters(Call& call);
 Response post_rejoin(Call& call);
 Response change_address(Call& call);
+Response get_nodes(Call& call);
+Response put_tags(Call& call);
 Response post_bootstrap(Call& call);
 Response post_adopt(Call& call);
 Response post_hand_over(Call& call);

@@ -22,6 +22,8 @@ calls::Answer forward(const Call& call, std::string_view name, Json given, calls
     const std::string key(each.name);
     if (each.takes == calls::Takes::keyspace) {
       target.keyspace = call.keyspace();
+    } else if (each.takes == calls::Takes::node) {
+      target.node = &*call.daemon.node;
     } else if (key == "timeout_ms") {
       given[key] = call.wait_of("timeout").count();
     } else if (!given.contains(key) && (each.fallback.empty() || call.has(key))) {

@@ -8,7 +8,9 @@
 #include "net/admission/entrance.h"
 #include "service/api/backup_file.h"
 #include "service/api/call.h"
+#include "service/api/forwarding.h"
 #include "service/attachments/file_report.h"
+#include "service/data/key_form.h"
 #include "store/health/health_admin.h"
 
 namespace syncline::service {
@@ -149,6 +151,18 @@ Response change_address(Call& call) {
   Node& node = *call.daemon.node;
   const std::string address = call.required("address");
   or_refuse(call.request.method == "POST" ? node.join(address) : node.forget(address));
+  return json_response(Json::object());
+}
+
+Response get_nodes(Call& call) {
+  if (call.caller.is_user())
+    throw Refusal(Errc::denied, "users may not list the nodes: use the token of a device");
+  const std::string nodes = or_refuse(forward(call, "node_list"));
+  return json_response({{"nodes", Json::parse(nodes)}});
+}
+
+Response put_tags(Call& call) {
+  or_refuse(forward(call, "node_set_tags", {{"tags", parse_json(call.request.body)}}));
   return json_response(Json::object());
 }
 

@@ -116,6 +116,8 @@ constexpr Route routes[] = {
     {"GET", "/v1/keyspaces", Needs::name, Waits::for_disk, get_keyspaces,
      "prefix contains after offset limit trouble_first offered"},
     {"GET", "/v1/peers", Needs::name, Waits::for_disk, get_peers, "keyspace prefix contains offset limit"},
+    {"GET", "/v1/nodes", Needs::name, Waits::for_disk, get_nodes},
+    {"PUT", "/v1/tags", Needs::operating, Waits::for_disk, put_tags},
     {"GET", "/v1/notices", Needs::name, Waits::for_disk, get_notices, "limit"},
     {"GET", "/v1/members", Needs::name, Waits::for_disk, get_members},
     {"GET", "/metrics", Needs::name, Waits::for_disk, get_metrics},
@@ -427,7 +429,7 @@ HeaderVerdict route(Daemon& daemon, const Request& request) {
     const Route& found = route_of(request);
     Caller caller = authorise(daemon.gate, request, found.needs);
     if (found.needs != Needs::write && found.handle != post_query && found.handle != post_rules_check &&
-        found.handle != post_accept && request.has_body)
+        found.handle != post_accept && found.handle != put_tags && request.has_body)
       throw invalid("this request takes no body: put its parameters into the query");
     if (found.waits == Waits::for_parts)
       return upload_handler({daemon, std::move(caller), request}, ticket_for(found, daemon));

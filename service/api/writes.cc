@@ -38,10 +38,20 @@ std::optional<std::string> token_of(const Call& call) {
   return call.caller.proof.name + " " + once;
 }
 
+Quorum hubs_in(std::string_view count) {
+  std::size_t hubs = 0;
+  const char* const end = count.data() + count.size();
+  if (std::from_chars(count.data(), end, hubs).ptr == end && hubs > 0 && hubs <= Quorum::hubs_max)
+    return Quorum::hubs(hubs);
+  throw invalid(fmt::format("confirm takes hubs:1 to hubs:{}, not \"hubs:{}\"", Quorum::hubs_max, count));
+}
+
 // Checks the quorum before the write, because a refusal promises that nothing changed.
 std::optional<Quorum> quorum_of(const Call& call) {
   const auto text = call.request.parameter("confirm");
   if (!text) return std::nullopt;
+  if (constexpr std::string_view hubs = "hubs:"; text->starts_with(hubs))
+    return hubs_in(std::string_view(*text).substr(hubs.size()));
   const Quorum quorum = text == "majority" ? Quorum::majority()
                         : text == "all"    ? Quorum::all()
                                            : Quorum::members(call.count_of("confirm"));
@@ -50,7 +60,8 @@ std::optional<Quorum> quorum_of(const Call& call) {
     if (member.share.covers(call.required("keyspace"))) ++members;
   if (members > 0 && quorum.of(members) <= members) return quorum;
   throw invalid(
-      fmt::format("confirm={} needs more than the {} members: see syncline members", *text, members));
+      fmt::format("confirm={} needs more than the {} members: see syncline members, or use confirm=hubs:1",
+                  *text, members));
 }
 
 Refusal lost_lease() { return not_found("such lease: it was released or lost"); }

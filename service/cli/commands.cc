@@ -13,7 +13,7 @@ std::span<const Command> all_commands() {
       "jwt-issuer-alias jwt-audience-claim jwt-require jwt-authority jwt-refresh jwt-proxy dev "
       "jwt-audience jwt-algorithms jwt-access-claim user proxy tables query-timeout sql-for-users log-level "
       "log-format rules grants behind-remote-proxy peers-max judged ephemeral forget-after "
-      "bootstrap-after push-interval idle-interval rebalance-interval resolve-timeout";
+      "bootstrap-after push-interval idle-interval rebalance-interval resolve-timeout tags watch-nodes";
   static const std::string keeps_files =
       " files-folder files-size-mib files-keyspace-mib files-daily-mib files-cache-mib files-free-mib "
       "files-keep"
@@ -164,6 +164,8 @@ std::span<const Option> all_options() {
       {"rebalance-interval", "DURATION",
        "How often this device looks for a better hub; 0s for never (default 2m)"},
       {"resolve-timeout", "DURATION", "How long the lookup of a name may take (default 35s)"},
+      {"tags", "NAME=VALUE,...", "What this node announces about itself, like zone=a"},
+      {"watch-nodes", "", "Let this device learn of all nodes, and not only of its hubs"},
       {"keyspaces", "PREFIX,...", "Fetch only these keyspaces from peers (default all)"},
       {"judged", "PREFIX,...", "Record the edits of these keyspaces, for a database to judge"},
       {"peers-max", "NUMBER", "Link to so many hubs of own groups, and as many others (default 256)"},
@@ -249,7 +251,7 @@ std::span<const Option> all_options() {
       {"no-quotes", "", "Read quotes in a table as ordinary characters"},
       {"key-prefix", "TEXT", "Begin each imported key with this text, like order/"},
       {"once", "TOKEN", "Ignore repetitions of the write that have this token"},
-      {"confirm", "N|majority|all", "Wait until so many members have the write on disk"},
+      {"confirm", "N|majority|all|hubs:N", "Wait until so many members, or N other hubs, have the write"},
       {"timeout", "DURATION", "How long to wait for peers (default 5s; files 30s; hold has no limit)"},
       {"from", "CURSOR", "Go on after a cursor that --json printed"},
       {"exec", "COMMAND", "Run a shell command for each event, with JSON as its input"},

@@ -7,6 +7,7 @@
 #include <filesystem>
 
 #include "net/peers/check_options.h"
+#include "net/peers/roster.h"
 #include "net/text/saved_text.h"
 #include "net/tls/tls_context.h"
 #include "service/access/gate.h"
@@ -55,6 +56,17 @@ std::optional<milliseconds> bootstrap_after_of(const CommandLine& line) {
   }
 }
 
+NodeTags tags_of(const CommandLine& line) {
+  NodeTags tags;
+  for (const std::string& tag : line.list("tags")) {
+    const std::size_t equals = tag.find('=');
+    if (equals == std::string::npos || !tags.emplace(tag.substr(0, equals), tag.substr(equals + 1)).second)
+      throw line.wrong("tags", "takes NAME=VALUE, and each name only once");
+  }
+  if (const auto good = check_tags(tags); !good) throw line.wrong("tags", "is wrong: " + good.error().detail);
+  return tags;
+}
+
 NodeOptions node_options_of(const CommandLine& line) {
   NodeOptions node{.cluster = line.option("cluster", "default"),
                    .listen = line.option("listen", line.values("attach").empty() ? "127.0.0.1:7946" : ""),
@@ -86,6 +98,8 @@ NodeOptions node_options_of(const CommandLine& line) {
   if (line.has("rebalance-interval"))
     node.rebalance_interval = device_interval_of(line, "rebalance-interval", "24h");
   node.resolve_timeout = resolve_timeout_of(line);
+  node.tags = tags_of(line);
+  node.watch_nodes = line.has("watch-nodes");
   if (node.ephemeral && !read_bridges(line.config(), !node.attach.empty()).bridges.empty())
     throw line.wrong("ephemeral",
                      "allows no bridges, because their election needs voters: run them on lasting hubs");

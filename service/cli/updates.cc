@@ -68,7 +68,9 @@ int show_write(const CommandLine& line, const Json& answer) {
   if (!answer.value("saved", true))
     fmt::print(stderr, "syncline: warning: {}\n", printable(answer.value("warning", "")));
   std::string text = answer.at("repeated") ? "This write was made before.\n" : "";
-  if (answer.contains("held_by"))
+  if (answer.contains("held_by") && line.option("confirm").starts_with("hubs:"))
+    text += fmt::format("{} of {} other hubs have it.\n", answer["held_by"].dump(), answer["of"].dump());
+  else if (answer.contains("held_by"))
     text += fmt::format("{} of {} members have it on disk.\n", answer["held_by"].dump(), answer["of"].dump());
   return show(line, answer, text);
 }

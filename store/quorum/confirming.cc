@@ -12,6 +12,7 @@
 
 #include "fmt/core.h"
 #include "store/keyspace.h"
+#include "store/quorum/hub_count.h"
 #include "store/quorum/majority_round.h"
 #include "store/quorum/quorums.h"
 
@@ -343,8 +344,11 @@ class DeviceWaits::Wait {
         count_(links, open.keyspace, std::move(members)) {
     std::vector<Version::Entry> entries;
     for (const Dot& dot : open.question.version) entries.emplace_back(dot.actor, dot.counter);
-    version_ = open.question.kind == AskCount::Kind::have_all ? on_disk(access, open)
-                                                              : Version::of(std::move(entries));
+    const AskCount::Kind kind = open.question.kind;
+    version_ = kind == AskCount::Kind::have_all || kind == AskCount::Kind::hubs_have_all
+                   ? on_disk(access, open)
+                   : Version::of(std::move(entries));
+    if (open.question.counts_hubs()) hubs_.emplace(links, open.keyspace, version_, open.question.needed);
     // The hub's count stands for this one only if it is about the same members.
     const std::vector<Member>& known = count_.members();
     if (known.size() == open.question.members.size() &&
@@ -357,6 +361,7 @@ class DeviceWaits::Wait {
            device_->session->counts().open().contains(number_);
   }
   bool involves(const LinkState& link) const {
+    if (hubs_ && link.session && link.session->is_to_hub()) return true;
     const auto is_peer = [&](const Member& each) { return is_on_member(link.session->peer_node(), each.id); };
     return &link == device_.get() ||
            (link.session && (link.session->is_to_active_hub() ||
@@ -367,12 +372,9 @@ class DeviceWaits::Wait {
     CountTalk& talk = device_->session->counts();
     const CountTalk::Open& open = talk.open().at(number_);
     const Version here = on_disk(access, open);
-    std::size_t counted =
-        open.question.kind == AskCount::Kind::are_included
-            ? count_.included_in(access, here, open.question.members.size())
-            : count_.members().size() -
-                  count_.missing(version_, here.includes(version_), open.question.needed).size();
-    if (counted < open.question.needed) counted = count_at_hub(open.question, here);
+    const std::size_t counted =
+        hubs_ ? std::min<std::size_t>(hubs_->look(here.includes(version_)).held_by, open.question.needed)
+              : count_members(access, open.question, here);
     if (counted < open.question.needed) return;
     talk.give_answer({number_, static_cast<std::uint16_t>(counted)});
     links.wake_later(device_);
@@ -382,6 +384,14 @@ class DeviceWaits::Wait {
   }
 
  private:
+  std::size_t count_members(const WriteAccess& access, const AskCount& question, const Version& here) {
+    const std::size_t counted =
+        question.kind == AskCount::Kind::are_included
+            ? count_.included_in(access, here, question.members.size())
+            : count_.members().size() -
+                  count_.missing(version_, here.includes(version_), question.needed).size();
+    return counted < question.needed ? count_at_hub(question, here) : counted;
+  }
   // Passes the question on if this replica is a device itself, such as the keeper of a browser's fronts.
   std::size_t count_at_hub(const AskCount& question, const Version& here) {
     if (!hub_) return 0;
@@ -398,6 +408,7 @@ class DeviceWaits::Wait {
   MemberCount count_;
   Version version_;  // What the members must have.
   std::optional<HubQuestion> hub_;
+  std::optional<HubCount> hubs_;  // If the device asks for hubs instead of members.
 };
 
 void DeviceWaits::take_questions(const WriteAccess& access, const std::shared_ptr<LinkState>& link) {
@@ -426,6 +437,7 @@ void DeviceWaits::tend(const WriteAccess& access, const LinkState* cause) {
 // ---- the calls ----
 
 AwaitedValue<Reached> Quorums::confirmation(KeyspaceSlot& slot, Version version, Quorum quorum) {
+  if (quorum.counts_hubs()) return confirmation_by_hubs(links_, slot, std::move(version), quorum.of(0));
   AwaitedValue<Reached> confirmed;
   auto why_not =
       [this, &slot, version = std::move(version), quorum, reached = confirmed.value,

@@ -113,6 +113,10 @@ void Engine::borrow(KeyspaceState& keyspace, const Loan& loan) {
   front.deliveries.set_access(Access::write);
 }
 
+bool Engine::is_borrowed(const KeyspaceState& keyspace) const {
+  return impl_->keyspaces.of(keyspace).own_work.borrowed_at().has_value();
+}
+
 std::uint64_t Engine::pending_changes(const KeyspaceState& keyspace) const {
   const RecentLog& log = keyspace.log();
   std::uint64_t changes = 0;

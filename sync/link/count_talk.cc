@@ -28,7 +28,9 @@ void CountTalk::withdraw(std::uint64_t number) {
 
 void CountTalk::handle(const Counted& count) {
   const auto own = own_.find(count.number);
-  if (own != own_.end() && count.members <= own->second.question.members.size())
+  if (own == own_.end()) return;
+  const AskCount& question = own->second.question;
+  if (count.members <= (question.counts_hubs() ? question.needed : question.members.size()))
     own->second.answer = count.members;
 }
 

@@ -19,6 +19,7 @@ enum class Feature : std::uint8_t {
   copy_checks = 6,
   in_memory = 7,      // The sender is a hub whose copies end with its process.
   heeds_leaving = 8,  // The sender is a hub whose drops count no hub that leaves. `in_memory` implies it.
+  hub_counts = 9,     // The sender is a hub that counts other hubs for its device; see AskCount::Kind.
 };
 
 class FeatureList {

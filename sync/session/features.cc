@@ -52,6 +52,7 @@ FeatureList Session::Impl::served_features() const {
   if (link.peer.is_attached() && link.peer.rules().roles()) served.add(Feature::copy_checks);
   if (link.peer.rules().write_terms().file()) served.add(Feature::rules);
   if (link.options.files) served.add(Feature::files);
+  if (link.peer.is_attached() && engine.is_hub()) served.add(Feature::hub_counts);
   if (!link.edits.prefixes().empty()) served.add(Feature::judged);
   // A limited device could keep the hub's cache of pages empty.
   if (link.options.rereads && link.peer.rules().may_introduce()) served.add(Feature::rereads);

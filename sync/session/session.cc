@@ -246,6 +246,7 @@ bool Session::is_to_active_hub() const {
 std::optional<std::uint64_t> Session::ask_count(std::string_view keyspace, const AskCount& question) {
   Impl& impl = *impl_;
   if (!established() || !impl.link.peer.reads(Hello::reads_counts)) return std::nullopt;
+  if (question.counts_hubs() && !impl.link.peer.serves(Feature::hub_counts)) return std::nullopt;
   KeyspaceSession* const each = impl.shared.find(keyspace);
   if (each == nullptr) return std::nullopt;
   each->keyspace().wake();

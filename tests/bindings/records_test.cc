@@ -54,6 +54,11 @@ TEST(Records, OfDeliveryHaveEachMemberAndEachCause) {
   }
 }
 
+TEST(Records, OfNodesHaveEachKindOfEvent) {
+  for (int number = 0; number <= static_cast<int>(NodeEvent::Kind::tags_changed); ++number)
+    expect_text(calls::node_event_json({static_cast<NodeEvent::Kind>(number), {}}), "NodeEvent");
+}
+
 TEST(Records, OfLastCopiesHaveEachCause) {
   for (int number = 0; number <= static_cast<int>(LastCopy::Cause::set_aside); ++number) {
     const LastCopy copy{"shop", static_cast<LastCopy::Cause>(number), "reason", "remedy"};

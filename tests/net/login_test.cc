@@ -14,6 +14,7 @@
 #include "net/login/login_records.h"
 #include "net/login/own_token.h"
 #include "net/logins.h"
+#include "net/mesh/guest_link.h"
 #include "net/names/web_address.h"
 #include "net/peers/check_options.h"
 #include "net/policy.h"
@@ -171,6 +172,48 @@ TEST_F(Logins, WithNamesBeyondAsciiAreListedAtOtherHubs) {
     }));
     EXPECT_EQ(each->log.count(LogLevel::info, "invalid character"), 0U);
   }
+}
+
+TEST_F(Logins, LetADeviceConfirmByHubsButGiveItNoTags) {
+  NodeOptions options = hub();
+  options.tags = {{"admin", "10.0.0.7:9000"}};
+  Peer a(options);
+  options = hub("hub-2");
+  options.join = {a.address()};
+  Peer b(options);
+  options = device("auth0|123", a.address());
+  options.watch_nodes = true;
+  Peer x(options);
+  ASSERT_TRUE(x.node->log_in("first"));
+  EXPECT_EQ(x.node->set_tags({{"admin", "mine"}}).error().code, Errc::denied);
+  ASSERT_TRUE(eventually([&] { return x.connected() == 2; }));
+  ASSERT_TRUE(b.node->set_tags({{"admin", "10.0.0.8:9000"}}));
+  const auto has_tags = [](const NodeInfo& node) { return !node.tags.empty(); };
+  ASSERT_TRUE(eventually([&] { return std::ranges::count_if(a.node->nodes(), has_tags) == 2; }));
+  ASSERT_TRUE(x.shop.confirm(x.put("tea", "2.50"), Quorum::hubs(2), patience));
+  ASSERT_TRUE(x.node->wait_until_synced(patience));
+  EXPECT_EQ(x.node->nodes().size(), 3U);
+  EXPECT_TRUE(std::ranges::none_of(x.node->nodes(), has_tags));
+}
+
+TEST_F(Logins, BringNoTagsEvenIfTheDeviceSendsThem) {
+  Peer a(hub());
+  Peer x;
+  GuestLink guest(a.replica, *a.node, [] {});
+  guest.log_in("first", true);
+  const auto link = x.replica.connect({.cluster = "test", .attached = true}, nullptr);
+  const auto exchange = [&] {
+    while (const auto frames = guest.send()) ASSERT_TRUE(link->receive(*frames));
+    while (const auto frame = link->send()) guest.receive(*frame);
+  };
+  exchange();
+  link->send_presence({.tags = {1, {{"admin", "mine"}}}});
+  exchange();
+  std::promise<void> is_handled;
+  a.node->post([&] { is_handled.set_value(); });
+  is_handled.get_future().wait();
+  ASSERT_EQ(a.node->nodes().size(), 2U);
+  for (const NodeInfo& node : a.node->nodes()) EXPECT_TRUE(node.tags.empty());
 }
 
 TEST_F(Logins, NeedOptionsThatAreSafe) {

@@ -115,6 +115,37 @@ TEST_F(RosterTest, TheNewsOfAMoveMayArriveInAnyOrder) {
   EXPECT_THAT(shown(roster_), ElementsAre("1", "2", "3", "7@3"));
 }
 
+Presence tagged(Presence presence, std::uint64_t revision, const std::string& zone) {
+  presence.present.front().tags = {revision, {{"zone", zone}}};
+  return presence;
+}
+
+TEST_F(RosterTest, AHubThatLagsBringsNoOldTagsBack) {
+  roster_.hear(node(2), tagged(present(node(7), node(2)), 2, "new"), now_);
+  now_ += milliseconds(1);
+  roster_.hear(node(3), tagged(present(node(7), node(3)), 1, "old"), now_);
+  roster_.hear(node(2), present(node(7), node(2)), now_ - seconds(1));
+  EXPECT_THAT(events(), ElementsAre(Kind::appeared, Kind::moved));
+  EXPECT_EQ(roster_.nodes().back().tags, (NodeTags{{"zone", "new"}}));
+}
+
+TEST_F(RosterTest, ADeviceWithTheIdOfAHubChangesNothingOfThatHub) {
+  roster_.hear_tags(node(3), tagged(present(node(3), node(3)), 1, "true").present.front());
+  EXPECT_THAT(events(), ElementsAre(Kind::tags_changed));
+  roster_.hear(self, tagged(present(node(3), self, "till"), 9, "forged"), now_ + seconds(1));
+  EXPECT_THAT(events(), IsEmpty());
+  EXPECT_EQ(roster_.nodes().back().name, "");
+  EXPECT_EQ(roster_.nodes().back().tags, (NodeTags{{"zone", "true"}}));
+}
+
+TEST_F(RosterTest, TagsShowOnlyWithTheNameThatAnnouncedThem) {
+  roster_.hear(node(2), tagged(present(node(7), node(2), "till"), 9, "forged"), now_);
+  roster_.hear(self, tagged(present(node(7), self, "api"), 1, "true"), now_ + seconds(1));
+  roster_.hear_tags(self, tagged(present(node(7), self, "till"), 9, "forged").present.front());
+  EXPECT_EQ(roster_.nodes().back().name, "api");
+  EXPECT_EQ(roster_.nodes().back().tags, (NodeTags{{"zone", "true"}}));
+}
+
 TEST_F(RosterTest, TheDevicesOfADeadHubMoveOrLeave) {
   roster_.hear(node(2), present(node(7), node(2)), now_);
   roster_.hear(node(2), present(node(8), node(2)), now_);

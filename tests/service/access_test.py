@@ -139,7 +139,7 @@ class WithTokens(TokensCase):
         operators, no_one = [401, 401, 403, 403, 403, 200], [401, 401, 403, 403, 403, 403]
         for expected, method, paths, more in [
             (anybody, "GET", "/ /dashboard.js /dashboard.css /livez /readyz", {}),
-            (named, "GET", "/v1/status /v1/notices /v1/members /metrics", {}),
+            (named, "GET", "/v1/status /v1/notices /v1/members /v1/nodes /metrics", {}),
             (readers, "GET", "/v1/data /v1/events", {}),
             (no_one, "GET", "/v1/data /v1/events", {"keyspace": "payroll"}),
             (writers, "PUT", "/v1/data", {"key": "k", "body": {"value": 2}}),
@@ -154,6 +154,7 @@ class WithTokens(TokensCase):
             (operators, "DELETE", "/v1/join", {"address": self.daemon.address}),
             (operators, "POST", "/v1/adopt", {"names": "till/*", "keyspace": "shop"}),
             (operators, "POST", "/v1/reload /v1/scrub", {}),
+            (operators, "PUT", "/v1/tags", {"body": {"zone": "a"}}),
             (no_one, "POST", "/v1/backup", {}),
         ]:
             for path in paths.split():

@@ -21,6 +21,17 @@ def doctor(daemon):
     return syncline("--data", daemon.folder, "doctor")
 
 
+def put_tags(daemon, tags):
+    with contextlib.closing(LocalConnection(daemon)) as connection:
+        connection.request("PUT", "/v1/tags", json.dumps(tags))
+        return json.load(connection.getresponse())
+
+
+def zones(daemon):
+    nodes = daemon.ask("GET", "/v1/nodes").body["nodes"]
+    return sorted(each["tags"].get("zone", "") for each in nodes)
+
+
 class Leaving(Case):
     def test_a_member_hands_its_data_over_and_is_not_missed(self):
         a, b = self.pair()
@@ -125,6 +136,32 @@ class Ephemeral(Case):
         text = b.cli("status", "--wait-equal", "1s", status=1)
         self.assertIn("The wait has failed", text)
         self.assertNotIn("replicas are equal", text)
+
+    def test_a_write_that_another_hub_has_confirmed_survives_its_writer(self):
+        a = self.instance("a")
+        b, c = self.instance("b", a), self.instance("c", a)
+        for wrong in "hubs:0", "hubs:", "hubs:1025":
+            self.assertEqual(c.ask("PUT", "/v1/data", {"value": 1}, key="k", confirm=wrong).status, 400)
+        alone = c.ask("PUT", "/v1/data", {"value": 1}, key="k", confirm="hubs:3", timeout="10ms")
+        self.assertRefused(alone, 504, "timeout")
+        a.process.send_signal(signal.SIGSTOP)
+        self.assertIn("other hubs have it", c.cli("put", "shop", "k", "7", "--confirm", "hubs:1"))
+        c.kill()
+        self.assertEqual(b.value("k"), 7)
+
+    def test_tags_cross_a_hub_also_on_websockets(self):
+        policy = "ada shop write\nbob shop write"
+        hub, tokens = self.secured_daemon(policy, ["ada", "bob"], "--tags", "zone=h")
+        door = "--attach", hub.url.replace("https", "wss"), "--authority", "authority.pem"
+        ada = Daemon(self, "ada", *door, "--token-file", "ada.token", "--tags", "zone=a,api=:80")
+        bob = Daemon(self, "bob", *door, "--token-file", "bob.token", "--watch-nodes")
+        eventually(lambda: zones(ada) == ["a", "h"] and zones(bob) == ["", "a", "h"])
+        self.assertEqual(hub.ask("PUT", "/v1/tags", {}, token=tokens["ada"]).status, 403)
+        self.assertEqual([put_tags(ada, {"zone": "b"}), put_tags(hub, {"zone": "i"})], [{}, {}])
+        self.assertEqual(put_tags(ada, {"zone": "x" * 509})["error"], "limit")
+        for wrong in {"zone": 1}, []:
+            self.assertIn("an object of strings", put_tags(ada, wrong)["detail"])
+        eventually(lambda: zones(ada) == ["b", "i"] and zones(bob) == ["", "b", "i"])
 
     def test_a_stop_that_could_not_deliver_says_so(self):
         a = self.instance("a")

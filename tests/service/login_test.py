@@ -445,6 +445,7 @@ class Devices(LoginCase):
         for method, path, query, status in [
             *(("GET", path, {}, 200) for path in "/v1/status /v1/peers /v1/members /v1/notices".split()),
             ("GET", "/metrics", {}, 200),
+            ("GET", "/v1/nodes", {}, 403),
             ("GET", "/v1/status", {"brief": ""}, 200),
             ("GET", "/v1/peers", {"keyspace": "shop"}, 200),
             ("GET", "/v1/data", {"key": "n", "writes": ""}, 200),

@@ -64,6 +64,15 @@ TEST_F(Confirm, CountsTheMembersThatHaveTheChange) {
   EXPECT_THAT(all.error().detail, HasSubstr("waiting for Cleo's till (" + cleo.member_id() + ")"));
 }
 
+TEST_F(Confirm, CountsAHubOnceAndNeitherADeviceNorItself) {
+  cleo.keyspace("shop");
+  Wire again(clock, ada, bob), device(clock, ada, cleo, {.attached = true});
+  const Version written = write();
+  ASSERT_TRUE(wire->sync() && again.sync() && device.sync());
+  EXPECT_EQ(must(shop.confirm(written, Quorum::hubs(1), 0ms)).of, 1U);
+  EXPECT_EQ(code_of(shop.confirm(written, Quorum::hubs(2), 0ms)), "timeout");
+}
+
 TEST_F(Confirm, BelievesAMemberOnlyWhileItIsLinked) {
   const Version written = write();
   settle(*wire);

@@ -191,14 +191,28 @@ TEST(DeviceWaits, AVersionMayHaveMoreActorsThanAQuestion) {
     must(shop.update([](Update& tx) { tx.reg("last").set(1); }));
     ASSERT_TRUE(wire.drain());
   }
+  world.replicas[0].declare_hub();
+  world.connect(till, 0);
   world.run(2'000);
   world.is_apart = {true, true};
   world.write(till);
   const Version written = world.shop(till).version();
   ASSERT_GT(written.entries().size(), AskCount::entries_max);
   EXPECT_FALSE(world.confirm(till, written, Quorum::majority()));
+  EXPECT_TRUE(world.confirm(till, written, Quorum::hubs(2)));
+  EXPECT_FALSE(world.confirm(till, written, Quorum::hubs(3)));
   world.is_apart = {};
   must(world.confirm(till, written, Quorum::majority()));
+  must(world.confirm(till, written, Quorum::hubs(5)));
+}
+
+// Like one of an older release, a replica that isn't declared a hub doesn't offer to count hubs.
+TEST(DeviceWaits, AHubThatCountsNoHubsIsNotAskedAndCountsItself_R_UPG_1) {
+  HubsWithDevices world(1);
+  const Version written = world.write(till);
+  EXPECT_TRUE(world.confirm(till, written, Quorum::hubs(1)));
+  EXPECT_THAT(world.confirm(till, written, Quorum::hubs(2)).error().detail,
+              testing::HasSubstr("has links to 1"));
 }
 
 TEST(DeviceWaits, AHubOfAnOlderVersionIsNotAsked_R_UPG_1) {

@@ -108,6 +108,12 @@ TEST_F(GoldenLink, AHubSaysThatItsDropsHeedLeaving) {
   EXPECT_FALSE(teller.peer_heeds_leaving());
 }
 
+TEST_F(GoldenLink, AHubOffersItsDeviceToCountHubs) {
+  hub.declare_hub();
+  Session down(hub, {.node = {2}}, now), up(sending, {.node = {1}, .attached = true}, now);
+  EXPECT_EQ(carry(down, up, FeatureMessage::list), golden("hub-counts.bin"));
+}
+
 TEST_F(GoldenLink, AHubTellsItsDoubts) {
   SessionOptions first{.node = {1}}, second{.node = {2}};
   first.tells_health = second.tells_health = true;

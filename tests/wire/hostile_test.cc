@@ -374,6 +374,13 @@ TEST(Hostile, ListsBeyondTheirLimitsAreRefused_R_RES_4) {
   EXPECT_TRUE(refused(Presence{.present = std::vector<Presence::Entry>(Presence::nodes_max + 1)}));
   EXPECT_TRUE(refused(Presence{.gone = std::vector<Presence::Id>(Presence::nodes_max + 1)}));
   EXPECT_TRUE(refused(Presence{.present = {{.name = text}}}));
+  Presence::Tags tags{1, {{"a", std::string(Presence::Tags::bytes_max - 1, 'v')}}};
+  EXPECT_FALSE(refused(Presence{.tags = tags}));
+  tags.values["b"];
+  EXPECT_TRUE(refused(Presence{.tags = tags}));
+  tags.values.clear();
+  for (char name = 'a'; tags.values.size() <= Presence::Tags::count_max; ++name) tags.values[{name}];
+  EXPECT_TRUE(refused(Presence{.present = {{.tags = tags}}}));
   EXPECT_TRUE(refused(Hello{.cluster = text}));
   EXPECT_TRUE(refused(Hello{.address = text}));
   EXPECT_TRUE(refused(Keyspaces{std::vector<std::string>(limits.keyspaces_max + 1)}));
@@ -416,6 +423,9 @@ TEST(Hostile, DisorderedAndInvalidContentIsMalformed) {
     expect_error(encoder.encode(message).front(), Errc::malformed);
   };
   refused(Feed{static_cast<Feed::Kind>(3)});
+  refused(AskCount{.kind = static_cast<AskCount::Kind>(6)});
+  refused(Presence{.tags = {1, {{"a b", "c"}}}});
+  refused(Presence{.tags = {1, {{"a", "\x1b"}}}});
   const auto change = [&](std::vector<RowView> rows, std::uint64_t first = 1) {
     return Push{.changes = {{.first = first, .rows = box.keep(std::move(rows))}}};
   };

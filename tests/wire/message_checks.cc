@@ -197,9 +197,16 @@ class Describer {
   void operator()(const Feed& feed) { add("feed", static_cast<std::uint64_t>(feed.kind)); }
   void operator()(const Presence& presence) {
     add("presence", presence.asks, presence.restarts);
-    for (const Presence::Entry& entry : presence.present)
+    const auto add_tags = [this](const Presence::Tags& tags) {
+      add("\ntags", tags.revision);
+      for (const auto& [name, value] : tags.values) add("\ntag", name, value);
+    };
+    add_tags(presence.tags);
+    for (const Presence::Entry& entry : presence.present) {
       add("\nnode", ActorId{entry.node}.view(), ActorId{entry.hub}.view(), entry.name, entry.address,
           entry.age_ms);
+      add_tags(entry.tags);
+    }
     for (const Presence::Id& id : presence.gone) add("\ngone", ActorId{id}.view());
     for (const Presence::Id& id : presence.left) add("\nleft", ActorId{id}.view());
   }

@@ -275,6 +275,13 @@ Presence random_presence(Random& random) {
                                 .age_ms = random.skewed()});
   presence.gone = ids(random.below(4));
   presence.left = ids(random.below(3));
+  const auto draw_tags = [&](Presence::Tags& tags) {
+    tags.revision = random.one_in(2) ? 0 : 1 + random.below(1'000);
+    for (std::size_t left = tags.revision == 0 ? 0 : random.below(4); left > 0; --left)
+      tags.values[std::string(left, 'n')] = std::string(random.below(20), ' ');
+  };
+  draw_tags(presence.tags);
+  for (Presence::Entry& entry : presence.present) draw_tags(entry.tags);
   return presence;
 }
 
@@ -293,7 +300,7 @@ Beacon random_beacon(Random& random) {
 AskCount random_ask_count(Random& random) {
   AskCount ask{.keyspace = static_cast<std::uint32_t>(random.below(3)),
                .number = random.skewed(),
-               .kind = static_cast<AskCount::Kind>(random.below(4)),
+               .kind = static_cast<AskCount::Kind>(random.below(6)),
                .needed = static_cast<std::uint16_t>(random.below(9))};
   ask.members.resize(random.below(6));
   for (std::uint64_t& member : ask.members) member = random.next();

@@ -8,7 +8,7 @@ from typing import Any, Literal, NamedTuple
 from . import _native
 from ._agreed import Lease
 from ._block import Block
-from ._calls import call, call_async, flag, in_ms, named, subscribe, watch
+from ._calls import call, call_async, flag, in_ms, integer, named, subscribe, watch
 from ._documents import NOTHING, Doc
 from ._errors import InvalidArgumentError, WrongTypeError
 from ._events import Batch, batch_of
@@ -328,6 +328,22 @@ class Keyspace(Scope, MutableMapping[str, Any]):
     ) -> None:
         awaited = self.version if version is None else version
         await call_async(self._target, "wait", version=awaited, goal=goal, timeout_ms=in_ms(timeout))
+
+    def confirm_hubs(self, hubs: int = 1, version: str | None = None, timeout: float | None = None) -> int:
+        """Waits until so many hubs besides this replica have a version, or else the present one.
+
+        It needs no members. Returns how many hubs have the version.
+        """
+        awaited = self.version if version is None else version
+        arguments = {"version": awaited, "hubs": integer(hubs), "timeout_ms": in_ms(timeout)}
+        return int(call(self._target, "confirm_hubs", **arguments))
+
+    async def confirm_hubs_async(
+        self, hubs: int = 1, version: str | None = None, timeout: float | None = None
+    ) -> int:
+        awaited = self.version if version is None else version
+        arguments = {"version": awaited, "hubs": integer(hubs), "timeout_ms": in_ms(timeout)}
+        return int(await call_async(self._target, "confirm_hubs", **arguments))
 
     def wait_loaded(self, timeout: float | None = None) -> None:
         """Waits for the first sync. Raises at once if it can't come, such as DeniedError without access."""

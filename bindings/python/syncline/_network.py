@@ -1,14 +1,16 @@
 """Nodes, which sync over TCP and WebSockets, and links for a transport of your own."""
 
 import contextlib
+from collections.abc import Mapping
 from typing import Any
 
 from . import _native
-from ._calls import call, call_async, flag, in_ms, integer, named
+from ._calls import Encoded, call, call_async, flag, in_ms, integer, named, watch
 from ._errors import TimedOutError
 from ._library import close_and_wait
-from ._streams import Mailbox
-from ._values import decode_json
+from ._records import NodeEvent, NodeInfo, node_event_of, node_info_of
+from ._streams import Mailbox, Stream
+from ._values import decode_json, encode_json
 
 
 class Node:
@@ -25,6 +27,18 @@ class Node:
     def peers(self) -> list[dict[str, Any]]:
         """Returns a dict for each peer, with members such as "connected", "in_sync" and "last_error"."""
         return list(call(self._handle, "node_peers")["peers"])
+
+    def nodes(self) -> list[NodeInfo]:
+        """Returns the connected nodes with their tags. A device needs `watch_nodes` to see all of them."""
+        return [node_info_of(each) for each in call(self._handle, "node_list")]
+
+    def watch(self) -> Stream[NodeEvent]:
+        """Reports when another node appears, moves, changes its tags or leaves."""
+        return watch(self._handle, "node_watch", node_event_of)
+
+    def set_tags(self, tags: Mapping[str, str]) -> None:
+        """Replaces the tags of this node. Raises LimitError for more than 16 tags or 512 bytes."""
+        call(self._handle, "node_set_tags", tags=Encoded(encode_json(dict(tags))))
 
     def wait_synced(self, timeout: float | None = None, *, strict: bool = False) -> None:
         """Waits until this replica and its connected peers have exchanged what they had at the call.

@@ -242,6 +242,47 @@ def last_copy_of(parsed: dict[str, Any]) -> LastCopy:
 
 
 @dataclass(frozen=True)
+class NodeInfo:
+    """A node that is connected to the cluster."""
+
+    store: str
+    """The id of its store."""
+    name: str
+    """The name that it has proved, or an empty text."""
+    address: str
+    """Where peers can dial it, or an empty text."""
+    hub: str
+    """The store of a device's hub. It is empty for a hub."""
+    tags: dict[str, Any]
+    """What it announces, as strings by their names."""
+
+
+def node_info_of(parsed: dict[str, Any]) -> NodeInfo:
+    return NodeInfo(
+        parsed["store"],
+        parsed["name"],
+        parsed["address"],
+        parsed["hub"],
+        parsed["tags"],
+    )
+
+
+@dataclass(frozen=True)
+class NodeEvent:
+    """A change of another node."""
+
+    kind: str
+    node: NodeInfo
+
+
+def node_event_of(parsed: dict[str, Any]) -> NodeEvent:
+    return NodeEvent(
+        parsed["kind"],
+        node_info_of(parsed["node"]),
+    )
+
+
+@dataclass(frozen=True)
 class NodePeer:
     """What a node knows about one peer."""
 

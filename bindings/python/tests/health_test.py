@@ -52,6 +52,24 @@ class Health(Case):
         self.shop["menu"] = ["tea"]
         eventually(lambda: "menu" in menu)
 
+    def test_instances_confirm_by_hubs_and_see_their_tags(self):
+        hub = self.db.start_node(listen="127.0.0.1:0", ephemeral=True, tags={"zone": "a"})
+        device = self.open()
+        shop = device.keyspace("shop")
+        node = device.start_node(attach=hub.address, watch_nodes=True)
+        shop["revoked"] = "ada"
+        self.assertEqual(shop.confirm_hubs(timeout=PATIENCE), 1)
+        self.assertEqual(self.shop["revoked"], "ada")
+        with self.assertRaisesRegex(Exception, "and 2 must have it"):
+            asyncio.run(shop.confirm_hubs_async(2, timeout=0))
+        eventually(lambda: {"zone": "a"} in [each.tags for each in node.nodes()])
+        self.assertRaisesRegex(Exception, "512 bytes", hub.set_tags, {"zone": "b" * 509})
+        with node.watch() as events:
+            hub.set_tags({"zone": "b"})
+            while (event := events.next(PATIENCE)).node.tags != {"zone": "b"}:
+                pass  # Earlier events may still be on their way.
+        self.assertEqual(event.kind, "tags_changed")
+
     def test_an_ephemeral_node_leaves_with_its_writes_delivered_or_says_why_not(self):
         seed = self.db.start_node(listen="127.0.0.1:0")
         instance = self.open()

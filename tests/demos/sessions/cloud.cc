@@ -21,6 +21,7 @@ Cloud::Id Cloud::start(const Plan& plan) {
                                                     .ephemeral = plan.is_ephemeral,
                                                     .forget_after = forget_after})
                         .value();
+    SYNCLINE_ASSERT(instance.service->announce(*instance.node, machine.ip() + ":80"));
   });
   return id;
 }

@@ -164,6 +164,27 @@ TEST(ServiceLives, CleanStopsLoseNoWrite) {
   story.expect_a_clean_end();
 }
 
+TEST(ServiceLives, ARevocationSurvivesItsInstanceAndTheOthersStayListed) {
+  Cloud cloud(1);
+  for (int i = 0; i < 3; ++i) cloud.start({});
+  cloud.run_for(5s);
+  ASSERT_EQ(cloud.ask(0, "login ada"), "ok");
+  ASSERT_EQ(cloud.ask(2, "zone west"), "ok");
+  cloud.run_for(1s);
+  cloud.set_frozen(1, true);
+  ASSERT_EQ(cloud.ask(2, "visit ada"), "ok");
+  cloud.run_for(1s);
+  ASSERT_EQ(cloud.ask(0, "revoke ada"), "ok");
+  cloud.kill(0);
+  EXPECT_EQ(cloud.ask(2, "visit ada"), "log in");
+  ASSERT_EQ(cloud.ask(2, "login bob"), "ok");
+  EXPECT_THAT(cloud.ask(2, "revoke bob"), testing::StartsWith("timeout"));
+  cloud.set_frozen(1, false);
+  cloud.run_for(10s);
+  EXPECT_THAT(cloud.ask(1, "instances"), testing::AllOf(testing::MatchesRegex("[^ ]+:80[^ ]* [^ ]+:80[^ ]*"),
+                                                        testing::HasSubstr(":80/west")));
+}
+
 TEST(ServiceLives, AStopBehindAPartitionSaysWhatItLoses) {
   Story story(3, std::vector<Cloud::Plan>(3));
   story.cloud.move(0, 1);

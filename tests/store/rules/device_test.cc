@@ -145,6 +145,7 @@ TEST_F(RuledDevice, AFrontFollowsItsKeeper) {
   must(front.borrow("shop", must(Loan::from_bytes(must(down->lend("shop")).to_bytes()))));
   Keyspace tab = front.keyspace("shop");
   EXPECT_FALSE(must(tab.may_write("settings")));
+  EXPECT_EQ(code_of(tab.confirm({}, Quorum::hubs(1), 0ms)), "unsupported");
   must(tab.update([](Update& tx) { tx.doc("issue/4").put(R"({"title":"Tea"})"); }));
   for (const bool is_guest : {true, false}) {
     connect(as(is_guest ? "guest" : "editor"));

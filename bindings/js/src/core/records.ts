@@ -24,6 +24,9 @@ export type FindingLevel = 'notice' | 'warning' | 'error';
 /** Why no other replica is proven to keep some data. Later releases may add values. */
 export type LastCopyCause = 'unsent' | 'unconfirmed' | 'unheld' | 'refused' | 'damaged' | 'files' | 'set_aside';
 
+/** What has happened to a node. Later releases may add values. */
+export type NodeEventKind = 'appeared' | 'moved' | 'left' | 'tags_changed';
+
 /** What happens to the data that is arriving. */
 export type Stage = 'receiving' | 'merging' | 'moving' | 'interrupted' | 'paused';
 
@@ -133,6 +136,26 @@ export interface LastCopy {
   readonly reason: string;
   /** What to do, for people. It may change. */
   readonly remedy: string;
+}
+
+/** A change of another node. */
+export interface NodeEvent {
+  readonly kind: NodeEventKind;
+  readonly node: NodeInfo;
+}
+
+/** A node that is connected to the cluster. */
+export interface NodeInfo {
+  /** The id of its store. */
+  readonly store: string;
+  /** The name that it has proved, or an empty text. */
+  readonly name: string;
+  /** Where peers can dial it, or an empty text. */
+  readonly address: string;
+  /** The store of a device's hub. It is empty for a hub. */
+  readonly hub: string;
+  /** What it announces, as strings by their names. */
+  readonly tags: Readonly<Record<string, unknown>>;
 }
 
 /** What a node knows about one peer. */

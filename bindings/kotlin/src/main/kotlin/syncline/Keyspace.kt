@@ -178,6 +178,10 @@ class Keyspace internal constructor(
     suspend fun awaitVersion(version: String, goal: Goal): Unit =
         replica.await("wait", named, "version" to version, "goal" to goal.name.lowercase(), FOREVER)
 
+    /** Waits until so many hubs besides this replica have the version, and returns how many do. */
+    suspend fun confirmHubs(version: String, hubs: Int): Int =
+        replica.await("confirm_hubs", named, "version" to version, "hubs" to hubs, FOREVER)
+
     /** Waits until this replica has each change that a majority of the members has now. */
     suspend fun catchUp(): Unit = replica.await("catch_up", named, FOREVER)
 

@@ -1,11 +1,22 @@
 package syncline
 
+import kotlinx.coroutines.flow.Flow
+
 /** Connects a database to its peers. An app rarely needs it, because [Database] logs in and pauses. */
 class Node private constructor(private val replica: Replica, id: Long) {
     private val node = "node" to id
 
     /** Returns the node's own address, and each peer with its last error. */
     suspend fun peers(): NodePeers = replica.call("node_peers", node)
+
+    /** Returns the connected nodes with their tags. A device needs `watch_nodes` to see all of them. */
+    suspend fun nodes(): List<NodeInfo> = replica.call("node_list", node)
+
+    /** Emits [nodes] now, and after each change of another node. */
+    fun nodesFlow(): Flow<List<NodeInfo>> = replica.values(replica.watch("node_watch", node)) { nodes() }
+
+    /** Replaces the tags of this node. Throws for more than 16 tags or 512 bytes. */
+    suspend fun setTags(tags: Map<String, String>): Unit = replica.call("node_set_tags", node, "tags" to tags)
 
     /** Waits until this replica and its peers have exchanged what they had at the call. Covers no files. */
     suspend fun awaitSynced(): Unit = replica.await("node_wait", node, FOREVER)

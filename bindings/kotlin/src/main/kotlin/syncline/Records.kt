@@ -91,6 +91,9 @@ enum class FindingLevel {
 /** Why no other replica is proven to keep some data. docs/calls.md lists the values. */
 typealias LastCopyCause = String
 
+/** What has happened to a node. docs/calls.md lists the values. */
+typealias NodeEventKind = String
+
 /** What happens to the data that is arriving. */
 @Serializable
 enum class Stage {
@@ -235,6 +238,28 @@ data class LastCopy(
     val reason: String,
     /** What to do, for people. It may change. */
     val remedy: String,
+)
+
+/** A node that is connected to the cluster. */
+@Serializable
+data class NodeInfo(
+    /** The id of its store. */
+    val store: String,
+    /** The name that it has proved, or an empty text. */
+    val name: String,
+    /** Where peers can dial it, or an empty text. */
+    val address: String,
+    /** The store of a device's hub. It is empty for a hub. */
+    val hub: String,
+    /** What it announces, as strings by their names. */
+    val tags: JsonObject,
+)
+
+/** A change of another node. */
+@Serializable
+data class NodeEvent(
+    val kind: NodeEventKind,
+    val node: NodeInfo,
 )
 
 /** What a node knows about one peer. */

@@ -205,6 +205,18 @@ class SyncTest : Case() {
         assertEquals(true, db.isReady())
     }
 
+    @Test fun `hubs confirm without members and show their tags`() = test {
+        val listening = mapOf("listen" to "127.0.0.1:0", "tags" to mapOf("zone" to "a"))
+        val first = Syncline.open(null, "hub", options = Options(node = listening)).kept()
+        val joining = mapOf("listen" to "127.0.0.1:0", "join" to listOf(first.node!!.peers().address))
+        val second = Syncline.open(null, "hub", options = Options(node = joining)).kept()
+        second.keyspace("shop")
+        val shop = first.keyspace("shop")
+        assertEquals(1, shop.confirmHubs(shop.version(), 1))
+        first.node!!.setTags(mapOf("zone" to "b"))
+        second.node!!.nodesFlow().first { nodes -> nodes.any { it.tags["zone"].toString() == "\"b\"" } }
+    }
+
     @Test fun `a resting app is asked for no token`() = test {
         val node = Syncline.open(null, "app", "ada", hub("--dev").url).kept().node!!
         val isOnline = MutableStateFlow(false)

@@ -1,0 +1,154 @@
+#include "store/quorum/hub_count.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "fmt/core.h"
+#include "store/keyspaces/turn.h"
+#include "store/reading/members.h"
+#include "sync/session/health_exchange.h"
+#include "sync/session/link_point.h"
+
+namespace syncline {
+namespace {
+
+static_assert(Quorum::hubs_max <= AskCount::members_max);
+
+bool leads_to_other_hub(const LinkState& link) {
+  return link.session && link.session->is_to_hub() &&
+         member_id_of(link.session->peer_node()) != member_id_of(link.own_node);
+}
+
+// Such a hub may hand its copy over to the writer alone.
+bool is_about_to_leave(const Session& hub) {
+  return hub.health() != nullptr && hub.health()->is_peer_leaving();
+}
+
+std::string why_hub_is_missing(Session& hub, const std::string& keyspace) {
+  if (is_about_to_leave(hub)) return "is leaving";
+  if (const auto refusal = LinkPoint::refusal_of_hub(hub, keyspace))
+    return fmt::format("refuses it, because {}", reason_of(*refusal));
+  return hub.lists_revision() == 0 || hub.peer_lists(keyspace) ? "hasn't confirmed it"
+                                                               : "doesn't replicate the keyspace";
+}
+
+std::optional<Error> mistake_in_hub_count(const Engine& engine, const KeyspaceState& keyspace,
+                                          std::size_t needed) {
+  if (needed == 0 || needed > Quorum::hubs_max)
+    return Error{Errc::invalid_argument,
+                 fmt::format("can't wait for {} hubs: ask for 1 to {}", needed, Quorum::hubs_max)};
+  if (engine.is_borrowed(keyspace))
+    return Error{Errc::unsupported, "a front has no links to hubs: confirm the change on its keeper"};
+  return std::nullopt;
+}
+
+}  // namespace
+
+HubCount::HubCount(Links& links, std::string keyspace, Version version, std::size_t needed)
+    : links_(links), keyspace_(std::move(keyspace)), version_(std::move(version)), needed_(needed) {}
+
+HubCount::~HubCount() {
+  for (const auto& [link, asked] : asked_) {
+    if (!link->session || !asked.for_count) continue;
+    link->session->counts().withdraw(*asked.for_count);
+    links_.wake_later();
+  }
+}
+
+bool HubCount::is_holder(const Session& hub) const {
+  return !is_about_to_leave(hub) && hub.peer_has(keyspace_, version_);
+}
+
+std::size_t HubCount::counted_by(const std::shared_ptr<LinkState>& link) const {
+  const auto asked = asked_.find(link);
+  if (asked == asked_.end() || !asked->second.for_count) return 0;
+  const std::size_t others = link->session->counts().answer(*asked->second.for_count).value_or(0);
+  return others + (is_holder(*link->session) ? 1 : 0);
+}
+
+Reached HubCount::look(bool is_here) {
+  std::erase_if(asked_, [](const auto& each) { return !each.first->session; });  // A wait may last for days.
+  std::vector<std::shared_ptr<LinkState>> hubs;
+  std::set<std::string> linked;
+  std::set<std::string> holders;
+  std::size_t held_by = 0;
+  for (const auto& link : links_.all()) {
+    if (!leads_to_other_hub(*link)) continue;
+    hubs.push_back(link);
+    const std::string store = member_id_of(link->session->peer_node());
+    linked.insert(store);
+    if (is_holder(*link->session)) holders.insert(store);
+    // Several counts may have the same hubs, so they don't add up.
+    held_by = std::max({held_by, holders.size(), counted_by(link)});
+  }
+  if (held_by < needed_)
+    for (const auto& link : hubs) ask(link, is_here);
+  return {.held_by = held_by, .of = std::max(held_by, linked.size())};
+}
+
+void HubCount::ask(const std::shared_ptr<LinkState>& link, bool is_here) {
+  Session& hub = *link->session;
+  Asked& asked = asked_[link];
+  const bool has = hub.peer_has(keyspace_, version_);
+  // Peers delay acknowledgements, but answer questions at once. Before the change is on this disk, no peer
+  // has received it from here.
+  if (is_here && !has && !asked.for_version && hub.ask_version(keyspace_)) {
+    asked.for_version = true;
+    links_.wake_later();
+  }
+  if (asked.for_count && !hub.counts().has(*asked.for_count)) asked.for_count.reset();
+  // A large version isn't sent. Once the hub has it, the hub's own version stands for it.
+  const bool may_count = needed_ > 1 && (has || version_.entries().size() <= AskCount::entries_max);
+  if (asked.for_count || !may_count) return;
+  asked.for_count = hub.ask_count(keyspace_, question());
+  if (asked.for_count) links_.wake_later();
+}
+
+// The hub doesn't count itself.
+AskCount HubCount::question() const {
+  AskCount ask{.kind = AskCount::Kind::hubs_have_all, .needed = static_cast<std::uint16_t>(needed_ - 1)};
+  if (version_.entries().size() > AskCount::entries_max) return ask;
+  ask.kind = AskCount::Kind::hubs_have_version;
+  for (const auto& [actor, counter] : version_.entries()) ask.version.push_back({actor, counter});
+  return ask;
+}
+
+std::string HubCount::shortfall(const Reached& reached) const {
+  constexpr std::size_t named_max = 8;
+  std::string text = fmt::format(
+      "{} other hubs are known to have the change, and {} must have it; it is kept and may still "
+      "spread",
+      reached.held_by, needed_);
+  std::size_t named = 0;
+  for (const auto& link : links_.all()) {
+    if (!leads_to_other_hub(*link) || is_holder(*link->session) || ++named > named_max) continue;
+    text += fmt::format("; hub {} {}", member_id_of(link->session->peer_node()),
+                        why_hub_is_missing(*link->session, keyspace_));
+  }
+  if (std::ranges::any_of(asked_, [](const auto& each) { return each.second.for_count.has_value(); }))
+    return text + "; this device's hubs have found too few others: connect more hubs, or ask for fewer";
+  if (reached.of >= needed_) return text + ": check the links, or allow more time";
+  return text +
+         fmt::format("; this replica has links to {}: connect more hubs, or ask for fewer", reached.of);
+}
+
+AwaitedValue<Reached> confirmation_by_hubs(Links& links, KeyspaceSlot& slot, Version version,
+                                           std::size_t needed) {
+  AwaitedValue<Reached> confirmed;
+  auto why_not =
+      [&links, &slot, version = std::move(version), needed, reached = confirmed.value,
+       count = std::shared_ptr<HubCount>()](const WriteAccess& access) mutable -> std::optional<Error> {
+    const KeyspaceState& keyspace = slot.keyspace(access);
+    if (auto mistake = mistake_in_hub_count(access.engine(), keyspace, needed)) return mistake;
+    if (!count) count = std::make_shared<HubCount>(links, slot.name, version, needed);
+    *reached = count->look(access.engine().persisted_version(keyspace).includes(version));
+    if (reached->held_by >= needed) return std::nullopt;
+    return Error{Errc::timeout, count->shortfall(*reached)};
+  };
+  confirmed.state = {&slot, AwaitedState::Trigger::peers, std::move(why_not)};
+  return confirmed;
+}
+
+}  // namespace syncline
