@@ -14,6 +14,7 @@ syncline_test(lives_test
     main.cc
     oracle.cc oracle.h oracle_copies.cc oracle_health.cc oracle_ready.cc
     remedies.cc remedies.h
+    registry.cc registry.h
     search.cc search.h
     shrink.cc shrink.h
     site.cc site.h
@@ -22,6 +23,7 @@ syncline_test(lives_test
     verdict.h
     dialling_test.cc
     links_test.cc
+    registry_test.cc
     search_test.cc
     stories_test.cc
     ../virtual/world_test.cc

@@ -8,6 +8,7 @@
 #include "tests/net/lives/choice.h"
 #include "tests/net/lives/disk_faults.h"
 #include "tests/net/lives/ending.h"
+#include "tests/net/lives/registry.h"
 #include "tests/net/lives/spread.h"
 
 namespace syncline::lives {
@@ -27,7 +28,7 @@ class Life {
   void take(const Step& step) {
     site_.tell("== " + text_of(step));
     const std::size_t hubs = hubs_on();
-    if (!take_pause(step) && !take_request(step)) {
+    if (!take_pause(step) && !take_request(step) && !registry_.take(step)) {
       if (!take_operation(step) && !take_fault(step))
         throw std::invalid_argument("a story can't have the step \"" + text_of(step) + "\"");
       oracle_.handle_change();
@@ -244,6 +245,7 @@ class Life {
   Alarms alarms_{site_, oracle_};
   Crew crew_{site_, oracle_};
   DiskFaults disks_{site_, ledger_, oracle_, crew_};
+  Registry registry_{site_, ledger_, oracle_, [this](const Step& step) { take(step); }};
   bool has_successor_ = false;  // A new hub has started since the last one has ended.
 };
 

@@ -23,6 +23,7 @@ Site::Site(const Story& story, std::string folder, bool prints_log)
       seeds_(choice<Seeds>(setting(story, "join", "name"),
                            {{"name", Seeds::name}, {"addresses", Seeds::addresses}, {"pods", Seeds::pods}})),
       has_expiry_(setting(story, "expiry", "off") == "on"),
+      watches_nodes_(setting(story, "nodes", "own") == "watched"),
       keyring_(choice<Keyring::Links>(setting(story, "links", "plain"),
                                       {{"plain", Keyring::Links::plain},
                                        {"secret", Keyring::Links::secret},
@@ -115,6 +116,7 @@ Host::Plan Site::plan_for(const Host& host) {
   plan.node.forget_after = forget_after;
   plan.node.bootstrap_after = bootstrap_after_;
   plan.node.seed_patience = seed_patience;
+  plan.node.watch_nodes = watches_nodes_;
   (host.kind().is_hub ? plan.node.join : plan.node.attach) = seeds_for(host);
   if (!host.kind().is_hub) return plan;
   plan.node.listen =

@@ -65,6 +65,7 @@ class Site {
   const bool prints_log_;
   const Seeds seeds_;
   const bool has_expiry_;
+  const bool watches_nodes_;
   std::optional<std::chrono::milliseconds> bootstrap_after_;
   std::vector<virt::Family> families_{virt::Family::ipv4};  // That names list. The last one works.
   Keyring keyring_;
