@@ -100,6 +100,7 @@ add_library(syncline_service STATIC
   health/check.cc health/check.h
   health/evidence.h
   health/health.cc health/health.h
+  health/own_codes.h
   health/prober.cc health/prober.h
   health/shown_findings.cc health/shown_findings.h
   queries/allowances.cc queries/allowances.h

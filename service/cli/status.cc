@@ -1,5 +1,8 @@
 // The commands that say how a daemon is.
+#include <fmt/format.h>
+
 #include <random>
+#include <set>
 #include <thread>
 
 #include "service/attachments/file_words.h"
@@ -132,6 +135,16 @@ std::string mark_text(const Json& status, bool has_succeeded) {
   return text;
 }
 
+// Returns a line that says where to look the findings up. Older daemons give them no codes.
+std::string pointer_to_manual(const Json& findings) {
+  std::set<std::string> codes;
+  for (const Json& finding : findings)
+    if (const Json code = finding.value("code", Json()); code.is_string())
+      codes.insert(printable(code.get<std::string>()));
+  if (codes.empty()) return {};
+  return fmt::format("The manual's page docs/operate/findings.md explains: {}\n", fmt::join(codes, ", "));
+}
+
 }  // namespace
 
 int run_status(const CommandLine& line) {
@@ -177,6 +190,7 @@ int run_doctor(const CommandLine& line) {
     text += fmt::format("{}: {}.\n  {}\n", finding.value("level", ""), printable(finding.value("what", "")),
                         printable(finding.value("advice", "")));
   }
+  text += pointer_to_manual(status.at("findings"));
   show(line, status, text + (is_well ? verdict + summary_text(status) : ""));
   return is_well ? done : answer_is_no;
 }

@@ -201,9 +201,11 @@ function showFindings({findings, findings_total: allFindings, passes, passes_tot
       (more > 0 ?
            [element('li', {class: 'hint'}, `And ${count(more, `more ${thing}`)}: see syncline ${command}`)] :
            []);
+  const codes = [...new Set(findings.map(({code}) => code))].sort().join(', ');
   fill($('findings'), [
     ...findings.map(findingItem),
     ...rest(allFindings - findings.length, 'finding', 'doctor'),
+    ...(codes ? [element('li', {class: 'hint'}, `The manual's page docs/operate/findings.md explains: ${codes}`)] : []),
     ...passes.map(passItem),
     ...rest(allPasses - passes.length, 'transfer', 'status'),
   ]);

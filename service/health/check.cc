@@ -5,6 +5,7 @@
 
 #include "fmt/core.h"
 #include "service/data/duration.h"
+#include "service/health/own_codes.h"
 
 namespace syncline::service {
 
@@ -14,7 +15,7 @@ Check::Check(Claim claim, const Evidence::Ages& ages, std::vector<Remark> findin
   findings_.push_back(
       {LogLevel::warning,
        fmt::format("For {}, nothing has shown that {}", duration_text(ages.advanced), claim_.text),
-       claim_.advice, "unproven", claim_.name});
+       claim_.advice, own_codes::unproven, claim_.name});
 }
 
 bool Check::is_well() const {

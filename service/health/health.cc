@@ -8,6 +8,7 @@
 #include "service/access/login_findings.h"
 #include "service/access/user_view.h"
 #include "service/attachments/file_words.h"
+#include "service/health/own_codes.h"
 #include "service/health/shown_findings.h"
 #include "service/restore/restore_report.h"
 #include "store/agreed/voter_admin.h"
@@ -109,7 +110,7 @@ Health::Health(const Call& call, Survey survey)
   std::vector<Remark> of_restore;
   diagnose_restore(call_, of_restore);
   add({"data", "the data fits its checksums and digests", 48h, "Run: syncline scrub"}, std::move(of_restore),
-      "restored");
+      to_string(Finding::Code::restored));
   add({"files", "the attached files exist or are arriving", 1h,
        "See their states with syncline file list KEYSPACE, and run syncline doctor on the hubs."});
   check_bridges();
@@ -252,20 +253,20 @@ void Health::check_bridges() {
     // An idle Consul may take ten minutes to say that nothing has changed.
     add({"bridge " + name, fmt::format("the bridge \"{}\" advances", name), 15min,
          "Check its servers, and read the log of this daemon."},
-        std::move(found), "bridge");
+        std::move(found), own_codes::bridge);
   }
 }
 
 void Health::check_setup() {
   std::vector<Remark> found = file_findings(daemon_.file_warnings(), call_.caller);
-  give_code(found, "configuration");
+  give_code(found, own_codes::configuration);
   if (call_.caller.is_operator || !call_.caller.proof.rules.is_limited()) {
     diagnose_logins(daemon_.gate.login_status(), daemon_.replica.now().wall, found);
-    give_code(found, "logins");
+    give_code(found, own_codes::logins);
     const bool has_names = !daemon_.options.node.security.certificate.empty();
     daemon_.write_rules.diagnose(has_names || daemon_.gate.needs_tokens(), found);
   }
-  add({"setup", "the credentials, rules and members work", 0ms, ""}, std::move(found), "rules");
+  add({"setup", "the credentials, rules and members work", 0ms, ""}, std::move(found), own_codes::rules);
 }
 
 }  // namespace syncline::service

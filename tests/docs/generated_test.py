@@ -1,4 +1,4 @@
-"""Checks the list of headers, and the scripts that draw the chart and prepare the reference."""
+"""Checks the list of headers, and the scripts for the chart, the reference and the page of findings."""
 
 import os
 import re
@@ -9,6 +9,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 CHART = runpy.run_path(str(ROOT / "docs/make_chart"))
 FILTER = runpy.run_path(str(ROOT / "docs/reference/comments.py"))
+FINDINGS = runpy.run_path(str(ROOT / "docs/make_findings"))
 
 PAGE = """
 ## Times
@@ -99,6 +100,47 @@ class Reference(unittest.TestCase):
             "/**", r"Like Result\<T\>:", "@verbatim", "a < b", "@endverbatim", "*/",
             'auto url = "x://y";  ///< The `<url>`.',
         ])
+
+
+class Findings(unittest.TestCase):
+    def setUp(self):
+        self.entries = {entry.code: entry for entry in FINDINGS["all_entries"]()}
+
+    def found_in(self, folders, pattern):
+        sources = (path for folder in folders for path in (ROOT / folder).rglob("*.cc"))
+        return {found for path in sources for found in re.findall(pattern, path.read_text())}
+
+    def test_the_page_agrees_with_the_comments(self):
+        page = FINDINGS["page_of"](list(self.entries.values())) + "\n"
+        self.assertEqual((ROOT / "docs/operate/findings.md").read_text(), page, "run make findings")
+
+    def test_each_code_of_the_library_is_explained(self):
+        names = (ROOT / "store/health/finding.cc").read_text().split("names{")[1].split("}")[0]
+        codes = set(re.findall(r'"(\w+)"', names))
+        self.assertIn("disk_full", codes)
+        self.assertEqual(codes - set(self.entries), set())
+
+    def test_the_daemon_takes_its_own_codes_from_their_header(self):
+        self.assertIn("unproven", self.entries)
+        literals = self.found_in(["service/health"], r'(?:give_code\(\w+|std::move\(\w+\)),\s+"(\w+)"\)')
+        self.assertEqual(literals, set(), "add them to service/health/own_codes.h")
+
+    def test_each_level_that_stands_beside_a_code_is_named(self):
+        pairs = self.found_in(["store", "net"], r"\bCode::(\w+),\s+(?:\.level = )?(?:Finding::)?Level::(\w+)")
+        self.assertIn(("disk_low", "warning"), pairs)
+        unnamed = [(code, level) for code, level in pairs if level not in self.entries[code].levels]
+        self.assertEqual(unnamed, [], "name these levels in store/finding.h")
+
+    def test_each_command_in_a_remedy_exists(self):
+        commands = re.findall(r"^## (\S+)", (ROOT / "docs/commands.md").read_text(), re.MULTILINE)
+        named = re.findall(r"`syncline ([\w-]+)", " ".join(entry.remedy for entry in self.entries.values()))
+        self.assertIn("forget", named)
+        self.assertEqual(set(named) - set(commands), set())
+
+    def test_a_code_needs_a_level_a_meaning_and_a_remedy(self):
+        for comment in "", "// It is new. Remedy: Wait.", "// Error: It is new.", "// Error: Remedy: Wait.":
+            with self.subTest(comment), self.assertRaisesRegex(SystemExit, "`fresh,` isn't explained"):
+                FINDINGS["entries_in"]("store/finding.h", f"enum class Code {{\n{comment}\nfresh,\n}};")
 
 
 unittest.main()

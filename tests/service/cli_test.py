@@ -163,7 +163,7 @@ class TwoDaemons(Case):
         eventually(lambda: re.search(r"away +up to 1 change +[\d.]+ s +last error", b.cli("status", status=1)))
         self.assertEqual(json.loads(b.cli("status", "--json", status=1))["peers"][0]["lacks"], 1)
         self.assertEqual(b.cli("status", "--ready"), "ready\n")
-        self.assertIn("syncline forget", b.cli("doctor", status=1))
+        self.assertRegex(b.cli("doctor", status=1), r"(?s)syncline forget.*findings\.md explains: .*hub_away")
         b.cli("forget", a.address)
         b.cli("status", "--wait-equal", "50s")
 
