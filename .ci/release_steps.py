@@ -15,7 +15,7 @@ CI = (
     *(".ci/lint", ".ci/older_sources.txt", ".ci/release-check", ".ci/release_steps.py", ".ci/run"),
     *(".ci/source_tree.py", "tests/ci/*"),
 )
-REFERENCE = ("docs/openapi.yaml", "docs/reference/*")
+REFERENCE = ("docs/openapi.yaml", "docs/reference/*", "docs/site/*")
 NEVER_BUILT = (*LINT, *CI, *PAGES, *REFERENCE, "docs/make_*", "SECURITY.md")
 JAVASCRIPT = ("bindings/js/*", "demos/board/*")
 JAVASCRIPT_TESTS = ("bindings/js/test/*.test.mjs",)
@@ -101,8 +101,9 @@ STEPS = {
     ),
     "damage": Step((*BESIDE_CPP, *tests_except("service"), *DAEMON_TESTS)),
     "lives": Step((*BESIDE_CPP, *tests_except("net", "demos", "support"), "tests/*_test.py")),
+    # The site also shows the few sources that pages link to. CI builds it with those.
     "docs": Step(
-        (*LINT, *CI, *PAGES, *KOTLIN, "SECURITY.md", "*.cc", "bench/*", "demos/*", "packaging/*")
+        (*LINT, *CI, *KOTLIN, "SECURITY.md", "*.cc", "bench/*", "demos/*", "packaging/*")
         + (*tests_except(), "!tests/docs/reference_pages_test.py"),
         not_run=("bindings/*",),
     ),

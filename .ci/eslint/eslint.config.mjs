@@ -3,7 +3,7 @@
 import js from '@eslint/js';
 import globals from 'globals';
 
-const inBrowser = ['service/dashboard/**'];
+const inBrowser = ['service/dashboard/**', 'docs/site/**'];
 
 export default [
   js.configs.recommended,

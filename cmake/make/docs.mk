@@ -1,9 +1,21 @@
-# The reference of all interfaces, from their sources.
+# The manual as a site in build/site, with the reference of all interfaces from their sources.
 docs:
-	@cmake/install-packages docs
+	@cmake/install-packages site docs
 	@docs/reference/build
 	@python3 -B tests/docs/reference_pages_test.py
-	@echo build/reference/index.html
+	@docs/site/build --reference build/reference
+# Leaves out the reference, which takes most of the time.
+site:
+	@cmake/install-packages site
+	@docs/site/build
+site-test: site
+	@cmake/install-packages site-test
+	@/usr/bin/python3 -B tests/docs/site_test.py $(ARGS)
+# Run it after a change to the codes of findings, or to their comments.
+findings:
+	@mkdir -p build
+	@docs/make_findings > build/findings.md
+	@mv build/findings.md docs/operate/findings.md
 # Run it after a change to the tables of docs/performance.md.
 chart:
 	@mkdir -p build
@@ -26,4 +38,4 @@ picture: deps build/release/build.ninja
 	@docs/make_picture build/release/demos/gossip --trace build/shop.jsonl --seed 42 > build/demo.svg
 	@mv build/demo.svg docs/demo.svg
 
-.PHONY: docs chart commands calls picture
+.PHONY: docs site site-test findings chart commands calls picture

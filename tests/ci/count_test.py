@@ -21,7 +21,7 @@ class Count(ScratchCase):
         installers = ("cmake/install-packages", "cmake/install-java-server", ".ci/install-linters")
         for program in (*installers, "bindings/js/toolchain/install", "bin/micromamba"):
             self.write(program, "#!/bin/sh\n")
-        packages = ("python-test", "web-test", "kotlin-test", "scenarios")
+        packages = ("python-test", "web-test", "kotlin-test", "scenarios", "site-test")
         builds = ("partners-build", "tests-build", "asan-core-build", "tsan-quick-build", "web-build")
         for step in (*builds, "tsan-quick", *packages, "lint", "warnings"):
             self.write(f"steps/{step}", "#!/bin/sh\n")
@@ -100,6 +100,7 @@ class Count(ScratchCase):
             "steps/python-test": 3,
             "steps/web-test": 3,
             "steps/kotlin-test": 3,
+            "steps/site-test": 3,
             "steps/lint": 3,
         }
         for program, passed in passed_despite.items():

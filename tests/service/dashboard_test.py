@@ -5,22 +5,16 @@ If SYNCLINE_PICTURES names a folder, the test leaves screenshots there.
 
 import os
 import re
-import shutil
 import signal
 import subprocess
 import unittest
 from pathlib import Path
 
 from attached import PHOTO, keep, post
+from browser import start_chromium, webdriver
 from grants_test import PLANS, Hub
 from harness import BUILD, PATIENCE, ROOT, Case, Daemon, also_on_websockets, eventually, needs, read_line
 from large_cluster import DEVICES, KEYSPACES, LargeCluster
-
-try:
-    from selenium import webdriver
-    from selenium.webdriver.chrome.service import Service
-except ImportError:
-    webdriver = None
 
 # Returns the least contrast of any visible text, as WCAG 2 computes it.
 LEAST_CONTRAST = """
@@ -39,15 +33,7 @@ return Math.min(...[...document.querySelectorAll('body *')].filter((node) => nod
 class Dashboard(Case):
     @classmethod
     def setUpClass(cls):
-        options = webdriver.ChromeOptions()
-        options.accept_insecure_certs = True
-        flags = "headless disable-gpu disable-quic no-first-run no-proxy-server disable-background-networking disable-component-update disable-sync"
-        for flag in flags.split() + ["no-sandbox"] * (os.geteuid() == 0):
-            options.add_argument(f"--{flag}")
-        options.add_argument("--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE localhost, EXCLUDE 127.0.0.1")
-        cls.browser = cls.enterClassContext(
-            webdriver.Chrome(service=Service(shutil.which("chromedriver")), options=options)
-        )
+        cls.browser = cls.enterClassContext(start_chromium())
 
     def tearDown(self):
         self.assertEqual(
@@ -153,6 +139,7 @@ class Dashboard(Case):
         self.wait_for("#grid tbody", "^shop away a peer may lack 3 changes")
         self.wait_for("#links tbody", f"^{b.address} away may lack 3 changes")
         self.wait_for("#findings", "Nothing listens at this address")
+        self.wait_for("#findings", "findings.md explains: .*hub_away")
         self.wait_for("#store", "none found")
         self.assertIn("in sync", self.find("[role=status]").get_attribute("textContent"))
         self.check_that_all_can_read("cluster")
