@@ -28,8 +28,12 @@ syncline_test(lives_test
     stories_test.cc
     ../virtual/world_test.cc
     ../../demos/sessions/cloud.cc ../../demos/sessions/cloud.h ../../demos/sessions/lives_test.cc
-  LINKS syncline::net syncline_dep::fmt syncline_virtual
+  LINKS syncline::net syncline_dep::fmt syncline_dep::sqlite syncline_virtual
   TIMEOUT 600)
+# With this allocator, a life takes a fifth less time.
+if(SYNCLINE_MIMALLOC)
+  target_link_libraries(lives_test PRIVATE "${SYNCLINE_MIMALLOC}")
+endif()
 # As in syncline_link_engine_first(): the unoptimised templates of the tests must not slow the nodes down.
 target_link_options(lives_test PRIVATE "SHELL:-Wl,--whole-archive $<TARGET_FILE:syncline_net> \
 $<TARGET_FILE:syncline_store> -Wl,--no-whole-archive")

@@ -1,6 +1,7 @@
 // Runs the tests, or one of the commands in `usage`.
 #include <fmt/core.h>
 #include <gtest/gtest.h>
+#include <sqlite3.h>
 
 #include <cctype>
 #include <cstdio>
@@ -83,6 +84,9 @@ int run_command(const std::vector<std::string>& words) {
 }  // namespace syncline::lives
 
 int main(int argc, char** argv) {
+  // All fibers share one thread, so SQLite's locks and statistics would only cost time.
+  sqlite3_config(SQLITE_CONFIG_SINGLETHREAD);
+  sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0);
   testing::InitGoogleTest(&argc, argv);
   return argc > 1 ? syncline::lives::run_command({argv + 1, argv + argc}) : RUN_ALL_TESTS();
 }
