@@ -361,8 +361,8 @@ class SYNCLINE_EXPORT Node {
   // and with `closed` after stop().
   Result<void> join(std::string address);
   // Forgets the address of a machine that won't come back, also in the replica's file. Doesn't close a link
-  // to it. If this node is a hub, all hubs forget the address, unless it is in their NodeOptions::join. A hub
-  // that the policy limits forgets by itself. Fails like join().
+  // to it. If this node is a hub, all hubs forget the address. Those with it in NodeOptions::join may go on
+  // dialling it, but don't miss it. A hub that the policy limits forgets by itself. Fails like join().
   Result<void> forget(std::string_view address);
   // Reads the files of `NodeOptions::security` again. Links whose secret, authority or token is gone end,
   // and so do those of devices whose access changed. The others live on. Fails with `invalid_argument` if the

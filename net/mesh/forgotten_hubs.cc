@@ -36,7 +36,13 @@ bool ForgottenHubs::tend(const LinkPeers& links, std::chrono::milliseconds now) 
     if (links.lead_to(address)) continue;
     known.links_count_at = now;
     const AddressBook::Entry* const entry = topology_.book().find(address);
-    if (entry == nullptr || entry->self || unwritten_.contains(address) || is_configured(address)) continue;
+    if (entry == nullptr || entry->self || unwritten_.contains(address)) continue;
+    if (is_configured(address)) {
+      // A hub has answered since, though its link may go by another of its addresses.
+      if (entry->is_forgotten && entry->node) unwritten_[address] = Wish::keep;
+      has_changed = topology_.stop_missing(address, now) || has_changed;
+      continue;
+    }
     // A peer may have just met a new hub there, so its word gets one attempt.
     if (entry->reason == AddressBook::Reason::told && entry->failures == 0) continue;
     has_changed = topology_.forget(address) || has_changed;
@@ -56,10 +62,14 @@ void ForgottenHubs::read(std::chrono::milliseconds now) {
         return found.size() < 2 * addresses_max;
       });
   if (!scanned) return;
-  for (const auto& [address, known] : known_)
-    if (const auto same = found.find(address);
-        same != found.end() && same->second.written_at == known.written_at)
+  for (const auto& [address, known] : known_) {
+    const auto same = found.find(address);
+    if (same != found.end() && same->second.written_at == known.written_at) {
       same->second = known;
+    } else if (AddressBook::Entry* const entry = topology_.book().find(address)) {
+      entry->is_forgotten = false;
+    }
+  }
   known_ = std::move(found);
   read_at_ = std::move(version);
 }

@@ -74,6 +74,7 @@ class AddressBook {
     bool is_record = false;                      // A joined name has this address among others.
     // The node that was met there never comes back. The reason stays `told`, so the address isn't stored.
     bool is_ephemeral = false;
+    bool is_forgotten = false;  // The operator has given it up, but it is joined. It is dialled, but not missed.
     std::chrono::milliseconds added{0};
 
     bool is_seed() const { return joined || is_record; }

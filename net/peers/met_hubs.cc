@@ -75,7 +75,8 @@ bool MetHubs::tend(const View& view, AddressBook& book, Milliseconds forget_afte
     if (!hub.away_since) return false;
     const AddressBook::Entry* const entry = book.find(hub.address);
     // The address was forgotten, is of no use, or now belongs to another hub.
-    if (entry == nullptr ? !hub.address.empty() : entry->is_apart || (entry->node && entry->node != hub.node))
+    if (entry == nullptr ? !hub.address.empty()
+                         : entry->is_forgotten || entry->is_apart || (entry->node && entry->node != hub.node))
       return true;
     if (now - *hub.away_since < forget_after || !(may_forget || has_surely_ended(hub, view))) return false;
     if (entry == nullptr || !hub.is_ephemeral) return entry == nullptr;

@@ -146,6 +146,9 @@ class Topology {
   void handle_left(const NodeId& node);
   // Like AddressBook::forget().
   bool forget(const std::string& address);
+  // Like forget(), but goes on dialling the joined address, because a new hub there may know of no other.
+  // Returns whether anything has changed.
+  bool stop_missing(const std::string& address, Milliseconds now);
   // Forgets what NodeOptions::forget_after allows. Returns whether there was any. Call it every second or so.
   bool forget_absent(const LinkPeers& links, Milliseconds now);
   // Returns whether the hub at this address is ephemeral, or is unknown in a cluster with such hubs.

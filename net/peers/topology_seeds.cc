@@ -50,9 +50,11 @@ bool Topology::has_answered(const std::string& address, const LinkPeers& links) 
   return entry.self || entry.is_apart || (entry.node && links.lead_to(*entry.node));
 }
 
-// Returns true for a pool, and for a record of it if its hubs listen only in the other family of addresses.
+// Returns true for a forgotten seed, for a pool, and for a record of it if its hubs listen only in the other
+// family of addresses.
 bool Topology::needs_no_link(const std::string& address, const LinkPeers& links) const {
   const auto entry = book_.entries().find(address);
+  if (entry != book_.entries().end() && entry->second.is_forgotten) return true;
   if (entry == book_.entries().end() || !entry->second.is_record) return names_.is_pool(address);
   if (entry->second.node || entry->second.joined) return false;
   // This hub reaches its own records without the network, so they count only if no other hub answers.
@@ -220,6 +222,19 @@ bool Topology::forget(const std::string& address) {
   refused_.forget(address);
   if (names_.forget(address)) book_.set_records(names_.records_of_pools(), Milliseconds(0));
   return book_.forget(address);
+}
+
+// A new replica may know only an old wish, and the hub that has the address now may have its data.
+bool Topology::stop_missing(const std::string& address, Milliseconds now) {
+  const AddressBook::Entry* const entry = book_.find(address);
+  if (entry == nullptr || entry->is_forgotten || is_joining_ || names_.is_pool(address)) return false;
+  const bool is_dialling = entry->dialling;
+  book_.forget(address);
+  if (AddressBook::Entry* const seed = book_.add(address, true, now)) {
+    seed->dialling = is_dialling;
+    seed->is_forgotten = true;
+  }
+  return true;
 }
 
 bool Topology::may_vanish(const std::string& address) const {
