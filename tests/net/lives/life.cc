@@ -68,6 +68,8 @@ class Life {
       site_.world().pass_time(std::chrono::seconds(1));
     } else if (step.verb == "spread") {
       watch_spreading(site_, oracle_);
+    } else if (step.verb == "expect-healthy" || step.verb == "expect-warning") {
+      oracle_.expect_health(host_of(step), step.verb == "expect-healthy");
     } else if (step.verb == "calm") {
       is_over_ = true;
       Ending(site_, ledger_, oracle_, crew_).run(has_successor_);

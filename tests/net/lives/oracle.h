@@ -81,6 +81,8 @@ class Oracle {
   void check_confirmed(Host& host, const Writes& write, std::size_t held_by);
   // Asks each hub whether it is healthy. Does nothing until `health_time` has passed without a change.
   void check_health();
+  // For stories that know whether the replica must warn.
+  void expect_health(Host& host, bool must_be_healthy);
 
  private:
   // What the oracle knows about one store.
@@ -103,6 +105,7 @@ class Oracle {
 
   Copy& copy_of(const Host& host) { return copies_.at(host.store()); }
   Writes comparable() const;
+  bool is_new_again(Host& host);
   void read(Host& host);
   void note_links(Host& host);
   void excuse_by_clocks(Host& host);
@@ -118,6 +121,7 @@ class Oracle {
   bool seems_replaced(Host& hub, const Host& absent, Micros linked_at);
   void check_partition(Host& hub, bool is_healthy);
   void check_lasting_hubs(Host& hub);
+  bool awaits_damaged_hub(Host& hub);
   void check_majorities(Host& hub);
   void check_loads(Host& hub);
 

@@ -19,6 +19,11 @@ void Oracle::check_health() {
   }
 }
 
+void Oracle::expect_health(Host& host, bool must_be_healthy) {
+  if (host.runs() && is_healthy(host.findings()) != must_be_healthy)
+    report("story/health", host.name() + (must_be_healthy ? " isn't healthy" : " is healthy"));
+}
+
 // Returns the hubs with which this one can sync, also through others.
 std::set<const Host*> Oracle::side_of(Host& hub) {
   std::set<const Host*> side{&hub};
@@ -75,10 +80,27 @@ void Oracle::check_lasting_hubs(Host& hub) {
   }
 }
 
+// A damaged hub reports that it can't send its changes. Its peers can't tell that from a slow link, until it
+// counts as stalled.
+bool Oracle::awaits_damaged_hub(Host& hub) {
+  using std::chrono::seconds;
+  return std::ranges::any_of(site_.running_hubs(), [&](Host* other) {
+    if (!is_damaged(*other) ||
+        std::ranges::count(other->findings(), Finding::Code::values_damaged, &Finding::code) == 0)
+      return false;
+    const Version ours =
+        hub.call([](Replica& replica, Node& /*node*/) { return replica.keyspace("app").version(); });
+    const auto missing = static_cast<std::int64_t>(other->call(
+        [&](Replica& replica, Node& /*node*/) { return replica.keyspace("app").lag_of(ours).changes; }));
+    return missing > 0 && site_.world().age() - changed_at_ < health_time + seconds(60 + 3 * missing);
+  });
+}
+
 void Oracle::check_majorities(Host& hub) {
   constexpr std::chrono::seconds patience{5};
+  const bool is_excused = awaits_damaged_hub(hub);
   hub.call([&](Replica& replica, Node& /*node*/) {
-    if (!replica.members().value_or(std::vector<Member>()).empty())
+    if (!is_excused && !replica.members().value_or(std::vector<Member>()).empty())
       if (const auto fresh = replica.keyspace("app").catch_up(patience); !fresh)
         report("healthy/members", fmt::format("{} is healthy, but {}", hub.name(), to_string(fresh.error())));
     // A voter says where it runs on its first link. If it has lost its vote before, only it reports that.

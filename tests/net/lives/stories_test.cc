@@ -62,6 +62,23 @@ TEST(Stories, DoubtEndsWhenANewStoreTakesTheAddress) {
   expect_to_pass("start a ephemeral; start b lasting; settle; wipe b; start b lasting; calm");
 }
 
+TEST(Stories, ForgettingReachesAFrozenHubThatJoinsTheAddress) {
+  expect_to_pass(
+      "set join addresses; start a lasting; start b lasting; start c lasting; settle; write a; freeze c; "
+      "leave a; forget a; thaw c; wait 13s; expect-healthy c; calm");
+}
+
+TEST(Stories, AHubAtAForgottenAddressIsMissedAgain) {
+  expect_to_pass(
+      "set join addresses; start a lasting; start b lasting; start c lasting; settle; write a; freeze c; "
+      "stop a; forget a; thaw c; wait 13s; start a lasting; wait 32s; stop a; wait 13s; "
+      "expect-warning c; calm");
+}
+
+TEST(Stories, AnEmptyHubMayBeginAgainAfterARestart) {
+  expect_to_pass("start a lasting; await a; stop a; start a lasting; start b lasting; await b; calm");
+}
+
 TEST(Stories, ANewHubMakesNoBackup) {
   expect_to_pass("start a lasting; settle; write a; start b lasting; back-up b; calm");
 }
@@ -181,6 +198,12 @@ TEST(Stories, AMemberThatLeavesTakesNoMajorityAlong) {
 
 TEST(Stories, AHubThatNoPeerCanLoadFromIsNotHealthy) {
   expect_to_pass("start a lasting; lose-write a; start b device; calm");
+}
+
+TEST(Stories, AHubThatLacksTheChangesOfADamagedMemberWarnsInTime) {
+  expect_to_pass(
+      "start a lasting; start b lasting; settle; members a; write a; wait 1s; isolate b; lose-write b; "
+      "wait 12s; heal; wait 32s; wait 80s; calm");
 }
 
 TEST(Stories, ADeviceNoticesThatTheClockOfItsHubWasSet) {
