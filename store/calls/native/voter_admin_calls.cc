@@ -118,7 +118,8 @@ void VoterAdmin::tend() const {
                         !turn->order_changes().followed(turn.open_access()).empty() ||
                         (!turn->links.all().empty() && std::ranges::any_of(names, needs_look));
   turn.finish();
-  if (!has_work) return;
+  // A replica in memory has no thread until it needs one.
+  if (!has_work || !state_->keeper.start()) return;
   const detail::ReplicaHandle state(state_, detail::ReplicaHandle::User::library);
   state->async.add([state] { look_after_voters(state); });
 }
