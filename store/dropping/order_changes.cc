@@ -104,7 +104,12 @@ Result<void> OrderChanges::give_up(WriteAccess access, const std::string& name, 
       if (committer_.has_store()) static_cast<void>(save_told(engine));  // Without the fact, the item stays.
     }
   }
-  if (abandons) agreements_.council(access).abandon(name);
+  Council& council = agreements_.council(access);
+  if (abandons) council.abandon(name);
+  // Without any order, this replica must have given up the one that its peers have kept.
+  if (council.position(name) == 0)
+    for (const auto& link : links_.all())
+      if (link->session) council.readmit(link->session->peer_version(name));
   const Committed dropped = empty(std::move(access), name, [](const WriteAccess&) {});
   if (dropped.access) notifier_.deliveries().notify_aside();
   return dropped.stored;

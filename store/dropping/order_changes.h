@@ -27,7 +27,8 @@ class OrderChanges {
         log_(log) {}
 
   // Empties the keyspace and its votes, and sets these values aside unless they are an empty object. If it
-  // `abandons` the order, this replica never follows that one again. Call Committer::await_idle() first.
+  // `abandons` the order, this replica refuses that one, until this is called while the keyspace is empty.
+  // Call Committer::await_idle() first.
   Result<void> give_up(WriteAccess access, const std::string& name, std::string values, bool abandons);
 
   // Fails unless this replica may begin a new order with its copy. Doesn't ask the voters.

@@ -142,6 +142,10 @@ void Council::forget(std::string_view name) {
   former_.erase(key);
 }
 
+void Council::readmit(const Version& version) {
+  for (const auto& [order, position] : version.entries()) admission_.readmit(order);
+}
+
 void Council::abandon(std::string_view name) {
   if (const auto order = order_of(name)) admission_.abandon(order->keyspace->actors()[order->common]);
 }

@@ -72,6 +72,8 @@ class SYNCLINE_EXPORT Council {
   void forget(std::string_view keyspace);
   // Makes sessions refuse the present order of the keyspace from now on. Call it before that is dropped.
   void abandon(std::string_view keyspace);
+  // Takes abandon() back for the order that has this version.
+  void readmit(const Version& version);
   // Returns the voters. Empty if this replica doesn't know the keyspace yet.
   std::vector<ActorId> voters(std::string_view keyspace) const;
   // Returns how many decisions this replica has applied. 0 if it doesn't know the keyspace yet.

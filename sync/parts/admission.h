@@ -20,6 +20,7 @@ class Admission {
   void set_read_only(bool on) { is_read_only_ = on; }
   // See Council::abandon().
   void abandon(const ActorId& order) { abandoned_.insert(order); }
+  void readmit(const ActorId& order) { abandoned_.erase(order); }
   bool is_abandoned(const ActorId& order) const { return abandoned_.contains(order); }
   void restore_keyspace(const ActorId& first_actor) { quotas_.restore_keyspace(first_actor); }
   // Asks the quota of a name that has `count` actors in the keyspace.

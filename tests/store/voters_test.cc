@@ -146,6 +146,19 @@ TEST_F(FoundedTwice, RejoinNeverReturnsToTheOrderThatItLeft_R_ORD_2) {
   EXPECT_EQ(code_of(ada.rejoin(registry)), "denied");
 }
 
+TEST_F(FoundedTwice, ASecondRejoinTakesBackAWrongChoice) {
+  {
+    Wire wire(clock, ada, cleo);
+    wire.sync(5s);
+    must(cleo.rejoin(registry));
+  }
+  Wire wire(clock, cleo, dan);
+  ASSERT_FALSE(wire.sync(5s));
+  EXPECT_EQ(must(cleo.rejoin(registry)), "{}");
+  EXPECT_TRUE(wire.sync());
+  EXPECT_THAT(must(cleos.to_json()), testing::HasSubstr("cleo"));
+}
+
 TEST(OutsideOrder, AnOldCopyCausesNoRefusal_R_ORD_3) {
   TestClock clock;
   const auto order = std::make_shared<WeakOrder>();
