@@ -55,7 +55,13 @@ void KeyspaceSweep::note_all() {
 }
 
 void KeyspaceSweep::run(const SweepRound& round) {
+  const bool may_walk = !round.may_rest || next_walk_ <= round.replica.now().monotonic;
   const Result<void> swept = sweep(round);
+  // A roll call counts for one walk. The clocks that it has heard may be corrected later.
+  if (may_walk) {
+    called_ = {seconds::min(), seconds::min()};
+    witnessed_ = {};
+  }
   if (swept || swept.error().code == Errc::closed) return report_.error.reset();  // It was just dropped.
   if (!report_.error)
     round.replica.log(LogLevel::warning, "expired keys can't be erased",
