@@ -22,6 +22,15 @@ void HubList::remove(const std::string& address) {
   if (is_kept_) removals_.insert(address);
 }
 
+void HubList::handle_admitted(const LinkPeer& peer) {
+  if (is_kept_ && !peer.is_device() && !peer.is_ephemeral && !peer.address.empty())
+    unlisted_[peer.address] = store_of(*peer.node);
+}
+
+bool HubList::misses_unlisted(const LinkPeers& links) const {
+  return std::ranges::any_of(unlisted_, [&](const auto& each) { return !links.lead_to(each.first); });
+}
+
 bool HubList::tend(const LinkPeers& links, std::chrono::milliseconds now) {
   const bool has_forgotten = forgotten_.tend(links, now);
   if (!is_kept_) return has_forgotten;
@@ -92,18 +101,33 @@ void HubList::write(const LinkPeers& links) {
     if (has_vanished || forgotten_.contains(address)) removals_.insert(address);
   }
   Stores added;
+  const auto has_room = [&] { return listed_.size() - removals_.size() + added.size() <= options_.peers_max; };
   for (const auto& [_, hub] : links.hubs()) {
     if (!must_list(*hub, links)) continue;
     remove_former_ports(*hub, links);
-    const bool has_room = listed_.size() - removals_.size() + added.size() <= options_.peers_max;
-    if (has_room) added.emplace(hub->address, store_of(*hub->node));
+    if (has_room()) added.emplace(hub->address, store_of(*hub->node));
   }
+  for (const auto& each : unlisted_and_away(links))
+    if (has_room()) added.insert(each);
   if (added.empty() && removals_.empty()) return;
   const auto written = replica_.keyspace(hubs_keyspace).update([&](Update& tx) {
     for (const auto& [address, store] : added) tx.map(hub_list_key).set(address, Value(store));
     for (const std::string& address : removals_) tx.map(hub_list_key).erase(address);
   });
   if (written) removals_.clear();
+}
+
+HubList::Stores HubList::unlisted_and_away(const LinkPeers& links) {
+  std::erase_if(unlisted_, [this](const auto& each) {
+    const AddressBook::Entry* const entry = topology_.book().find(each.first);
+    // Otherwise the hub has left, has moved, or was replaced.
+    const bool is_missed = entry != nullptr && entry->reason != AddressBook::Reason::told &&
+                           store_of(*entry->node) == each.second;
+    return !is_missed || listed_.contains(each.first) || forgotten_.contains(each.first);
+  });
+  Stores away = unlisted_;
+  std::erase_if(away, [&](const auto& each) { return links.lead_to(each.first); });
+  return away;
 }
 
 // A hub that listens on 0.0.0.0 doesn't know its address. So its peer with the smallest id lists it.

@@ -26,6 +26,11 @@ class HubList {
   void forget(const std::string& address) { forgotten_.forget(address); }
   bool is_forgotten(const std::string& address) const { return forgotten_.contains(address); }
   void handle_joined(const std::string& address) { forgotten_.handle_joined(address); }
+  // Notes a hub that must get on the list even if its link ends before a peer has listed it.
+  void handle_admitted(const LinkPeer& peer);
+  // Returns whether the link to such a hub has ended. Call tend() at once then, because this hub may soon go,
+  // too.
+  bool misses_unlisted(const LinkPeers& links) const;
   // Writes removals and the addresses of linked hubs. Tells the address book what has changed on the list.
   // Returns whether anything has. If the store fails, the next call tries again.
   bool tend(const LinkPeers& links, std::chrono::milliseconds now);
@@ -36,6 +41,7 @@ class HubList {
   bool read(const LinkPeers& links, std::chrono::milliseconds now);
   void write(const LinkPeers& links);
   bool try_former_addresses(std::chrono::milliseconds now);
+  Stores unlisted_and_away(const LinkPeers& links);
   bool must_list(const LinkPeer& hub, const LinkPeers& links) const;
   void remove_former_ports(const LinkPeer& hub, const LinkPeers& links);
 
@@ -45,6 +51,7 @@ class HubList {
   const bool is_kept_;
   ForgottenHubs forgotten_{replica_, options_, topology_};
   Stores listed_;
+  Stores unlisted_;                 // Lasting hubs that were met in this run, and haven't been listed since.
   Version read_at_;                 // The keyspace's version when `listed_` was read.
   std::set<std::string> removals_;  // Addresses whose removal isn't written yet.
 };

@@ -392,6 +392,7 @@ void Mesh::finish_event() {
   if (is_resting_ && !links_.are_quiet()) set_resting(false);
   if (state_ == State::running) follow_groups();
   if (changed_) {
+    if (state_ == State::running && stored_.shared.misses_unlisted(links_.peers())) keep_addresses();
     if (topology_.is_device()) choose_feeds();
     changed_ = false;
     dial_due();
@@ -613,6 +614,7 @@ void Mesh::handle_greeted(TcpLink& link) {
     return handle_ended(link, {denial->error(), denial->fault()});
   }
   groups_.handle_admitted(link);
+  stored_.shared.handle_admitted(link.peer());
   if (!link.peer().address.empty()) tell_devices(link.peer().address);
   if (link.ended()) return;
   reporter_.handle_admitted(link.view());
