@@ -228,6 +228,11 @@ bool Crew::name_voters(Host& host) {
   });
 }
 
+void Crew::recover(Host& host) {
+  if (host.runs())
+    host.call([](Replica& replica, Node& /*node*/) { static_cast<void>(replica.recover("agreed/jobs")); });
+}
+
 void Crew::forget(const std::string& address) {
   for (Host* const host : site_.running())
     host->call([&](Replica& /*replica*/, Node& node) { SYNCLINE_ASSERT(node.forget(address)); });

@@ -48,6 +48,7 @@ class Crew {
   void name_members(Host& host);
   // Makes the running lasting hubs the voters of "agreed/jobs". Founds that keyspace the first time.
   bool name_voters(Host& host);
+  static void recover(Host& host);
   // Lets all hosts that run forget the address.
   void forget(const std::string& address);
 

@@ -67,10 +67,15 @@ void Ending::await_end_of_doubt() {
     if (std::ranges::none_of(hubs, is_cut_off)) return;
     site_.world().pass_time(std::chrono::seconds(2));
   }
-  for (Host* const hub : hubs)
-    if (is_cut_off(hub) && hub->linked_stores().size() + 1 >= hubs.size())
+  for (Host* const hub : hubs) {
+    const std::vector<std::string> linked = hub->linked_stores();
+    const auto is_linked = [&](const Host* each) {
+      return each == hub || std::ranges::count(linked, each->store()) > 0;
+    };
+    if (is_cut_off(hub) && std::ranges::all_of(hubs, is_linked))
       oracle_.report("end/doubt-stays",
                      hub->name() + " stays cut off, although all hubs that exist are linked");
+  }
 }
 
 void Ending::scrub_damaged() {

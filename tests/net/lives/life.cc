@@ -155,6 +155,7 @@ class Life {
         {"move", [&] { crew_.move(host_of(step)); }},
         {"members", [&] { crew_.name_members(host_of(step)); }},
         {"voters", [&] { crew_.name_voters(host_of(step)); }},
+        {"recover", [&] { Crew::recover(host_of(step)); }},
         {"forget", [&] { forget(host_of(step)); }},
         {"rotate-secret", [&] { rotate_secret(); }},
         {"replace-secret", [&] { site_.keyring().set_secrets({site_.keyring().newest_secret() + 1}); }},

@@ -52,6 +52,11 @@ TEST(Stories, ANewHubMissesALastingOne) {
   expect_to_pass("start a lasting; start b lasting; wait 100ms; stop b; start c ephemeral; wait 32s; calm");
 }
 
+TEST(Stories, ANewHubMissesALastingOneThatWasLinkedOnlyForAMoment) {
+  expect_to_pass(
+      "start a lasting; start b lasting; await b; stop a; start c lasting; await c; leave b; wait 32s; calm");
+}
+
 TEST(Stories, DoubtEndsAmongFixedAddresses) {
   expect_to_pass(
       "set join pods; start a ephemeral; start b ephemeral; wait 100ms; lose a; wait 32s; "
@@ -87,6 +92,12 @@ TEST(Stories, HalfOfTheClocksEraseNothing) {
   expect_to_pass(
       "set expiry on; start a ephemeral; start b lasting; start c lasting; start d ephemeral; settle; "
       "revoke a; log-in a; clock b 1h; isolate b; clock a 1h; isolate a; wait 32s; calm");
+}
+
+TEST(Stories, AFormerMajorityOfClocksErasesNothing) {
+  expect_to_pass(
+      "set expiry on; start a lasting; start b lasting; start c lasting; settle; revoke a; wait 1s; "
+      "clock b 1h; clock c 1h; isolate b c; wait 32s; clock c 0s; heal; wait 32s; revoke a; wait 13s; calm");
 }
 
 TEST(Stories, ADeadFamilyKeepsNoHubWaiting) {
@@ -204,6 +215,12 @@ TEST(Stories, AHubThatLacksTheChangesOfADamagedMemberWarnsInTime) {
   expect_to_pass(
       "start a lasting; start b lasting; settle; members a; write a; wait 1s; isolate b; lose-write b; "
       "wait 12s; heal; wait 32s; wait 80s; calm");
+}
+
+TEST(Stories, AnIdleHubInMemoryFollowsARecovery) {
+  expect_to_pass(
+      "start a lasting; start b ephemeral; settle; voters a; move a; wait 3s; recover a; wait 13s; "
+      "expect-healthy b; calm");
 }
 
 TEST(Stories, ADeviceNoticesThatTheClockOfItsHubWasSet) {
