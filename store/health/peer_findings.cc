@@ -169,7 +169,10 @@ void Diagnosis::check_stalls() {
          std::string("Connect a hub that has them, or ") +
              (is_agreed(each.keyspace) ? "recover the keyspace."
                                        : "adopt the device's data when it returns.") +
-             " If the device is gone for good, open this replica again.",
+             " If the device is gone for good, " +
+             (HealthAdmin(replica_).is_in_memory() || HealthAdmin(replica_).is_ephemeral()
+                  ? "start another hub, and let this one leave."
+                  : "open this replica again."),
          each.keyspace, each.store, each.only_reads ? Obstacle::read_only : Obstacle::hub_lost_data});
   }
 }

@@ -84,7 +84,7 @@ bool Remedies::follow(Host& host, const Finding& finding, bool has_lasted) {
     case work_refused:
     case work_undelivered:
       if (finding.store.empty() || oracle_.exists(finding.store)) return adopt_devices();
-      crew_.restart(host, [] {});
+      host.kind().is_hub && !host.kind().is_lasting() ? replace(host) : crew_.restart(host, [] {});
       return true;
     case values_damaged:
       return has_lasted ? mend_data(host, finding) : adopt_devices();
@@ -100,6 +100,18 @@ bool Remedies::bootstrap_if_none_is_ready(Host& host) {
   if (std::ranges::any_of(site_.running_hubs(), is_ready) || !crew_.bootstrap(host)) return false;
   oracle_.observe();
   return true;
+}
+
+// Takes two rounds if the hub is alone.
+void Remedies::replace(Host& hub) {
+  const std::vector<std::string> linked = hub.linked_stores();
+  const auto is_heir = [&](const Host* each) {
+    return oracle_.was_ready(*each) && std::ranges::count(linked, each->store()) > 0;
+  };
+  if (std::ranges::any_of(site_.running_hubs(), is_heir)) return crew_.leave({&hub});
+  Host& added = site_.host("heir");
+  added.set_kind(Kind::named("lasting"));
+  crew_.start(added);
 }
 
 // ---- addresses ----

@@ -22,6 +22,7 @@ class Remedies {
   // Each returns whether it has done something.
   bool follow(Host& host, const Finding& finding, bool has_lasted);
   bool bootstrap_if_none_is_ready(Host& host);
+  void replace(Host& hub);
   bool forget_if_gone(const std::string& address);
   bool forget_gone_hubs(Host& host);
   bool correct_seeds(Host& host);

@@ -223,6 +223,12 @@ TEST(Stories, AnIdleHubInMemoryFollowsARecovery) {
       "expect-healthy b; calm");
 }
 
+TEST(Stories, AHubInMemoryCanEndItsWarningAboutADeviceThatIsGone) {
+  expect_to_pass(
+      "set links certificates; start a lasting; start b ephemeral-device; settle; write a; wait 1s; lose a; "
+      "start c ephemeral; leave b; calm");
+}
+
 TEST(Stories, ADeviceNoticesThatTheClockOfItsHubWasSet) {
   expect_to_pass("start a ephemeral; clock a 1h; start b ephemeral-device; wait 1s; calm");
 }
