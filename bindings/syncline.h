@@ -362,7 +362,8 @@ void sl_interrupt_with(int (*give_up)(void* context), void* context);
 //   stable         All members have the version on disk. This takes longer, but needs no direct links.
 // The call `confirm_hubs` waits for hubs that aren't members.
 sl_code sl_wait(sl_keyspace* keyspace, sl_text version, sl_text goal, uint32_t timeout_ms);
-// Waits until this replica has each change that a majority of the members has now. Fails with sl_timeout.
+// Waits until this replica has each change that a majority of the members has now. Without members, a device
+// waits for what its hubs have now. Fails with sl_timeout.
 sl_code sl_catch_up(sl_keyspace* keyspace, uint32_t timeout_ms);
 
 // Receives the events of one change as JSON; docs/c.md shows the format. It runs after the commit, on any

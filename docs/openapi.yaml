@@ -1087,7 +1087,7 @@ paths:
         - $ref: '#/components/parameters/keyspacePrefix'
       responses:
         '200':
-          description: A device fills `keyspaces`, and a hub fills `refused`.
+          description: A device fills `keyspaces` and adds `summary`, and a hub fills `refused`.
           content:
             application/json:
               schema:
@@ -1096,6 +1096,7 @@ paths:
                 properties:
                   keyspaces: {type: array, items: {$ref: '#/components/schemas/Delivery'}}
                   refused: {type: array, items: {$ref: '#/components/schemas/RefusedWork'}}
+                  summary: {$ref: '#/components/schemas/SyncSummary'}
         4XX: {$ref: '#/components/responses/Refused'}
         5XX: {$ref: '#/components/responses/Failed'}
 
@@ -2169,7 +2170,9 @@ components:
     fresh:
       name: fresh
       in: query
-      description: First catches up with a majority of the members, for at most this long.
+      description: >-
+        First catches up with a majority of the members, for at most this long. Without members, a
+        device catches up with its hubs.
       schema: {$ref: '#/components/schemas/Duration'}
     once:
       name: once
@@ -2970,6 +2973,25 @@ components:
         uncertain: {"type": "boolean", "description": "Whether some changes were sent, and may still take effect."}
         arrived: {"type": "boolean", "description": "Whether the changes that were sent have taken effect."}
         files: {"type": "array", "items": {"type": "string"}, "description": "The references of the files that no hub had."}
+    SyncProblem:
+      description: "Something that won't get better unless the user or an operator acts."
+      type: object
+      required: [kind, keyspace, cause, reason, remedy]
+      properties:
+        kind: {"type": "string"}
+        keyspace: {"type": ["string", "null"], "description": "There is none if it concerns the whole device."}
+        cause: {"type": ["string", "null"], "description": "There is none for `files` and `set_aside`."}
+        reason: {"type": "string", "description": "What is wrong, for people. It may change."}
+        remedy: {"type": "string", "description": "What to do, for people. It may change."}
+    SyncSummary:
+      description: "What an app shows about all keyspaces of a device."
+      type: object
+      required: [safe, current, current_at, problems]
+      properties:
+        safe: {"type": "boolean", "description": "Whether hubs have all changes and files, and no work is set aside."}
+        current: {"type": "boolean", "description": "Whether the device is connected, and has its hubs' data and its roles."}
+        current_at: {"oneOf": [{"$ref": "#/components/schemas/Time"}, {"type": "null"}], "description": "When it was last current, if ever."}
+        problems: {"type": "array", "items": {"$ref": "#/components/schemas/SyncProblem"}, "description": "It is empty if nobody must act."}
     UserDeletion:
       description: "What the deletion of a user does to the user's keyspaces."
       type: object

@@ -136,6 +136,7 @@ syncline_library(store UMBRELLA
     calls/replica_state.h
     calls/rules_calls.cc
     calls/seed_calls.cc
+    calls/summary_calls.cc
     calls/voting_calls.cc
     calls/wait_calls.cc
     calls/watch_calls.cc
@@ -324,6 +325,8 @@ syncline_library(store UMBRELLA
     grants/grant_request.cc
     grants/grant_request.h
     grants/replica_grants.h
+    health/currency.cc
+    health/currency.h
     health/departure.cc
     health/departure.h
     health/diagnosis.cc
@@ -331,6 +334,8 @@ syncline_library(store UMBRELLA
     health/file_findings.cc
     health/finding.cc
     health/finding_log.h
+    health/full_round.cc
+    health/full_round.h
     health/health_admin.h
     health/joining.cc
     health/joining.h
@@ -350,6 +355,8 @@ syncline_library(store UMBRELLA
     health/shared_doubts.cc
     health/shared_doubts.h
     health/store_findings.cc
+    health/summary_judge.cc
+    health/summary_judge.h
     health/surroundings.h
     health/sync_point.cc
     health/sync_point.h
@@ -430,6 +437,8 @@ syncline_library(store UMBRELLA
     quorum/device_waits.h
     quorum/hub_count.cc
     quorum/hub_count.h
+    quorum/hub_round.cc
+    quorum/hub_round.h
     quorum/majority_round.h
     quorum/member_watch.h
     quorum/quorums.cc
@@ -508,7 +517,7 @@ syncline_compile_cold(syncline_store
   "links/hub_doubts"
   "(agreed|attachments|delivery|dependents|dropping|edits|grants|health|leases|quorum|slots)/"
   "calls/(admin|agree|ask|chore|cluster|delivery|drop|edit|erasing|file_host|grant|guarded_drop|hand_over)_"
-  "calls/(member|offer|purge|rules|seed|voting)_"
+  "calls/(member|offer|purge|rules|seed|summary|voting)_"
   "calls/native/(async_voter|attach|attachment|backup|damage|departure|grant|health|hold|lease|memory|voter_admin)_"
   "chores/(purging|record_backup)"
   "file/(backup_reader|denied_files|disk_reserve|draft|making_room|origin_check|restore_mark|sqlite_backup|vote_|wiping)"

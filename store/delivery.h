@@ -63,11 +63,45 @@ struct LastCopy {
 // Returns the name of the value, such as "unsent".
 SYNCLINE_EXPORT std::string_view to_string(LastCopy::Cause cause);
 
+// Something that won't get better unless the user or an operator acts.
+struct SyncProblem {
+  enum class Kind : std::uint8_t {
+    storage,    // The device's own store takes no writes.
+    login,      // The device needs a new token, now or soon.
+    delivery,   // The hubs refuse changes or the keyspace, or a copy is damaged. `obstacle` says more.
+    files,      // The hubs refuse an attached file.
+    set_aside,  // Work was set aside, and waits to be restored or dismissed.
+  };
+
+  Kind kind = Kind::delivery;
+  std::string keyspace;              // Empty if it concerns the whole device.
+  std::optional<Obstacle> obstacle;  // Empty with `files` and `set_aside`.
+  std::string reason;                // For people. It may change.
+  std::string remedy;                // For people. It may change.
+
+  friend bool operator==(const SyncProblem&, const SyncProblem&) = default;
+};
+
+// What an app shows about all keyspaces of a device; see Replica::summary().
+struct SyncSummary {
+  // As far as the device knows, hubs have all its changes and files, and no work is set aside.
+  bool safe = false;
+  // The device is connected, knows its user's roles, and has what its hubs said that they had.
+  bool current = false;
+  // When that was last so, since 1970. Empty if it never was. It survives a restart.
+  std::optional<std::chrono::milliseconds> current_at{};
+  std::vector<SyncProblem> problems{};  // Empty if nobody must act.
+};
+
+// Returns the name of the value, such as "login".
+SYNCLINE_EXPORT std::string_view to_string(SyncProblem::Kind kind);
+
 // Return a JSON object, or an array of them.
 SYNCLINE_EXPORT std::string delivery_json(const Delivery& delivery);
 SYNCLINE_EXPORT std::string delivery_json(std::span<const Delivery> deliveries);
 SYNCLINE_EXPORT std::string set_aside_json(std::span<const SetAside> items);
 SYNCLINE_EXPORT std::string last_copies_json(std::span<const LastCopy> copies);
+SYNCLINE_EXPORT std::string summary_json(const SyncSummary& summary);
 SYNCLINE_EXPORT std::string refused_work_json(std::span<const RefusedWork> refusals);
 
 }  // namespace syncline

@@ -312,7 +312,11 @@ class SYNCLINE_EXPORT Keyspace {
   // Asks the members to which this replica is linked, and counts itself if it is a member. A device also
   // lets its active hub catch up, and then catches up with the hub. That takes three round trips. Fails with
   // `timeout`, which says how many members answered. Reads still work then, but may miss the newest writes.
-  // Fails with `invalid_argument` if there are no members; otherwise like wait_for().
+  // Otherwise fails like wait_for().
+  //
+  // Without members, a device waits until it has what each connected hub had at the call. Hubs that await
+  // their own first sync don't count. It then also fails like wait_loaded() if the hubs don't serve the
+  // keyspace. Any other replica without members fails with `invalid_argument`.
   //
   // A member whose store may be an older copy, or that dropped the keyspace, doesn't count until it has
   // caught up with the others. If all members answer, that is always enough.

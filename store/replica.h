@@ -175,7 +175,8 @@ class SYNCLINE_EXPORT Replica {
   std::optional<Keyspace> find_keyspace(std::string_view name);
   // Like find_keyspace() and then Keyspace::catch_up(), but also asks the members about a keyspace that isn't
   // here. Returns nothing only if a majority of them doesn't have it. Creates nothing by itself: fails with
-  // `invalid_argument` if a member has the keyspace and ReplicaOptions::hold doesn't cover it.
+  // `invalid_argument` if a member has the keyspace and ReplicaOptions::hold doesn't cover it. Without
+  // members, a device asks its hubs instead.
   Result<std::optional<Keyspace>> catch_up(std::string_view name, std::chrono::milliseconds timeout);
   // Returns whether ReplicaOptions::judged covers a keyspace, which need not exist. Takes no lock.
   bool is_judged(std::string_view keyspace) const;
@@ -225,6 +226,19 @@ class SYNCLINE_EXPORT Replica {
   [[nodiscard]] Subscription watch_offered(std::function<void(std::span<const std::string>)> notify);
 
   // ---- delivery; see docs/apps/delivery.md ----
+  // Returns whether all of a device's work is safe, whether its data is current, and what the user must do.
+  // Asks nobody, so it is cheap. A hub is never current. Inside a callback under the lock, and after close(),
+  // it returns an empty summary.
+  SyncSummary summary();
+  // Calls `notify` when summary() has changed in more than its time. Calls run like those of
+  // Keyspace::watch().
+  [[nodiscard]] Subscription watch_summary(std::function<void(const SyncSummary&)> notify);
+  // Waits until this device has what its connected hubs had at the call: its user's roles, and the data of
+  // all keyspaces that it has or holds. Asks no members, and doesn't wait for the device's own changes. Fails
+  // like Keyspace::catch_up() without members, but skips empty keyspaces that the hubs refuse.
+  Result<void> catch_up_all(std::chrono::milliseconds timeout);
+  PendingCall catch_up_all_async(std::chrono::milliseconds timeout, Completion<void> done);
+  [[nodiscard]] std::unique_ptr<Polled<void>> begin_catch_up_all(std::chrono::milliseconds timeout);
   // Returns Keyspace::delivery() of all keyspaces but Syncline's own, sorted by name.
   std::vector<Delivery> deliveries() const;
   // Calls `notify` when a keyspace is opened or its state of delivery has changed. A slow watcher gets only

@@ -539,6 +539,10 @@ class SYNCLINE_EXPORT Engine {
   std::uint64_t news() const;
   // Calls `visit` with the names of the keyspaces that have changed since the call that returned `since`.
   std::uint64_t for_each_changed(std::uint64_t since, absl::FunctionRef<void(std::string_view)> visit);
+  // Calls `visit` with the names of the keyspaces that were opened since keyspace_count() was `count`. A drop
+  // makes that count useless, so also compare drops(), which counts them.
+  void for_each_opened(std::size_t count, absl::FunctionRef<void(std::string_view)> visit) const;
+  std::uint64_t drops() const;
   // Begins or ends a pause in which the keyspace takes no changes from peers. They keep their changes, and
   // send them again. Returns false if it was so already.
   bool pause_intake(const std::string& keyspace, bool is_paused);

@@ -304,6 +304,12 @@ class SYNCLINE_EXPORT Session {
   std::vector<std::string> take_disputed();
   // Returns whether the peer has listed a keyspace of this name.
   bool peer_lists(std::string_view keyspace) const;
+  // Returns whether this link may share a keyspace of this name, as far as this side decides.
+  bool syncs(const std::string& keyspace) const;
+  // Like syncs(), and the peer lists such a keyspace even if this replica lacks it.
+  bool hears_of(const std::string& keyspace) const;
+  // Returns false if the peer, a hub, has said that it can't tell the roles of this device's user yet.
+  bool knows_roles() const;
   // Returns 0 until the peer's first list has arrived. Then it grows whenever this replica opens or drops a
   // keyspace, and whenever the peer's list changes.
   std::uint64_t lists_revision() const;

@@ -136,7 +136,7 @@ inline void add_data_calls(CallTable& table) {
             [done](const Result<Reached>& reached) { done(holders_of(reached)); });
       });
   table.wait(
-      {"catch_up", "Waits for each change that a majority of the members has now.", {open_keyspace}},
+      {"catch_up", "Waits for what a majority of the members, or else the hub, has now.", {open_keyspace}},
       [](const Call& call) { return call.keyspace().catch_up(call.timeout()); },
       [](const Call& call, const Done& done) {
         return call.keyspace().catch_up_async(call.timeout(), done);

@@ -54,6 +54,19 @@ void add_delivery_calls(Table& table) {
                 {"cause", "LastCopyCause"},
                 {"reason", "string", "What would be lost, for people. It may change."},
                 {"remedy", "string", "What to do, for people. It may change."}});
+  table.choice("SyncProblemKind", "What a problem concerns.", Values::growing,
+               {"storage", "login", "delivery", "files", "set_aside"});
+  table.record("SyncProblem", "Something that won't get better unless the user or an operator acts.",
+               {{"kind", "SyncProblemKind"},
+                {"keyspace", "string?", "There is none if it concerns the whole device."},
+                {"cause", "Cause?", "There is none for `files` and `set_aside`."},
+                {"reason", "string", "What is wrong, for people. It may change."},
+                {"remedy", "string", "What to do, for people. It may change."}});
+  table.record("SyncSummary", "What an app shows about all keyspaces of a device.",
+               {{"safe", "bool", "Whether hubs have all changes and files, and no work is set aside."},
+                {"current", "bool", "Whether the device is connected, and has its hubs' data and its roles."},
+                {"current_at", "time?", "When it was last current, if ever."},
+                {"problems", "[SyncProblem]", "It is empty if nobody must act."}});
   table.record("RefusedWork", "Changes of a device that this hub doesn't take.",
                {{"device", "string"},
                 {"store", "string"},
@@ -62,6 +75,20 @@ void add_delivery_calls(Table& table) {
                 {"reason", "string"},
                 {"remedy", "string"}});
 
+  table.portable_answer(
+      {"summary", "Returns whether a device's data is safe and current.", {}, "SyncSummary"},
+      [](const auto& call) { return summary_json(call.replica().summary()); });
+  table.watch(
+      {"watch_summary", "Reports `summary` when more than its time has changed.", {}, "SyncSummary"},
+      [](const auto& call, const auto& emit) {
+        return call.replica().watch_summary([emit](const SyncSummary& now) { emit(summary_json(now)); });
+      });
+  table.wait(
+      {"catch_up_all", "Waits until a device has what its hubs have now, in all keyspaces.", {}},
+      [](const auto& call) { return call.replica().catch_up_all(call.timeout()); },
+      [](const auto& call, const auto& done) {
+        return call.replica().catch_up_all_async(call.timeout(), done);
+      });
   table.answer({"delivery", "Returns how a keyspace stands with its hubs.", {open_keyspace}, "Delivery"},
                [](const auto& call) {
                  return call.living_keyspace().map(

@@ -35,7 +35,7 @@ def property_of(field: dict[str, Any]) -> str:
     kind = spell(field["type"], lambda each: SCALARS.get(each, each), "List<{}>".format, "{}?".format)
     if field.get("optional"):
         kind = f"{kind} = emptyList()" if kind.endswith(">") else f"{kind.rstrip('?')}? = null"
-    about = field.get("about", "") + (" In milliseconds since 1970." if field["type"] == "time" else "")
+    about = field.get("about", "") + (" In milliseconds since 1970." if "time" in field["type"] else "")
     comment = f"    /** {about.strip()} */\n" if about else ""
     renamed = f'@SerialName("{field["name"]}") ' if name != field["name"] else ""
     return f"{comment}    {renamed}val {name}: {kind},\n"

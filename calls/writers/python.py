@@ -51,7 +51,7 @@ class Record:
     def _declared(self, field: dict[str, Any], has_default: bool = False) -> list[str]:
         kind = self._type(field["type"])
         default = "None" if kind.endswith("None") else DEFAULTS.get(kind, "()")
-        about = field.get("about", "") + (" In seconds since 1970." if field["type"] == "time" else "")
+        about = field.get("about", "") + (" In seconds since 1970." if "time" in field["type"] else "")
         line = f"    {field['name']}: {kind}" + (f" = {default}" if has_default else "")
         return [line, f'    """{about.strip()}"""'] if about else [line]
 
@@ -65,7 +65,9 @@ class Record:
             return f"{self._sequence}({f'map({convert}, {value})' if convert else value})"
         if convert:
             return (f"{value} and " if kind.endswith("?") else "") + f"{convert}({value})"
-        return f"{value} / 1000" if kind == "time" else value
+        if core == "time":
+            return (f"{value} and " if kind.endswith("?") else "") + f"{value} / 1000"
+        return value
 
     def classes(self) -> list[list[str]]:
         about = [f'    """{self._about}"""', ""]

@@ -26,7 +26,7 @@ def files(table: Table, _root: Path) -> dict[str, str]:
         lines += ["", f"/** {record['about']} */", f"export interface {name} {{"]
         for field in record["fields"]:
             about = field.get("about", "") + (
-                " In milliseconds since 1970." if field["type"] == "time" else ""
+                " In milliseconds since 1970." if "time" in field["type"] else ""
             )
             lines += [f"  /** {about.strip()} */"] if about else []
             lines += [

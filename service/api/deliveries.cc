@@ -14,6 +14,16 @@ bool asks_about(const Call& call, const std::string& keyspace) {
          (keyspace.empty() || call.caller.may(Access::read, keyspace));
 }
 
+// Returns a further member of a JSON object, or an empty text on a hub.
+std::string summary_member(Call& call) {
+  if (!is_device_daemon(call)) return {};
+  SyncSummary summary = call.daemon.replica.summary();
+  std::erase_if(summary.problems, [&](const SyncProblem& each) {
+    return !each.keyspace.empty() && !asks_about(call, each.keyspace);
+  });
+  return ",\"summary\":" + summary_json(summary);
+}
+
 Refusal missing_item(Call& call) {
   return not_found(fmt::format("work with the id {} that was set aside", call.count_of("id")));
 }
@@ -58,8 +68,8 @@ Response get_delivery(Call& call) {
     throw Refusal(Errc::denied, fmt::format("the policy doesn't let '{}' read \"{}\"", call.caller.proof.name,
                                             call.required("keyspace")));
   if (call.has("keyspace") && is_device_daemon(call)) call.keyspace();
-  return {.body = fmt::format("{{\"keyspaces\":{},\"refused\":{}}}\n", delivery_json(call.deliveries()),
-                              refused_work_json(call.refused_work()))};
+  return {.body = fmt::format("{{\"keyspaces\":{},\"refused\":{}{}}}\n", delivery_json(call.deliveries()),
+                              refused_work_json(call.refused_work()), summary_member(call))};
 }
 
 // Only a keyspace that is open gets an answer from the hubs, so this opens it, as a write would.

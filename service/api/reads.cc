@@ -71,11 +71,12 @@ Response get_key(const Call& call, const Keyspace& keyspace, const std::string& 
   return tagged(call, read.tag, [&] { return json_text(read.form); });
 }
 
-// Returns the keyspace after catching up. Answers with 404 only after the members have said that there is
-// none.
+// Returns the keyspace after catching up. Answers with 404 only after the members, or a device's hubs, have
+// said that there is none.
 Keyspace fresh_keyspace(const Call& call) {
   const std::string name = call.required("keyspace");
-  if (!is_agreed(name) && or_refuse(call.daemon.replica.members()).empty())
+  const bool is_hub = call.daemon.options.node.attach.empty();
+  if (is_hub && !is_agreed(name) && or_refuse(call.daemon.replica.members()).empty())
     throw invalid("fresh needs members to ask: see syncline members");
   auto found = or_refuse(call.daemon.replica.catch_up(name, call.wait_of("fresh")));
   if (!found)

@@ -6,19 +6,12 @@
 #include "fmt/core.h"
 #include "store/async/promise.h"
 #include "store/calls/replica_state.h"
+#include "store/quorum/hub_round.h"
 #include "sync/delivery/delivery_tracker.h"
 #include "sync/parts/refused_changes.h"
 
 namespace syncline {
 namespace {
-
-Error loading_error(std::string_view keyspace, Obstacle obstacle) {
-  const Errc code = obstacle == Obstacle::no_access ? Errc::denied
-                    : obstacle == Obstacle::quota   ? Errc::limit
-                                                    : Errc::no_peer;
-  return {code, fmt::format("keyspace \"{}\" can't be loaded, because {}: {}", keyspace, reason_of(obstacle),
-                            remedy_of(obstacle))};
-}
 
 Subscription ending_delivery_watch(const detail::ReplicaHandle& state,
                                    const std::shared_ptr<Watcher>& watcher) {
@@ -199,7 +192,7 @@ Subscription Replica::watch_deliveries(std::function<void(const Delivery&)> noti
   auto lock = state_->gate.lock();
   const auto access = lock.access();
   if (!access) return {};
-  state_->notifier.deliveries().add(*access, watcher);
+  state_->notifier.deliveries().add(*access, watcher, nullptr);
   return ending_delivery_watch(state_, watcher);
 }
 

@@ -99,6 +99,7 @@ std::unique_ptr<Replica::Link> Replica::connect(SessionOptions options, std::fun
     static_cast<void>(turn->committer.need_logs(access));
     if (options.node == SessionOptions{}.node) options.node = turn->node;
     link->own_node = options.node;
+    if (options.attached) access.engine().delivery_desk().note_transport();
     turn->agreements.council(access).attend(options.node);
     if (options.front) turn->links.wake_later();  // The slot's former link ends.
     options.files = !options.front && (turn->files.driver() != nullptr || turn->files.exchange() != nullptr);

@@ -120,6 +120,7 @@ void ReplicaState::close() {
 void ReplicaState::close_parts(ReplicaLock& lock) {
   links.end_sessions(closed_error());
   quorums.close(lock.open_access());
+  if (health && health->summary_judge().remember()) evictions.save(lock.open_access());
   committer.close(lock.open_access());
   files.close();
   keeper.stop();

@@ -72,6 +72,16 @@ Json json_about(const LastCopy& copy) {
   return json;
 }
 
+Json json_about(const SyncProblem& problem) {
+  Json json;
+  json["kind"] = to_string(problem.kind);
+  json["keyspace"] = problem.keyspace.empty() ? Json() : Json(problem.keyspace);
+  json["cause"] = problem.obstacle ? Json(cause_of(*problem.obstacle)) : Json();
+  json["reason"] = problem.reason;
+  json["remedy"] = problem.remedy;
+  return json;
+}
+
 template <class Item>
 std::string json_about_all(std::span<const Item> items) {
   std::string text = "[";
@@ -85,6 +95,20 @@ std::string_view to_string(LastCopy::Cause cause) {
   constexpr std::string_view names[] = {"unsent",  "unconfirmed", "unheld",   "refused",
                                         "damaged", "files",       "set_aside"};
   return names[static_cast<std::size_t>(cause)];
+}
+
+std::string_view to_string(SyncProblem::Kind kind) {
+  constexpr std::string_view names[] = {"storage", "login", "delivery", "files", "set_aside"};
+  return names[static_cast<std::size_t>(kind)];
+}
+
+std::string summary_json(const SyncSummary& summary) {
+  Json json;
+  json["safe"] = summary.safe;
+  json["current"] = summary.current;
+  json["current_at"] = summary.current_at ? Json(summary.current_at->count()) : Json();
+  json["problems"] = raw_json(json_about_all(std::span(summary.problems)));
+  return dump_json(json);
 }
 
 std::string delivery_json(const Delivery& delivery) { return dump_json(json_about(delivery)); }

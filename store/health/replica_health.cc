@@ -30,6 +30,7 @@ Result<void> ReplicaHealth::check_store() {
   if (owned && files_.driver() != nullptr) owned = files_.driver()->check_folder();
   const bool is_damaged = file != nullptr && file->counts().damaged_pages > 0;
   const Store found = !owned ? Store::gone : is_damaged ? Store::damaged : Store::running;
+  summary_judge_.set_store_gone(!owned);
   if (std::exchange(store_, found) != found) engine_.delivery_desk().note_links_changed();
   return owned;
 }
@@ -48,6 +49,7 @@ void ReplicaHealth::look_if_due(Time now) {
 void ReplicaHealth::handle_work(const Session& session, Time now) {
   remember_kind_of_hubs(engine_, links_, session);
   doubts_.handle_work(session);
+  summary_judge_.handle_work(session, now);
   if (HealthExchange* const hub = session.health(); hub != nullptr && hub->take_question())
     reach_.tend(now.monotonic);
   const bool looks = engine_.is_hub() || session.is_to_active_hub() || !stalled_.empty();
@@ -80,6 +82,7 @@ void ReplicaHealth::handle_settled() {
 void ReplicaHealth::set_surroundings(const NodeName& node, std::optional<Surroundings> around, Time now) {
   if (around) {
     transports_[node] = std::move(*around);
+    engine_.delivery_desk().note_transport();
     reach_.tend(now.monotonic);
   } else {
     transports_.erase(node);

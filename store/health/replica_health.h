@@ -25,6 +25,7 @@
 #include "store/health/peer_progress.h"
 #include "store/health/peer_reach.h"
 #include "store/health/shared_doubts.h"
+#include "store/health/summary_judge.h"
 #include "store/health/sync_point.h"
 #include "sync/delivery/delivery_tracker.h"
 
@@ -55,6 +56,7 @@ class ReplicaHealth final : public HealthViewer {
   // wait in slices that may be shorter than a round trip.
   void keep_probes(SyncPoint::Probes probes);
   SyncPoint::Probes take_probes();
+  SummaryJudge& summary_judge() { return summary_judge_; }
 
   // ---- ready? ----
   Joining& joining() { return joining_; }
@@ -116,6 +118,7 @@ class ReplicaHealth final : public HealthViewer {
   std::map<Notice::Kind, Dated<Notice>> notices_;
   std::map<std::thread::id, Dated<SyncPoint::Probes>> probes_;
   std::vector<std::weak_ptr<FindingSource>> sources_;
+  SummaryJudge summary_judge_{engine_, links_, files_, transports_};
 };
 
 }  // namespace syncline

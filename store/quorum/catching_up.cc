@@ -1,13 +1,17 @@
-// Fresh reads: waits until this replica has what a majority of the members has.
+// Fresh reads: waits until this replica has what a majority of the members has. Without members, a device
+// waits for what its hubs have.
+#include <algorithm>
 #include <memory>
 #include <optional>
 #include <utility>
 
 #include "fmt/core.h"
 #include "store/keyspace.h"
+#include "store/quorum/hub_round.h"
 #include "store/quorum/majority_round.h"
 #include "store/quorum/member_watch.h"
 #include "store/quorum/quorums.h"
+#include "sync/delivery/delivery_tracker.h"
 #include "sync/names/names.h"
 
 namespace syncline {
@@ -23,12 +27,15 @@ class FreshRead {
         links_(links),
         view_(view),
         keyspace_(keyspace),
-        subject_(subject) {}
+        subject_(subject),
+        list_at_hubs_(links, std::string(members_keyspace), view),
+        at_hubs_(links, subject_, view) {}
 
   // Asks the members. Returns why a read wouldn't be fresh yet, or nothing. Only `timeout` may pass.
   std::optional<Error> why_not(const WriteAccess& access) {
     const auto has_changed = members_.look(list_, access.engine());
     if (!has_changed) return has_changed.error();
+    if (members_.all().empty() && asks_hubs(access.engine())) return why_behind_hubs(access);
     if (members_.all().empty())
       return Error{Errc::invalid_argument,
                    "there are no members to ask: add some with Replica::add_member()"};
@@ -48,9 +55,46 @@ class FreshRead {
     if (round_->is_within(access, version) && knows_members) return std::nullopt;
     return Error{Errc::timeout, round_->shortfall(version)};
   }
-  bool is_listed(std::string_view keyspace) const { return members_.know_of(links_, keyspace); }
+  bool is_asking_hubs() const { return is_device_ && members_.all().empty(); }
+  bool is_listed(std::string_view keyspace) const {
+    const auto lists = [&](const auto& link) {
+      return vouching_hub(*link) != nullptr && link->session->peer_lists(keyspace);
+    };
+    return members_.know_of(links_, keyspace) ||
+           (is_asking_hubs() && std::ranges::any_of(links_.all(), lists));
+  }
 
  private:
+  // Only its voters know whether an agreed keyspace exists.
+  bool asks_hubs(Engine& engine) {
+    const DeliveryTracker& tracker = engine.delivery_desk();
+    const KeyspaceState* const keyspace = engine.find_keyspace(subject_);
+    is_device_ = !is_agreed(subject_) &&
+                 (tracker.expects_hubs() || (keyspace != nullptr && tracker.is_device(*keyspace)));
+    return is_device_;
+  }
+  // A new device may only lack the list of members. Once that arrives, the caller asks them instead.
+  std::optional<Error> why_behind_hubs(const WriteAccess& access) {
+    std::optional<Error> without_list = list_at_hubs_.why_not(access);
+    std::optional<Error> without_data = at_hubs_.why_not(access);
+    if (without_data) return without_data;
+    if (without_list) return without_list;
+    return keyspace_ == subject_ ? std::nullopt : why_unheard();
+  }
+  // Returns why the lists of the hubs don't prove that there is no such keyspace.
+  std::optional<Error> why_unheard() const {
+    for (const auto& link : links_.all()) {
+      const Session* const hub = vouching_hub(*link);
+      if (hub == nullptr || hub->peer_excludes(subject_) || !hub->knows_roles()) continue;
+      if (hub->hears_of(subject_)) return std::nullopt;
+      return Error{
+          Errc::invalid_argument,
+          fmt::format("hubs don't tell this device of the keyspace \"{}\": open it first", subject_)};
+    }
+    return Error{Errc::timeout, fmt::format("no connected hub knows whether there is a keyspace \"{}\": wait "
+                                            "longer, or connect a hub that holds it",
+                                            subject_)};
+  }
   Version readable_version(const WriteAccess& access) const {
     const ReadAccess reading(access, view_);
     return reading.engine().version(*reading.find_keyspace(keyspace_));
@@ -64,6 +108,9 @@ class FreshRead {
   std::string subject_;
   MemberWatch members_;
   std::unique_ptr<MajorityRound> round_;
+  bool is_device_ = false;
+  HubRound list_at_hubs_;
+  HubRound at_hubs_;
 };
 
 namespace {
@@ -75,9 +122,9 @@ std::optional<Error> why_unknown(const WriteAccess& access, FreshRead& of_list, 
   std::optional<Error> reason = of_list.why_not(access);
   if (of_list.is_listed(name)) {
     return Error{access.engine().holds(name) ? Errc::timeout : Errc::invalid_argument,
-                 fmt::format("a member has the keyspace \"{}\", but this replica doesn't hold it: read it on "
-                             "that member, or let this replica hold it",
-                             name)};
+                 fmt::format("a {0} has the keyspace \"{1}\", but this replica doesn't hold it: read it on "
+                             "that {0}, or let this replica hold it",
+                             of_list.is_asking_hubs() ? "hub" : "member", name)};
   }
   if (reason && reason->code == Errc::invalid_argument && is_agreed(name)) {
     return Error{Errc::timeout,

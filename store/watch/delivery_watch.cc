@@ -18,7 +18,7 @@ auto essence_of(const Delivery& delivery) {
 
 }  // namespace
 
-void DeliveryWatch::add(const WriteAccess& access, std::shared_ptr<Watcher> watcher) {
+void DeliveryWatch::add(const WriteAccess& access, std::shared_ptr<Watcher> watcher, HasChanged has_changed) {
   if (hearers_.empty()) {
     static_cast<void>(committer_.need_logs(access));  // Without the logs, counts are too small, but not 0.
     DeliveryTracker& tracker = access.engine().delivery_desk();
@@ -27,7 +27,7 @@ void DeliveryWatch::add(const WriteAccess& access, std::shared_ptr<Watcher> watc
       if (has_delivery(name))
         last_[name] = tracker.state_of(*access.engine().find_keyspace(name), access.now());
   }
-  hearers_.push_back({std::move(watcher), {}});
+  hearers_.push_back({std::move(watcher), {}, std::move(has_changed)});
 }
 
 void DeliveryWatch::remove(ReplicaLock& lock, const std::shared_ptr<Watcher>& watcher) {
@@ -52,8 +52,11 @@ void DeliveryWatch::find_changes(const WriteAccess& access) {
     if (!is_new && essence_of(last->second) == essence_of(delivery)) continue;
     last->second = delivery;
     for (Hearer& each : hearers_)
-      if (each.untold.insert_or_assign(name, delivery).second) queue_.add_signal({&each.watcher, 1});
+      if (!each.has_changed && each.untold.insert_or_assign(name, delivery).second)
+        queue_.add_signal({&each.watcher, 1});
   }
+  for (Hearer& each : hearers_)
+    if (each.has_changed && each.has_changed(access)) queue_.add_signal({&each.watcher, 1});
 }
 
 std::optional<Delivery> DeliveryWatch::take(const Watcher& watcher) {

@@ -3,6 +3,7 @@
 // Internal to store/. Use it under the replica's lock.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -20,8 +21,12 @@ class DeliveryWatch {
  public:
   DeliveryWatch(WatchQueue& queue, Committer& committer) : queue_(queue), committer_(committer) {}
 
-  // The watcher gets one signal for each state that take() has for it.
-  void add(const WriteAccess& access, std::shared_ptr<Watcher> watcher);
+  // Says whether something that follows from the states of delivery has changed since the last call.
+  using HasChanged = std::function<bool(const WriteAccess&)>;
+
+  // The watcher gets one signal for each state that take() has for it. With `has_changed`, it gets one
+  // whenever that returns true instead.
+  void add(const WriteAccess& access, std::shared_ptr<Watcher> watcher, HasChanged has_changed);
   void add_for_aside(std::shared_ptr<Watcher> watcher) { of_aside_.push_back(std::move(watcher)); }
   void add_for_login(std::shared_ptr<Watcher> watcher) { of_login_.push_back(std::move(watcher)); }
   void remove(ReplicaLock& lock, const std::shared_ptr<Watcher>& watcher);
@@ -37,6 +42,7 @@ class DeliveryWatch {
   struct Hearer {
     std::shared_ptr<Watcher> watcher;
     std::map<std::string, Delivery> untold;  // A slow watcher gets only the newest state of a keyspace.
+    HasChanged has_changed;
   };
 
   void find_changes(const WriteAccess& access);

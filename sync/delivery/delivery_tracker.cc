@@ -108,6 +108,15 @@ std::optional<Obstacle> DeliveryTracker::obstacle_to_loading(const KeyspaceState
   return view.obstacle;
 }
 
+bool DeliveryTracker::is_empty_at_hubs(const KeyspaceState& state) const {
+  const HubView view = view_of_all(keyspaces_.of(state));
+  return view.stance == HubView::Stance::declines && view.obstacle == Obstacle::read_only;
+}
+
+bool DeliveryTracker::is_loaded(const KeyspaceState& state) const {
+  return keyspaces_.of(state).delivery.is_loaded();
+}
+
 Version DeliveryTracker::delivered(const KeyspaceState& state) const {
   const OpenKeyspace& keyspace = keyspaces_.of(state);
   if (keyspace.delivery.awaits_first_sync() && !has_met_hub(keyspace)) return {};
@@ -142,6 +151,8 @@ bool DeliveryTracker::is_device(const KeyspaceState& state) const {
   return !names_.is_hub && !keyspace.own_work.borrowed_at() &&
          (has_met_hub(keyspace) || keyspace.deliveries.are_tracked());
 }
+
+bool DeliveryTracker::expects_hubs() const { return !names_.is_hub && (has_transport_ || names_.writes_as); }
 
 void DeliveryTracker::note_denied() {
   if (names_.is_hub || !hubs_.empty()) return;

@@ -83,6 +83,10 @@ class SYNCLINE_EXPORT DeliveryTracker {
   Delivery state_of(const KeyspaceState& state, Time now);
   // Returns why the first sync can't come now. Leaves out what only earlier links have said.
   std::optional<Obstacle> obstacle_to_loading(const KeyspaceState& state) const;
+  // Returns whether the linked hubs have said that they lack the keyspace, which this device may only read.
+  bool is_empty_at_hubs(const KeyspaceState& state) const;
+  // Returns Delivery::loaded.
+  bool is_loaded(const KeyspaceState& state) const;
   // Returns the keyspace's version without the changes that wait, and without those that the hubs have lost.
   Version delivered(const KeyspaceState& state) const;
   // Returns whether this device has changes that wait, or that its hubs are known to have lost.
@@ -93,10 +97,16 @@ class SYNCLINE_EXPORT DeliveryTracker {
   bool has_met_hub(const KeyspaceState& state) const;
   // Returns whether this replica is known to be a device, and isn't a front in the keyspace.
   bool is_device(const KeyspaceState& state) const;
+  // Notes that a transport dials for this replica.
+  void note_transport() { has_transport_ = true; }
+  // Returns whether this replica is no hub, and has a transport or the name of a device.
+  bool expects_hubs() const;
   // Notes that a hub doesn't let this device in. This holds until a hub does.
   void note_denied();
+  bool is_denied() const { return is_denied_; }
   // Notes whether this replica's own store refuses writes.
   void set_store_stopped(bool is_stopped);
+  bool is_store_stopped() const { return is_store_stopped_; }
   // Call note_links_changed() or note_news() whenever an answer of `health` changes.
   void follow(const HealthViewer& health) { health_ = &health; }
   // See Replica::set_needs_login().
@@ -153,6 +163,7 @@ class SYNCLINE_EXPORT DeliveryTracker {
   bool is_store_stopped_ = false;
   bool needs_login_ = false;
   std::uint8_t joining_ = 0;
+  bool has_transport_ = false;
   std::uint64_t revision_ = 0;
   std::map<std::string, ChangeCount, std::less<>> counts_;  // Of keyspaces in which changes waited.
 

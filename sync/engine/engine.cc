@@ -323,6 +323,13 @@ std::uint64_t Engine::for_each_changed(std::uint64_t since, absl::FunctionRef<vo
   return changes.end();
 }
 
+void Engine::for_each_opened(std::size_t count, absl::FunctionRef<void(std::string_view)> visit) const {
+  const auto all = impl_->keyspaces.all();
+  for (std::size_t place = count; place < all.size(); ++place) visit(all[place]->name());
+}
+
+std::uint64_t Engine::drops() const { return impl_->sessions.drops(); }
+
 bool Engine::pause_intake(const std::string& keyspace, bool is_paused) {
   if (!impl_->admission.holding().set_paused(keyspace, is_paused)) return false;
   if (OpenKeyspace* const found = impl_->keyspaces.find(keyspace)) found->note_change();

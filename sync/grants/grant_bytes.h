@@ -22,7 +22,8 @@ enum class GrantMessage : char {
   answer = 4,
   check = 5,
   checked = 6,
-  known = 7
+  known = 7,
+  behind = 8
 };
 
 inline constexpr std::size_t grant_text_bytes_max = 1'024;

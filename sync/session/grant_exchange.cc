@@ -12,9 +12,10 @@ namespace syncline {
 
 void GrantExchange::begin() {
   const PeerRoles* const roles = link_.peer.rules().roles().get();
-  if (roles == nullptr || roles->user().empty() || roles->is_behind()) return;
+  if (roles == nullptr || roles->user().empty()) return;
   std::string bytes;
   put_grant_text(bytes, roles->user());
+  if (roles->is_behind()) return say(GrantMessage::behind, bytes);
   for (const Grant& each : roles->owned()) put_grant(bytes, each);
   say(GrantMessage::user, bytes);
   bytes.clear();
@@ -102,6 +103,7 @@ Result<void> GrantExchange::handle(std::string_view body, Time now) {
     grants_.source()->hear_known(engine_, roles->user(), *known, link_.peer.rules().of(known->keyspace), now);
   }
   if (!is_device()) return {};  // Only its hubs may make a replica give up data.
+  if (kind == GrantMessage::behind) is_hub_behind_ = true;
   if (kind == GrantMessage::entries) return take_entries(ByteReader(body));
   if (kind == GrantMessage::checked) return take_checked(body);
   if (kind == GrantMessage::user) {

@@ -33,6 +33,9 @@ class GrantExchange {
            send_due();
   }
 
+  // Returns whether the hub has said that it can't tell the user's roles. It ends the link when it can.
+  bool is_hub_behind() const { return is_hub_behind_; }
+
   // ---- on a hub ----
   // Tell the device which of the hub's keyspaces its user has created, and which of its own were deleted.
   void tell_created(std::span<OpenKeyspace* const> announced);
@@ -57,7 +60,8 @@ class GrantExchange {
   KnownGrants& grants_;
   OwnActors& own_;
   CopyCheck copies_;
-  bool may_know_more_ = false;                     // The hub has sent entries since tell_known().
+  bool may_know_more_ = false;  // The hub has sent entries since tell_known().
+  bool is_hub_behind_ = false;
   std::uint64_t known_said_ = 0;                   // The serial that it sent last.
   std::string checked_;                            // The answer to the peer's check, until it is sent.
   std::shared_ptr<GrantCall> heard_;               // The peer's request.

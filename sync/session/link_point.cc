@@ -126,6 +126,14 @@ bool Session::is_to_ephemeral() const { return impl_->link.peer.is_ephemeral(); 
 
 bool Session::peer_vouches() const { return lists_revision() != 0 && impl_->link.peer.vouches(); }
 
+bool Session::syncs(const std::string& keyspace) const { return impl_->announcer.is_served(keyspace); }
+
+bool Session::hears_of(const std::string& keyspace) const {
+  return syncs(keyspace) && (!impl_->announcer.scope().chooses() || !impl_->link.options.keyspaces.empty());
+}
+
+bool Session::knows_roles() const { return !impl_->grants.is_hub_behind(); }
+
 std::uint8_t Session::peer_joining() const { return impl_->link.peer.joining(); }
 
 bool Session::may_soon_share(std::string_view keyspace) const {

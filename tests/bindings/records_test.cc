@@ -66,6 +66,14 @@ TEST(Records, OfLastCopiesHaveEachCause) {
   }
 }
 
+TEST(Records, OfSummariesHaveEachKindOfProblem) {
+  SyncSummary summary{.current_at = std::chrono::milliseconds(1)};
+  for (int number = 0; number <= static_cast<int>(SyncProblem::Kind::set_aside); ++number)
+    summary.problems.push_back(
+        {static_cast<SyncProblem::Kind>(number), "shop", Obstacle::quota, "why", "how"});
+  expect_text(summary_json(summary), "SyncSummary");
+}
+
 TEST(Records, OfFindingsHaveEachCode) {
   for (int number = 0; number <= static_cast<int>(Finding::Code::expiry_late); ++number) {
     const Finding finding{.code = static_cast<Finding::Code>(number), .cause = LinkFault::silent};

@@ -60,6 +60,21 @@ class OverTcp(Case):
         phone.cli("load", "menu", "--timeout", "0s")
         self.assertRegex(phone.cli("delivery", "shop"), r"shop +offline +done +write +0")
 
+    def test_a_fresh_read_needs_no_members_and_the_summary_follows(self) -> None:
+        phone = self.device("phone")
+        for price in (4, 5):
+            self.hub.cli("put", "shop", "price", str(price))
+            self.assertEqual(phone.value("price", fresh="50s"), price)
+        self.assertRefused(phone.ask("GET", "/v1/data", keyspace="menu", fresh="50s"), 404, "not_found")
+        eventually(lambda: phone.ask("GET", "/v1/delivery").body["summary"]["current"])
+        self.hub.stop()
+        self.assertRefused(phone.ask("GET", "/v1/data", fresh="50ms"), 504, "timeout")
+        phone.stop()
+        phone.start()
+        summary = phone.ask("GET", "/v1/delivery").body["summary"]
+        self.assertEqual((summary["safe"], summary["current"], summary["problems"]), (True, False, []))
+        self.assertIsNotNone(summary["current_at"])
+
     def test_both_sides_name_a_refusal_until_the_work_is_set_aside(self) -> None:
         clerk = self.device_with_work("clerk")
         eventually(lambda: state_of(clerk) == ("refused", 1, "read_only"))

@@ -95,6 +95,7 @@ syncline_test(delivery_test
     eviction_test.cc
     lost_changes_test.cc
     set_aside_test.cc
+    summary_test.cc
   LINKS syncline::store)
 syncline_test(fleet_test SOURCES fleet.h fleet_test.cc LINKS syncline::store)
 syncline_test(expiry_test SOURCES expiry_cluster_test.cc expiry_fixture.h expiry_test.cc LINKS syncline::store)

@@ -50,6 +50,8 @@ from ._records import (
     RefusedWork,
     Rejection,
     SetAside,
+    SyncProblem,
+    SyncSummary,
     UserDeletion,
     WaitingEdit,
 )
@@ -118,6 +120,8 @@ __all__ = [
     "Span",
     "StorageError",
     "Stream",
+    "SyncProblem",
+    "SyncSummary",
     "SynclineError",
     "Tables",
     "Text",

@@ -353,7 +353,7 @@ class Keyspace(Scope, MutableMapping[str, Any]):
         await call_async(self._target, "wait_loaded", timeout_ms=in_ms(timeout))
 
     def catch_up(self, timeout: float | None = None) -> None:
-        """Waits until this replica has each change that a majority of the members has now."""
+        """Waits for what a majority of the members has now. Without members, a device asks its hubs."""
         call(self._target, "catch_up", timeout_ms=in_ms(timeout))
 
     async def catch_up_async(self, timeout: float | None = None) -> None:

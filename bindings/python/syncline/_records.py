@@ -474,6 +474,54 @@ def set_aside_of(parsed: dict[str, Any]) -> SetAside:
     return record
 
 
+@dataclass(frozen=True)
+class SyncProblem:
+    """Something that won't get better unless the user or an operator acts."""
+
+    kind: str
+    keyspace: str | None
+    """There is none if it concerns the whole device."""
+    cause: str | None
+    """There is none for `files` and `set_aside`."""
+    reason: str
+    """What is wrong, for people. It may change."""
+    remedy: str
+    """What to do, for people. It may change."""
+
+
+def sync_problem_of(parsed: dict[str, Any]) -> SyncProblem:
+    return SyncProblem(
+        parsed["kind"],
+        parsed["keyspace"],
+        parsed["cause"],
+        parsed["reason"],
+        parsed["remedy"],
+    )
+
+
+@dataclass(frozen=True)
+class SyncSummary:
+    """What an app shows about all keyspaces of a device."""
+
+    safe: bool
+    """Whether hubs have all changes and files, and no work is set aside."""
+    current: bool
+    """Whether the device is connected, and has its hubs' data and its roles."""
+    current_at: float | None
+    """When it was last current, if ever. In seconds since 1970."""
+    problems: tuple[SyncProblem, ...]
+    """It is empty if nobody must act."""
+
+
+def sync_summary_of(parsed: dict[str, Any]) -> SyncSummary:
+    return SyncSummary(
+        parsed["safe"],
+        parsed["current"],
+        parsed["current_at"] and parsed["current_at"] / 1000,
+        tuple(map(sync_problem_of, parsed["problems"])),
+    )
+
+
 class UserDeletion(NamedTuple):
     """What the deletion of a user does to the user's keyspaces."""
 

@@ -21,12 +21,14 @@ from ._records import (
     LastCopy,
     RefusedWork,
     SetAside,
+    SyncSummary,
     delivery_of,
     file_status_of,
     finding_of,
     last_copy_of,
     refused_work_of,
     set_aside_of,
+    sync_summary_of,
 )
 from ._streams import Mailbox, Stream, forward_log
 from ._values import decode_json, encode_json, encode_options, file_name, milliseconds
@@ -161,6 +163,21 @@ class Replica:
     def deliveries(self) -> list[Delivery]:
         """Returns the state of each keyspace."""
         return [delivery_of(each) for each in call(self._handle, "deliveries")]
+
+    def summary(self) -> SyncSummary:
+        """Returns whether this device's work is safe, whether its data is current, and what must be done."""
+        return sync_summary_of(call(self._handle, "summary"))
+
+    def watch_summary(self) -> Stream[SyncSummary]:
+        """Reports summary() whenever more than its time has changed."""
+        return watch(self._handle, "watch_summary", sync_summary_of)
+
+    def catch_up_all(self, timeout: float | None = None) -> None:
+        """Waits until this device has what its hubs have now, in all keyspaces."""
+        call(self._handle, "catch_up_all", timeout_ms=in_ms(timeout))
+
+    async def catch_up_all_async(self, timeout: float | None = None) -> None:
+        await call_async(self._handle, "catch_up_all", timeout_ms=in_ms(timeout))
 
     def watch_deliveries(self) -> Stream[Delivery]:
         """Reports the state of a keyspace whenever it has changed."""

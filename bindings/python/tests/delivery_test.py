@@ -2,6 +2,7 @@
 
 import asyncio
 import subprocess
+import time
 from pathlib import Path
 
 import syncline
@@ -46,6 +47,25 @@ class Delivery(Case):
         with self.assertRaises(syncline.DeniedError):
             asyncio.run(self.db.keyspace("payroll").wait_loaded_async(PATIENCE))
         self.assertEqual([each.cause for each in self.db.deliveries()], ["no_access", None])
+
+    def test_a_device_catches_up_without_members_and_sums_up(self):
+        self.assertEqual(self.db.summary(), syncline.SyncSummary(True, False, None, ()))
+        with self.db.watch_summary() as summaries:
+            node = self.attach()
+            current = next(each for each in summaries if each.current)
+        self.assertAlmostEqual(current.current_at, time.time(), delta=3600)
+        ways = [self.shop.catch_up, self.db.catch_up_all]
+        ways.append(lambda timeout: asyncio.run(self.db.catch_up_all_async(timeout)))
+        for number, catch_up in enumerate(ways):
+            self.hub.keyspace("shop")["n"] = number
+            catch_up(PATIENCE)
+            self.assertEqual(self.shop["n"], number)
+        self.db.keyspace("payroll")["raise"] = 1
+        self.assertRaises(syncline.DeniedError, self.db.catch_up_all, PATIENCE)
+        node.stop()
+        summary = self.db.summary()
+        self.assertEqual((summary.safe, summary.current), (False, False))
+        self.assertEqual([(p.keyspace, p.cause) for p in summary.problems], [("payroll", "no_access")])
 
     def test_rules_refuse_waiting_work_and_later_writes(self):
         Path("rules").write_text('{"shop": {"keys": {"order": {"write": ["*"]}, "menu": {"remove": ["*"]}}}}')

@@ -30,6 +30,9 @@ export type NodeEventKind = 'appeared' | 'moved' | 'left' | 'tags_changed';
 /** What happens to the data that is arriving. */
 export type Stage = 'receiving' | 'merging' | 'moving' | 'interrupted' | 'paused';
 
+/** What a problem concerns. Later releases may add values. */
+export type SyncProblemKind = 'storage' | 'login' | 'delivery' | 'files' | 'set_aside';
+
 /** How one keyspace stands with its hubs. */
 export interface Delivery {
   readonly keyspace: string;
@@ -260,6 +263,31 @@ export interface SetAside {
   readonly arrived: boolean;
   /** The references of the files that no hub had. */
   readonly files?: readonly string[];
+}
+
+/** Something that won't get better unless the user or an operator acts. */
+export interface SyncProblem {
+  readonly kind: SyncProblemKind;
+  /** There is none if it concerns the whole device. */
+  readonly keyspace: string | null;
+  /** There is none for `files` and `set_aside`. */
+  readonly cause: Cause | null;
+  /** What is wrong, for people. It may change. */
+  readonly reason: string;
+  /** What to do, for people. It may change. */
+  readonly remedy: string;
+}
+
+/** What an app shows about all keyspaces of a device. */
+export interface SyncSummary {
+  /** Whether hubs have all changes and files, and no work is set aside. */
+  readonly safe: boolean;
+  /** Whether the device is connected, and has its hubs' data and its roles. */
+  readonly current: boolean;
+  /** When it was last current, if ever. In milliseconds since 1970. */
+  readonly current_at: number | null;
+  /** It is empty if nobody must act. */
+  readonly problems: readonly SyncProblem[];
 }
 
 /** What the deletion of a user does to the user's keyspaces. */

@@ -148,6 +148,14 @@ class Database internal constructor(
 
     private suspend fun countSetAside(): Long = replica.call("count_set_aside")
 
+    /** Returns whether this device's work is safe, whether its data is current, and what the user must do. */
+    suspend fun summary(): SyncSummary = replica.call("summary")
+
+    fun summaryFlow(): Flow<SyncSummary> = replica.values(replica.watch("watch_summary")) { summary() }
+
+    /** Waits until this device has what its hubs have now, in all keyspaces. */
+    suspend fun catchUp(): Unit = replica.await("catch_up_all", FOREVER)
+
     suspend fun deliveries(): List<Delivery> = replica.call("deliveries")
 
     fun deliveriesFlow(): Flow<List<Delivery>> = replica.values(replica.watch("watch_deliveries")) { deliveries() }

@@ -182,7 +182,7 @@ class Keyspace internal constructor(
     suspend fun confirmHubs(version: String, hubs: Int): Int =
         replica.await("confirm_hubs", named, "version" to version, "hubs" to hubs, FOREVER)
 
-    /** Waits until this replica has each change that a majority of the members has now. */
+    /** Waits for what a majority of the members has now. Without members, a device waits for what its hubs have. */
     suspend fun catchUp(): Unit = replica.await("catch_up", named, FOREVER)
 
     // ---- files; see docs/apps/attachments.md ----

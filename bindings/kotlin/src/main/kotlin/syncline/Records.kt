@@ -113,6 +113,9 @@ enum class Stage {
     PAUSED,
 }
 
+/** What a problem concerns. docs/calls.md lists the values. */
+typealias SyncProblemKind = String
+
 /** How much of a hub's state has arrived. */
 @Serializable
 data class Progress(
@@ -363,6 +366,33 @@ data class SetAside(
     val arrived: Boolean,
     /** The references of the files that no hub had. */
     val files: List<String> = emptyList(),
+)
+
+/** Something that won't get better unless the user or an operator acts. */
+@Serializable
+data class SyncProblem(
+    val kind: SyncProblemKind,
+    /** There is none if it concerns the whole device. */
+    val keyspace: String?,
+    /** There is none for `files` and `set_aside`. */
+    val cause: Cause?,
+    /** What is wrong, for people. It may change. */
+    val reason: String,
+    /** What to do, for people. It may change. */
+    val remedy: String,
+)
+
+/** What an app shows about all keyspaces of a device. */
+@Serializable
+data class SyncSummary(
+    /** Whether hubs have all changes and files, and no work is set aside. */
+    val safe: Boolean,
+    /** Whether the device is connected, and has its hubs' data and its roles. */
+    val current: Boolean,
+    /** When it was last current, if ever. In milliseconds since 1970. */
+    @SerialName("current_at") val currentAt: Long?,
+    /** It is empty if nobody must act. */
+    val problems: List<SyncProblem>,
 )
 
 /** What the deletion of a user does to the user's keyspaces. */

@@ -82,6 +82,21 @@ class SyncTest : Case() {
         assertTrue("shop" in fails<SynclineException> { ben.node!!.leave(100) }.message!!)
     }
 
+    @Test fun `a device catches up without members, and sums up how it stands`() = test {
+        val hub = hub("--dev")
+        val ada = device(hub, "ada")
+        val ben = device(hub, "ben")
+        ada.order().put(Order("paid"))
+        ada.node!!.awaitSynced(strict = true)
+        ben.keyspace("shop").catchUp()
+        assertEquals(Order("paid"), ben.order().get())
+        ben.catchUp()
+        assertTrue(ben.summaryFlow().first { it.safe && it.current }.currentAt != null)
+        ben.node!!.pause()
+        ben.order().put(Order("sent"))
+        assertEquals(emptyList<SyncProblem>(), ben.summaryFlow().first { !it.safe && !it.current }.problems)
+    }
+
     @Test fun `refused work is reported, set aside and dismissed`() = test {
         val issuer = Issuer(folder.root, "user:* shop read\nuser:* notes write")
         val db = open(hub("--behind-proxy", *issuer.options).url) { issuer.token("ada") }.apply { node!!.pause() }

@@ -1,0 +1,75 @@
+// The calls that concern all keyspaces of a device: its summary, and catching up with its hubs.
+#include <memory>
+#include <utility>
+
+#include "store/async/promise.h"
+#include "store/calls/replica_state.h"
+#include "store/health/full_round.h"
+#include "store/keyspaces/polled_call.h"
+
+namespace syncline {
+namespace {
+
+SyncSummary look_at_summary(const detail::ReplicaHandle& state, const WriteAccess& access) {
+  static_cast<void>(
+      state->committer.need_logs(access));  // Without the logs, counts are too small, but not 0.
+  return state->health->summary_judge().summary(state->aside, access.now());
+}
+
+// An app that shows the time must find it again after a crash. So this call stores it.
+SyncSummary take_summary(const detail::ReplicaHandle& state) {
+  CallTurn turn(state);
+  auto access = turn.access();
+  if (!access) return turn.finish(SyncSummary());
+  SyncSummary summary = look_at_summary(state, *access);
+  if (turn->health->summary_judge().remember_news()) {
+    turn->evictions.save(*access);
+    // On error, the next write reports it.
+    static_cast<void>(turn->committer.commit(std::move(*access), Need::soon));
+  }
+  return turn.finish(std::move(summary));
+}
+
+AwaitedState full_round_of(const detail::ReplicaHandle& state) {
+  return {nullptr, AwaitedState::Trigger::peers,
+          [round = std::make_shared<FullRound>(*state->health, state->committer)](const WriteAccess& access) {
+            return round->why_not(access);
+          }};
+}
+
+}  // namespace
+
+SyncSummary Replica::summary() { return take_summary(state_); }
+
+Subscription Replica::watch_summary(std::function<void(const SyncSummary&)> notify) {
+  const auto watcher = watcher_for(state_, [state = state_.get(), tell = std::move(notify)] {
+    tell(take_summary(detail::ReplicaHandle(state->shared_from_this())));
+  });
+  auto lock = state_->gate.lock();
+  const auto access = lock.access();
+  if (!access) return {};
+  auto has_changed = [state = state_.get(),
+                      last = look_at_summary(state_, *access)](const WriteAccess& later) mutable {
+    const SyncSummary former =
+        std::exchange(last, state->health->summary_judge().summary(state->aside, later.now()));
+    return former.safe != last.safe || former.current != last.current || former.problems != last.problems;
+  };
+  state_->notifier.deliveries().add(*access, watcher, std::move(has_changed));
+  return subscription_of(state_, watcher, [handle = state_, watcher](ReplicaLock& held) {
+    handle->notifier.deliveries().remove(held, watcher);
+  });
+}
+
+Result<void> Replica::catch_up_all(std::chrono::milliseconds timeout) {
+  return state_->notifier.wait(full_round_of(state_), timeout);
+}
+
+PendingCall Replica::catch_up_all_async(std::chrono::milliseconds timeout, Completion<void> done) {
+  return await_async(state_, {full_round_of(state_)}, timeout, std::move(done));
+}
+
+std::unique_ptr<Polled<void>> Replica::begin_catch_up_all(std::chrono::milliseconds timeout) {
+  return begin_polled<void>(turns_of(state_), {full_round_of(state_)}, timeout);
+}
+
+}  // namespace syncline

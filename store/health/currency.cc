@@ -1,0 +1,63 @@
+#include "store/health/currency.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "store/quorum/hub_round.h"
+
+namespace syncline {
+
+void Currency::listen(Time now) {
+  std::map<Audiences::Tag, Hub> former = std::exchange(hubs_, {});
+  for (const auto& link : links_.all()) {
+    const Session* const session = vouching_hub(*link);
+    if (session == nullptr) continue;
+    hubs_.insert(former.extract(link->tag));
+    Hub& hub = hubs_[link->tag];
+    const std::uint64_t frames = session->metrics().frames_in;
+    if (std::exchange(hub.frames, frames) != frames) hub.heard_at = now.wall;
+  }
+}
+
+void Currency::hurry() {
+  for (auto& [tag, hub] : hubs_) hub.look_at = {};
+}
+
+void Currency::look_at(Hub& hub, Session& session, Millis now) {
+  // Earlier rounds say nothing about a keyspace that is shared only now.
+  if (std::exchange(hub.shared, session.shared_count()) != session.shared_count()) {
+    hub.round.reset();
+    hub.level_at.reset();
+  }
+  if (session.in_sync()) {
+    hub.round.reset();
+    hub.level_at = hub.heard_at;
+    return;
+  }
+  if (now < hub.look_at) return;
+  hub.look_at = now + pause;
+  if (!hub.round) hub.round = Round{LinkPoint(session, 0), now, hub.heard_at};
+  if (!hub.round->point.look(session, {.only_receives = true})) {
+    hub.level_at = hub.round->heard_at;
+    hub.round.reset();
+  } else if (now >= hub.round->began + grace) {
+    hub.level_at.reset();
+  }
+}
+
+std::optional<Currency::Millis> Currency::look(Time now) {
+  listen(now);
+  bool is_level = !hubs_.empty();
+  Millis oldest = Millis::max();
+  for (const auto& link : links_.all()) {
+    const auto found = hubs_.find(link->tag);
+    if (found == hubs_.end()) continue;
+    Hub& hub = found->second;
+    look_at(hub, *link->session, now.monotonic);
+    is_level = is_level && hub.level_at && link->session->knows_roles();
+    if (is_level) oldest = std::min(oldest, *hub.level_at);
+  }
+  return is_level ? std::optional(oldest) : std::nullopt;
+}
+
+}  // namespace syncline
