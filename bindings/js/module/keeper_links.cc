@@ -101,6 +101,9 @@ SYNCLINE_CALL(link_is_in_sync) int link_is_in_sync(const Replica::Link* link) {
   return link->in_sync() ? 1 : 0;
 }
 SYNCLINE_CALL(link_pace) int link_pace(const Replica::Link* link) { return static_cast<int>(link->pace()); }
+SYNCLINE_CALL(link_begin_probe) double link_begin_probe(Replica::Link* link) {
+  return static_cast<double>(link->begin_probe());
+}
 SYNCLINE_CALL(link_probe) int link_probe(Replica::Link* link, std::uint32_t number) {
   return link->probe(number) >= number ? 1 : 0;
 }

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <chrono>
 #include <memory>
+#include <string>
 #include <type_traits>
 #include <utility>
 
@@ -134,6 +135,13 @@ SYNCLINE_CALL(wait_confirm) WaitHandle* wait_confirm(KeyspaceHandle* handle, dou
 
 SYNCLINE_CALL(wait_catch_up) WaitHandle* wait_catch_up(KeyspaceHandle* handle, double timeout) {
   return new WaitFor<void>(handle->keyspace().begin_catch_up(as_timeout(timeout)));
+}
+
+// Input: a keyspace, or an empty text for all.
+SYNCLINE_CALL(keeper_catch_up) WaitHandle* keeper_catch_up(Replica* keeper, double timeout) {
+  const std::string name(Input().bytes());
+  return new WaitFor<void>(name.empty() ? keeper->begin_catch_up_all(as_timeout(timeout))
+                                        : keeper->keyspace(name).begin_catch_up(as_timeout(timeout)));
 }
 
 // Each wait_poll() may run JavaScript's function. `handle` must exist then.

@@ -4,10 +4,12 @@ import type { Front } from '../core/replication.js';
 import { Deferred } from '../link/deferred.js';
 import { errorOf, evictionOf } from '../link/problem.js';
 import type { Loss } from '../link/status.js';
+import { until } from '../link/until.js';
 import type { Workspace } from '../link/workspace.js';
+import type { WaitOptions } from '../linked/index.js';
 import { KeeperLine } from './keeper-line.js';
 import { exchangeMarker } from './marker.js';
-import type { Hello, Lent, Loan, News, Question, ToFront, Wish } from './messages.js';
+import type { Hello, Lent, Loan, News, Question, ToFront, Versions, Wish } from './messages.js';
 import { RELEASE } from './release.js';
 
 const LOSSES: Record<Loss, string> = {
@@ -15,6 +17,9 @@ const LOSSES: Record<Loss, string> = {
   damaged: 'the stored data was damaged',
   copied: 'a copy of the stored data was used elsewhere',
 };
+
+// The keeper's timeout names the reason, so it should come first.
+const ANSWER_MS = 500;
 
 interface Borrowed {
   /** `loading` begins with the first loan, and ends when the data has arrived. */
@@ -37,6 +42,10 @@ export class Borrower {
   readonly #keyspaces = new Map<string, Borrowed>();
   readonly #questions = new Map<number, { question: Question; done: Deferred }>();
   #lastQuestion = 0;
+  /** The answers on this line that count only once this front has their data. */
+  readonly #answered = new Map<number, Versions>();
+  /** What the keeper had when it became current, until this front has it. */
+  #current: Versions = [];
   #line: KeeperLine | undefined;
   #store: string | undefined;
   #wasAway = false;
@@ -74,6 +83,7 @@ export class Borrower {
   closeLine(): void {
     this.#line?.close();
     this.#line = undefined;
+    this.#answered.clear(); // The next line gets the questions again.
   }
 
   /** Notes that the page gives up its slot for a while. Another page may write under its actors meanwhile. */
@@ -115,7 +125,35 @@ export class Borrower {
     return done.promise;
   }
 
-  handleAnswer({ id, problem }: Extract<ToFront, { type: 'answer' }>): void {
+  /** Resolves when the keeper has caught up, and its data has arrived here. */
+  async catchUp(keyspace: string | undefined, { timeout = 10_000, ...options }: WaitOptions): Promise<void> {
+    if (this.#front.replica.core.isUpdating)
+      throw new SynclineError('invalid_argument', 'wait outside of an update');
+    let answer: Promise<void> | undefined;
+    const watch = (check: () => void) => {
+      const asked = this.ask({ type: 'catch-up', keyspace, timeout });
+      const id = this.#lastQuestion;
+      const settle = () => {
+        answer = asked;
+        check();
+      };
+      asked.then(settle, settle);
+      return () => void this.#questions.delete(id);
+    };
+    const late = () => `the data didn't arrive within ${String(timeout)} ms: see \`status\``;
+    await until(
+      { isMet: () => answer !== undefined, watch, late },
+      { ...options, timeout: timeout >= 0 ? timeout + ANSWER_MS : timeout },
+    );
+    await answer;
+  }
+
+  handleAnswer({ id, problem, versions = [] }: Extract<ToFront, { type: 'answer' }>): void {
+    if (!this.#hasAll(versions)) {
+      this.#answered.set(id, versions);
+      return;
+    }
+    this.#answered.delete(id);
     const done = this.#questions.get(id)?.done;
     this.#questions.delete(id);
     if (problem) done?.reject(errorOf(problem));
@@ -134,12 +172,15 @@ export class Borrower {
       const borrowed = this.#keyspaces.get(name);
       if (borrowed && borrowed.firstSync !== 'here') borrowed.firstSync = version;
     }
+    this.#current = news.current ?? this.#current;
     this.#showIncomplete(); // The frames run watchers.
     this.#line?.receive(this.#front, news.frames);
     this.#noteLoaded();
     this.#showIncomplete();
     this.#noteSaved();
     this.#workspace.handleReport(news.report);
+    for (const [id, versions] of this.#answered)
+      this.handleAnswer({ type: 'answer', id, problem: undefined, versions });
   }
 
   /** Sends what is new. Returns the milliseconds until the next call is due, or undefined if the line is dead. */
@@ -234,6 +275,12 @@ export class Borrower {
   #showIncomplete(): void {
     const lacking = [...this.#keyspaces].filter(([, { firstSync }]) => firstSync !== 'here');
     this.#workspace.board.setIncomplete(lacking.map(([name]) => name));
+    if (this.#hasAll(this.#current)) this.#current = [];
+    this.#workspace.board.setLagging(this.#current.length > 0);
+  }
+
+  #hasAll(versions: Versions): boolean {
+    return versions.every(([name, version]) => !this.#keyspaces.has(name) || this.#front.has(name, version));
   }
 
   #noteLoaded(): void {

@@ -1,4 +1,5 @@
 // The keeper at work: it serves the fronts of all tabs, saves their changes, and is a device of the hub.
+import { SynclineError } from '../core/errors.js';
 import type { Keeper } from '../core/replication.js';
 import type { KeeperFiles } from '../files/keeper-files.js';
 import { Gate, type Outbox } from '../link/gate.js';
@@ -88,7 +89,7 @@ export class KeeperService {
     this.#lobby.close();
     for (const front of this.#fronts.values()) front.close();
     this.#fronts.clear();
-    this.#uplink.setOnline(false);
+    this.#uplink.stop(new SynclineError('closed', 'the keeper has stopped'));
   }
 
   // A new keeper would run a command twice, and would fetch arriving data again.
@@ -162,6 +163,13 @@ export class KeeperService {
             this.#gate.wake();
           });
         break;
+      case 'catch-up':
+        void this.#uplink
+          .catchUp(message.keyspace, { timeout: message.timeout })
+          .then(() => front.answerWithData(message.id, message.keyspace))
+          .catch((thrown: unknown) => front.answer(message.id, problemOf(thrown, 'crashed')))
+          .then(() => this.#gate.wake());
+        break;
       case 'ask-hub':
         this.#uplink.askHub(front, message, (problem) => {
           front.post({ type: 'answer', id: message.id, problem });
@@ -194,7 +202,10 @@ export class KeeperService {
     let dueIn = Math.min(this.#uplink.collect(outbox), this.#parts.files.collect());
     this.#commands.followRoles();
     const report = this.#uplink.takeReport();
-    const [now, text] = [performance.now(), JSON.stringify([report.connection, report.problem])];
+    const [now, text] = [
+      performance.now(),
+      JSON.stringify([report.connection, report.problem, report.summary]),
+    ];
     const isDue = now >= this.#beatAt || text !== this.#lastReport;
     if (isDue) [this.#beatAt, this.#lastReport] = [now + BEAT_MS, text];
     const common = { type: 'news', store, wasSalvaged, report, wish: this.#wish } as const;

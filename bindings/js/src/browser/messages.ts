@@ -64,6 +64,9 @@ export interface Lent {
 export type Loan =
   Lent | { keyspace: string; wasDropped: true; wasEvicted: boolean } | { keyspace: string; problem: Problem };
 
+/** What the keeper has, by keyspace. */
+export type Versions = readonly (readonly [string, Uint8Array])[];
+
 /** One round of the keeper's gate. It comes at least once a second. */
 export interface News {
   readonly type: 'news';
@@ -73,7 +76,9 @@ export interface News {
   readonly frames: readonly Uint8Array[];
   readonly report: Report;
   /** Versions that include the first sync, by keyspace. Each comes once after a loan. */
-  readonly firstSyncs: readonly (readonly [string, Uint8Array])[];
+  readonly firstSyncs: Versions;
+  /** The lent keyspaces, if the keeper has become current since the last news. Older releases leave it out. */
+  readonly current?: Versions | undefined;
   /** The list as JSON, if it is new on this line. */
   readonly setAside: string | undefined;
   /** The user's roles as JSON, if they are new on this line. */
@@ -82,7 +87,10 @@ export interface News {
   readonly wish: Wish;
 }
 
-export type ToFront = News | { type: 'answer'; id: number; problem: Problem | undefined } | { type: 'bye' };
+export type ToFront =
+  | News
+  | { type: 'answer'; id: number; problem: Problem | undefined; versions?: Versions } // The front must have these.
+  | { type: 'bye' };
 
 /** Asks for a loan. Older releases leave out the optional members. */
 export interface Borrowing {
@@ -102,6 +110,7 @@ export type ToKeeper =
 /** A message that gets an `answer`. */
 export type Question =
   | { type: 'ask-hub'; keyspace: string | undefined; dot?: Dot | undefined }
+  | { type: 'catch-up'; keyspace: string | undefined; timeout: number }
   | { type: 'command'; command: Command }
   | { type: 'file'; command: FileCommand };
 

@@ -18,6 +18,7 @@ import {
   type OnLine,
   type ToFront,
   type ToKeeper,
+  type Versions,
 } from './messages.js';
 import { RELEASE } from './release.js';
 
@@ -55,6 +56,9 @@ export class ServedFront {
   readonly #loans: Loan[] = [];
   /** The lent keyspaces whose first sync the front has yet to hear of. */
   readonly #loading = new Set<string>();
+  readonly #lent = new Set<string>();
+  /** Whether the front has heard that the keeper is current, and that has been so since. */
+  #knowsCurrent = false;
   readonly #answers: ToFront[] = [];
   readonly #takesPartial: boolean;
   /** The changed work of which the front has yet to hear. It is absent if the front needs all work. */
@@ -117,6 +121,7 @@ export class ServedFront {
       const [wasGivenUp, wasMoved] = [givenUp !== undefined, givenUp === 'move'];
       this.#loans.push({ keyspace, bytes, actor, wasGivenUp, wasMoved, copy, isLoaded });
       this.#loading.add(keyspace);
+      if (!keyspace.startsWith('votes/')) this.#lent.add(keyspace);
     } catch (thrown) {
       this.#loans.push({ keyspace, problem: problemOf(thrown, 'invalid_argument') });
     }
@@ -125,6 +130,12 @@ export class ServedFront {
   /** Answers a command after the next news. */
   answer(id: number, problem: Problem | undefined): void {
     this.#answers.push({ type: 'answer', id, problem });
+  }
+
+  /** Like answer(). The front waits until it has what the keeper has now in the keyspace, or in all lent ones. */
+  answerWithData(id: number, keyspace: string | undefined): void {
+    const versions = this.#versionsOf(keyspace === undefined ? this.#lent : [keyspace]);
+    this.#answers.push({ type: 'answer', id, problem: undefined, versions });
   }
 
   receive(frames: readonly Uint8Array[], newsSeen: number): void {
@@ -142,13 +153,15 @@ export class ServedFront {
     isDue: boolean,
   ): number {
     const hasNewWork = this.#noteWork(common.report);
+    const isCurrent = common.report.summary?.current ?? false;
+    this.#knowsCurrent &&= isCurrent;
     if (this.#newsSent - this.#newsSeen >= UNSEEN_NEWS_MAX) return Infinity;
     const frames = this.#link.takeFrames();
     const loans = this.#loans.splice(0);
     const { replica, work } = this.#host;
-    const firstSyncs = [...this.#loading]
-      .filter((keyspace) => work.get(keyspace)?.delivery.loaded && this.#loading.delete(keyspace))
-      .map((keyspace) => [keyspace, replica.version(keyspace)] as const);
+    const firstSyncs = this.#versionsOf(
+      [...this.#loading].filter((name) => work.get(name)?.delivery.loaded && this.#loading.delete(name)),
+    );
     const setAside = replica.setAside() === this.#setAside ? undefined : replica.setAside();
     this.#setAside = replica.setAside();
     const grants = replica.grants() === this.#grants ? undefined : replica.grants();
@@ -162,9 +175,10 @@ export class ServedFront {
     ) {
       ++this.#newsSent;
       const report = this.#takeReport(common.report);
-      outbox.push(
-        this.post.bind(this, { ...common, report, loans, frames, firstSyncs, setAside, grants, files }),
-      );
+      const current = isCurrent && !this.#knowsCurrent ? this.#versionsOf(this.#lent) : undefined;
+      this.#knowsCurrent = isCurrent;
+      const news = { ...common, report, loans, frames, firstSyncs, current, setAside, grants, files };
+      outbox.push(this.post.bind(this, news));
       outbox.push(() => discard([...frames, ...loans.flatMap(leavesOf)]));
     }
     for (const answer of this.#answers.splice(0)) outbox.push(this.post.bind(this, answer));
@@ -185,6 +199,10 @@ export class ServedFront {
     this.#host.fileNews.close();
   }
 
+  #versionsOf(keyspaces: Iterable<string>): Versions {
+    return [...keyspaces].map((name) => [name, this.#host.replica.version(name)] as const);
+  }
+
   // Returns how many bytes a further copy in the next message may have.
   #room(): number {
     return this.#loans.flatMap(leavesOf).reduce((room, piece) => room - piece.length, COPY_BYTES_MAX);
@@ -197,10 +215,10 @@ export class ServedFront {
     return this.#untold?.size !== 0;
   }
 
-  #takeReport({ connection, problem }: Report): Report {
+  #takeReport({ connection, problem, summary }: Report): Report {
     const untold = this.#takesPartial ? this.#untold : undefined;
     this.#untold = new Map();
-    if (untold) return { connection, problem, work: [...untold.values()], isPartial: true };
-    return { connection, problem, work: this.#host.work.all() };
+    if (untold) return { connection, problem, summary, work: [...untold.values()], isPartial: true };
+    return { connection, problem, summary, work: this.#host.work.all() };
   }
 }

@@ -9,6 +9,7 @@ import { type Identity, type OpenOptions, tokenFetcher } from '../link/options.j
 import { errorOf, type Problem, problemOf } from '../link/problem.js';
 import { UnsavedWrites } from '../link/unsaved-writes.js';
 import type { Backend, Workspace } from '../link/workspace.js';
+import type { WaitOptions } from '../linked/index.js';
 import { Borrower } from './borrower.js';
 import { countUnsynced } from './census.js';
 import { Election } from './election.js';
@@ -120,6 +121,10 @@ export class Tab implements Backend {
 
   askHub(keyspace?: string, dot?: Dot): Promise<void> {
     return this.#borrower.ask({ type: 'ask-hub', keyspace, dot });
+  }
+
+  catchUp(keyspace: string | undefined, options: WaitOptions): Promise<void> {
+    return this.#borrower.catchUp(keyspace, options);
   }
 
   async run(command: Command): Promise<void> {

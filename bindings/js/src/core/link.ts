@@ -12,6 +12,7 @@ interface LinkCalls {
   link_is_established(link: number): number;
   link_is_in_sync(link: number): number;
   link_pace(link: number): number;
+  link_begin_probe(link: number): number;
   link_probe(link: number, number: number): number;
   link_tick(link: number): void;
   link_peer_has(link: number): number;
@@ -96,6 +97,11 @@ export class Link {
   /** The peer of a quiet link owes nothing. A steady link never falls quiet. */
   get pace(): (typeof PACES)[number] {
     return PACES[this.#handle === 0 ? 0 : this.calls.link_pace(this.#handle)] ?? 'steady';
+  }
+
+  /** Asks the peer for an answer, and returns the number for probe(). */
+  beginProbe(): number {
+    return this.#handle === 0 ? 0 : this.calls.link_begin_probe(this.#handle);
   }
 
   /** Asks the peer for an answer, once for each higher number. Returns whether it has shown equal data. */

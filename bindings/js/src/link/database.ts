@@ -209,6 +209,16 @@ export class Database {
     await this.#backend.askHub();
   }
 
+  /**
+   * Resolves when this device has what its hub had at the call: the user's roles, and the data of all keyspaces that
+   * are on the device. Use it for "sync now". Asks no members. Rejects like catchUp() of a keyspace, but skips empty
+   * keyspaces that the hub refuses.
+   */
+  async catchUp(options: WaitOptions = {}): Promise<void> {
+    this.#checkOpen();
+    await this.#backend.catchUp(undefined, options);
+  }
+
   /** Like `uploaded()` of a keyspace, but for all keyspaces on this device. */
   uploaded(options: WaitOptions = {}): Promise<void> {
     return whenUploaded(this.#workspace.filesOf(this.#backend), undefined, options);

@@ -39,7 +39,6 @@ export class HubConnection {
   #link: Link | undefined;
   #linkedAt = Infinity;
   #failures = 0;
-  #probes = 0;
   #heardAt = 0;
   #retry: ReturnType<typeof setTimeout> | undefined;
 
@@ -83,8 +82,9 @@ export class HubConnection {
   probe(): void {
     const link = this.#link;
     if (!link) return;
-    const [number, askedAt] = [++this.#probes, performance.now()];
-    this.#useLink(() => link.probe(number));
+    const askedAt = performance.now();
+    let number = 0;
+    this.#useLink(() => (number = link.beginProbe()));
     if (this.#link !== link) return;
     const judge = (): void => {
       if (link.probe(number) || this.#heardAt > askedAt + PROBE_MS / 4) return;

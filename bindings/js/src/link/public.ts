@@ -6,6 +6,8 @@ export type { OpenOptions, TokenSource } from './options.js';
 export type { Access, Cause, Delivery, LastCopy, RestoreOptions, SetAsideItem } from '../core/delivery.js';
 export type { SetAside } from './set-aside.js';
 export type { ConnectionState, Loss, Status, StorageState } from './status.js';
+export type { Summary } from './summary.js';
+export type { SyncProblem, SyncProblemKind } from '../core/records.js';
 export type { Grant, GrantOptions, Grants, Member, OpenInvitation } from '../grants/grants.js';
 export type { Attachment } from '../files/attachment.js';
 export type { FileObstacle, FileSource, FileState, FileStatus } from '../files/types.js';

@@ -5,6 +5,7 @@ import type { Keeper } from '../core/replication.js';
 import type { KeeperFiles } from '../files/keeper-files.js';
 import type { FileStore } from '../files/store.js';
 import type { FileCommand, FileReader } from '../files/types.js';
+import type { WaitOptions } from '../linked/index.js';
 import { Deferred } from './deferred.js';
 import { Gate, type Journal, type Outbox } from './gate.js';
 import type { HubAccess } from './hub-socket.js';
@@ -105,11 +106,14 @@ export class SingleReplica implements Backend {
   async run(command: Command): Promise<void> {
     this.#keeper.run(command);
     if ('keyspace' in command) this.#handleGivenUp(command);
-    const done = new Deferred();
-    this.#questions.add(done);
-    this.#commands.push(done);
-    this.wake();
-    await done.promise.finally(() => this.#questions.delete(done));
+    await this.#nextRound();
+  }
+
+  async catchUp(keyspace: string | undefined, options: WaitOptions): Promise<void> {
+    await this.#uplink.catchUp(keyspace, options);
+    if (this.#workspace.ending) throw this.#workspace.ending;
+    // While the disk is full, no round ends. The data can be read anyway.
+    if (this.#workspace.board.status.storage !== 'full') await this.#nextRound();
   }
 
   async runOnFile(command: FileCommand): Promise<void> {
@@ -137,11 +141,19 @@ export class SingleReplica implements Backend {
   stop(erase: boolean): Promise<void> {
     if (this.#stopped) return this.#stopped;
     this.#gate.stop();
-    this.#uplink.setOnline(false);
+    this.#uplink.stop(this.#workspace.end('closed'));
     for (const question of this.#questions) question.reject(this.#workspace.ending);
     const idle = this.#files.stop();
     if (!this.replica.core.failure) this.#keeper.close();
     return (this.#stopped = idle.then(() => this.#journal.close(erase)));
+  }
+
+  async #nextRound(): Promise<void> {
+    const done = new Deferred();
+    this.#questions.add(done);
+    this.#commands.push(done);
+    this.wake();
+    await done.promise.finally(() => this.#questions.delete(done));
   }
 
   #followRoles(): void {

@@ -1,7 +1,9 @@
 // What a database reports about its connection, its disk and its unfinished work.
 import type { Delivery } from '../core/delivery.js';
 import type { SynclineError } from '../core/errors.js';
+import type { SyncSummary } from '../core/records.js';
 import { errorOf, type Problem, reportUncaught } from './problem.js';
+import { type Summary, summaryOf, UNKNOWN } from './summary.js';
 
 /**
  * - `offline`: there is no hub, or setOnline(false) was called.
@@ -51,6 +53,8 @@ export interface Status {
   readonly deliveries: readonly Delivery[];
   /** The attached files that no hub has yet. `unsynced` doesn't count them. */
   readonly unsentFiles: number;
+  /** Sums up the other members for the screen. It is the same object until it changes. */
+  readonly summary: Summary;
 }
 
 /** The unfinished work in one keyspace of the keeper. Tabs of older releases know only the first four members. */
@@ -74,6 +78,8 @@ export interface Report {
   readonly work: readonly Work[];
   /** Says that the keyspaces are those of the last report, and that `work` has only the changed ones. */
   readonly isPartial?: boolean;
+  /** Keepers of older releases leave it out. */
+  readonly summary?: SyncSummary | undefined;
 }
 
 function reuse<T>(former: readonly T[] | undefined, items: T[]): readonly T[] {
@@ -122,6 +128,8 @@ export class StatusBoard {
   readonly #watchers = new Set<{ notify: (status: Status) => void }>();
   #report: Pick<Report, 'connection' | 'problem'> = { connection: 'offline', problem: null };
   #storage: StorageState = 'ok';
+  #summary = UNKNOWN;
+  #isLagging = false;
   #storageProblem: Problem | null = null;
   #lost: Loss | null = null;
   #persistent = false;
@@ -178,7 +186,8 @@ export class StatusBoard {
     return () => void this.#watchers.delete(watcher);
   }
 
-  setReport({ connection, problem, work, isPartial }: Report): void {
+  setReport({ connection, problem, work, isPartial, summary }: Report): void {
+    this.#summary = summary ?? this.#summary;
     if (!isPartial || connection !== this.#report.connection) this.#lists = undefined;
     if (!isPartial) for (const all of [this.#work, this.#unsynced, this.#outdated]) all.clear();
     this.#report = { connection, problem };
@@ -207,6 +216,12 @@ export class StatusBoard {
     const former = this.#incomplete;
     this.#incomplete = new Set(keyspaces);
     for (const name of [...former, ...this.#incomplete]) this.#outdated.add(name);
+    this.touch();
+  }
+
+  /** Notes whether this tab lacks data that the keeper had when it became current. */
+  setLagging(isLagging: boolean): void {
+    this.#isLagging = isLagging;
     this.touch();
   }
 
@@ -269,7 +284,7 @@ export class StatusBoard {
     const unsynced = [...this.#unsynced.values()];
     const refused = unsynced.filter((each) => each.refused > 0).map((each) => each.keyspace);
     const { keyspaces, deliveries } = this.#currentLists(former);
-    return {
+    const status = {
       connection: this.#report.connection,
       storage: this.#storage,
       unsaved,
@@ -283,6 +298,16 @@ export class StatusBoard {
       deliveries,
       unsentFiles: this.#unsentFiles,
     };
+    return { ...status, summary: summaryOf(this.#summary, status, this.#hasAll(), former?.summary) };
+  }
+
+  // The keeper's summary doesn't cover a keyspace that was opened, or has started over, since its report.
+  #hasAll(): boolean {
+    const isCovered = (name: string) => {
+      const work = this.#work.get(name);
+      return work !== undefined && !(work.delivery.loaded && this.#incomplete.has(name));
+    };
+    return !this.#isLagging && [...this.#open.keys()].every(isCovered);
   }
 
   #currentLists(former: Status | undefined): Pick<Status, 'keyspaces' | 'deliveries'> {

@@ -1,11 +1,15 @@
 // The keeper's side towards the hub: the connection, the report of unsynced work, and waits for the hub.
 import type { Delivery, Dot, SetAsideItem } from '../core/delivery.js';
+import { SynclineError } from '../core/errors.js';
+import type { SyncSummary } from '../core/records.js';
 import type { Keeper } from '../core/replication.js';
+import { type WaitCalls, type WaitOptions, Waits } from '../linked/waits.js';
 import type { Outbox } from './gate.js';
 import { HubConnection } from './hub-connection.js';
 import type { HubAccess } from './hub-socket.js';
-import { NO_HUB, type Problem } from './problem.js';
+import { errorOf, NO_HUB, type Problem } from './problem.js';
 import type { Report } from './status.js';
+import { UNKNOWN, withoutTicks } from './summary.js';
 import { WorkTable } from './work-table.js';
 
 /** Receives nothing if the hub has the changes, and otherwise the reason why it won't get them. */
@@ -52,6 +56,8 @@ export class Uplink {
   readonly #connection: HubConnection;
   readonly #wake: () => void;
   readonly #waits = new Set<Wait>();
+  readonly #catchUps: Waits;
+  #summary = UNKNOWN;
 
   /** `followRoles` runs after the hub's bytes, and before watchers could read a keyspace that these have evicted. */
   constructor(keeper: Keeper, access: HubAccess, wake: () => void, followRoles: () => void) {
@@ -60,6 +66,7 @@ export class Uplink {
     this.#hasHub = access.identity.hub !== undefined;
     this.#connection = new HubConnection(keeper, access, wake, followRoles);
     this.#wake = wake;
+    this.#catchUps = new Waits(wake);
   }
 
   /** Why the hub isn't reached, or else why it refuses some work. */
@@ -95,6 +102,28 @@ export class Uplink {
     this.#wake();
   }
 
+  /** Resolves when the keeper has caught up in a keyspace, or in all. The next report shows that. */
+  async catchUp(keyspace: string | undefined, options: WaitOptions): Promise<void> {
+    if (!this.#hasHub) throw errorOf(NO_HUB);
+    const { replica } = this.#keeper;
+    const begin = (calls: WaitCalls, timeout: number) => {
+      if (keyspace !== undefined && !this.#keeper.keyspaces().includes(keyspace))
+        throw new SynclineError('closed', `the keyspace "${keyspace}" was dropped`);
+      // The user waits, so the pause between two attempts ends.
+      if (this.#connection.state === 'connecting') this.#connection.setOnline(true);
+      replica.core.input().text(keyspace ?? '');
+      return calls.keeper_catch_up(replica.handle, timeout);
+    };
+    await this.#catchUps.add(replica, { begin }, options);
+    this.#summary = UNKNOWN;
+  }
+
+  /** Disconnects for good. Call it before the keeper is closed. */
+  stop(reason: SynclineError): void {
+    this.#catchUps.end(reason);
+    this.#connection.setOnline(false);
+  }
+
   /** Drops the waits of an asker that has left. */
   forget(asker: object): void {
     for (const wait of this.#waits) if (wait.asker === asker) this.#waits.delete(wait);
@@ -102,8 +131,12 @@ export class Uplink {
 
   /** Adds the frames for the hub. Returns the milliseconds until the next call is due. */
   collect(outbox: Outbox): number {
+    // Sending may end a wait, and a wait may have new questions to send.
+    const dueIn = this.#catchUps.isEmpty ? Infinity : this.#connection.collect(outbox);
+    this.#catchUps.tend();
     // A quiet link has no ticks that would end the patience of a wait.
     return Math.min(
+      dueIn,
       this.#connection.collect(outbox),
       this.#waits.size > 0 && this.#connection.link ? REMEDY_MS / 3 : Infinity,
     );
@@ -112,7 +145,9 @@ export class Uplink {
   /** Describes the present state, and may leave out unchanged work. Like a frame, the report must pass the gate. */
   takeReport(): Report {
     this.#refresh();
-    return { connection: this.#connection.state, problem: this.problem, ...this.work.takeChanges() };
+    const summary = withoutTicks(this.#summary, JSON.parse(this.#keeper.call('summary')) as SyncSummary);
+    this.#summary = summary;
+    return { connection: this.#connection.state, problem: this.problem, summary, ...this.work.takeChanges() };
   }
 
   /** Adds the answers to the waits that have ended. Call it after takeReport(). */

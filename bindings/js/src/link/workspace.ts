@@ -7,13 +7,14 @@ import { FileBoard } from '../files/file-board.js';
 import type { FileStore } from '../files/store.js';
 import type { FileCommand, FileNews, FileUpdate } from '../files/types.js';
 import type { Grant } from '../grants/grants.js';
-import { LinkedKeyspace } from '../linked/index.js';
+import { LinkedKeyspace, type WaitOptions } from '../linked/index.js';
 import { FirstSync } from './first-sync.js';
 import { ListCopy } from './list-copy.js';
 import { Listeners } from './listeners.js';
 import { errorOf, evictionOf, type Problem } from './problem.js';
 import { Progress } from './progress.js';
 import { type Report, StatusBoard, type StorageState } from './status.js';
+import { UNKNOWN } from './summary.js';
 import type { UnsavedWrites } from './unsaved-writes.js';
 
 /** The replica behind a database, with the machinery that saves and syncs it. */
@@ -34,6 +35,8 @@ export interface Backend {
   wake(): void;
   /** Resolves when a hub has this change, or else all that is saved now in the keyspace or in all. */
   askHub(keyspace?: string, dot?: Dot): Promise<void>;
+  /** Resolves when this tab has the fresh data of a keyspace, or of all, and the status shows that. */
+  catchUp(keyspace: string | undefined, options: WaitOptions): Promise<void>;
   /** Lets the keeper run a command. Resolves when its effect is on disk, and shows in this tab. */
   run(command: Command): Promise<void>;
   /** Like run(), for a file. */
@@ -119,6 +122,7 @@ export class Workspace {
       delivery: () => this.board.delivery(name),
       watchStatus: (notify) => this.board.watch(notify),
       whenLoaded: (options) => firstSync.wait(options),
+      catchUp: (options) => backend.catchUp(name, options),
       files: this.filesOf(backend),
       pump: () => {
         backend.wake();
@@ -234,7 +238,7 @@ export class Workspace {
       this.grants.replace('[]');
       this.#open.clear();
       this.setAside.replace('[]');
-      this.board.setReport({ connection: 'offline', problem: null, work: [] });
+      this.board.setReport({ connection: 'offline', problem: null, work: [], summary: UNKNOWN });
     }
     this.board.setConnection('offline');
     this.board.setStorage(storage, problem);

@@ -24,6 +24,7 @@ export interface LinkedHost extends KeyspaceHost {
   delivery(): Delivery;
   watchStatus(notify: () => void): () => void;
   whenLoaded(options: WaitOptions): Promise<void>;
+  catchUp(options: WaitOptions): Promise<void>;
 }
 
 export interface ConfirmOptions extends WaitOptions {
@@ -55,6 +56,7 @@ export class LinkedKeyspace<Schema = AnySchema> extends Keyspace<Schema> {
   readonly #waits: Waits;
   readonly #files: FileContext;
   readonly #ruleListeners = new Listeners();
+  readonly #catchUps = new Set<AbortController>();
   #rulesRevision: number | undefined;
   #replica: ReplicaRef | undefined;
 
@@ -237,17 +239,24 @@ export class LinkedKeyspace<Schema = AnySchema> extends Keyspace<Schema> {
   }
 
   /**
-   * Resolves when this tab has all that a majority of the members had at the call. In an agreed keyspace, reads
-   * then see each change that was decided before the call. Rejects like confirm(), or there like agree().
+   * Resolves when this tab has all that its hub had at the call. If the cluster has members, waits for all that a
+   * majority of them had instead. In an agreed keyspace, reads then see each change that was decided before the call.
+   * Rejects with `timeout`, like loaded() if the hub doesn't serve the keyspace, or in an agreed one like agree().
    */
-  async catchUp(options: WaitOptions = {}): Promise<void> {
+  async catchUp({ signal, ...options }: WaitOptions = {}): Promise<void> {
     const [replica, handle] = this.#bound();
+    signal?.throwIfAborted();
+    const call = new AbortController();
+    const abort = () => call.abort(signal?.reason);
+    const own = { ...options, signal: call.signal };
+    signal?.addEventListener('abort', abort);
+    this.#catchUps.add(call);
     try {
-      await this.#waits.add(replica, { begin: (calls, ms) => calls.wait_catch_up(handle, ms) }, options);
-    } catch (thrown) {
-      if (!(thrown instanceof SynclineError) || !thrown.message.includes('add_member()')) throw thrown;
-      const advice = 'add some on the hub, or wait for the first sync with loaded()';
-      throw new SynclineError(thrown.code, `there are no members to ask: ${advice}`);
+      if (!this.name.startsWith('agreed/')) await this.#host.catchUp(own);
+      else await this.#waits.add(replica, { begin: (calls, ms) => calls.wait_catch_up(handle, ms) }, own);
+    } finally {
+      this.#catchUps.delete(call);
+      signal?.removeEventListener('abort', abort);
     }
   }
 
@@ -328,6 +337,7 @@ export class LinkedKeyspace<Schema = AnySchema> extends Keyspace<Schema> {
   override end(error: SynclineError): void {
     this.#replica = undefined;
     this.#waits.end(error);
+    for (const call of this.#catchUps) call.abort(error);
     this.#presence.end(error);
     super.end(error);
   }

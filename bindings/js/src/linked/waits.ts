@@ -5,6 +5,7 @@ import type { ReplicaRef } from '../core/replica.js';
 export interface WaitCalls {
   wait_confirm(keyspace: number, timeout: number, members: number): number;
   wait_catch_up(keyspace: number, timeout: number): number;
+  keeper_catch_up(keeper: number, timeout: number): number;
   wait_agree(keyspace: number, timeout: number): number;
   wait_rights(replica: number, keyspace: number, at: number, timeout: number): number;
   wait_verdict(replica: number, keyspace: number, timeout: number): number;
@@ -49,6 +50,10 @@ export class Waits {
   /** `pump` makes the links send. */
   constructor(pump: () => void) {
     this.#pump = pump;
+  }
+
+  get isEmpty(): boolean {
+    return this.#open.size === 0;
   }
 
   add(replica: ReplicaRef, kind: WaitKind, { timeout = 10_000, signal }: WaitOptions): Promise<unknown> {

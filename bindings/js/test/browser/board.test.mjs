@@ -103,8 +103,10 @@ test('offline work merges, the defaults exist once, and the list follows', async
   await page.getByTestId('filter').fill('');
   for (const each of [page, page, other, other]) await card(each, 1).locator('.votes').click();
   await until(() => page.getByTestId('status').textContent(), 'Saved here, 3 to sync');
+  assert.match(await page.getByTestId('age').textContent(), /^As of /);
 
-  await page.getByTestId('offline').click();
+  await page.getByTestId('sync-now').click();
+  await until(() => page.getByTestId('age').textContent(), 'Up to date');
   await until(async () => (await results())[0], 'Open a second window');
   for (const each of [page, other]) {
     await until(() => card(each, 1).locator('.votes').textContent(), '7');

@@ -66,7 +66,7 @@ function sees(page, expected) {
     };
   };
   const usual = {
-    status: 'Saved and synced',
+    status: expected.setAside?.length ? 'Work set aside' : 'Saved and synced',
     boards: ['Garden'],
     cards: ['Secret plan'],
     photos: [],

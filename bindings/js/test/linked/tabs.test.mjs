@@ -179,9 +179,8 @@ test('waits refuse wrong calls', async () => {
   const { board } = (await newBrowser()).first;
   const refusal = (message) => ({ code: 'invalid_argument', message });
   await assert.rejects(board.confirm(), refusal(/members/));
-  await assert.rejects(board.catchUp(), refusal(/members/));
   await assert.rejects(board.confirm({ quorum: 1.5 }), refusal(/count/));
-  for (const timeout of [-1, NaN, '5']) await assert.rejects(board.catchUp({ timeout }), refusal(/timeout/));
+  for (const timeout of [-1, NaN, '5']) await assert.rejects(board.confirm({ timeout }), refusal(/timeout/));
   await assert.rejects(board.agree('text'), refusal(/function/));
   await assert.rejects(
     board.agree(() => {}),

@@ -34,7 +34,7 @@ test('loaded() waits for the first sync, which still counts after a restart offl
   const [db, shop] = await connect(t, 'ada', 'first', options);
   await assert.rejects(shop.loaded({ timeout: 0 }), { code: 'timeout' });
   await assert.rejects(shop.loaded({ signal: AbortSignal.timeout(1) }), { name: 'TimeoutError' });
-  await assert.rejects(shop.catchUp(), /loaded\(\)/);
+  await assert.rejects(shop.catchUp({ timeout: 0 }), { code: 'timeout', message: /no hub is connected/ });
   db.setOnline(true);
   await shop.loaded();
   assert.deepEqual([shop.get('n'), shop.delivery.access, shop.delivery.state], [1, 'write', 'synced']);
