@@ -4,6 +4,7 @@ import { usePresence } from 'syncline/react';
 import { Logout } from './Logout.js';
 import { Avatar, labelOf, userOf } from './people.js';
 import type { Account, Session } from './session.js';
+import { SyncNow } from './SyncNow.js';
 
 const peopleShownMax = 5;
 
@@ -26,24 +27,22 @@ function People({ session }: { session: Session }) {
   );
 }
 
-function summaryOf({
-  connection,
-  storage,
-  unsaved,
-  unsynced: changes,
-  unsentFiles,
-  refused,
-}: Status): [tone: string, text: string] {
-  const unsynced = changes + unsentFiles;
-  if (storage !== 'ok' && storage !== 'memory') return ['bad', 'Not saving'];
-  if (connection === 'unauthorized' || connection === 'forbidden' || refused.length > 0)
-    return ['bad', 'Refused'];
+function wordsFor(status: Status): [tone: string, text: string] {
+  const { safe, current, problems } = status.summary;
+  const { connection, storage, unsaved, refused } = status;
+  // A board that the user can't open has its own notice.
+  const has = (kind: string) =>
+    problems.some((each) => each.kind === kind && (kind !== 'delivery' || each.keyspace === null));
+  if (has('storage') || storage === 'stalled') return ['bad', 'Not saving'];
+  if (has('login') || has('delivery') || has('files') || refused.length > 0) return ['bad', 'Refused'];
+  if (unsaved > 0) return [connection === 'connected' ? 'good' : 'warn', 'Saving…'];
   if (connection === 'connected') {
-    if (unsaved > 0) return ['good', 'Saving…'];
-    return ['good', unsynced > 0 ? 'Syncing…' : 'Saved and synced'];
+    if (has('set_aside')) return ['warn', 'Work set aside'];
+    if (!current) return ['warn', 'Updating…'];
+    return ['good', safe ? 'Saved and synced' : 'Syncing…'];
   }
-  if (unsaved > 0) return ['warn', 'Saving…'];
   const saved = storage === 'ok' ? 'Saved here' : 'In memory';
+  const unsynced = status.unsynced + status.unsentFiles;
   if (unsynced > 0) return ['warn', `${saved}, ${String(unsynced)} to sync`];
   return ['warn', connection === 'offline' ? saved : 'Connecting…'];
 }
@@ -55,7 +54,7 @@ interface Props {
 }
 
 export function Bar({ account, board, status }: Props) {
-  const [tone, summary] = summaryOf(status);
+  const [tone, words] = wordsFor(status);
   const isOffline = status.connection === 'offline';
   return (
     <header className="bar">
@@ -77,8 +76,9 @@ export function Bar({ account, board, status }: Props) {
           data-unsynced={status.unsynced}
         >
           <i className="dot" />
-          {summary}
+          {words}
         </p>
+        <SyncNow db={account.db} summary={status.summary} />
         <button
           className="switch"
           role="switch"

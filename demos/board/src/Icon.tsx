@@ -7,6 +7,7 @@ const paths = {
   filter: 'M2.5 3.5h11L9.5 8.5v4l-3 1v-5z',
   undo: 'M5.5 3L2.5 6l3 3M3 6h7a3.5 3.5 0 010 7H7',
   redo: 'M10.5 3l3 3-3 3M13 6H6a3.5 3.5 0 000 7h3',
+  refresh: 'M13.3 9a5.4 5.4 0 11-1-4.3M13 2v3.3H9.7',
   comment: 'M2.5 3h11v8H7.5l-3 2.5V11h-2z',
   pen: 'M3 13l.7-3L11 2.7 13.3 5 6 12.3z',
   photo: 'M2 3h12v10H2zM2 11l4-4 5 6M11 6h0',
