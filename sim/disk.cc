@@ -44,6 +44,7 @@ Result<void> Disk::commit(const Record& record) {
       selves_.erase(part.name);
       continue;
     }
+    selves_.erase(part.name);
     if (part.self) selves_[part.name] = *part.self;
     Leaves& leaves = leaves_[part.name];
     for (const auto& [leaf, value] : part.leaves) {
