@@ -77,6 +77,7 @@ NodeOptions parse_node_options(sl_text text) {
   given.read("rebalance_interval_ms", options.rebalance_interval);
   given.read("resolve_timeout_ms", options.resolve_timeout);
   given.read("ephemeral", options.ephemeral);
+  given.read("reuse_ids", options.reuse_ids);
   given.read("forget_after_ms", options.forget_after);
   options.bootstrap_after = parse_bootstrap_after(given);
   given.read("wants_offers", options.session.wants_offers);

@@ -294,6 +294,13 @@ struct NodeOptions {
   // `idle_interval` counts instead, if that is longer. With 0, the device stays with hubs that serve it.
   std::chrono::milliseconds rebalance_interval{120'000};
   NodeTags tags{};  // The node's first tags. start() checks them like Node::set_tags().
+  // Lets a new instance write under the id of one that has stopped, so that counters and versions don't grow
+  // with each deployment; see docs/operate/writer-ids.md. Set it on the instances and on their hubs. Only an
+  // ephemeral replica or one in memory takes an id, and only if it first writes when it is ready.
+  //
+  // Leave it off where running processes are cloned or rolled back. A clone could give an id twice, which
+  // loses data.
+  bool reuse_ids = false;
 };
 SYNCLINE_DEPRECATED_USE_END
 

@@ -121,6 +121,7 @@ syncline_library(store UMBRELLA
     calls/native/grant_request_calls.cc
     calls/native/health_calls.cc
     calls/native/hold_calls.cc
+    calls/native/id_calls.cc
     calls/native/lease_calls.cc
     calls/native/memory_calls.cc
     calls/native/promise_calls.cc
@@ -337,6 +338,8 @@ syncline_library(store UMBRELLA
     health/full_round.cc
     health/full_round.h
     health/health_admin.h
+    health/id_census.cc
+    health/id_census.h
     health/joining.cc
     health/joining.h
     health/joining_state.h
@@ -518,7 +521,7 @@ syncline_compile_cold(syncline_store
   "(agreed|attachments|delivery|dependents|dropping|edits|grants|health|leases|quorum|slots)/"
   "calls/(admin|agree|ask|chore|cluster|delivery|drop|edit|erasing|file_host|grant|guarded_drop|hand_over)_"
   "calls/(member|offer|purge|rules|seed|summary|voting)_"
-  "calls/native/(async_voter|attach|attachment|backup|damage|departure|grant|health|hold|lease|memory|voter_admin)_"
+  "calls/native/(async_voter|attach|attachment|backup|damage|departure|grant|health|hold|id|lease|memory|voter_admin)_"
   "chores/(purging|record_backup)"
   "file/(backup_reader|denied_files|disk_reserve|draft|making_room|origin_check|restore_mark|sqlite_backup|vote_|wiping)"
   "file/damage/(copy_check|mixed_store|salvage|store_damage|table_walk)")

@@ -335,6 +335,9 @@ struct Finding {
     // Remedy: If the cluster is new, do nothing. If it had data before, connect a replica that has the data.
     // See docs/operate/bootstrap.md#what-you-see.
     cluster_begun,
+    // ---- the setup ----
+    ids_growing,
+    ids_near_quota,
   };
   // Tells apart the findings of some codes.
   using Cause = std::variant<std::monostate, Errc, Obstacle, FileObstacle, LinkFault>;

@@ -285,7 +285,8 @@ class SYNCLINE_EXPORT Keyspace {
   // `leaves_max` leaves after those of the last call, and makes an ordinary change. Fails like update(). A
   // replica with links does this by itself; see ReplicaOptions::collect_leaves.
   //
-  // Also removes what is left of this replica's share in a counter that a peer has erased.
+  // Also removes what is left of this replica's share in a counter that a peer has erased. That needs no
+  // members.
   Result<Collected> collect(std::size_t leaves_max = 1'024);
 
   // ---- confirmed writes and fresh reads; see docs/concepts/consistency.md ----
@@ -470,8 +471,8 @@ class SYNCLINE_EXPORT Keyspace {
   // Returns the id under which this replica writes here, or nothing before its first write.
   std::optional<ActorId> actor() const;
   // Returns the id under which this replica writes here. Creates it if there is none yet, so that other
-  // replicas can already give it rights of a BoundedCounter. The id is on disk when this returns. Fails like
-  // update().
+  // replicas can already give it rights of a BoundedCounter. The id is on disk when this returns, and no
+  // other replica ever inherits it (NodeOptions::reuse_ids). Fails like update().
   Result<ActorId> reserve_actor();
   // Returns how many rows of own changes no peer is known to have on disk. Only links of this process count.
   std::uint64_t pending() const;

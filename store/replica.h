@@ -125,7 +125,7 @@ struct ReplicaOptions {
   // invented names. EngineMetrics::offers_declined counts those left out. Links aren't in sync then.
   std::size_t hold_max = 131'072;
   // How many leaves per second to check for data that can be garbage-collected (Keyspace::collect()). This
-  // happens while there are members and a link. With zero, only your own calls collect.
+  // happens while there is a link. With zero, only your own calls collect.
   std::size_t collect_leaves = 1'024;
   // How many events may wait for slow watchers. Beyond that, an update() that adds more waits for room, and a
   // keyspace with so many takes no changes from peers until its watchers have caught up.

@@ -115,6 +115,8 @@ syncline_library(sync
     link/health_message.h
     link/hub_choice.h
     link/hub_doubts.h
+    link/id_message.cc
+    link/id_message.h
     link/link_context.cc
     link/link_context.h
     link/link_obstacles.h
@@ -143,6 +145,7 @@ syncline_library(sync
     names/names.h
     names/seed_id.cc
     names/seed_id.h
+    names/spare_id.h
     own/change_applier.cc
     own/change_applier.h
     own/deliveries.cc
@@ -195,6 +198,8 @@ syncline_library(sync
     parts/own_actors.h
     parts/refused_changes.cc
     parts/refused_changes.h
+    parts/spare_ids.cc
+    parts/spare_ids.h
     pass/actor_ids.h
     pass/digest_pass.cc
     pass/dot_bits.h
@@ -307,6 +312,8 @@ syncline_library(sync
     session/grant_exchange.h
     session/health_exchange.cc
     session/health_exchange.h
+    session/id_exchange.cc
+    session/id_exchange.h
     session/role_changes.cc
     session/keyspace_announcer.cc
     session/keyspace_announcer.h
@@ -433,6 +440,7 @@ syncline_compile_cold(syncline_sync
   "(agreed|beacons|edits|refused)/" "attachments/(file_|references)" "delivery/delivery[.]"
   "link/(health_message|rules_exchange|stall_probe)"
   "own/(delivery_facts|drop_notes|lent_actors|offered_changes|offline_prints|own_work)"
+  "link/id_message" "parts/spare_ids" "session/id_exchange"
   "pass/loss_marks" "rules/rules_file"
   "session/(beacon|grant|health|refusal)_exchange"
   "session/(copy_check|file_messages|requests|rereads|rival_orders|role_changes)")

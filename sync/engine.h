@@ -60,6 +60,7 @@ class HeldKeyspaces;
 class KeyspaceState;
 class LeafListener;
 class RefusedChanges;
+class SpareIds;
 class ToldFacts;
 class WatchedLeaves;
 class Seed;
@@ -324,7 +325,8 @@ class SYNCLINE_EXPORT Engine {
   Access access(const KeyspaceState& keyspace) const;
   // Returns the last dots of own changes that hubs refuse, because this replica may only read.
   std::vector<Dot> refused(const KeyspaceState& keyspace) const;
-  // Returns own_actor(), and draws one first if there is none. The next record stores it.
+  // Returns own_actor(), and draws one first if there is none. The next record stores it. No other replica
+  // ever inherits this actor.
   ActorId reserve_actor(KeyspaceState& keyspace);
   // Returns whether a front can go on with its data under this loan. If not, drop the keyspace and open it
   // again. `store` is the first half of SessionOptions::node. Fails as `invalid_argument` if the engine has a
@@ -528,6 +530,8 @@ class SYNCLINE_EXPORT Engine {
   DeliveryTracker& delivery_desk();
   // Returns what moves and restores the work of a device. For store/.
   RefusedChanges& refused_changes();
+  // Returns the ids that past writers have left to this replica. For store/.
+  SpareIds& spare_ids();
   // Return what this replica knows about grants, and all that it stores of what hubs have said. For store/.
   KnownGrants& grants();
   ToldFacts& told();

@@ -36,6 +36,7 @@
 namespace syncline {
 
 class HealthExchange;
+class IdExchange;
 
 SYNCLINE_DEPRECATED_USE_BEGIN
 struct SessionOptions {
@@ -330,6 +331,10 @@ class SYNCLINE_EXPORT Session {
   bool may_soon_share(std::string_view keyspace) const;
   // Returns null unless both ends may exchange what SessionOptions::tells_health names. Internal.
   HealthExchange* health() const;
+  // Returns null unless this replica reuses writers' ids. Internal.
+  IdExchange* spare_ids() const;
+  // Returns whether the peer hasn't greeted yet, or is a hub that may still give an id. Internal.
+  bool may_bring_ids() const;
   // Returns the prefixes that the peer announced with its first list, if it is a hub.
   HeldPrefixes peer_prefixes() const;
   // Returns whether one of peer_prefixes() covers this name.
@@ -406,6 +411,8 @@ class SYNCLINE_EXPORT Session {
   std::vector<PeerGap> gaps() const;
   // Returns the name of name_peer().
   const std::string& peer_name() const;
+  // Returns what the peer may do; see limit_peer().
+  const AccessRules& peer_rules() const;
   // Returns where the peer says that it can be dialled, or an empty text.
   const std::string& peer_address() const;
   // Returns what is known about the peer's copy, or nothing unless both sides serve the keyspace.

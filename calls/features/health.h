@@ -69,7 +69,9 @@ inline void add_health_calls(CallTable& table) {
                 "expiry_needs_members",
                 "expiry_failed",
                 "expiry_late",
-                "cluster_begun"});
+                "cluster_begun",
+                "ids_growing",
+                "ids_near_quota"});
   table.record(
       "Finding", "Something that is wrong with a replica, or worth knowing.",
       {{"code", "FindingCode"},

@@ -74,6 +74,7 @@ struct Node::Impl final : Dependent, FindingSource {
   bool may_leave_machine = false;
   bool is_device = false;
   bool is_ephemeral = false;
+  bool reuses_ids = false;
   std::vector<std::string> keyspaces;
   std::atomic<bool> has_handed_over = false;
   std::atomic<bool> has_paused_intake = false;
@@ -156,6 +157,7 @@ struct Node::Impl final : Dependent, FindingSource {
       const auto patience = host.has_own_thread() ? brief_patience : std::chrono::milliseconds(0);
       hand_over_briefly(departure.emplace(plan_departure(host.leaves(), patience, is_ephemeral)));
     }
+    if (reuses_ids && !has_handed_over) HealthAdmin(*replica()).hand_on_ids();  // The start has failed.
     if (entrance.admission) entrance.admission->stop_grants();
     host.stop(shared_from_this());
     if (departure) HealthAdmin(*replica()).end(*departure, false);
@@ -193,6 +195,7 @@ Result<void> Node::Impl::start() {
   is_device = !options.attach.empty();
   keyspaces = options.keyspaces;
   const NodeTags tags = options.tags;
+  reuses_ids = options.reuse_ids;
   dials_urls = syncline::dials_urls(options);
   allows_plain_urls = options.insecure_plaintext;
 
@@ -209,6 +212,7 @@ Result<void> Node::Impl::start() {
   const bool is_new = is_ephemeral || health.is_new_store();  // What an earlier life has left may be old.
   if (auto bound = bind_replica(*replica(), cluster, **opened, !is_device); !bound) return bound;
   know(**opened);
+  if (reuses_ids) health.begin_reusing_ids();
   health.begin_transport(entrance.session.node, (*opened)->first_surroundings(), is_new);
   VoterAdmin(*replica()).claim_seats(entrance.session.node);
   if (auto started = start_grants(); !started) return started;
@@ -254,7 +258,10 @@ Result<void> Node::Impl::hand_over(Departure& departure, std::chrono::millisecon
   // Only a member can be removed.
   if (leaves && (is_ephemeral || health.is_in_memory()))
     static_cast<void>(replica()->remove_member(replica()->member_id()));
-  return health.prove(departure, departure.terms().can_wait ? timeout : std::chrono::milliseconds(0));
+  Result<void> proven =
+      health.prove(departure, departure.terms().can_wait ? timeout : std::chrono::milliseconds(0));
+  if (reuses_ids) health.hand_on_ids();
+  return proven;
 }
 
 void Node::Impl::warn_of_leaving(const Result<void>& allowed) const {

@@ -13,7 +13,8 @@ std::span<const Command> all_commands() {
       "jwt-issuer-alias jwt-audience-claim jwt-require jwt-authority jwt-refresh jwt-proxy dev "
       "jwt-audience jwt-algorithms jwt-access-claim user proxy tables query-timeout sql-for-users log-level "
       "log-format rules grants behind-remote-proxy peers-max judged ephemeral forget-after "
-      "bootstrap-after push-interval idle-interval rebalance-interval resolve-timeout tags watch-nodes";
+      "reuse-ids bootstrap-after push-interval idle-interval rebalance-interval resolve-timeout tags "
+      "watch-nodes";
   static const std::string keeps_files =
       " files-folder files-size-mib files-keyspace-mib files-daily-mib files-cache-mib files-free-mib "
       "files-keep"
@@ -158,6 +159,7 @@ std::span<const Option> all_options() {
       {"attach", "ADDRESS,...", "Be a device of these hubs, like wss://hub.example"},
       {"ephemeral", "", "The data ends with this process, so peers don't expect it back"},
       {"forget-after", "DURATION", "Forget an ephemeral hub that is away for so long (default 1h)"},
+      {"reuse-ids", "", "Let new ephemeral nodes write under the ids of those that have stopped"},
       {"bootstrap-after", "DURATION|never", "How long a new hub looks for data before it begins a cluster"},
       {"push-interval", "DURATION", "Let the hubs of this device gather changes for up to 1s"},
       {"idle-interval", "DURATION", "How often this device compares while nothing changes (default 1s)"},

@@ -90,6 +90,7 @@ NodeOptions node_options_of(const CommandLine& line) {
     node.attach.push_back(is_url(host) ? host : with_port(host));
   if (line.has("peers-max")) node.peers_max = peers_max_of(line);
   node.ephemeral = line.has("ephemeral");
+  node.reuse_ids = line.has("reuse-ids");
   node.forget_after = parse_duration("--forget-after", line.option("forget-after", "1h"));
   if (node.forget_after.count() <= 0) throw line.wrong("forget-after", "takes a duration above zero");
   node.bootstrap_after = bootstrap_after_of(line);

@@ -17,6 +17,7 @@ std::string for_operator(std::string_view message) {
       {"security needs ", "the daemon needs "},
       {"set attach, and neither listen nor join", "use --attach, and neither --listen nor --join"},
       {"or force the backup", "or add --force"},
+      {"Set reuse_ids on", "Set --reuse-ids on"},
       {"clear `tokens`", "leave out --tokens"},
       {"call Replica::use_order() on this replica before it writes", "name that system in the configuration"},
       {"call use_order() instead", "name the system of its order in the configuration instead"},

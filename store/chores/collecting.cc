@@ -1,16 +1,40 @@
-// Garbage collection: removes markers that all members have.
+// Garbage collection: removes markers that all members have, and the shares of erased counters.
 #include <utility>
 
 #include "store/chores/chores.h"
 #include "store/keyspace.h"
 #include "sync/names/names.h"
+#include "sync/parts/spare_ids.h"
 
 namespace syncline {
+namespace {
+
+// Returns how much it has removed. The spare ids come first, because an own change may take one of them.
+Result<std::size_t> remove_due(const WriteAccess& access, KeyspaceState& keyspace,
+                               const CollectingWalk::Due& due, std::chrono::milliseconds wall) {
+  Engine& engine = access.engine();
+  std::size_t removed = due.leaves.size();
+  for (const auto& [id, leaves] : due.of_spare_ids) {
+    if (const auto done = engine.spare_ids().remove_as(keyspace, id, leaves, wall); !done)
+      return tl::unexpected(done.error());
+    removed += leaves.size();
+  }
+  if (due.leaves.empty() && due.sequences.empty()) return removed;
+  Transaction transaction = engine.begin(keyspace, access.now());
+  transaction.make_no_edit_record();
+  for (const std::string& leaf : due.leaves) transaction.remove(transaction.open(leaf));
+  for (const auto& [object, garbage] : due.sequences)
+    removed += sequence::remove_garbage(transaction, object, garbage);
+  return engine.commit(std::move(transaction)).map([removed](const Version& /*version*/) { return removed; });
+}
+
+}  // namespace
 
 void Chores::collect_in_time(WriteAccess access) {
-  if (access.engine().members().empty()) return;
   const std::size_t leaves = collecting_.due(access.now().monotonic);
   if (leaves == 0) return;
+  // A hub may hold spare ids for a keyspace that its app never opens.
+  if (const auto name = access.engine().spare_ids().next_keyspace()) keyspaces_.slot(*name);
   KeyspaceSlot* const next = keyspaces_.next_slot(collecting_);
   // On error, the disk has failed. Collecting continues when it works again.
   if (next != nullptr && next->find(access) != nullptr)
@@ -22,22 +46,19 @@ Result<Collected> Chores::collect(WriteAccess access, KeyspaceSlot& slot, std::s
   if (is_agreed(slot.name)) return Collected{0, true};  // Its changes are decided by voters only.
   KeyspaceState& keyspace = slot.keyspace(access);
   if (slot.collecting == nullptr) slot.collecting = std::make_unique<CollectingWalk>();
-  const auto due = slot.collecting->next(access.engine(), keyspace, leaves_max);
+  const std::chrono::milliseconds wall = access.now().wall;
+  const Version spare_ids = access.engine().spare_ids().writable(keyspace, wall);
+  const auto due = slot.collecting->next(access.engine(), keyspace, spare_ids, leaves_max);
   if (!due) return tl::unexpected(due.error());
   const bool finished = slot.collecting->finished();
-  if (due->leaves.empty() && due->sequences.empty()) return Collected{0, finished};
-  Transaction transaction = access.engine().begin(keyspace, access.now());
-  transaction.make_no_edit_record();
-  for (const std::string& leaf : due->leaves) transaction.remove(transaction.open(leaf));
-  std::size_t removed = due->leaves.size();
-  for (const auto& [object, garbage] : due->sequences)
-    removed += sequence::remove_garbage(transaction, object, garbage);
-  if (const auto written = access.engine().commit(std::move(transaction)); !written)
-    return tl::unexpected(written.error());
+  if (due->leaves.empty() && due->sequences.empty() && due->of_spare_ids.empty())
+    return Collected{0, finished};
+  const Result<std::size_t> removed = remove_due(access, keyspace, *due, wall);
   const Result<void> stored = committer_.commit(std::move(access), Need::when_due).stored;
   links_.wake_later();
   if (!stored) return tl::unexpected(stored.error());
-  return Collected{removed, finished};
+  if (!removed) return tl::unexpected(removed.error());
+  return Collected{*removed, finished};
 }
 
 }  // namespace syncline

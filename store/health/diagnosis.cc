@@ -82,6 +82,7 @@ std::vector<Finding> Diagnosis::take_findings() {
   check_clocks();
   check_members();
   check_writers();
+  check_ids();
   protect_good_copies(file);
   return std::exchange(found_, {});
 }

@@ -106,6 +106,7 @@ class SYNCLINE_EXPORT Diagnosis {
   void check_clocks();
   void check_members();
   void check_writers();
+  void check_ids();
   // file_findings.cc
   void check_file_room();
   void check_files();

@@ -80,8 +80,10 @@ std::string_view to_string(Finding::Code code) {
                                     "expiry_needs_members",
                                     "expiry_failed",
                                     "expiry_late",
-                                    "cluster_begun"};
-  static_assert(names.size() == static_cast<std::size_t>(Finding::Code::cluster_begun) + 1);
+                                    "cluster_begun",
+                                    "ids_growing",
+                                    "ids_near_quota"};
+  static_assert(names.size() == static_cast<std::size_t>(Finding::Code::ids_near_quota) + 1);
   return names.at(static_cast<std::size_t>(code));
 }
 

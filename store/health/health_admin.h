@@ -27,6 +27,7 @@ namespace syncline {
 class Departure;
 class Diagnosis;
 class UnsentWork;
+struct IdFacts;
 
 // A part on top of a replica that has findings of its own, such as a node. Runs without the replica's lock.
 class FindingSource {
@@ -113,6 +114,13 @@ class SYNCLINE_EXPORT HealthAdmin {
   void tend() const;
   // The replica asks `source` for as long as that exists.
   void add_source(std::weak_ptr<FindingSource> source) const;
+
+  // ---- see NodeOptions::reuse_ids ----
+  // Call it before the first link.
+  void begin_reusing_ids() const;
+  // Gives the linked hubs all spare ids, and each own id whose changes a peer has. Then ends the reuse.
+  void hand_on_ids() const;
+  IdFacts id_facts() const;
 
   // ---- in sync? ----
   // Like Replica::wait_until_synced() and its form with a completion. With `unsent`, the wait is strict.

@@ -10,6 +10,7 @@
 #include "sync/delivery/delivery_tracker.h"
 #include "sync/names/holding.h"
 #include "sync/names/names.h"
+#include "sync/parts/spare_ids.h"
 #include "sync/session/health_exchange.h"
 
 namespace syncline {
@@ -103,6 +104,14 @@ bool Joining::waits_for_devices(Millis now) {
   return !search_.devices.empty() && now - *search_.gathers_since < around().seed_patience;
 }
 
+// A write before the hubs have answered would cost a new id.
+bool Joining::waits_for_ids(Millis now) {
+  const auto may_answer = [](const auto& link) { return link->session && link->session->may_bring_ids(); };
+  return engine_.spare_ids().is_worth_waiting(now) &&
+         (any_transport(transports_, &Surroundings::is_searching) ||
+          std::ranges::any_of(links_.all(), may_answer));
+}
+
 // ---- transitions ----
 
 void Joining::handle_transport(const Surroundings& first, bool is_new) {
@@ -126,6 +135,7 @@ bool Joining::tend(Millis now) {
   if (!is_awaited()) return false;
   const Company company = look_at_hubs(now);
   if (has_data(company)) {
+    if (waits_for_ids(now)) return false;
     if (search_.has_agreed) passed_over_ = unanswered();
     settle();
     return true;
@@ -262,7 +272,9 @@ bool Joining::has_foreign_changes(const Session& session) const {
   return std::ranges::any_of(engine_.keyspace_names(), [&](const std::string& name) {
     const std::optional<PeerCopy> copy = has_delivery(name) ? session.peer_copy(name) : std::nullopt;
     if (!copy || !copy->version) return false;
-    const std::optional<ActorId> self = engine_.own_actor(*engine_.find_keyspace(name));
+    const KeyspaceState& keyspace = *engine_.find_keyspace(name);
+    if (engine_.spare_ids().is_inherited(keyspace) && !copy->version->empty()) return true;
+    const std::optional<ActorId> self = engine_.own_actor(keyspace);
     return std::ranges::any_of(copy->version->entries(),
                                [&](const Version::Entry& each) { return each.first != self; });
   });

@@ -106,6 +106,7 @@ class Joining {
   State assess(const Company& company, Millis now);
   bool waits_for_seeds(const Company& company, Millis now);
   bool waits_for_devices(Millis now);
+  bool waits_for_ids(Millis now);
   const Surroundings& around() const { return transports_.begin()->second; }
   void begin_cluster(ClusterBeginning begun);
   void settle();

@@ -5,6 +5,8 @@
 #include "absl/strings/str_join.h"
 #include "fmt/core.h"
 #include "store/health/diagnosis.h"
+#include "store/health/id_census.h"
+#include "store/health/peer_names.h"
 #include "store/health/words.h"
 
 namespace syncline {
@@ -143,6 +145,30 @@ void Diagnosis::check_writers() {
         "Copy its values into a keyspace with a new name, let all writers use that one, and drop the old "
         "one.")
         .keyspace = name;
+  }
+}
+
+void Diagnosis::check_ids() {
+  const IdFacts ids = HealthAdmin(replica_).id_facts();
+  if (const std::optional<IdCount>& most = ids.growing; most && shows(most->keyspace))
+    add(Code::ids_growing, Level::notice, most->keyspace,
+        fmt::format(
+            "The keyspace \"{}\" has had {} writers. Each new instance adds one for good, with a share "
+            "in each counter that it changes",
+            most->keyspace, most->ids),
+        "Set reuse_ids on all instances and their hubs, unless running machines are cloned.")
+        .keyspace = most->keyspace;
+  for (const IdCount& each : ids.near_quota) {
+    if (!shows(each.keyspace)) continue;
+    add(Code::ids_near_quota, is_of_user(each.name) ? Level::notice : Level::warning, each.name,
+        fmt::format(
+            "The peers named {} have written to \"{}\" under {} ids. Beyond {}, the hubs take only {} "
+            "new ids a day, and refuse the other writers",
+            each.name, each.keyspace, each.ids, ids.quota.at_first, ids.quota.a_day),
+        "Set reuse_ids on these peers and their hubs, and let them write only when they are ready. This "
+        "report ends when one of them starts without a new id. If too few ids are left for the next "
+        "deployment, give the peers a new name.")
+        .keyspace = each.keyspace;
   }
 }
 

@@ -8,6 +8,7 @@
 #include "store/links/hub_doubts.h"
 #include "store/reading/members.h"
 #include "store/system/machine.h"
+#include "sync/parts/spare_ids.h"
 #include "sync/session/health_exchange.h"
 #include "sync/state/keyspace_state.h"
 
@@ -37,6 +38,7 @@ Result<void> ReplicaHealth::check_store() {
 
 // With thousands of links, a hub looks less often, so that it stays idle.
 void ReplicaHealth::look_if_due(Time now) {
+  engine_.spare_ids().look(now.wall);
   tend_joining(now);
   if (now.monotonic < look_at_) return;
   static_cast<void>(check_store());  // The findings show the result.
@@ -50,6 +52,7 @@ void ReplicaHealth::handle_work(const Session& session, Time now) {
   remember_kind_of_hubs(engine_, links_, session);
   doubts_.handle_work(session);
   summary_judge_.handle_work(session, now);
+  id_census_.handle_work(session, now.monotonic);
   if (HealthExchange* const hub = session.health(); hub != nullptr && hub->take_question())
     reach_.tend(now.monotonic);
   const bool looks = engine_.is_hub() || session.is_to_active_hub() || !stalled_.empty();
@@ -99,6 +102,10 @@ void ReplicaHealth::add_source(std::weak_ptr<FindingSource> source) {
 
 void ReplicaHealth::handle_notice(const Notice& notice, Time now) {
   notices_.insert_or_assign(notice.kind, Dated<Notice>{now.monotonic, notice});
+  // A failed commit may have undone a change of a spare id.
+  using Kind = Notice::Kind;
+  for (const Kind kind : {Kind::amnesia, Kind::dot_reused, Kind::store_copied, Kind::commit_failed})
+    if (notice.kind == kind) engine_.spare_ids().distrust();
 }
 
 std::vector<Notice> ReplicaHealth::recent_notices(Time now) const {

@@ -21,6 +21,7 @@
 #include "store/commit/scrubbed_file.h"
 #include "store/health/finding_log.h"
 #include "store/health/health_admin.h"
+#include "store/health/id_census.h"
 #include "store/health/joining.h"
 #include "store/health/peer_progress.h"
 #include "store/health/peer_reach.h"
@@ -70,6 +71,7 @@ class ReplicaHealth final : public HealthViewer {
   SharedDoubts& doubts() { return doubts_; }
   PeerReach& reach() { return reach_; }
   FindingLog& finding_log() { return finding_log_; }
+  IdCensus& id_census() { return id_census_; }
   std::vector<Stall> stalls() const { return progress_.stalls(); }
   // Forgets which devices had more when they left.
   void forget_unlinked() { progress_.forget_unlinked(); }
@@ -119,6 +121,7 @@ class ReplicaHealth final : public HealthViewer {
   std::map<std::thread::id, Dated<SyncPoint::Probes>> probes_;
   std::vector<std::weak_ptr<FindingSource>> sources_;
   SummaryJudge summary_judge_{engine_, links_, files_, transports_};
+  IdCensus id_census_{engine_};
 };
 
 }  // namespace syncline

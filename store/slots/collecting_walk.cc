@@ -1,5 +1,6 @@
 #include "store/slots/collecting_walk.h"
 
+#include <optional>
 #include <span>
 #include <utility>
 
@@ -10,6 +11,7 @@
 #include "store/reading/past.h"
 #include "sync/parts/known_rules.h"
 #include "sync/rules/write_check.h"
+#include "sync/state/keyspace_state.h"
 
 namespace syncline {
 namespace {
@@ -18,10 +20,33 @@ std::string counter_leaf(const ObjectLeaf& object, char mark, const ActorId& own
   return leaf_key(Place::at(object.place), object.type, std::string(1, mark).append(owner.view()));
 }
 
-bool is_floor_of(const ActorId& owner, std::string_view leaf) {
+// A counter's share or floor.
+struct CounterEntry {
+  ActorId owner;
+  bool is_floor = false;
+};
+
+std::optional<CounterEntry> counter_entry_at(std::string_view leaf) {
   const auto object = object_leaf(leaf);
-  return object && is_resettable_counter(object->type) &&
-         leaf == counter_leaf(*object, counter::floor_mark, owner);
+  std::string buffer;
+  std::string_view element;
+  if (!object || !is_resettable_counter(object->type) ||
+      !flat_element(leaf, object->prefix_size(), buffer, element) || element.size() != counter::element_bytes)
+    return std::nullopt;
+  return CounterEntry{*ActorId::from(element.substr(1)), element.front() == counter::floor_mark};
+}
+
+// Returns false if the log shows that the actor has written no counter after the counter `known`.
+bool may_have_counted(const KeyspaceState& keyspace, const Dot& last, std::uint64_t known) {
+  constexpr std::uint64_t dots_max = 16'384;  // A walk takes its time in slices.
+  if (last.counter <= known) return false;
+  const std::uint32_t actor = keyspace.actors().find(last.actor);
+  if (last.counter - known > dots_max || !keyspace.log().covers(actor, known + 1, last.counter)) return true;
+  bool has_counted = false;
+  keyspace.log().for_each_name(actor, known + 1, last.counter, [&](const RowName& row) {
+    has_counted = has_counted || counter_entry_at(row.leaf);
+  });
+  return has_counted;
 }
 
 // The owner of a share may drop it together with a floor that covers it, as its next write would.
@@ -39,15 +64,30 @@ void add_covered_share(Past& reader, const ActorId& owner, const std::string& fl
 
 }  // namespace
 
-// Returns whether there may be something to collect.
-bool CollectingWalk::begin(const Engine& engine, const KeyspaceState& keyspace) {
+// Only another actor writes a floor for a share.
+bool CollectingWalk::may_find_erased_counters(const KeyspaceState& keyspace, const Version& owned) {
+  if (keyspace.actors().size() < 2) return false;
+  const bool has_new_shares = std::ranges::any_of(owned.entries(), [&](const Version::Entry& each) {
+    return may_have_counted(keyspace, {each.first, each.second}, owned_.counter(each.first));
+  });
+  owned_ = owned;
+  const bool has_changed = std::exchange(walked_, keyspace.digests().context) != keyspace.digests().context;
+  return has_new_shares || (has_shares_ && has_changed);
+}
+
+CollectingWalk::Walk CollectingWalk::begin(const Engine& engine, const KeyspaceState& keyspace,
+                                           const Version& owned) {
+  const bool has_counters = may_find_erased_counters(keyspace, owned);
   Version stable = engine.collectable_version(keyspace);
-  if (stable.empty() || (stable == stable_ && stable_ == before_)) return false;
-  before_ = std::exchange(stable_, std::move(stable));
+  const bool has_markers = !stable.empty() && (stable != stable_ || stable_ != before_);
+  if (!has_counters && !has_markers) return Walk::none;
   from_.clear();
+  has_shares_ = false;
+  if (!has_markers) return Walk::counters;
+  before_ = std::exchange(stable_, std::move(stable));
   sequence_.clear();
   noted_before_ = std::exchange(noted_, {});
-  return true;
+  return Walk::everything;
 }
 
 // Returns the garbage of a text or list that was garbage in a stable version, too. The first member collects,
@@ -73,11 +113,13 @@ sequence::Garbage CollectingWalk::due_in(const std::string& object, const Engine
 }
 
 Result<CollectingWalk::Due> CollectingWalk::next(Engine& engine, const KeyspaceState& keyspace,
-                                                 std::size_t leaves_max) {
+                                                 const Version& spare_ids, std::size_t leaves_max) {
   Due due;
-  walking_ = walking_ || begin(engine, keyspace);
-  if (!walking_) return due;
   const auto own = engine.own_actor(keyspace);
+  Version owned = spare_ids;
+  if (own) owned.raise(*own, keyspace.version()[keyspace.actors().find(*own)]);
+  if (walk_ == Walk::none) walk_ = begin(engine, keyspace, owned);
+  if (walk_ == Walk::none) return due;
   const bool first = engine.members_of(keyspace).own() == std::size_t{0};
   const auto collects = [&](const Dot& marker) {
     return marker.actor == own || (first && before_.contains(marker));
@@ -85,15 +127,19 @@ Result<CollectingWalk::Due> CollectingWalk::next(Engine& engine, const KeyspaceS
   std::size_t seen = 0;
   std::string next;
   std::vector<std::string> of_documents;
-  std::vector<std::string> floors;
+  std::vector<std::pair<ActorId, std::string>> floors;
   const rules::WriteCheck* const write_check = engine.rules_desk().check_for(keyspace);
   Past reader(engine, keyspace);
   reader.scan_from({}, from_, [&](std::string_view leaf, std::span<const LiveDotView> live) {
     if (seen == leaves_max) next = leaf;
     if (seen++ == leaves_max) return false;
     if (write_check != nullptr && !write_check->may_remove_at(leaf)) return true;
+    if (const auto entry = counter_entry_at(leaf); entry && owned.counter(entry->owner) > 0) {
+      has_shares_ = true;
+      if (entry->is_floor) floors.emplace_back(entry->owner, leaf);
+    }
+    if (walk_ == Walk::counters) return true;
     if (is_collectable(leaf, live, stable_, collects)) due.leaves.emplace_back(leaf);
-    if (own && is_floor_of(*own, leaf)) floors.emplace_back(leaf);
     const auto is_ours = [&](const LiveDotView& each) { return collects(each.dot); };
     if (enclosing_document(leaf) && std::any_of(live.begin(), live.end(), is_ours))
       of_documents.emplace_back(leaf);
@@ -102,7 +148,9 @@ Result<CollectingWalk::Due> CollectingWalk::next(Engine& engine, const KeyspaceS
       due.sequences.emplace_back(sequence_ = object, sequence::Garbage());
     return true;
   });
-  for (const std::string& leaf : floors) add_covered_share(reader, *own, leaf, due.leaves);
+  for (const auto& [owner, leaf] : floors)
+    add_covered_share(reader, owner, leaf, owner == own ? due.leaves : due.of_spare_ids[owner]);
+  std::erase_if(due.of_spare_ids, [](const auto& each) { return each.second.empty(); });
   document::SourceOf source(reader);
   document::GarbageFinder documents(source);
   for (std::string& leaf : of_documents)
@@ -113,7 +161,7 @@ Result<CollectingWalk::Due> CollectingWalk::next(Engine& engine, const KeyspaceS
   }
   std::erase_if(due.sequences, [](const SequenceGarbage& each) { return each.second.empty(); });
   if (reader.error()) return tl::unexpected(*reader.error());
-  walking_ = !next.empty();
+  if (next.empty()) walk_ = Walk::none;
   from_ = std::move(next);
   return due;
 }

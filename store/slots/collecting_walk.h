@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <map>
 #include <string>
 #include <vector>
@@ -24,21 +25,31 @@ class CollectingWalk {
   struct Due {
     std::vector<std::string> leaves;
     std::vector<SequenceGarbage> sequences;
+    std::map<ActorId, std::vector<std::string>> of_spare_ids;  // Leaves that only these ids may remove.
   };
 
-  // Reads the next `leaves_max` leaves, and returns what to remove. Begins a new walk if the
-  // last one is finished and more is stable than before. Fails if the disk does.
-  Result<Due> next(Engine& engine, const KeyspaceState& keyspace, std::size_t leaves_max);
+  // Reads the next `leaves_max` leaves, and returns what to remove. Begins a new walk if the last one is
+  // finished, and more is stable than before or a counter may have been erased. `spare_ids` are those of
+  // SpareIds::writable(). Fails if the disk does.
+  Result<Due> next(Engine& engine, const KeyspaceState& keyspace, const Version& spare_ids,
+                   std::size_t leaves_max);
   // Returns whether the last leaf was reached.
-  bool finished() const { return !walking_; }
+  bool finished() const { return walk_ == Walk::none; }
 
  private:
-  bool begin(const Engine& engine, const KeyspaceState& keyspace);
+  enum class Walk : std::uint8_t {
+    none,
+    counters,    // Finds only the shares of erased counters, which need no members.
+    everything,  // Also finds what is stable.
+  };
+
+  Walk begin(const Engine& engine, const KeyspaceState& keyspace, const Version& owned);
+  bool may_find_erased_counters(const KeyspaceState& keyspace, const Version& owned);
   sequence::Garbage due_in(const std::string& object, const Engine& engine, const KeyspaceState& keyspace,
                            Past& now);
 
   std::string from_;  // The next leaf.
-  bool walking_ = false;
+  Walk walk_ = Walk::none;
   // The stable version of this walk and that of the walk before. Markers of writers that are gone are
   // collected only if the previous one has them, so that their writers had time to do it.
   Version stable_;
@@ -52,6 +63,11 @@ class CollectingWalk {
   std::string sequence_;  // The last text or list that this walk came to.
   std::map<std::string, Noted> noted_;
   std::map<std::string, Noted> noted_before_;  // By the walk before.
+
+  // A keyspace in which this replica's ids have no share needs no walk for counters.
+  bool has_shares_ = false;
+  Version owned_;    // These ids, and up to which counters `has_shares_` covers them.
+  Digest walked_{};  // Of the keyspace's version when the last walk began.
 };
 
 }  // namespace syncline

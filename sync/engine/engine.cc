@@ -113,6 +113,7 @@ Result<void> Engine::drop_keyspace(std::string_view name) {
   impl_->sessions.note_drop(*keyspace);
   keyspace->writers.retire_lent();
   impl_->refused.note_dropped(*keyspace);
+  impl_->spares.note_dropped(keyspace->name());
   if (impl_->source != nullptr) impl_->records.dropped.push_back(keyspace->name());
   if (impl_->work.listener != nullptr) impl_->work.listener->note_drop(keyspace->name());
   impl_->work.forget(*keyspace, keyspace->leaves());

@@ -18,7 +18,8 @@ namespace syncline {
 Transaction Engine::begin(KeyspaceState& keyspace, Time now) {
   // Each write passes here, so this call alone saves the checked lookup of KeyspaceTable::of().
   auto& written = static_cast<OpenKeyspace&>(keyspace);
-  const std::uint32_t self = written.self() != ActorTable::none ? written.self() : impl_->own.writer(written);
+  const std::uint32_t self =
+      written.self() != ActorTable::none ? written.self() : impl_->spares.first_writer(written, now.wall);
   return Transaction(written, impl_->scratch, written.actors()[self], impl_->clock.next_present(now.wall));
 }
 

@@ -15,6 +15,7 @@ JudgedKeyspaces& Engine::edit_desk() { return impl_->edits; }
 bool Engine::records_edits(std::string_view keyspace) const { return impl_->edits.covers(keyspace); }
 KnownGrants& Engine::grants() { return impl_->grants; }
 RefusedChanges& Engine::refused_changes() { return impl_->refused; }
+SpareIds& Engine::spare_ids() { return impl_->spares; }
 ToldFacts& Engine::told() { return impl_->told; }
 rules::KnownRules& Engine::rules_desk() { return impl_->write_rules; }
 

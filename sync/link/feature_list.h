@@ -20,6 +20,7 @@ enum class Feature : std::uint8_t {
   in_memory = 7,      // The sender is a hub whose copies end with its process.
   heeds_leaving = 8,  // The sender is a hub whose drops count no hub that leaves. `in_memory` implies it.
   hub_counts = 9,     // The sender is a hub that counts other hubs for its device; see AskCount::Kind.
+  spare_ids = 10,     // The sender hands writers' ids on.
 };
 
 class FeatureList {

@@ -2,10 +2,21 @@
 
 #include <algorithm>
 
+#include "crdt/leaf_key.h"
 #include "sync/names/names.h"
 #include "sync/names/seed_id.h"
 
 namespace syncline {
+namespace {
+
+[[gnu::noinline]] bool touches_bounded_counter(const ChangeView& change) {
+  return std::ranges::any_of(change.rows, [](const RowView& row) {
+    const auto object = object_leaf(row.leaf);
+    return object && object->type == Type::bounded_counter;
+  });
+}
+
+}  // namespace
 
 bool Writers::is_mine(std::uint32_t actor) const {
   return is_mine_now(actor) || has_seeded(keyspace_, actor) || (own_work_.borrowed_at() && actor == self()) ||
@@ -22,6 +33,19 @@ void Writers::note_change(const ChangeView& change) {
     return own_work_.note_seed(change.actor);
   own_work_.note_change(change.actor, change.first, change.last(), !lent_.empty());
   if (!lent_.empty()) lent_.note_change({change.actor, change.last()});
+  // An operator may take over the rights of a writer that has stopped, while its heir spends them.
+  if (may_hand_on_ && touches_bounded_counter(change)) keep_back();
+}
+
+void Writers::inherit(const IndexedDot& last) {
+  write_as(last.actor);
+  own_work_.set_acknowledged(last.counter);
+  is_inherited_ = true;
+}
+
+// Without its actor, this replica would no longer count the changes that no peer has.
+bool Writers::may_hand_on() const {
+  return may_hand_on_ && lent_.empty() && !own_work_.borrowed_at() && own_work_.all_sent() && pending() == 0;
 }
 
 void Writers::retire_lent() {
@@ -97,6 +121,7 @@ void Writers::undo() {
   // sees the dots of votes, and no peer got them (I4). So a voter keeps its actor, as it does after a crash.
   if (!has_votes(keyspace_.name()) || self() >= keyspace_.actors().size())
     own_work_.write_as(ActorTable::none);
+  may_hand_on_ = is_inherited_ = false;
   retire_lent();
   recorded_.resize(1);
   own_work_.set_unsent(recorded_.front());

@@ -44,12 +44,23 @@ class Writers {
   void write_as(std::uint32_t actor) {
     retire_lent();
     own_work_.write_as(actor);
+    may_hand_on_ = is_inherited_ = false;
     keyspace_.note_unrecorded();
   }
   // Gives up the actor but keeps all changes. The next write draws a fresh one. The next record says so.
   void forget_self() { write_as(ActorTable::none); }
   // Notes a change of this replica or of a front, after it was applied.
   void note_change(const ChangeView& change);
+
+  // ---- handing the actor on to another replica; see sync/parts/spare_ids.h ----
+  // Like write_as(), for an actor whose changes up to this dot an earlier replica has made and delivered.
+  void inherit(const IndexedDot& last);
+  bool is_inherited() const { return is_inherited_; }
+  // Lets the present actor be handed on, until keep_back(), a write to a bounded counter, or write_as().
+  void allow_handing_on() { may_hand_on_ = true; }
+  void keep_back() { may_hand_on_ = false; }
+  // Returns whether that is allowed, and peers have all own changes.
+  bool may_hand_on() const;
 
   // ---- fronts ----
   void lend(std::uint32_t slot, const ActorId& actor) { lent_.add(slot, keyspace_.actors().intern(actor)); }
@@ -93,6 +104,8 @@ class Writers {
   std::vector<OwnWork::Stretches> recorded_{1};  // The unsent changes on disk, and in each record on its way.
   const bool stores_pending_;
   bool has_stored_pending_ = false;  // The last record says that peers lack own changes.
+  bool may_hand_on_ = false;
+  bool is_inherited_ = false;
 };
 
 }  // namespace syncline

@@ -11,6 +11,7 @@
 #include "sync/parts/known_grants.h"
 #include "sync/parts/listed_members.h"
 #include "sync/parts/refused_changes.h"
+#include "sync/parts/spare_ids.h"
 
 namespace syncline {
 
@@ -45,6 +46,7 @@ struct EngineParts {
   RefusedChanges refused{options,  clock,    ids,         names,  keyspaces, own,
                          sessions, delivery, write_rules, grants, told,      reports};
   Intake intake{options, clock, work.passes, reports, admission, own, edits, write_rules};
+  SpareIds spares{keyspaces, names, edits, clock, own, reports};
 };
 
 }  // namespace syncline

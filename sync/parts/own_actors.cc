@@ -37,6 +37,7 @@ std::uint32_t OwnActors::writer(OpenKeyspace& keyspace) {
     keyspace.writers.write_as(keyspace.actors().intern(ids_.draw_writer(names_.for_new_actors())));
     note_named_writer(keyspace);
   }
+  keyspace.writers.keep_back();
   return keyspace.self();
 }
 

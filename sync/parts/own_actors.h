@@ -48,8 +48,11 @@ class OwnActors {
         sent_rounds_(sent_rounds),
         lending_(lending) {}
 
-  // Returns the actor to write under. Draws one if there is none.
+  // Returns the actor to write under. Draws one if there is none. The actor is never handed on
+  // afterwards, because the caller may let peers give it rights.
   std::uint32_t writer(OpenKeyspace& keyspace);
+  // Call it when the keyspace has got an actor in another way.
+  void note_named_writer(OpenKeyspace& keyspace) const;
   // See Engine::write_as().
   Result<void> write_as(const ActorPrefix& prefix, Time now, std::vector<ActorPrefix> former,
                         const std::vector<std::string>& kept);
@@ -70,7 +73,6 @@ class OwnActors {
   void note_dropped(const OpenKeyspace& keyspace) { overtaken_.erase(keyspace.name()); }
 
  private:
-  void note_named_writer(OpenKeyspace& keyspace) const;
   Result<void> move_to_name(OpenKeyspace& keyspace, Time now);
 
   const EngineOptions& options_;

@@ -59,11 +59,14 @@ FeatureList Session::Impl::served_features() const {
   // An ephemeral hub has said in its greeting that its copies end.
   if (link.options.tells_health && engine.is_hub())
     served.add(engine.has_store() || engine.is_ephemeral() ? Feature::heeds_leaving : Feature::in_memory);
+  if (ids) served.add(Feature::spare_ids);
   return served;
 }
 
 void Session::Impl::begin_features(Time now) {
   if (!link.peer.reads(Hello::reads_features)) return link.peer.handle_judged({});
+  if (parts.spares.is_on() && !link.is_inner())
+    ids = std::make_unique<IdExchange>(link, shared, parts.spares);
   const FeatureList served = served_features();
   if (!served.empty()) link.outbox.send_feature(FeatureMessage::list, served.body());
   if (served.has(Feature::judged))
@@ -103,6 +106,8 @@ Result<void> Session::Impl::receive_feature(const FeatureMessage& message, Time 
       return receive_reread(message.body, now);
     case FeatureMessage::health:
       return link.options.tells_health ? made_health().handle(message.body, now) : Result<void>();
+    case FeatureMessage::spare_ids:
+      return ids ? ids->handle(message.body, now) : Result<void>();
     default:  // A feature of a later release.
       return {};
   }

@@ -80,6 +80,7 @@ bool Session::Impl::send_next(Time now) {
   if (write_rules.send() || refusals.send()) return true;
   if ((relayed != parts.relayed.end() || !link.requests.empty()) && send_ask(now)) return true;
   if (link.counts.may_have_message() && send_count()) return true;
+  if (ids && ids->send(now)) return true;
   pace.follow_joining(parts.delivery.joining(), now);
   if (link.outbox.frames() > 0 || (health && health->send(now))) return true;
   if (pace.is_overdue() && pace.send(now)) return true;

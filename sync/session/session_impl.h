@@ -10,6 +10,7 @@
 //     RefusalExchange     work that the hub doesn't take
 //     GrantExchange       roles, and requests to change them
 //     RulesExchange       write rules
+//     IdExchange          spare writers' ids
 //
 // All of them work with one LinkContext, and write to its Outbox. None calls the session.
 //
@@ -27,6 +28,7 @@
 #include "sync/session.h"
 #include "sync/session/beacon_exchange.h"
 #include "sync/session/grant_exchange.h"
+#include "sync/session/id_exchange.h"
 #include "sync/session/keyspace_announcer.h"
 #include "sync/session/pace_exchange.h"
 #include "sync/session/refusal_exchange.h"
@@ -128,6 +130,7 @@ struct Session::Impl final : KeyspaceUser {
   RelayedRequests::Cursor relayed = parts.relayed.end();
   OpenSessions::Entry in_engine = parts.sessions.add(*this);  // Its entry in the engine's sessions.
   std::set<std::string> disputed;  // See take_disputed().
+  std::unique_ptr<IdExchange> ids;  // Null unless this replica reuses writers' ids.
 };
 
 }  // namespace syncline

@@ -72,11 +72,13 @@ syncline_test(link_test
     golden_link_test.cc
     harness.h
     link_test.cc
+    linked_replicas.h
     lost_voters_test.cc
     members_test.cc
     offers_test.cc
     outside_order_test.cc
     own_work_test.cc
+    reuse_ids_test.cc
     start_over_test.cc
     vote_seal_test.cc
     vote_witness_test.cc

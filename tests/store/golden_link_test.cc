@@ -5,7 +5,9 @@
 
 #include "sync/delivery/delivery_tracker.h"
 #include "sync/grants/peer_roles.h"
+#include "sync/link/id_message.h"
 #include "sync/parts/known_grants.h"
+#include "sync/parts/spare_ids.h"
 #include "sync/session.h"
 #include "sync/session/health_exchange.h"
 #include "tests/store/harness.h"
@@ -112,6 +114,31 @@ TEST_F(GoldenLink, AHubOffersItsDeviceToCountHubs) {
   hub.declare_hub();
   Session down(hub, {.node = {2}}, now), up(sending, {.node = {1}, .attached = true}, now);
   EXPECT_EQ(carry(down, up, FeatureMessage::list), golden("hub-counts.bin"));
+}
+
+TEST_F(GoldenLink, AWriterAsksForAnIdAndGetsOne) {
+  const SpareId spare{"shop", {{{1, 2, 3, 0, 0, 0, 0, 0, 0, 0, 4, 5, 6, 7, 8, 9}}, 300}, true};
+  must(sending.write_as({{1, 2, 3}}, now));
+  must(sending.open_keyspace("shop"));
+  must(hub.open_keyspace("shop"));
+  for (Engine* const each : {&sending, &hub}) each->spare_ids().begin(now.wall);
+  Session up(sending, {.node = {1}, .attached = true}, now), down(hub, {.node = {2}}, now);
+  EXPECT_EQ(carry(up, down, FeatureMessage::spare_ids), golden("want-id.bin"));
+  EXPECT_FALSE(up.may_bring_ids());
+
+  const std::string gift = golden("give-id.bin");
+  const IdMessage answer{.kind = IdMessage::Kind::give, .is_answer = true, .ids = {spare}};
+  EXPECT_EQ(Encoder().encode_feature({FeatureMessage::spare_ids, answer.body()}).front(), gift);
+  Engine heir({.entropy = {9, 9, 9, 9}});
+  must(heir.open_keyspace("shop"));
+  heir.spare_ids().begin(now.wall);
+  Session asking(heir, {.node = {3}, .attached = true}, now), asked(hub, {.node = {2}}, now);
+  while (const auto frame = asking.poll_frame(now)) must(asked.handle_frame(now, *frame));
+  while (const auto frame = asked.poll_frame(now)) must(asking.handle_frame(now, *frame));
+  while (asking.poll_frame(now)) continue;
+  must(asking.handle_frame(now, gift));
+  EXPECT_THAT(heir.spare_ids().take_all([](const SpareId&) { return true; }, now.wall),
+              ::testing::ElementsAre(spare));
 }
 
 TEST_F(GoldenLink, AHubTellsItsDoubts) {
