@@ -83,6 +83,7 @@ spec:
             - --cluster=default
             - --listen=0.0.0.0:7946
             - --ephemeral
+            - --reuse-ids
             - --join=syncline-peers
             - --bootstrap-after=30s
             - --secret=/etc/syncline/keys/cluster.secret

@@ -53,6 +53,7 @@ int main(int count, char** words) try {
   syncline::NodeOptions options{.cluster = "edge", .listen = words[2], .join = {words[3]}};
   options.security.secret = words[4];
   options.ephemeral = true;
+  options.reuse_ids = true;
   options.forget_after = forget_after;
   options.bootstrap_after = bootstrap_after;
   auto node = syncline::Node::start(replica, options);

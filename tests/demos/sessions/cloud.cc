@@ -19,7 +19,8 @@ Cloud::Id Cloud::start(const Plan& plan) {
                                                     .join = {"peers.test:7946"},
                                                     .insecure_plaintext = true,
                                                     .ephemeral = plan.is_ephemeral,
-                                                    .forget_after = forget_after})
+                                                    .forget_after = forget_after,
+                                                    .reuse_ids = true})
                         .value();
     SYNCLINE_ASSERT(instance.service->announce(*instance.node, machine.ip() + ":80"));
   });

@@ -162,6 +162,8 @@ TEST(ServiceLives, CleanStopsLoseNoWrite) {
   deploy(story, 8, false);
   scale_down_and_up(story);
   story.expect_a_clean_end();
+  // Of 30 instances, at most seven have run at the same time.
+  EXPECT_LE(story.edge(story.cloud.running().front()).version().entries().size(), 10U);
 }
 
 TEST(ServiceLives, ARevocationSurvivesItsInstanceAndTheOthersStayListed) {
