@@ -1,5 +1,6 @@
 """Daemons that leave or are ephemeral; see docs/operate/instances.md."""
 
+import collections
 import contextlib
 import json
 import os
@@ -15,6 +16,11 @@ from harness import IS_SMALL, PATIENCE, Case, Daemon, LocalConnection, eventuall
 
 def peers(daemon):
     return [each["state"] == "away" for each in daemon.ask("GET", "/v1/status").body["peers"]]
+
+
+def writers(daemon):
+    """Returns how many ids have a share in the counter."""
+    return daemon.ask("GET", "/v1/data", key="hits", writes="").body["writes_total"]
 
 
 def doctor(daemon):
@@ -92,8 +98,8 @@ class Leaving(Case):
 
 
 class Ephemeral(Case):
-    def instance(self, name, seed=None):
-        daemon = Daemon(self, name, "--ephemeral", *(["--join", seed.address] if seed else []))
+    def instance(self, name, seed=None, *options):
+        daemon = Daemon(self, name, "--ephemeral", *(["--join", seed.address] if seed else []), *options)
         self.addCleanup(lambda: daemon.process.poll() is None and daemon.kill())
         eventually(lambda: daemon.ask("GET", "/readyz").status == 200)
         return daemon
@@ -171,6 +177,18 @@ class Ephemeral(Case):
         b.process.terminate()
         self.assertEqual(b.process.wait(PATIENCE), 3)
 
+    def test_instances_reuse_an_id_by_flag_and_by_configuration(self):
+        Path("hub.toml").write_text("reuse-ids = true\n")
+        hub = Daemon(self, "hub", "--config", "hub.toml")
+        hub.update({"counter": "hits", "add": 1})
+        url = hub.url.replace("http", "ws", 1)
+        doors = [("--join", hub.address), ("--attach", hub.address), ("--attach", url)]
+        for number, door in enumerate(doors):
+            instance = self.instance(f"new{number}", None, "--reuse-ids", *door)
+            instance.update({"counter": "hits", "add": 1})
+            instance.stop()
+        self.assertEqual((hub.value("hits"), writers(hub)), (4, 2))
+
     def test_a_device_on_a_websocket_drops_a_hub_whose_authority_is_gone(self):
         hub, _ = self.secured_daemon("ada shop read", ["ada"])
         Path("trusted.pem").write_text(Path("authority.pem").read_text())
@@ -217,6 +235,48 @@ class Ephemeral(Case):
         clients.join()
         eventually(lambda: all(each.value("hits") == len(written) for each in serving))
         eventually(lambda: all(doctor(each).returncode == 0 for each in serving))
+
+    @unittest.skipUnless("SYNCLINE_EARLIER" in os.environ, "SYNCLINE_EARLIER names no older daemon")
+    def test_they_reuse_ids_while_they_replace_earlier_instances_under_load(self):
+        with mock.patch.dict(os.environ, PATH=f"{os.environ['SYNCLINE_EARLIER']}:{os.environ['PATH']}"):
+            if "--ephemeral" not in syncline("serve", "--help").stdout:
+                self.skipTest("this release has no ephemeral nodes")
+            serving = [self.instance("old0")]
+            serving += [self.instance(f"old{n}", serving[0]) for n in (1, 2)]
+            # It sees all changes of reused ids, and never leaves.
+            witness = Daemon(self, "witness", "--join", serving[0].address)
+        balancer, end, written = threading.Lock(), threading.Event(), collections.Counter()
+
+        def send_requests():
+            while not end.wait(0.02):
+                with balancer:
+                    number = written["hits"]
+                    keys = "hits", f"customer/{number % 7}"
+                    serving[number % 3].update(*({"counter": key, "add": 1} for key in keys))
+                    written.update(keys)
+
+        def await_requests():
+            enough = written["hits"] + 15
+            eventually(lambda: written["hits"] > enough)
+
+        clients = threading.Thread(target=send_requests)
+        clients.start()
+        self.addCleanup(end.set)
+        await_requests()
+        for number in range(12):
+            new = self.instance(f"new{number}", serving[-1], "--reuse-ids")
+            with balancer:
+                old, serving = serving[0], [*serving[1:], new]
+            old.stop()
+            await_requests()
+        end.set()
+        clients.join()
+        for each in *serving, witness:
+            eventually(lambda each=each: {key: each.value(key) for key in written} == written)
+            eventually(lambda each=each: doctor(each).returncode == 0)
+            self.assertNotIn("copied or restored", doctor(each).stdout)
+        # Three old instances, three new ones, and the fourth that runs during each replacement.
+        self.assertLessEqual(writers(serving[0]), 7)
 
 
 unittest.main()

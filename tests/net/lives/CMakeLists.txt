@@ -4,6 +4,7 @@ syncline_test(lives_test
     alarms.cc alarms.h alarms_test.cc
     author.cc author.h
     choice.h
+    counting.cc counting.h
     crew.cc crew.h
     disk_faults.cc disk_faults.h
     ending.cc ending.h
@@ -21,6 +22,7 @@ syncline_test(lives_test
     spread.cc spread.h
     story.cc story.h
     verdict.h
+    counting_test.cc
     dialling_test.cc
     links_test.cc
     registry_test.cc

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "tests/net/lives/alarms.h"
+#include "tests/net/lives/counting.h"
 #include "tests/net/lives/registry.h"
 #include "tests/net/lives/spread.h"
 #include "tests/support/random.h"
@@ -381,8 +382,11 @@ class Author {
 
 Story make_story(std::uint64_t seed) {
   Story story = with_alarms(Author(seed).write(), seed);
-  if (seed >= 100'000) add_spreading(story, seed);
-  if (seed >= 100'000) add_registry_steps(story, seed);
+  if (seed >= 100'000) {
+    add_spreading(story, seed);
+    add_registry_steps(story, seed);
+    add_counting(story, seed);
+  }
   return story;
 }
 

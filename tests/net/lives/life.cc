@@ -6,6 +6,7 @@
 
 #include "tests/net/lives/alarms.h"
 #include "tests/net/lives/choice.h"
+#include "tests/net/lives/counting.h"
 #include "tests/net/lives/disk_faults.h"
 #include "tests/net/lives/ending.h"
 #include "tests/net/lives/registry.h"
@@ -16,7 +17,8 @@ namespace {
 
 class Life {
  public:
-  Life(const Story& story, const std::string& folder, bool prints_log) : site_(story, folder, prints_log) {
+  Life(const Story& story, const std::string& folder, bool prints_log)
+      : site_(story, folder, prints_log), counting_(story, site_, oracle_) {
     if (setting(story, "writes", "single") == "steady") write_steadily();
   }
   ~Life() { is_over_ = true; }
@@ -37,6 +39,7 @@ class Life {
     if (hubs_on() < hubs) has_successor_ = false;
     oracle_.observe();
     if (!is_over_) alarms_.check();
+    counting_.observe();
   }
 
  private:
@@ -105,6 +108,9 @@ class Life {
         {"expire-at-once", [this](Host& host) { alarms_.write_brief_key(host); }},
         {"log-in", [this](Host& host) { ledger_.write(host, session); }},
         {"attach", [this](Host& host) { ledger_.attach(host); }},
+        {"count", [this](Host& host) { counting_.count(host); }},
+        {"uncount", [this](Host& host) { counting_.erase(host); }},
+        {"ids", [&](Host& host) { counting_.check_ids(host, std::stoul(step.words.at(1))); }},
         {"sync", [this](Host& host) { sync(host, false); }},
         {"sync-strictly", [this](Host& host) { sync(host, true); }},
         {"confirm", [this](Host& host) { confirm(host); }}};
@@ -247,6 +253,7 @@ class Life {
   Oracle oracle_{site_, ledger_};
   Alarms alarms_{site_, oracle_};
   Crew crew_{site_, oracle_};
+  Counting counting_;
   DiskFaults disks_{site_, ledger_, oracle_, crew_};
   Registry registry_{site_, ledger_, oracle_, [this](const Step& step) { take(step); }};
   bool has_successor_ = false;  // A new hub has started since the last one has ended.

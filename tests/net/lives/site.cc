@@ -24,6 +24,7 @@ Site::Site(const Story& story, std::string folder, bool prints_log)
                            {{"name", Seeds::name}, {"addresses", Seeds::addresses}, {"pods", Seeds::pods}})),
       has_expiry_(setting(story, "expiry", "off") == "on"),
       watches_nodes_(setting(story, "nodes", "own") == "watched"),
+      reuses_ids_(setting(story, "ids", "fresh") == "reuse"),
       keyring_(choice<Keyring::Links>(setting(story, "links", "plain"),
                                       {{"plain", Keyring::Links::plain},
                                        {"secret", Keyring::Links::secret},
@@ -113,6 +114,7 @@ Host::Plan Site::plan_for(const Host& host) {
   plan.node.security = keyring_.issue(host);
   plan.node.insecure_plaintext = keyring_.links() == Keyring::Links::plain;
   plan.node.ephemeral = host.kind().is_ephemeral;
+  plan.node.reuse_ids = reuses_ids_;
   plan.node.forget_after = forget_after;
   plan.node.bootstrap_after = bootstrap_after_;
   plan.node.seed_patience = seed_patience;

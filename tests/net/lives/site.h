@@ -66,6 +66,7 @@ class Site {
   const Seeds seeds_;
   const bool has_expiry_;
   const bool watches_nodes_;
+  const bool reuses_ids_;
   std::optional<std::chrono::milliseconds> bootstrap_after_;
   std::vector<virt::Family> families_{virt::Family::ipv4};  // That names list. The last one works.
   Keyring keyring_;
