@@ -336,7 +336,13 @@ struct Finding {
     // See docs/operate/bootstrap.md#what-you-see.
     cluster_begun,
     // ---- the setup ----
+    // Notice: A keyspace has had many writers, and each new instance adds one for good.
+    // Remedy: Set `reuse_ids` on all instances and their hubs, unless running machines are cloned. See
+    // docs/operate/writer-ids.md.
     ids_growing,
+    // Warning or notice: A name has used three quarters of its quota of ids in a keyspace. For a user's
+    // devices, this is a notice.
+    // Remedy: Set `reuse_ids` on that name's instances and on their hubs. See docs/operate/writer-ids.md.
     ids_near_quota,
   };
   // Tells apart the findings of some codes.
