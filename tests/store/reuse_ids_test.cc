@@ -246,8 +246,11 @@ TEST_F(ReuseIds, JudgedAndSystemKeyspacesKeepTheirIds) {
 TEST_F(ReuseIds, OnlyOneInstanceGetsAnId) {
   const ActorId id = live();
   Instance first = start(), second = start();
-  EXPECT_EQ(count(first), id);
-  EXPECT_NE(count(second), id);
+  visit(first.shop);
+  visit(second.shop);
+  EXPECT_EQ(first.shop.actor(), id);
+  EXPECT_NE(second.shop.actor(), id);
+  run(1s);
   EXPECT_EQ(visits(), 3);
 }
 
@@ -353,8 +356,9 @@ TEST_F(ReuseIds, AHubForgetsItsSpareIdsWhenItMeetsItsClone) {
 TEST_F(ReuseIds, AWriterDropsItsErasedShareWithoutMembers) {
   hub = &add_hub({}, false);
   Instance writer = start({}, {}, false);
+  visit(shop());
   count(writer);
-  run(3s);
+  run(3s);  // The writer's first walk finds nothing to drop.
   erase_visits(shop());
   ASSERT_EQ(leaves_of(shop()), 2U);
   run(5s);
