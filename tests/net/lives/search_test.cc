@@ -32,8 +32,10 @@ TEST(Story, ShrinksToTheStepsThatMatter) {
 }
 
 TEST(Lives, KeepEachPromise) {
-  const std::string failures = search({.first_seed = 1, .lives = scaled(200)});
-  EXPECT_TRUE(failures.empty()) << failures;
+  for (const std::uint64_t first_seed : {1U, 100'000U}) {
+    const std::string failures = search({.first_seed = first_seed, .lives = scaled(100)});
+    EXPECT_TRUE(failures.empty()) << failures;
+  }
 }
 
 TEST(Lives, OneSeedGivesOneLife) {
