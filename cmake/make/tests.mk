@@ -106,8 +106,8 @@ damage: syncline
 	@python3 -B tests/service/damage_campaign.py
 lives: syncline
 	@$(BUILD) --preset release -j $(JOBS) --target lives_test
-	@build/release/tests/net/lives/lives_test search 1000 10000
-	@build/release/tests/net/lives/lives_test search 101000 10000
+	@build/release/tests/net/lives/lives_test search 1000 19000
+	@build/release/tests/net/lives/lives_test search 101000 1000
 test-java-servers: syncline
 	@for server in kafka kafka3 keycloak; do cmake/install-java-server $$server; done
 	@$(BUILD) --preset release -j $(JOBS) --target kafka_broker_test

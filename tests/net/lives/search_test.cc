@@ -32,10 +32,9 @@ TEST(Story, ShrinksToTheStepsThatMatter) {
 }
 
 TEST(Lives, KeepEachPromise) {
-  for (const std::uint64_t first_seed : {1U, 100'000U}) {
-    const std::string failures = search({.first_seed = first_seed, .lives = scaled(100)});
-    EXPECT_TRUE(failures.empty()) << failures;
-  }
+  const std::string failures =
+      search({.first_seed = 1, .lives = scaled(160)}) + search({.first_seed = 100'000, .lives = scaled(40)});
+  EXPECT_TRUE(failures.empty()) << failures;
 }
 
 TEST(Lives, OneSeedGivesOneLife) {
