@@ -1,4 +1,4 @@
-"""Runs the C++ tutorial and the examples of docs/types/ outside the checkout, with the installed package."""
+"""Runs the C++ tutorial and the examples of the manual outside the checkout, with the installed package."""
 
 import os
 import re
@@ -10,30 +10,41 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 FRAME = ROOT / "docs/types/examples.md"
+GUIDE = ROOT / "docs/guide.md"
+DELIVERY = ROOT / "docs/apps/delivery.md"
+
+# A program with a place for examples, and what a reader pastes there.
+Example = tuple[str, str]
 
 
 def blocks_of(page: Path, language: str) -> list[str]:
     return re.findall(rf"```{language}\n(.*?)```", page.read_text(), re.DOTALL)
 
 
-def examples_of_types() -> list[str]:
-    """Returns what a reader pastes: one block of the overview, or all blocks of another page."""
+def examples_of_types() -> list[Example]:
+    """Returns one example for each block of the overview, and one for all blocks of each other page."""
     examples = []
-    for page in sorted(set(FRAME.parent.rglob("*.md")) - {FRAME}):
+    for page in sorted(set(FRAME.parent.rglob("*.md")) - {FRAME} | {ROOT / "docs/apps/presence.md"}):
         blocks = blocks_of(page, "cpp")
         examples += blocks if page.name == "README.md" else ["".join(blocks)]
-    return examples
+    return [(blocks_of(FRAME, "cpp")[0], example) for example in examples]
 
 
-def program_of(examples: list[str]) -> str:
-    """Pastes each example into its own copy of the frame's main(), so that the compiler runs only once."""
-    head, body = blocks_of(FRAME, "cpp")[0].split("int main()")
+def example_of(page: Path) -> Example:
+    """Reads a page whose first block is the program."""
+    frame, *blocks = blocks_of(page, "cpp")
+    return frame, "".join(blocks)
+
+
+def program_of(examples: list[Example]) -> str:
+    """Pastes each example into its own copy of its main(), so that the compiler runs only once."""
+    heads = dict.fromkeys(frame.split("int main()")[0] for frame, _ in examples)
     functions = {
-        f"example_{number}()": body.replace("// Paste an example here.", example)
-        for number, example in enumerate(examples)
+        f"example_{number}()": frame.split("int main()")[1].replace("// Paste an example here.", example)
+        for number, (frame, example) in enumerate(examples)
     }
     definitions = "".join(f"int {name}{code}" for name, code in functions.items())
-    return f"{head}{definitions}int main() {{ return {' || '.join(functions)}; }}\n"
+    return f"{''.join(heads)}{definitions}int main() {{ return {' || '.join(functions)}; }}\n"
 
 
 class Manual(unittest.TestCase):
@@ -56,13 +67,27 @@ class Manual(unittest.TestCase):
         follow(self, ROOT / "docs/tutorials/cpp.md", self.variables)
 
     def test_the_examples_of_the_types_print_what_they_say(self) -> None:
-        program = program_of(examples_of_types())
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        self.check(program_of(examples_of_types()), blocks_of(FRAME, "sh")[0], folder)
+
+    def test_the_guide_and_the_page_on_delivery_print_what_they_say(self) -> None:
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        Path(folder, "policy.txt").write_text(blocks_of(DELIVERY, "text")[0])
+        serve, get_token = blocks_of(DELIVERY, "sh")[0].split(" &\n")
+        words = [*serve.split(), "--listen", "127.0.0.1:0", "--http", "127.0.0.1:0"]
+        options = {"cwd": folder, "env": self.variables, "stdout": subprocess.PIPE, "text": True}
+        hub = self.enterContext(subprocess.Popen(words, stderr=subprocess.DEVNULL, **options))
+        self.addCleanup(hub.kill)
+        address = re.search(r"http://(\S+)", hub.stdout.readline())[1]
+        program = program_of([example_of(GUIDE), example_of(DELIVERY)])
+        commands = get_token + blocks_of(GUIDE, "sh")[0]
+        self.check(*(each.replace("127.0.0.1:7947", address) for each in (program, commands)), folder)
+
+    def check(self, program: str, commands: str, folder: str) -> None:
         promised = " ".join(re.findall(r"// Prints: (.*)", program))
         self.assertTrue(promised)
-        folder = self.enterContext(tempfile.TemporaryDirectory())
         Path(folder, "example.cc").write_text(program)
-        command = ["sh", "-ec", blocks_of(FRAME, "sh")[0]]
-        printed = subprocess.check_output(command, cwd=folder, env=self.variables, text=True)
+        printed = subprocess.check_output(["sh", "-ec", commands], cwd=folder, env=self.variables, text=True)
         self.assertEqual(printed.split(), promised.split())
 
 

@@ -61,10 +61,12 @@ std::string place(const std::string& page, std::size_t line) { return page + ":"
 TEST(Docs, EveryProgramIsPartOfACompiledSource) {
   const auto texts =
       sources({"crdt", "wire", "sync", "store", "net", "bridges", "bindings", "demos", "tests", "bench"});
+  // tests/consumer/manual_test.py compiles and runs these pages themselves, and those of the types.
+  const std::set<std::string> run = {"docs/apps/delivery.md", "docs/apps/presence.md", "docs/guide.md",
+                                     "docs/tutorials/cpp.md"};
   std::size_t programs = 0;
   for (const auto& [page, text] : pages()) {
-    // tests/consumer/manual_test.py compiles and runs these pages themselves.
-    if (page == "docs/tutorials/cpp.md" || page.starts_with("docs/types/")) continue;
+    if (run.contains(page) || page.starts_with("docs/types/")) continue;
     for (const Block& block : blocks_of(text)) {
       if (block.language != "c" && block.language != "cpp") continue;
       ++programs;

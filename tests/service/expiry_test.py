@@ -2,11 +2,12 @@
 
 import json
 import re
+import subprocess
 import time
 import unittest
 from pathlib import Path
 
-from harness import Case, Daemon, eventually, syncline
+from harness import PATIENCE, ROOT, Case, Daemon, eventually, needs, syncline
 
 RULES = {"shop": {"expire": {"session/*": {"at": "/until"}, "rate/{time}/*": {"after": "2m"}}}}
 OLD = {"user": "ada", "until": 1}
@@ -86,6 +87,21 @@ class Expiry(Case):
         Path("rules.json").write_text('{"agreed/locks": {"expire": {}}}')
         Path("hub.toml").write_text('rules = "rules.json"')
         self.assertRegex(syncline("config", "check", "hub.toml").stderr, "rules.json: .*use leases")
+
+
+class Manual(Case):
+    @needs("curl")
+    def test_each_command_prints_what_the_page_shows(self) -> None:
+        blocks = re.findall(r"```(json|sh|text)\n(.*?)```", (ROOT / "docs/apps/expiry.md").read_text(), re.S)
+        (_, rules), (_, start), *steps = blocks
+        Path("rules.json").write_text(rules)
+        hub = Daemon(self, "syncline-data", *start.split(" &")[0].split()[2:])
+        script = "".join(block for language, block in steps if language == "sh")
+        words = ["sh", "-c", "exec 2>&1\n" + script.replace(":7947", f":{hub.port}")]
+        printed = subprocess.run(words, stdout=subprocess.PIPE, text=True, timeout=PATIENCE).stdout
+        shown = "".join(block for language, block in steps if language == "text")
+        self.assertTrue(shown)
+        self.assertEqual(*(re.sub(r'"until":\d+', '"until":NOW', each) for each in (printed, shown)))
 
 
 if __name__ == "__main__":

@@ -1,19 +1,14 @@
-// Compiles and runs the code of docs/guide.md, and checks that both are the same.
+// Runs the main calls of C++ in one program. The pages on agreed keyspaces and on embedding quote it.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <syncline/store.h>
 
-#include <algorithm>
 #include <chrono>
 #include <cstdint>
-#include <fstream>
 #include <iostream>
 #include <sstream>
 #include <string>
 #include <string_view>
-#include <vector>
-
-#include "tests/support/source_path.h"
 
 namespace {
 
@@ -267,42 +262,6 @@ TEST(Guide, DoesWhatItSays) {
   auto everywhere = shop.wait_stable(*written, std::chrono::seconds(0));
   if (!everywhere) std::cout << everywhere.error().detail << '\n';  // Not linked just now.
   EXPECT_NE(printed().find("waiting for " + other->member_id()), std::string::npos);
-}
-
-// Returns all lines that aren't empty, without their indentation.
-std::vector<std::string> lines_of(std::istream& in) {
-  std::vector<std::string> lines;
-  for (std::string line; std::getline(in, line);) {
-    const auto begin = line.find_first_not_of(' ');
-    if (begin != std::string::npos) lines.push_back(line.substr(begin));
-  }
-  return lines;
-}
-
-TEST(Guide, IsCompiledHere) {
-  const std::string root = syncline::source_root();
-  std::ifstream guide(root + "/docs/guide.md");
-  std::ifstream self(root + "/tests/store/guide_test.cc");
-  ASSERT_TRUE(guide && self);
-  const std::vector<std::string> compiled = lines_of(self);
-  std::vector<std::string> block;
-  int blocks = 0;
-  bool inside = false;
-  for (const std::string& line : lines_of(guide)) {
-    if (line == "```cpp") {
-      inside = true;
-    } else if (inside && line == "```") {
-      inside = false;
-      ++blocks;
-      EXPECT_NE(std::search(compiled.begin(), compiled.end(), block.begin(), block.end()), compiled.end())
-          << "not compiled by this test: " << block.front();
-      block.clear();
-    } else if (inside) {
-      block.push_back(line);
-    }
-  }
-  EXPECT_FALSE(inside);
-  EXPECT_GE(blocks, 10);
 }
 
 }  // namespace

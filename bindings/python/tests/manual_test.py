@@ -1,18 +1,51 @@
-"""Runs the short examples with which pages about a feature begin."""
+"""Runs the examples of the pages on data types and on building apps."""
 
+import json
 import re
+import urllib.request
+from pathlib import Path
 
-from support import ROOT, Case
+from support import BUILD, ROOT, Case
 
 OPENING = 'import syncline\ndb = syncline.open()\nshop = db.keyspace("shop")'
+# Runs a command of a page in the midst of its program, until the hub has learned what the page shows.
+COMMAND = """
+import select, subprocess
+while {shown!r} not in subprocess.run({words!r}, capture_output=True, text=True).stdout:
+    select.select([], [], [], 0.05)
+"""
+
+
+def blocks_of(name: str, language: str = "python") -> list[str]:
+    return re.findall(rf"```{language}\n(.*?)```", (ROOT / "docs" / name).read_text(), re.DOTALL)
 
 
 class Manual(Case):
-    def test_each_example_prints_what_its_page_says(self) -> None:
-        for name in "apps/agreed.md", "apps/attachments.md", "types/document.md", "types/text.md":
+    def check(self, *blocks: str, **variables: str) -> None:
+        shown = re.findall(r"# Prints: (.*)", "".join(blocks))
+        self.assertTrue(shown)
+        self.assertEqual(self.program(*blocks, **variables).splitlines(), shown)
+
+    def test_the_examples_with_one_replica_print_what_their_pages_say(self) -> None:
+        for name in "agreed", "attachments", "expiry", "queries":
             with self.subTest(name):
-                page = (ROOT / "docs" / name).read_text()
-                blocks = re.findall(r"```python\n(.*?)```", page, re.DOTALL)
-                shown = re.findall(r"# Prints: (.*)", "".join(blocks))
-                self.assertTrue(shown)
-                self.assertEqual(self.program(OPENING, *blocks, "db.close()").splitlines(), shown)
+                self.check(OPENING, *blocks_of(f"apps/{name}.md"), "db.close()")
+
+    def test_the_examples_with_two_replicas_print_what_their_pages_say(self) -> None:
+        types = {f"types/{page.name}" for page in (ROOT / "docs/types").glob("*.md")} - {"types/examples.md"}
+        for name in "apps/presence.md", *sorted(types):
+            with self.subTest(name):
+                self.check(*blocks_of("types/examples.md"), *blocks_of(name))
+
+    def test_the_page_on_delivery_shows_what_the_device_and_the_hub_say(self) -> None:
+        name = "apps/delivery.md"
+        policy, diagnosis = blocks_of(name, "text")
+        Path("policy.txt").write_text(policy)
+        address = self.daemon("--dev", "--policy", "policy.txt").split("http://")[1].split()[0]
+        with urllib.request.urlopen(f"http://{address}/v1/dev/token?user=ada") as answer:
+            token = json.load(answer)["token"]
+        doctor = [str(BUILD / "service/syncline"), *blocks_of(name, "sh")[1].split()[1:]]
+        blocks = [block.replace("127.0.0.1:7947", address) for block in blocks_of(name)]
+        refusal = next(at for at, block in enumerate(blocks) if "DeniedError" in block)
+        blocks.insert(refusal + 1, COMMAND.format(words=doctor, shown=diagnosis))
+        self.check(*blocks, TOKEN=token)

@@ -376,4 +376,15 @@ class SyncTest : Case() {
         val hub = hub("--dev")
         manual(folder.root, hub.url) { hub.devToken("ada") }
     }
+
+    @Test fun `the examples of the other pages run`() = test {
+        val hub = hub("--dev")
+        manual.delivery.example(folder.newFolder(), hub.url, hub.devToken("ada"))
+        manual.attachments.example(folder.newFolder())
+        manual.presence.example(folder.newFolder())
+        manual.queries.example(folder.newFolder())
+        manual.document.example(folder.newFolder())
+        manual.seeds.example(folder.newFolder())
+        manual.text.example(folder.newFolder())
+    }
 }
