@@ -7,7 +7,7 @@ import { type WaitCalls, type WaitOptions, Waits } from '../linked/waits.js';
 import type { Outbox } from './gate.js';
 import { HubConnection } from './hub-connection.js';
 import type { HubAccess } from './hub-socket.js';
-import { errorOf, NO_HUB, type Problem } from './problem.js';
+import { NO_HUB, type Problem } from './problem.js';
 import type { Report } from './status.js';
 import { UNKNOWN, withoutTicks } from './summary.js';
 import { WorkTable } from './work-table.js';
@@ -104,7 +104,8 @@ export class Uplink {
 
   /** Resolves when the keeper has caught up in a keyspace, or in all. The next report shows that. */
   async catchUp(keyspace: string | undefined, options: WaitOptions): Promise<void> {
-    if (!this.#hasHub) throw errorOf(NO_HUB);
+    if (!this.#hasHub)
+      throw new SynclineError('invalid_argument', `there are no members or hubs to ask: ${NO_HUB.message}`);
     const { replica } = this.#keeper;
     const begin = (calls: WaitCalls, timeout: number) => {
       if (keyspace !== undefined && !this.#keeper.keyspaces().includes(keyspace))

@@ -89,8 +89,8 @@ test('catchUp() names why it fails, and ends with its keyspace', async (t) => {
   await closed[0];
   await db.close();
   await closed[1];
-  const [alone] = await connect(t, 'ada', 'alone', { hub: undefined, token: undefined });
-  await assert.rejects(alone.catchUp(), { code: 'no_peer' });
+  for (const alone of await connect(t, 'ada', 'alone', { hub: undefined, token: undefined }))
+    await assert.rejects(alone.catchUp(), { code: 'invalid_argument', message: /the option `hub`/ });
 });
 
 test('each tab has the records before it is current, or has caught up', async (t) => {
