@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "crdt/hlc.h"
 #include "sync/names/seed_id.h"
+#include "sync/pass/loss_marks.h"
 
 namespace syncline {
 namespace {
@@ -15,6 +17,21 @@ std::uint64_t counter_in(const KeyspaceState& keyspace, const ActorId& id) {
 // A writer adds to its own totals, so it must be able to read them.
 bool has_sound_leaves(const KeyspaceState& keyspace) {
   return keyspace.leaves().lost().empty() && !keyspace.leaf_digests().is_distrusted();
+}
+
+// A share that was given up may still come back from a peer. A write under its id would replace it there.
+bool may_lack_shares(const KeyspaceState& keyspace, std::chrono::milliseconds wall) {
+  bool has_recent_mark = false;
+  const auto scanned =
+      keyspace.leaves().scan_sound(loss_marks_prefix, [&](std::string_view leaf, std::string_view value) {
+        if (!leaf.starts_with(loss_marks_prefix)) return false;
+        for_each_live_in(value, [&](const IndexedLive& mark) {
+          if (std::chrono::abs(wall - Hlc::to_wall(mark.payload.stamp)) <= LossMarks::lifetime)
+            has_recent_mark = true;
+        });
+        return !has_recent_mark;
+      });
+  return has_recent_mark || !scanned;
 }
 
 bool writes_under(const OpenKeyspace& keyspace, const ActorId& id) {
@@ -66,7 +83,8 @@ bool SpareIds::inherits_in(const OpenKeyspace& keyspace) const {
 std::uint32_t SpareIds::first_writer(OpenKeyspace& keyspace, Millis wall) {
   if (!inherits_in(keyspace)) return own_.writer(keyspace);
   look(wall);
-  if (const SpareId* const spare = find_for_self(keyspace); spare != nullptr && has_sound_leaves(keyspace)) {
+  const SpareId* const spare = find_for_self(keyspace);
+  if (spare != nullptr && has_sound_leaves(keyspace) && !may_lack_shares(keyspace, wall)) {
     const Dot last = take(*spare).last;
     keyspace.writers.inherit({keyspace.actors().find(last.actor), last.counter});
     own_.note_named_writer(keyspace);

@@ -4,6 +4,7 @@
 #include <array>
 #include <string>
 
+#include "sync/parts/spare_ids.h"
 #include "sync/pass/loss_marks.h"
 #include "tests/support/scale.h"
 #include "tests/sync/slices.h"
@@ -55,6 +56,15 @@ class GivenUpWorld {
     write_beyond_log(hub_);
     meet(hub_, good_);
     return good_.live(item(number)).empty();
+  }
+  // Returns whether the newcomer, which the hub fills, writes under the spare id of the items' writer.
+  bool newcomer_inherits() {
+    meet(hub_, newcomer_);
+    const ActorId writer = kept_.at(0).actor;
+    SpareIds& spares = newcomer_.engine->spare_ids();
+    spares.begin(clock_.now.wall);
+    spares.add({"shop", {writer, newcomer_.version().counter(writer)}}, clock_.now.wall);
+    return newcomer_.put(clock_, {item(2)}).actor == writer;
   }
   void wait(std::chrono::days time) { clock_.pass(time); }
   Content content() const { return hub_.content(); }
@@ -141,6 +151,13 @@ TEST(GivenUp, CanBeErasedOnceItsMarkIsOld) {
   GivenUpWorld world(Loss::unnoticed, false, 5);
   ASSERT_TRUE(world.ends_right());
   EXPECT_TRUE(world.erases(2, LossMarks::lifetime + std::chrono::days(1)));
+}
+
+TEST(GivenUp, ItsWritersIdIsInheritedOnlyOnceItsMarkIsOld) {
+  EXPECT_FALSE(GivenUpWorld(Loss::leaf, false, 5).newcomer_inherits());
+  GivenUpWorld later(Loss::leaf, false, 5);
+  later.wait(LossMarks::lifetime + std::chrono::days(1));
+  EXPECT_TRUE(later.newcomer_inherits());
 }
 
 TEST(GivenUp, ItsMarkKeepsItsBytes) {
