@@ -1,4 +1,5 @@
 // A device catches up with its hubs without members, and sums up how it stands (docs/apps/delivery.md).
+#include <cstdlib>
 #include <fstream>
 #include <sstream>
 
@@ -263,6 +264,23 @@ TEST_F(Screen, ATimeThatWasShownSurvivesACrash) {
   journal = must(Journal::open(journal->take_entry(true)->bytes));
   start_device();
   EXPECT_EQ(device->summary().current_at, current_at);
+}
+
+TEST_F(Screen, TheTimeInTheGoldenJournalIsRead) {
+  const std::string file = source_path("tests/store/golden_journal/current-at-1.journal");
+  std::shared_ptr<Journal> journal = must(Journal::open({}));
+  device_options = [&] { return ReplicaOptions{.store = journal, .host_runs = true}; };
+  start_device();
+  if (std::getenv("SYNCLINE_WRITE_GOLDEN_SUMMARY") != nullptr) {
+    connect();
+    ASSERT_TRUE(device->summary().current_at);
+    std::ofstream(file, std::ios::binary) << journal->take_entry(true)->bytes;
+  }
+  std::ostringstream golden;
+  golden << std::ifstream(file, std::ios::binary).rdbuf();
+  journal = must(Journal::open(golden.str()));
+  start_device();
+  EXPECT_EQ(device->summary().current_at.value_or(0ms).count(), 1'576'800'005'000);
 }
 
 TEST_F(Screen, WatchersHearOfEachProblemAndOfItsEnd) {
