@@ -396,6 +396,7 @@ void Mesh::finish_event() {
     if (topology_.is_device()) choose_feeds();
     changed_ = false;
     dial_due();
+    topology_.note_ended_hubs(links_.peers());
     reporter_.handle_addresses(links_.peers());
   }
   links_.remove_ended();

@@ -28,6 +28,18 @@ void MetHubs::handle_greeted(const LinkPeer& hub, Milliseconds now) {
                    .is_ephemeral = hub.is_ephemeral,
                    .is_latecomer = is_latecomer};
   if (is_new) newcomer_at_ = now;
+  ended_.erase(known->first);
+}
+
+void MetHubs::handle_left(const NodeId& node) {
+  hubs_.erase(store_of(node));
+  note_ended(store_of(node));
+}
+
+void MetHubs::note_ended(const std::string& store) {
+  ended_.try_emplace(store, ++endings_);
+  if (ended_.size() > ended_max)
+    ended_.erase(std::ranges::min_element(ended_, {}, [](const auto& each) { return each.second; }));
 }
 
 void MetHubs::add_missed(const NodeId& node, const MissedHub& hub, Milliseconds now) {
@@ -48,17 +60,22 @@ void MetHubs::handle_lost(const NodeId& node, Milliseconds last_heard) {
 
 // Without this, a crash loop would make all survivors a minority. A partition can give both signs of death,
 // too, but it rarely comes with a new hub.
-bool MetHubs::is_replaced(const Hub& hub, const View& view) const {
-  if (!hub.is_ephemeral || !has_successor(hub)) return false;
-  return refuses_connections(view.book, hub.address) ||
-         ((view.reaches_all_records || hub.was_replaced) && !view.names.has_record(hub.address));
+MetHubs::Sign MetHubs::sign_of(const Hub& hub, const View& view) const {
+  if (!hub.is_ephemeral || !has_successor(hub)) return Sign::none;
+  if (hub.sign == Sign::refused || refuses_connections(view.book, hub.address)) return Sign::refused;
+  const bool trusts_names = view.reaches_all_records || hub.sign == Sign::unlisted;
+  return trusts_names && !view.names.has_record(hub.address) ? Sign::unlisted : Sign::none;
+}
+
+void MetHubs::note_signs(const View& view) {
+  for (auto& [store, hub] : hubs_) hub.sign = sign_of(hub, view);
 }
 
 // Judges a hub that has been away for `forget_after`, which no partition outlasts. A lost machine with a
 // fixed address gives no other sign than its successor.
 bool MetHubs::has_surely_ended(const Hub& hub, const View& view) const {
   if (!hub.is_ephemeral) return false;
-  return refuses_connections(view.book, hub.address) ||
+  return hub.sign == Sign::refused || refuses_connections(view.book, hub.address) ||
          (has_successor(hub) && !is_listed(view.names, hub.address));
 }
 
@@ -67,11 +84,10 @@ bool MetHubs::tend(const View& view, AddressBook& book, Milliseconds forget_afte
   for (auto& [store, hub] : hubs_) {
     hub.away_since =
         view.links.lead_to(hub.node) ? std::nullopt : std::optional(hub.away_since.value_or(now));
-    hub.was_replaced = is_replaced(hub, view);
   }
+  note_signs(view);
   const bool may_forget = has_majority(view);
-  const std::size_t forgotten = std::erase_if(hubs_, [&](const auto& each) {
-    const Hub& hub = each.second;
+  const auto forget = [&](const Hub& hub) {
     if (!hub.away_since) return false;
     const AddressBook::Entry* const entry = book.find(hub.address);
     // The address was forgotten, is of no use, or now belongs to another hub.
@@ -82,6 +98,11 @@ bool MetHubs::tend(const View& view, AddressBook& book, Milliseconds forget_afte
     if (entry == nullptr || !hub.is_ephemeral) return entry == nullptr;
     if (!entry->is_seed()) book.forget(hub.address);
     return true;
+  };
+  const std::size_t forgotten = std::erase_if(hubs_, [&](const auto& each) {
+    const bool is_forgotten = forget(each.second);
+    if (is_forgotten && each.second.is_ephemeral) note_ended(each.first);
+    return is_forgotten;
   });
   if (has_majority(view)) {
     own_weight_ = 1;

@@ -9,6 +9,7 @@
 #pragma once
 
 #include <chrono>
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <string>
@@ -35,11 +36,16 @@ class MetHubs {
   void handle_greeted(const LinkPeer& hub, Milliseconds now);
   // Records the end of the last link to a hub.
   void handle_lost(const NodeId& node, Milliseconds last_heard);
-  void handle_left(const NodeId& node) { hubs_.erase(store_of(node)); }
+  void handle_left(const NodeId& node);
+  // Returns whether this hub knows the other one, or knows that it has ended. Then a peer's word adds
+  // nothing.
+  bool knows_better(const NodeId& node) const { return contains(node) || ended_.contains(store_of(node)); }
   // Counts a hub that only a peer has met.
   void add_missed(const NodeId& node, const MissedHub& hub, Milliseconds now);
   // Takes over the count of a peer that is cut off. Call it after add_missed().
   void join_minority(const HubDoubts& doubts);
+  // Keeps the signs that absent hubs have ended, because they may pass. Call it before showing a count.
+  void note_signs(const View& view);
   // Forgets the hubs that have been away for `forget_after` and may be forgotten, also in the book. Returns
   // whether a hub or a count has changed.
   bool tend(const View& view, AddressBook& book, Milliseconds forget_after, Milliseconds now);
@@ -53,12 +59,20 @@ class MetHubs {
   std::vector<std::string> stores(const View& view) const;
 
  private:
+  static constexpr std::size_t ended_max = 256;
+
+  // What shows that an ephemeral hub with a successor has ended. A link to the hub takes each sign back.
+  enum class Sign : std::uint8_t {
+    none,
+    unlisted,  // The joined names have dropped its address. It holds until one lists the address again.
+    refused,   // Its port has refused a connection.
+  };
   struct Hub {
     NodeId node{};
     std::string address;  // Empty if it can't be dialled.
     bool is_ephemeral = false;
     std::optional<Milliseconds> away_since{};
-    bool was_replaced = false;  // At the last tend().
+    Sign sign = Sign::none;     // At the last note_signs().
     bool is_latecomer = false;  // It has joined the outnumbered side, so it counts for neither.
   };
   struct Count {
@@ -68,14 +82,19 @@ class MetHubs {
 
   Count count(const View& view) const;
   bool has_successor(const Hub& hub) const { return hub.away_since && newcomer_at_ > *hub.away_since; }
-  bool is_replaced(const Hub& hub, const View& view) const;
+  Sign sign_of(const Hub& hub, const View& view) const;
+  bool is_replaced(const Hub& hub, const View& view) const { return sign_of(hub, view) != Sign::none; }
   bool has_surely_ended(const Hub& hub, const View& view) const;
+  void note_ended(const std::string& store);
 
   Milliseconds newcomer_at_ = Milliseconds::min();  // When a hub was last met for the first time.
   std::map<std::string, Hub> hubs_;                 // By store.
   bool is_outnumbered_ = false;                     // At the last tend().
   std::size_t own_weight_ = 1;                      // How many hubs this one stands for; see join_minority().
   Milliseconds tended_at_{0};
+  // The last stores that have left, or were ephemeral and are forgotten. The numbers give their order.
+  std::map<std::string, std::uint64_t> ended_;
+  std::uint64_t endings_ = 0;
 };
 
 }  // namespace syncline

@@ -151,6 +151,8 @@ class Topology {
   bool stop_missing(const std::string& address, Milliseconds now);
   // Forgets what NodeOptions::forget_after allows. Returns whether there was any. Call it every second or so.
   bool forget_absent(const LinkPeers& links, Milliseconds now);
+  // Call it before surroundings(), so that a hub that it has shown as ended doesn't count again.
+  void note_ended_hubs(const LinkPeers& links) { met_.note_signs(view_of(links)); }
   // Returns whether the hub at this address is ephemeral, or is unknown in a cluster with such hubs.
   bool may_vanish(const std::string& address) const;
 

@@ -187,7 +187,7 @@ void Topology::inherit(const HubDoubts& told, Milliseconds now) {
   bool has_news = false;
   for (const MissedHub& hub : told.hubs) {
     const std::optional<NodeId> node = any_run_on(hub.store);
-    if (!node || on_same_store(*node, node_) || met_.contains(*node)) continue;
+    if (!node || on_same_store(*node, node_) || met_.knows_better(*node)) continue;
     if (!hub.address.empty() && !add_missed(hub, *node, now)) continue;
     met_.add_missed(*node, hub, now);
     has_news = true;

@@ -2,7 +2,9 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <utility>
+#include <vector>
 
 #include "store/health/health_admin.h"
 #include "tests/support/random.h"
@@ -50,27 +52,41 @@ void Alarms::write_brief_key(Host& host) {
 }
 
 void Alarms::check() {
-  std::set<std::string> counted_by_any;
-  for (const auto& [hub, counted] : counted_) counted_by_any.insert(counted.now.begin(), counted.now.end());
-  std::erase_if(counted_, [](const auto& each) { return !each.first->is_on(); });
+  for (const Host* const host : site_.hosts()) hosts_[host->store()] = host;
   for (Host* const hub : site_.running_hubs()) {
-    check_counted(*hub, counted_by_any);
+    check_counted(*hub);
     if (site_.world().age() - changed_at_ >= expiry_time) check_erased(*hub);
   }
 }
 
-// A hub may take over the doubt of a peer that has never stopped counting the dead one.
-void Alarms::check_counted(Host& hub, const std::set<std::string>& counted_by_any) {
+void Alarms::check_counted(Host& hub) {
   const auto around =
       hub.call([](Replica& replica, Node& /*node*/) { return HealthAdmin(replica).surroundings(); });
   if (!around) return;
-  Counted& counted = counted_[&hub];
+  Counted& counted = counted_[hub.call([](Replica&, Node&) { return &virt::Scheduler::get().process(); })];
   const std::set<std::string> now(around->met.begin(), around->met.end());
   for (const std::string& store : std::exchange(counted.now, now))
-    if (!now.contains(store) && !oracle_.exists(store)) counted.dead.insert(store);
-  for (const std::string& store : now)
-    if (counted.dead.erase(store) > 0 && !counted_by_any.contains(store))
+    if (!now.contains(store) && !oracle_.exists(store))
+      counted.dead[store] = rests_on_names(hub, *hosts_.at(store));
+  for (const std::string& store : now) {
+    const auto dead = counted.dead.extract(store);
+    if (dead && !(dead.mapped() && may_be_listed(hub, *hosts_.at(store))))
       oracle_.report("alarm/dead-hub-counts-again", hub.name() + " misses a hub that it had found dead");
+  }
+}
+
+// Returns whether the hub still dials that machine, and has no other sign of the end than a missing record.
+bool Alarms::rests_on_names(Host& hub, const Host& ended) {
+  const std::vector<PeerState> peers =
+      hub.call([](Replica& /*replica*/, Node& node) { return node.peers(); });
+  return site_.seeds() != Site::Seeds::addresses && std::ranges::any_of(peers, [&](const PeerState& peer) {
+           return site_.host_at(peer.address) == &ended && peer.fault != LinkFault::nobody_listens;
+         });
+}
+
+// A record doesn't say whether the old hub is back, or a new one has its address.
+bool Alarms::may_be_listed(const Host& hub, const Host& ended) {
+  return ended.is_on() || site_.world().names().answers(hub.machine()) != virt::NameServer::Answers::right;
 }
 
 void Alarms::check_erased(Host& hub) {

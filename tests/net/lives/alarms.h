@@ -33,15 +33,19 @@ class Alarms {
   // The hubs that a hub counts for its majority.
   struct Counted {
     std::set<std::string> now{};
-    std::set<std::string> dead{};  // They have ended, and it has stopped counting them.
+    // They have ended, and it has stopped counting them. The value is that of rests_on_names() then.
+    std::map<std::string, bool> dead{};
   };
 
-  void check_counted(Host& hub, const std::set<std::string>& counted_by_any);
+  void check_counted(Host& hub);
+  bool rests_on_names(Host& hub, const Host& ended);
+  bool may_be_listed(const Host& hub, const Host& ended);
   void check_erased(Host& hub);
 
   Site& site_;
   Oracle& oracle_;
-  std::map<const Host*, Counted> counted_;
+  std::map<const virt::Process*, Counted> counted_;  // By the runs of the hubs.
+  std::map<std::string, const Host*> hosts_;         // By the stores that they have had.
   Micros changed_at_{0};
 };
 

@@ -23,5 +23,27 @@ TEST(AlarmStories, AFrozenHubBringsNoDeadOneBack) {
       "wait 1s; start e ephemeral; start f ephemeral; wait 20s; freeze e; wait 20s; calm");
 }
 
+TEST(AlarmStories, AHubThatLeavesBringsNoDeadOneBack) {
+  expect_true_alarms(
+      "start a lasting; start b ephemeral; await b; kill b; wait 1s; start b ephemeral; await b; stop b");
+  expect_true_alarms(
+      "set ids reuse; set seed 101042; start a ephemeral; wait 100ms; count a; start b ephemeral; await b; "
+      "lose a; start c ephemeral-file; wait 32s; lose b; start d ephemeral; await d; "
+      "start e ephemeral-device; await e; wait 2s; start f ephemeral; await f; stop f");
+}
+
+TEST(AlarmStories, APartitionBringsNoHubBackWhosePortHasRefused) {
+  expect_true_alarms(
+      "start a ephemeral; start b ephemeral; settle; kill b; wait 1s; start c ephemeral; await c; isolate a; "
+      "wait 13s; start b ephemeral; wait 13s");
+}
+
+TEST(AlarmStories, AHubInheritsNoDoubtAboutOneThatItSawLeave) {
+  expect_true_alarms(
+      "set ids reuse; set join addresses; set writes steady; start a lasting; start b ephemeral-file; "
+      "settle; "
+      "start c lasting; start d ephemeral; await d; leave a; wait 5s");
+}
+
 }  // namespace
 }  // namespace syncline::lives
