@@ -16,11 +16,13 @@ Result<void> SettingAside::drop(WriteAccess access, std::string_view name) {
   if (is_local_keyspace(name)) return tl::unexpected(aside_error());
   const KeyspaceState* const keyspace = access.engine().find_keyspace(name);
   const DeliveryTracker& tracker = access.engine().delivery_desk();
-  const bool has_work = keyspace != nullptr && has_delivery(name) &&
-                        (tracker.is_device(*keyspace) || access.engine().options().has_one_hub) &&
+  if (keyspace == nullptr) return drops_.drop(std::move(access), std::array{std::string(name)}).stored;
+  // Work also waits in a keyspace about which no hub has answered yet.
+  const bool is_device = tracker.is_device(*keyspace) || access.engine().options().has_one_hub ||
+                         (tracker.expects_hubs() && !access.engine().is_borrowed(*keyspace));
+  const bool has_work = is_device && has_delivery(name) &&
                         (is_agreed(name) ? tracker.knows_loss(*keyspace)
                                          : may_have_last_copy(access.engine(), links_, name, access.now()));
-  if (keyspace == nullptr) return drops_.drop(std::move(access), std::array{std::string(name)}).stored;
   auto values = has_work ? read_waiting_work(access, committer_, links_, name) : std::string("{}");
   if (!values) return tl::unexpected(values.error());
   return drop(std::move(access), name, std::move(*values), [](const WriteAccess&) {});

@@ -229,6 +229,11 @@ TEST(Stories, AHubInMemoryCanEndItsWarningAboutADeviceThatIsGone) {
       "start c ephemeral; leave b; calm");
 }
 
+TEST(Stories, ADropSetsWorkAsideThatNoHubHasHeardOf) {
+  expect_to_pass("start a device; write a; drop a");
+  expect_to_pass("start a lasting; start b device; settle; stop a; drop b; write b; drop b");
+}
+
 TEST(Stories, ADeviceNoticesThatTheClockOfItsHubWasSet) {
   expect_to_pass("start a ephemeral; clock a 1h; start b ephemeral-device; wait 1s; calm");
 }
