@@ -123,12 +123,13 @@ Result<void> LossMarks::add_own() {
                                         });
 }
 
+// No leaf is empty, so an empty one stands for any leaf.
 bool LossMarks::cover(std::string_view leaf, const IndexedDot& dot) const {
   return std::any_of(marks_.begin(), marks_.end(), [&](const Mark& mark) {
     const auto after = std::partition_point(mark.ranges.begin(), mark.ranges.end(),
                                             [&](const LeafRange& range) { return range.from <= leaf; });
-    return after != mark.ranges.begin() && std::prev(after)->ends_after(leaf) &&
-           (!mark.version || mark.version->contains(dot));
+    const bool is_in_gap = after != mark.ranges.begin() && std::prev(after)->ends_after(leaf);
+    return (leaf.empty() || is_in_gap) && (!mark.version || mark.version->contains(dot));
   });
 }
 

@@ -121,11 +121,19 @@ Result<void> PassMerge::heed_marks(std::span<const std::string_view> sent, std::
   return pass_.full ? Result<void>() : marks_->add_own();
 }
 
-// Returns whether the sender may lack a dot of the leaf in `runs_` although no change has removed it.
+// Returns whether the sender may lack a dot of the leaf in `runs_` although no change has removed it. Lost
+// leaves hide a stale page from the digest. So a leaf outside of the marks' gaps is in doubt, too, if the
+// sender has a write there that was replaced here.
 bool PassMerge::was_given_up(std::string_view leaf, const IndexedDot& dot) const {
   const auto is_known = [this](const IndexedLive& run) { return keyspace_.version().contains(run.dot); };
-  return marks_ && marks_->cover(leaf, dot) &&
-         std::all_of(runs_.theirs.begin(), runs_.theirs.end(), is_known);
+  const auto was_replaced = [this](const IndexedLive& run) {
+    return std::none_of(runs_.mine.begin(), runs_.mine.end(),
+                        [&](const IndexedLive& own) { return own.dot == run.dot; });
+  };
+  constexpr std::string_view any_leaf;
+  return marks_ && marks_->cover(any_leaf, dot) &&
+         std::all_of(runs_.theirs.begin(), runs_.theirs.end(), is_known) &&
+         (marks_->cover(leaf, dot) || std::any_of(runs_.theirs.begin(), runs_.theirs.end(), was_replaced));
 }
 
 Result<void> PassMerge::merge_leaf(std::string_view leaf, std::string_view theirs,

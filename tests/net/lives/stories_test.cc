@@ -229,6 +229,14 @@ TEST(Stories, AHubInMemoryCanEndItsWarningAboutADeviceThatIsGone) {
       "start c ephemeral; leave b; calm");
 }
 
+TEST(Stories, GivingUpAValueBesideAStalePageRemovesNothingAtPeers) {
+  expect_to_pass(
+      "start a lasting; start b device; write b; sync b; lose-write a; overwrite a; damage-value a; calm");
+  expect_to_pass(
+      "start a lasting; start b ephemeral-device; bootstrap a; write a; lose-write a; lose-write a; "
+      "damage-value a; calm");
+}
+
 TEST(Stories, ADropSetsWorkAsideThatNoHubHasHeardOf) {
   expect_to_pass("start a device; write a; drop a");
   expect_to_pass("start a lasting; start b device; settle; stop a; drop b; write b; drop b");
