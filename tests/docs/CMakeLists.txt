@@ -7,6 +7,7 @@ syncline_test(docs_troubleshooting_test
   SOURCES
     document.cc
     document.h
+    operate_test.cc
     shown.h
     troubleshooting_data_test.cc
     troubleshooting_test.cc

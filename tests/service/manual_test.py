@@ -1,13 +1,16 @@
 """Compares pages of the manual with the real program."""
 
 import re
+import runpy
 import subprocess
 import sys
 import unittest
 from pathlib import Path
 
 from dev_test import token_of
-from harness import ROOT, Case, Daemon, syncline
+from harness import BUILD, ROOT, Case, Daemon, needs, syncline
+
+Reader = runpy.run_path(str(ROOT / "tests/docs/reader.py"))["Reader"]
 
 
 class Commands(unittest.TestCase):
@@ -47,6 +50,36 @@ class Access(Case):
                     hub.ask("PUT", "/v1/data", {"value": user}, key="settings", **call).status,
                 ]
                 self.assertEqual(statuses, [{"yes": 200, "no": 403}[each] for each in rights])
+
+
+class Operating(Case):
+    """Enters the commands of the pages for operators."""
+
+    def follow(self, name, events=None, **variables):
+        Reader(self, variables).follow((ROOT / "docs/operate" / name).read_text(), events or {})
+
+    @needs("curl")
+    def test_health(self):
+        self.follow("health.md")
+
+    def test_instances(self):
+        # The tests of the Python package follow the section that needs it.
+        page = (ROOT / "docs/operate/instances.md").read_text()
+        Reader(self, {}).follow(re.sub(r"### In Python\n.*?\n###", "###", page, flags=re.S), {})
+
+    @needs("curl")
+    @needs("promtool")
+    def test_operations(self):
+        self.follow("operations.md")
+
+    def test_backup(self):
+        self.follow("backup.md")
+
+    def test_durability(self):
+        full = Path("full").resolve()
+        events = {"the disk of `a` fills up": full.touch, "the disk has room again": full.unlink}
+        preload = str(BUILD / "tests/service/libfull_disk.so")
+        self.follow("durability.md", events, LD_PRELOAD=preload, SYNCLINE_FULL_DISK=str(full))
 
 
 if __name__ == "__main__":
