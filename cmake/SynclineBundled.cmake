@@ -3,6 +3,8 @@
 set(SYNCLINE_ARCHIVES "${PROJECT_BINARY_DIR}/archives" CACHE PATH
   "The folder with the archives of cmake/ports/libraries/archives.txt. Missing ones are downloaded into it")
 set(SYNCLINE_DEBIAN_MIRROR "" CACHE STRING "The URL of a mirror of Debian for these downloads. Empty: apt downloads")
+set(SYNCLINE_DEBIAN_SECURITY_MIRROR "" CACHE STRING
+  "The URL of a mirror of debian-security. Empty: that of SYNCLINE_DEBIAN_MIRROR, with debian-security for debian")
 if(BUILD_SHARED_LIBS)
   message(FATAL_ERROR "SYNCLINE_BUNDLED makes one shared library out of static ones: turn off BUILD_SHARED_LIBS")
 endif()

@@ -6,25 +6,37 @@ fail() {
   exit 1
 }
 
-# open_archive FOLDER KIND ARCHITECTURE: prepares own_apt, with its state in FOLDER. KIND is deb or deb-src.
-# Takes the packages of the release, because those of updates may be gone.
+# open_archive FOLDER KINDS ARCHITECTURE: prepares own_apt, with its state in FOLDER. KINDS are deb, deb-src or both.
+# Reads the release and its updates from the mirrors that this machine uses. Other tools of apt take FOLDER/apt.conf.
 open_archive() {
-  command -v apt-get >/dev/null 2>&1 || fail 'apt-get is missing. The builds for other platforms need Debian 12.'
-  mirror=$(apt-get indextargets --format "\$(REPO_URI)" 'Codename: bookworm' 'Origin: Debian' | head -n 1)
-  [ -n "$mirror" ] || fail 'apt-get knows no mirror of Debian 12. Run "apt-get update", and then this again.'
+  command -v apt-get >/dev/null 2>&1 || fail 'apt-get is missing. This step needs Debian 12.'
   apt_state=$1
-  apt_architecture=$3
   rm -rf "$apt_state"
   mkdir -p "$apt_state/lists/partial" "$apt_state/parts" "$apt_state/archives/partial"
   : >"$apt_state/status"
-  echo "$2 [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $mirror bookworm main" >"$apt_state/sources.list"
-  own_apt update
+  apt_mirrors=$(apt-get indextargets --format "\$(CODENAME) \$(REPO_URI)" 'Origin: Debian')
+  for apt_suite in bookworm bookworm-updates bookworm-security; do
+    apt_mirror=$(echo "$apt_mirrors" | sed -n "s/^$apt_suite //p" | head -n 1)
+    if [ -n "$apt_mirror" ]; then
+      for apt_kind in $2; do
+        echo "$apt_kind [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $apt_mirror $apt_suite main"
+      done
+    elif [ $apt_suite = bookworm ]; then
+      fail 'apt-get knows no mirror of Debian 12. Run "apt-get update", and then this again.'
+    elif [ $apt_suite = bookworm-security ]; then
+      printf 'syncline: %s\n' "warning: apt-get knows no mirror of $apt_suite, so the latest security fixes are missing." \
+        'Add that suite to the sources of apt, and run "apt-get update".' >&2
+    fi
+  done >"$apt_state/sources.list"
+  cat >"$apt_state/apt.conf" <<END
+Dir::Etc { SourceList "$apt_state/sources.list"; SourceParts "$apt_state/parts"; };
+Dir::State { Lists "$apt_state/lists"; status "$apt_state/status"; extended_states "$apt_state/extended_states"; };
+Dir::Cache "$apt_state" { pkgcache "pkgcache.bin"; srcpkgcache ""; };
+#clear APT::Architectures;
+APT { Architecture "$3"; Architectures { "$3"; }; };
+Debug::NoLocking "true";
+END
+  own_apt update --error-on=any
 }
 
-own_apt() {
-  apt-get -qq -o "Dir::Etc::SourceList=$apt_state/sources.list" -o "Dir::Etc::SourceParts=$apt_state/parts" \
-    -o "Dir::State::Lists=$apt_state/lists" -o "Dir::State::status=$apt_state/status" \
-    -o "Dir::State::extended_states=$apt_state/extended_states" -o "Dir::Cache=$apt_state" \
-    -o "APT::Architecture=$apt_architecture" -o "APT::Architectures=$apt_architecture" \
-    -o Debug::NoLocking=true "$@"
-}
+own_apt() { apt-get -qq -c "$apt_state/apt.conf" "$@"; }

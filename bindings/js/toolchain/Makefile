@@ -165,7 +165,12 @@ licences := Abseil:$(tools)/sources/abseil/LICENSE Capnproto:$(tools)/sources/ca
             xxHash:/usr/share/doc/libxxhash-dev/copyright expected:/usr/share/doc/libexpected-dev/copyright \
             nlohmann-json:/usr/share/doc/nlohmann-json3-dev/copyright Emscripten:$(emscripten)/LICENSE \
             musl:$(emscripten)/system/lib/libc/musl/COPYRIGHT libc++:$(emscripten)/system/lib/libcxx/LICENSE.TXT
+# `make dist` compares these versions with Debian's newest. Sources that were unpacked by hand have none.
+versions = sed -sn '1s/^\([^ ]*\) (\([^)]*\)).*/\1=\2/p' /dev/null $(wildcard $(tools)/sources/*/debian/changelog); \
+           dpkg-query --show --showformat '$${source:Package}=$${source:Version}\n' libfmt-dev libxxhash-dev \
+             libexpected-dev nlohmann-json3-dev
 notices:
 	@cp $(root)/LICENSE $(package)/LICENSE
 	@{ echo 'syncline.wasm and sql/unicode-module.js contain parts of these libraries.'; for each in $(licences); do \
-	  printf '\n======== %s ========\n\n' "$${each%%:*}" && cat "$${each#*:}" || exit 1; done; } > $(package)/THIRD-PARTY.txt
+	  printf '\n======== %s ========\n\n' "$${each%%:*}" && cat "$${each#*:}" || exit 1; done; \
+	  printf '\n======== Source packages of Debian ========\n\n'; $(versions) || true; } > $(package)/THIRD-PARTY.txt

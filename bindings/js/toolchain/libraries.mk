@@ -18,7 +18,7 @@ options_xxhash.c := -O2 -DXXH_STATIC_LINKING_ONLY -DXXH_IMPLEMENTATION
 # utf8proc includes its tables from its own folder. So a copy of its source stands beside the smaller tables.
 library_utf8proc.c := unicode/utf8proc.c
 $(out)/libraries/utf8proc.c.o: $(out)/libraries/unicode/utf8proc_data.c
-$(out)/libraries/unicode/utf8proc_data.c: grapheme_tables.py
+$(out)/libraries/unicode/utf8proc_data.c: grapheme_tables.py $(tools)/sources
 	@mkdir -p $(@D) && cp $(tools)/sources/utf8proc/utf8proc.[ch] $(@D)
 	@./grapheme_tables.py < $(tools)/sources/utf8proc/utf8proc_data.c > $@
 
@@ -57,6 +57,7 @@ theirs        := -w $(addprefix -I$(tools)/sources/,. capnproto/src abseil libmd
 $(library_units): $(out)/libraries/%: always
 	@$(call write_unit,$(library_$*))
 
-$(libraries): $(out)/libraries/%.o: $(out)/libraries/% libraries.mk
+# The date of the folder changes when ./install replaces a library.
+$(libraries): $(out)/libraries/%.o: $(out)/libraries/% libraries.mk $(tools)/sources
 	@echo "compiling $(basename $*)"
 	@$(bin)/emcc $(if $(filter %.cc,$*),-std=c++17 -Oz,-Os) $(common) $(theirs) $(options_$*) -c $< -o $@

@@ -6,7 +6,7 @@ $(out)/unicode.cc: always
 $(out)/unicode.o: $(out)/unicode.cc
 	@echo "compiling unicode"
 	@$(bin)/em++ $(ours) -O2 $(no_cleanup) -MMD -MP -c $< -o $@
-$(out)/unicode-data.o: $(tools)/sources/utf8proc/utf8proc.c
+$(out)/unicode-data.o: $(tools)/sources/utf8proc/utf8proc.c $(tools)/sources
 	@mkdir -p $(@D) && $(bin)/emcc -O2 -w $(common) -c $< -o $@
 
 $(out)/unicode.wasm: $(out)/unicode.o $(out)/unicode-data.o $(out)/module-compact.o unicode.mk

@@ -1,9 +1,33 @@
 # Brings the sources that archives.txt pins. Also runs alone:
 #   cmake -DSYNCLINE_ARCHIVES=FOLDER -Dsources=FOLDER "-Dpackages=A;B" -P sources.cmake
 #
-#   SYNCLINE_ARCHIVES        the folder with the archives. Those that it lacks are downloaded into it
-#   SYNCLINE_DEBIAN_MIRROR   the URL of a mirror of Debian, above pool/. Without it, apt downloads
+#   SYNCLINE_ARCHIVES                 the folder with the archives. Those that it lacks are downloaded into it
+#   SYNCLINE_DEBIAN_MIRROR            the URL of a mirror of Debian, above pool/. Without it, apt downloads
+#   SYNCLINE_DEBIAN_SECURITY_MIRROR   the URL for security fixes. By default, /debian becomes /debian-security
 cmake_minimum_required(VERSION 3.25)
+
+# Downloads a file from the mirrors, and sets `reason` to their answers if none has it. A security fix reaches
+# the main mirror only with Debian's next point release.
+function(syncline_download_archive path archive)
+  set(security "${SYNCLINE_DEBIAN_SECURITY_MIRROR}")
+  if(NOT security)
+    string(REGEX REPLACE "^(.*[^/]/debian)(/.*)?$" "\\1-security\\2" security "${SYNCLINE_DEBIAN_MIRROR}/")
+    string(REGEX REPLACE "/+$" "" security "${security}")
+  endif()
+  string(REPLACE "+" "%2b" escaped "${path}")
+  set(answers "")
+  foreach(pool IN ITEMS "${SYNCLINE_DEBIAN_MIRROR}/pool/main" "${security}/pool/updates/main")
+    file(DOWNLOAD "${pool}/${escaped}" "${archive}.part" STATUS status TLS_VERIFY ON INACTIVITY_TIMEOUT 60)
+    list(POP_FRONT status failed answer)
+    if(NOT failed)
+      file(RENAME "${archive}.part" "${archive}")
+      return()
+    endif()
+    file(REMOVE "${archive}.part")
+    string(APPEND answers "\n  ${pool}: ${answer}")
+  endforeach()
+  set(reason "${answers}" PARENT_SCOPE)
+endfunction()
 
 # Makes sure that SYNCLINE_ARCHIVES has the file of this line of archives.txt, with the right content.
 function(syncline_fetch_archive package path checksum)
@@ -12,23 +36,16 @@ function(syncline_fetch_archive package path checksum)
   if(NOT EXISTS "${archive}")
     message(STATUS "Downloading ${name}")
     if(SYNCLINE_DEBIAN_MIRROR)
-      string(REPLACE "+" "%2b" escaped "${path}")
-      file(DOWNLOAD "${SYNCLINE_DEBIAN_MIRROR}/pool/main/${escaped}" "${archive}.part" STATUS status
-        TLS_VERIFY ON INACTIVITY_TIMEOUT 60)
-      list(POP_FRONT status failed reason)
-      if(failed)
-        file(REMOVE "${archive}.part")
-      else()
-        file(RENAME "${archive}.part" "${archive}")
-      endif()
+      syncline_download_archive("${path}" "${archive}")
     else()
       execute_process(COMMAND "${CMAKE_CURRENT_FUNCTION_LIST_DIR}/../fetch-archives" "${SYNCLINE_ARCHIVES}" ${package}
         ERROR_VARIABLE reason)
     endif()
   endif()
   if(NOT EXISTS "${archive}")
-    message(FATAL_ERROR "syncline can't download pool/main/${path}: ${reason}\n"
-      "Put that file into ${SYNCLINE_ARCHIVES}, or set SYNCLINE_DEBIAN_MIRROR to the URL of a mirror of Debian.")
+    message(FATAL_ERROR "syncline can't download ${path}: ${reason}\n"
+      "Put that file into ${SYNCLINE_ARCHIVES}, or set SYNCLINE_DEBIAN_MIRROR to the URL of a mirror of Debian, "
+      "and SYNCLINE_DEBIAN_SECURITY_MIRROR to that of a mirror of debian-security.")
   endif()
   file(SHA256 "${archive}" found)
   if(NOT found STREQUAL checksum)
