@@ -23,6 +23,8 @@ jobs:
       - name: Install what the image lacks
         run: |
           apt-get update -qq
+          # The packages bundle libraries of this image, which may lack the latest fixes.
+          apt-get upgrade -y -qq
           apt-get install -y -qq --no-install-recommends ca-certificates git make procps
           git config --system --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v5
@@ -38,7 +40,7 @@ jobs:
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
-      - run: make test-dist
+      - run: make test-dist STRICT=1
       - uses: actions/upload-artifact@v4
         with:
           name: dist

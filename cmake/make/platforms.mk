@@ -12,10 +12,11 @@ test-types-only:
 	@cmake/install-packages package=mmdebstrap
 	@tests/packaging/types_in_root
 
-# All that users install, in one folder.
+# All that users install, in one folder. With STRICT=1, it fails if a bundled library lacks a fix or its sources.
 dist: packages wheel web kotlin
 	@rm -rf build/dist
-	@python3 -B packaging/make-dist build/dist --programs build/release/service/syncline build/release/tools/syncline-keys \
+	@python3 -B packaging/make-dist build/dist $(if $(STRICT),--strict) \
+	  --programs build/release/service/syncline build/release/tools/syncline-keys \
 	  --packages build/packages/*.deb build/wheel/*.whl build/syncline-$(VERSION).tgz build/kotlin/syncline-$(VERSION).jar
 
 test-dist: dist

@@ -53,16 +53,19 @@ def package_of(library: Path) -> str | None:
 
 def copy_licences(packages: set[str], folder: Path) -> None:
     """Copies the notice of each package, and the full licences to which the notices refer."""
-    versions = []
-    for package in sorted(packages):
+    for package in packages:
         notice = Path("/usr/share/doc", package, "copyright")
         shutil.copyfile(notice, folder / f"{package}.txt")
-        for name in re.findall(r"common-licenses/([\w.-]*\w)", notice.read_text(errors="replace")):
+        names = set(re.findall(r"common-licenses/([\w.-]*\w)", notice.read_text(errors="replace")))
+        if names & {"LGPL", "LGPL-3"}:
+            names.add("GPL-3")  # That licence only adds permissions to this one.
+        for name in names:
             if (licence := Path("/usr/share/common-licenses", name)).exists():
                 shutil.copyfile(licence, folder / f"{name}.txt")
-        versions.append(output_of("dpkg-query", "--show", package))
+    columns = "${binary:Package}\t${Version}\t${source:Package}=${source:Version}\n"
     (folder / "BUNDLED.txt").write_text(
-        "This package has code of these Debian packages:\n\n" + "".join(versions)
+        "This package has code of these Debian packages. The last column names their source packages.\n\n"
+        + output_of("dpkg-query", "--show", "--showformat", columns, *sorted(packages))
     )
 
 
