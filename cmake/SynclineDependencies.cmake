@@ -5,18 +5,17 @@
 # pkg-config finds them all: libuv has no CMake package, and Cap'n Proto's one
 # fails in projects that don't enable C.
 find_package(PkgConfig QUIET)
-if(NOT PkgConfig_FOUND)
-  message(FATAL_ERROR "syncline needs pkg-config (Debian: apt-get install pkg-config)")
-endif()
 
-# The Debian packages of the libraries that weren't found.
+# The Debian packages of the libraries that weren't found. SYNCLINE_PACKAGES_FOR_<name> has those of one library.
 set(SYNCLINE_MISSING)
 
-# Stops if libraries are missing, with one message that names them all.
-function(syncline_report_missing)
-  if(NOT SYNCLINE_MISSING)
-    return()
-  endif()
+macro(syncline_note_missing name)
+  set(SYNCLINE_PACKAGES_FOR_${name} ${ARGN})
+  list(APPEND SYNCLINE_MISSING ${ARGN})
+endmacro()
+
+# syncline_describe_missing(<variable> <Debian packages...>): writes one message that names them all.
+function(syncline_describe_missing variable)
   set(names  # For apt, dnf and Homebrew.
     libabsl-dev:abseil-cpp-devel:abseil
     libbenchmark-dev:google-benchmark-devel:google-benchmark
@@ -35,9 +34,11 @@ function(syncline_report_missing)
     libutf8proc-dev:utf8proc-devel:utf8proc
     libuv1-dev:libuv-devel:libuv
     libxxhash-dev:xxhash-devel:xxhash
+    libzookeeper-mt-dev:zookeeper-devel:zookeeper
     libzstd-dev:libzstd-devel:zstd
-    nlohmann-json3-dev:json-devel:nlohmann-json)
-  list(JOIN SYNCLINE_MISSING "|" missing)
+    nlohmann-json3-dev:json-devel:nlohmann-json
+    pkg-config:pkgconf-pkg-config:pkgconf)
+  list(JOIN ARGN "|" missing)
   list(FILTER names INCLUDE REGEX "^(${missing}):")
   set(commands "")
   set(column 1)
@@ -47,18 +48,28 @@ function(syncline_report_missing)
     string(APPEND commands "  ${manager} install ${packages}\n")
     math(EXPR column "${column} + 1")
   endforeach()
-  message(FATAL_ERROR "syncline needs libraries that are missing or too old. Run one of these:\n${commands}" ${ARGN})
+  set(${variable} "syncline needs libraries that are missing or too old. Run one of these:\n${commands}" PARENT_SCOPE)
+endfunction()
+
+# Stops if libraries are missing.
+function(syncline_report_missing)
+  if(SYNCLINE_MISSING)
+    syncline_describe_missing(text ${SYNCLINE_MISSING})
+    message(FATAL_ERROR "${text}" ${ARGN})
+  endif()
 endfunction()
 
 # syncline_find(<name> <Debian package> <pkg-config modules...>). Call syncline_report_missing() afterwards.
 macro(syncline_find name package)
-  if(NOT TARGET syncline_dep::${name})
+  if(NOT TARGET syncline_dep::${name} AND NOT PkgConfig_FOUND)
+    syncline_note_missing(${name} ${package} pkg-config)
+  elseif(NOT TARGET syncline_dep::${name})
     pkg_check_modules(SYNCLINE_${name} QUIET IMPORTED_TARGET ${ARGN})
     if(SYNCLINE_${name}_FOUND)
       add_library(syncline_dep::${name} INTERFACE IMPORTED)
       target_link_libraries(syncline_dep::${name} INTERFACE PkgConfig::SYNCLINE_${name})
     else()
-      list(APPEND SYNCLINE_MISSING ${package})
+      syncline_note_missing(${name} ${package})
     endif()
   endif()
 endmacro()
@@ -80,11 +91,12 @@ endif()
 if(NOT TARGET syncline_dep::expected)
   find_path(SYNCLINE_EXPECTED_INCLUDE_DIR tl/expected.hpp)
   mark_as_advanced(SYNCLINE_EXPECTED_INCLUDE_DIR)
-  if(NOT SYNCLINE_EXPECTED_INCLUDE_DIR)
-    list(APPEND SYNCLINE_MISSING libexpected-dev)
+  if(SYNCLINE_EXPECTED_INCLUDE_DIR)
+    add_library(syncline_dep::expected INTERFACE IMPORTED)
+    target_include_directories(syncline_dep::expected SYSTEM INTERFACE "${SYNCLINE_EXPECTED_INCLUDE_DIR}")
+  else()
+    syncline_note_missing(expected libexpected-dev)
   endif()
-  add_library(syncline_dep::expected INTERFACE IMPORTED)
-  target_include_directories(syncline_dep::expected SYSTEM INTERFACE "${SYNCLINE_EXPECTED_INCLUDE_DIR}")
 endif()
 
 # Finds the library that a bridge needs. Programs that don't link the bridge work without it.
@@ -100,12 +112,13 @@ macro(syncline_find_for_bridge bridge)
     find_library(SYNCLINE_ZOOKEEPER_LIBRARY zookeeper_mt)
     find_path(SYNCLINE_ZOOKEEPER_INCLUDE_DIR zookeeper/zookeeper.h)
     mark_as_advanced(SYNCLINE_ZOOKEEPER_LIBRARY SYNCLINE_ZOOKEEPER_INCLUDE_DIR)
-    if(NOT SYNCLINE_ZOOKEEPER_LIBRARY OR NOT SYNCLINE_ZOOKEEPER_INCLUDE_DIR)
-      message(FATAL_ERROR "syncline needs zookeeper_mt (Debian: apt-get install libzookeeper-mt-dev)")
+    if(SYNCLINE_ZOOKEEPER_LIBRARY AND SYNCLINE_ZOOKEEPER_INCLUDE_DIR)
+      add_library(syncline_dep::zookeeper INTERFACE IMPORTED)
+      target_include_directories(syncline_dep::zookeeper SYSTEM INTERFACE "${SYNCLINE_ZOOKEEPER_INCLUDE_DIR}")
+      target_link_libraries(syncline_dep::zookeeper INTERFACE "${SYNCLINE_ZOOKEEPER_LIBRARY}")
+      target_compile_definitions(syncline_dep::zookeeper INTERFACE THREADED)  # Declares the calls that wait.
+    else()
+      syncline_note_missing(zookeeper libzookeeper-mt-dev)
     endif()
-    add_library(syncline_dep::zookeeper INTERFACE IMPORTED)
-    target_include_directories(syncline_dep::zookeeper SYSTEM INTERFACE "${SYNCLINE_ZOOKEEPER_INCLUDE_DIR}")
-    target_link_libraries(syncline_dep::zookeeper INTERFACE "${SYNCLINE_ZOOKEEPER_LIBRARY}")
-    target_compile_definitions(syncline_dep::zookeeper INTERFACE THREADED)  # Declares the calls that wait.
   endif()
 endmacro()

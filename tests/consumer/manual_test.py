@@ -90,6 +90,41 @@ class Manual(unittest.TestCase):
         printed = subprocess.check_output(["sh", "-ec", commands], cwd=folder, env=self.variables, text=True)
         self.assertEqual(printed.split(), promised.split())
 
+    def configure(self, lines: str, *modules: str, options: tuple[str, ...] = ()) -> tuple[bool, str]:
+        """Configures a project in C on a machine whose pkg-config knows only these modules."""
+        folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        for module in modules:
+            (folder / f"{module}.pc").write_text(f"Name: {module}\nDescription: a mock\nVersion: 9\n")
+        head = "cmake_minimum_required(VERSION 3.25)\nproject(app C)\n"
+        (folder / "CMakeLists.txt").write_text(head + lines)
+        command = ["cmake", "-S", folder, "-B", folder / "build", *options]
+        variables = self.variables | {"PKG_CONFIG_LIBDIR": str(folder), "PKG_CONFIG_PATH": ""}
+        done = subprocess.run(command, env=variables, capture_output=True, text=True, check=False)
+        return done.returncode == 0, " ".join(done.stderr.split())
+
+    def test_a_program_in_c_needs_no_other_library_and_no_pkg_config(self) -> None:
+        lines = f"""find_package(syncline CONFIG REQUIRED COMPONENTS c)
+            add_executable(shop "{ROOT}/bindings/examples/shop.c")
+            target_link_libraries(shop PRIVATE syncline::c)"""
+        without_pkg_config = ("-DCMAKE_DISABLE_FIND_PACKAGE_PkgConfig=ON",)
+        self.assertEqual(self.configure(lines, options=without_pkg_config), (True, ""))
+
+    def test_a_component_is_found_if_its_own_libraries_are(self) -> None:
+        lines = """find_package(syncline CONFIG QUIET)
+            message("all=${syncline_FOUND}")
+            find_package(syncline CONFIG QUIET COMPONENTS net)
+            message("net=${syncline_FOUND}")
+            find_package(syncline CONFIG REQUIRED COMPONENTS crdt OPTIONAL_COMPONENTS store)
+            message("crdt=${syncline_crdt_FOUND} store=${syncline_store_FOUND}")"""
+        self.assertEqual(self.configure(lines, "libutf8proc"), (True, "all=0 net=0 crdt=TRUE store=FALSE"))
+
+    def test_a_required_component_names_only_what_it_lacks(self) -> None:
+        lines = "find_package(syncline CONFIG REQUIRED COMPONENTS store)"
+        is_good, printed = self.configure(lines, "libutf8proc")
+        self.assertFalse(is_good)
+        self.assertRegex(printed, "apt-get install libabsl-dev .*dnf install")
+        self.assertNotRegex(printed, "libssl-dev|libutf8proc-dev")
+
 
 if __name__ == "__main__":
     unittest.main()
