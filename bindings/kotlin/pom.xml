@@ -1,10 +1,11 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- `make kotlin` builds the native files first, and passes the version. -->
+<!-- `make kotlin` builds the native files first, and writes the version.
+     The JAR has this file, so the version can't be a variable. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>syncline</groupId>
   <artifactId>syncline</artifactId>
-  <version>${revision}</version>
+  <version>0.7.0</version>
   <name>Syncline</name>
   <description>Offline-first data for Kotlin and Java</description>
   <licenses><license><name>Apache-2.0</name></license></licenses>

@@ -2,12 +2,13 @@
 KOTLIN_LIBRARY = $(or $(SYNCLINE_LIBRARY),build/release/bindings/libsyncline.so)
 # Maven and the compiler run too briefly to gain from the JVM's optimiser.
 KOTLIN_MAVEN = MAVEN_OPTS="-XX:TieredStopAtLevel=1 -XX:+UseSerialGC $$MAVEN_OPTS" \
-  mvn --batch-mode --quiet --file bindings/kotlin -Drevision=$(VERSION)
+  mvn --batch-mode --quiet --file bindings/kotlin
 
 kotlin-native: $(if $(SYNCLINE_LIBRARY),,deps build/release/build.ninja)
 	@cmake/install-packages kotlin
 	@$(if $(SYNCLINE_LIBRARY),,$(BUILD) --preset release -j $(JOBS) --target syncline_c)
 	@rm -rf build/kotlin
+	@sed -i 's|^  <version>.*<|  <version>$(VERSION)<|' bindings/kotlin/pom.xml
 	@python3 -B bindings/kotlin/build_native.py $(KOTLIN_LIBRARY) build/kotlin/native
 kotlin: kotlin-native
 	@$(KOTLIN_MAVEN) -Dmaven.test.skip package
