@@ -18,6 +18,7 @@ function(syncline_http_bridge name)
       ../first_user.h
       ../http.h
       ../http_address.h
+      ../http_environment.h
       ../order_client.h
     LINKS
       syncline::mirror

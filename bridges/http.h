@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
+#include "bridges/http_environment.h"
 #include "bridges/openssl_at_exit.h"
 #include "bridges/secrets.h"
 #include "crdt/error.h"
@@ -125,6 +126,12 @@ class Http {
     curl_easy_setopt(easy, CURLOPT_PREREQFUNCTION, Receiver::on_start);
     curl_easy_setopt(easy, CURLOPT_PREREQDATA, &receiver);
 #endif
+    bypass_proxy_for_loopback(easy, request.url);
+    if (files_.authority.empty() && files_.authority_pem.empty()) {
+      find_system_authorities(easy);
+    } else {
+      choose_other_authorities(easy);
+    }
     if (!files_.authority.empty()) curl_easy_setopt(easy, CURLOPT_CAINFO, files_.authority.c_str());
     if (!files_.authority_pem.empty()) {
       curl_blob blob{files_.authority_pem.data(), files_.authority_pem.size(), CURL_BLOB_COPY};

@@ -464,6 +464,7 @@ syncline_library(store UMBRELLA
     slots/seen_leases.h
     slots/slot_table.cc
     slots/slot_table.h
+    system/authority_bundle.h
     system/file_lock.cc
     system/file_lock.h
     system/files.h

@@ -9,6 +9,7 @@ syncline_library(s3 UMBRELLA
     s3_client.cc
     s3_client.h
     ../http.h
+    ../http_environment.h
   LINKS
     syncline::net
   PRIVATE_LINKS

@@ -25,6 +25,8 @@
 #include <filesystem>
 #include <memory>
 
+#include "store/system/authority_bundle.h"
+
 namespace syncline::os {
 namespace {
 
@@ -104,10 +106,7 @@ std::vector<std::string> authority_files([[maybe_unused]] const std::string& usu
       files.push_back(each->path().string());
     if (!files.empty()) return files;
   }
-  // A bundled OpenSSL knows only the paths of the distribution that built it.
-  for (const char* const file : {"/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt",
-                                 "/etc/ssl/ca-bundle.pem", "/etc/ssl/cert.pem"})
-    if (std::filesystem::exists(file, error)) return {file};
+  if (const char* const bundle = authority_bundle()) return {bundle};
 #endif
   return files;
 }

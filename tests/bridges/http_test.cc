@@ -136,6 +136,28 @@ TEST(Http, ALookupThatOutlastsItsRequestServesTheNextOne) {
   ::close(closed_port);
 }
 
+TEST(Http, ARequestForThisMachineBypassesTheProxy) {
+  const ShortLivedServer server;
+  ::unsetenv("no_proxy");
+  ::unsetenv("NO_PROXY");
+  ::setenv("http_proxy", "unknown://127.0.0.1", 1);  // Fails each request that uses it.
+  {
+    Http http({}, [] { return false; });
+    EXPECT_TRUE(http.send({Http::Method::post, server.url(), "body", {}, std::chrono::seconds(60)},
+                          [](std::string_view) { return true; }));
+  }
+  ::setenv("http_proxy", "socks5h://127.0.0.1", 1);
+  EXPECT_FALSE(has_http_proxy());
+  ::unsetenv("http_proxy");
+}
+
+TEST(Http, OnlyUnencryptedLoopbackBypassesTheProxy) {
+  for (const char* const url : {"http://127.0.0.1:7947/v1", "LOCALHOST:7947", "http://a:b@[::1]/", "http://127.1"})
+    EXPECT_TRUE(is_plain_loopback(url)) << url;
+  for (const char* const url : {"https://localhost", "http://127.0.0.1.test", "http://localhost@hub.test", ""})
+    EXPECT_FALSE(is_plain_loopback(url)) << url;
+}
+
 TEST(Http, AnAddressIsShownWithoutItsCredentials) {
   EXPECT_EQ(shown_address("https://etcd:2379/base"), "https://etcd:2379/base");
   EXPECT_EQ(shown_address("https://ada:secret@etcd:2379/base"), "https://etcd:2379/base");

@@ -5,13 +5,14 @@ import json
 import os
 import re
 import select
+import shutil
 import signal
 import struct
 import subprocess
 import unittest
 from pathlib import Path
 
-from harness import BUILD, Case, Daemon, eventually, on_both_transports, syncline
+from harness import BUILD, Case, Daemon, eventually, needs, on_both_transports, syncline
 
 UPGRADE = {
     "Connection": "Upgrade", "Upgrade": "websocket", "Sec-WebSocket-Version": "13",
@@ -220,6 +221,22 @@ class WithTokens(TokensCase):
             "1\n",
         )
         self.assertIn("certificate", syncline(*words, SYNCLINE_TOKEN=self.tokens["reader"]).stderr)
+
+    @needs("openssl")
+    def test_an_empty_ssl_cert_dir_leaves_only_the_named_authority(self):
+        os.mkdir("system")
+        shutil.copy("authority.pem", "system")
+        subprocess.run(["openssl", "rehash", "system"], check=True)
+        other = "req -x509 -newkey ed25519 -nodes -subj /CN=other -keyout other.key -out other.pem"
+        subprocess.run(["openssl", *other.split()], check=True, capture_output=True)
+
+        def get(authority, folder):
+            words = ["get", "shop", "k", "--url", self.daemon.url, "--authority", authority]
+            return syncline(*words, SYNCLINE_TOKEN=self.tokens["reader"], SSL_CERT_DIR=folder)
+
+        self.assertEqual(get("other.pem", "system").stdout, "1\n")
+        self.assertIn("certificate", get("other.pem", "").stderr)
+        self.assertEqual(get("authority.pem", "").stdout, "1\n")
 
     def test_an_import_waits_for_its_quota(self):
         keys = json.dumps({f"x{i}": {"value": "x" * 50_000} for i in range(50)})
