@@ -1,6 +1,8 @@
 #include "bridges/s3/s3_client.h"
 
 #include <absl/strings/ascii.h>
+#include <absl/strings/escaping.h>
+#include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_split.h>
 
@@ -33,6 +35,13 @@ void note_header(S3Client::Reply& reply, std::string_view line) {
 bool is_passing(const S3Client::Reply& reply) {
   return (reply.status >= 500 && reply.status <= 504) || reply.status == 408 || reply.status == 429 ||
          reply.code == "RequestTimeout";
+}
+
+// A bucket with a retention period of Object Lock takes no upload without a checksum.
+bool demands_checksum(const S3Client::Reply& reply) {
+  return reply.status == 400 &&
+         (reply.code == "MissingContentMD5" || absl::StrContains(reply.message, "Content-MD5") ||
+          absl::StrContains(reply.message, "x-amz-checksum"));
 }
 
 const char* remedy_for(const S3Client::Reply& reply) {
@@ -83,6 +92,10 @@ Result<S3Client::Reply> S3Client::send(const Ask& ask) {
   idle_.pop_back();
   lock.unlock();
   Result<Reply> reply = send_over(*line, ask);
+  if (reply && ask.body.read && demands_checksum(*reply)) {
+    sends_checksums_ = true;
+    reply = send_over(*line, ask);
+  }
   // Each request can be repeated. A connection that broke gets another try, but one that was silent doesn't.
   const auto may_pass = [&] { return reply ? is_passing(*reply) : Clock::now() < line->give_up; };
   for (int done = 1; done < attempts_max && !is_interrupted_ && may_pass(); ++done) {
@@ -104,6 +117,10 @@ Result<S3Client::Reply> S3Client::send_over(Line& line, const Ask& ask) const {
           absl::StrCat("x-amz-content-sha256: ", ask.body.read ? ask.body_hash : hash_text(Sha256::of(""))),
       .signer = {absl::StrCat("aws:amz:", options_.region, ":s3"), keys->at(0), keys->at(1)}};
   if (keys->size() == 3) request.more_headers.push_back("x-amz-security-token: " + keys->back());
+  if (ask.body.read && sends_checksums_) {
+    request.more_headers.push_back("x-amz-checksum-sha256: " +
+                                   absl::Base64Escape(absl::HexStringToBytes(ask.body_hash)));
+  }
   if (!ask.range.empty()) request.more_headers.push_back("Range: bytes=" + ask.range);
   const auto give_body = [&](std::uint64_t offset, std::span<char> out) {
     line.give_up =

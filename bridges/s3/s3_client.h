@@ -59,6 +59,7 @@ class S3Client {
   const S3Options options_;
   const std::string authority_pem_;
   std::atomic<bool> is_interrupted_{false};
+  std::atomic<bool> sends_checksums_{false};  // Some servers refuse them, so the bucket has to ask first.
   FirstUser user_;
   std::mutex mutex_;
   std::vector<std::unique_ptr<Line>> idle_;

@@ -1,5 +1,6 @@
 """Hubs that keep their files in a bucket: that of rclone, or of a server with faults. All on loopback."""
 
+import base64
 import hashlib
 import http.server
 import os
@@ -145,6 +146,10 @@ class Faulty(http.server.BaseHTTPRequestHandler):
         key, _, query = self.path.removeprefix("/photos/").partition("?")
         if self.headers["x-amz-content-sha256"] != hashlib.sha256(body).hexdigest():
             return 400, b""
+        checksum = base64.b64encode(hashlib.sha256(body).digest()).decode()
+        is_retained = self.server.has_object_lock and self.command == "PUT"
+        if self.headers["x-amz-checksum-sha256"] != (checksum if is_retained else None):
+            return 400, b"<Message>Content-MD5 OR x-amz-checksum- HTTP header is required</Message>"
         if "/" in query or query.split("&") != sorted(query.split("&")):
             return 403, b""
         if query:
@@ -179,7 +184,7 @@ class FaultyServer(BucketCase):
     def setUp(self) -> None:
         super().setUp()
         self.server = self.enterContext(http.server.ThreadingHTTPServer(("127.0.0.1", self.port), Faulty))
-        self.server.objects, self.server.faults = {}, {}
+        self.server.objects, self.server.faults, self.server.has_object_lock = {}, {}, False
         threading.Thread(target=self.server.serve_forever).start()
         self.addCleanup(self.server.shutdown)
 
@@ -196,6 +201,11 @@ class FaultyServer(BucketCase):
         self.assertRefused(post(hub, b"tea"), 503, "disk_full")
         faults["PUT"] = [(403, f"<Message>{SECRET} is wrong</Message>".encode())]
         self.assertIn("(hidden) is wrong", post(hub, b"tea").body["detail"])
+
+    def test_a_bucket_with_object_lock_gets_checksums(self) -> None:
+        self.server.has_object_lock = True
+        hub = self.hub("a")
+        self.assertEqual(get(hub, keep(hub, b"tea")).body, b"tea")
 
     def test_a_device_gets_a_small_file_without_a_request_for_each_piece(self) -> None:
         hub = self.hub("a")
