@@ -20,12 +20,48 @@ using document::JsonNode;
 using document::JsonTree;
 using WallTime = std::chrono::system_clock::time_point;
 
-std::optional<JsonTree> object_in(std::string_view part) {
-  const auto json = from_base64url(part);
+std::optional<JsonTree> object_in(const std::optional<std::string>& json) {
   if (!json) return std::nullopt;
   auto tree = JsonTree::parse(*json, {.levels_max = 32, .values_max = login_token_bytes_max});
   if (!tree || !tree->root().is_object()) return std::nullopt;
   return std::move(*tree);
+}
+
+// Returns whether the text begins with the escape of a surrogate whose second digit is among `digits`.
+bool starts_with_surrogate(std::string_view text, std::string_view digits) {
+  return text.size() >= 6 && (text.starts_with("\\ud") || text.starts_with("\\uD")) &&
+         digits.find(text[3]) != std::string_view::npos;
+}
+
+// A provider that truncates a name may leave half a surrogate pair, which UTF-8 can't hold. Such a string
+// becomes null. With a replacement character, two different ids could become equal.
+std::string without_half_pairs(std::string_view json) {
+  constexpr std::string_view high = "89abAB";
+  constexpr std::string_view low = "cdefCDEF";
+  std::string kept;
+  for (std::size_t begin = json.find('"'); begin != std::string_view::npos; begin = json.find('"')) {
+    bool is_whole = true;
+    std::size_t end = begin + 1;
+    while (end < json.size() && json[end] != '"') {
+      const std::string_view rest = json.substr(end);
+      if (starts_with_surrogate(rest, high) && starts_with_surrogate(rest.substr(6), low)) {
+        end += 12;
+        continue;
+      }
+      if (starts_with_surrogate(rest, high) || starts_with_surrogate(rest, low)) is_whole = false;
+      end += rest.front() == '\\' ? 2U : 1U;
+    }
+    if (end >= json.size()) break;
+    kept.append(json.substr(0, is_whole ? end + 1 : begin)).append(is_whole ? "" : "null");
+    json.remove_prefix(end + 1);
+  }
+  return kept.append(json);
+}
+
+std::optional<JsonTree> claims_in(const std::optional<std::string>& json) {
+  auto claims = object_in(json);
+  if (claims || !json) return claims;
+  return object_in(without_half_pairs(*json));
 }
 
 std::optional<std::string> string_in(const JsonNode* node) {
@@ -125,8 +161,8 @@ OrRefused<Jwt> Jwt::parse(std::string_view token) {
     return refused_login(LoginFault::malformed, "the token isn't a signed JWT, which has three parts");
   const std::size_t first = token.find('.');
   const std::size_t last = token.rfind('.');
-  auto header = object_in(token.substr(0, first));
-  auto claims = object_in(token.substr(first + 1, last - first - 1));
+  auto header = object_in(from_base64url(token.substr(0, first)));
+  auto claims = claims_in(from_base64url(token.substr(first + 1, last - first - 1)));
   auto signature = from_base64url(token.substr(last + 1));
   if (!header || !claims || !signature)
     return refused_login(LoginFault::malformed, "a part of the token is malformed");

@@ -81,7 +81,10 @@ class Recipes(LoginCase):
         issuer = "https://TENANT.auth0.com/"
         claims = dict(iss=issuer, sub="auth0|602c", aud=["API_IDENTIFIER", issuer + "userinfo"], azp="web")
         good = [{"sub": "samlp|acme|Ada L"}, {"header": {"typ": "at+jwt"}, "azp": None, "client_id": "web"}]
-        self.check("Auth0", claims | {"org_id": "acme"}, good, [{"aud": issuer + "userinfo"}])
+        # Half a surrogate pair spoils only its own string.
+        good.append({"name": 'A "\ud83d', "nicknames": ["\ude00\ud83d", "\\"], "sub": "\U0001f600 \\ud83d"})
+        bad = [{"aud": issuer + "userinfo"}, {"sub": "ada\ud83d"}]
+        self.check("Auth0", claims | {"org_id": "acme"}, good, bad)
 
     def test_clerk(self) -> None:
         claims = dict(iss="https://INSTANCE.clerk.accounts.dev", sub="user_2N", azp="https://APP_HOST", v=2)
