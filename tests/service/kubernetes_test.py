@@ -133,20 +133,30 @@ class Pods(Case):
         self.assertIn("150", pod.execute("syncline", "query", "all", sql, "--keyspace", "shop"))
         self.assertEqual(list(pod.volume.glob("*-temp-*")), [])
 
-    def test_a_device_finds_the_authorities_of_another_distribution(self) -> None:
+    def test_a_device_finds_the_authorities_of_red_hat(self) -> None:
+        self.check_authorities_in(Path("/etc/pki/tls/certs/ca-bundle.crt"))
+
+    def test_a_device_finds_the_authorities_of_fedora(self) -> None:
+        self.check_authorities_in(Path("/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem"))
+
+    def check_authorities_in(self, bundle: Path) -> None:
         pod = self.pod(0)
         Path("hosts").write_text("127.0.0.1 localhost\n")
-        hub, _ = self.secured_daemon("ada shop read", ["ada"])
+        hub, tokens = self.secured_daemon("ada shop read", ["ada"])
         os.chmod(shutil.copy("ada.token", pod.volume), 0o440)
         Path("certs").mkdir()
-        pod.bind(Path("certs"), "/etc/pki/tls/certs")
+        pod.bind(Path("certs"), str(bundle.parent))
         words = "--attach", hub.url.replace("https", "wss"), "--token-file", f"{IMAGE['VOLUME']}/ada.token"
         read_line(self.spawn(*pod.command("syncline", "serve", *words)))
         doctor = pod.command("syncline", "doctor")
         eventually(lambda: b"certificate isn't valid" in subprocess.run(doctor, capture_output=True).stdout)
-        shutil.copyfile("authority.pem", "certs/ca-bundle.crt")
+        shutil.copyfile("authority.pem", Path("certs", bundle.name))
         pod.execute("syncline", "reload")
         pod.execute("syncline", "status", "--wait-equal", "50s")
+        hub.cli("put", "shop", "k", "7")
+        pod.variables["SYNCLINE_TOKEN"] = tokens["ada"]
+        # The command line uses libcurl.
+        self.assertIn("7", pod.execute("syncline", "get", "shop", "k", "--url", hub.url))
 
 
 if __name__ == "__main__":

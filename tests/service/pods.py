@@ -61,7 +61,8 @@ class Pod:
         self.bind(Path("hosts"), "/etc/hosts")
         (self.root / "etc/nsswitch.conf").write_text("hosts: files\n")
         (self.root / "etc/host.conf").write_text("multi on\n")
-        (self.root / "etc/pki/tls/certs").mkdir(parents=True)
+        for authorities in "etc/pki/tls/certs", "etc/pki/ca-trust/extracted/pem":
+            (self.root / authorities).mkdir(parents=True)
 
     def _mount_volumes(self, secret_files: list[str]) -> None:
         group = SPEC["securityContext"]["fsGroup"]
