@@ -37,6 +37,8 @@ class Sessions {
         expiry_.put(tx, "session/" + name, "{}", lifetime_);
       } else if (verb == "logout" || verb == "revoke") {
         tx.erase("session/" + name);
+        // Erasing removes only what has arrived here. The mark also ends a login that is still on its way.
+        if (verb == "revoke") expiry_.put(tx, "revoked/" + name, "{}", 2 * lifetime_);
       } else if (verb == "flag") {
         tx.map("flags").set(name, value);
       } else {
@@ -49,8 +51,8 @@ class Sessions {
 
  private:
   static constexpr int visits_max = 100;  // Of one session in ten seconds.
-  static constexpr const char* rules =
-      R"({"edge": {"expire": {"session/*": {"at": "/until"}, "rate/{time}/*": {"after": "20s"}}}})";
+  static constexpr const char* rules = R"({"edge": {"expire": {
+      "session/*": {"at": "/until"}, "revoked/*": {"at": "/until"}, "rate/{time}/*": {"after": "20s"}}}})";
 
   // A revocation must outlast this instance, so another one must have it before the client hears "ok".
   std::string confirm(const syncline::Version& saved) const {
@@ -71,6 +73,7 @@ class Sessions {
 
   std::string visit(syncline::Update& tx, const std::string& session) const {
     if (tx.map("flags").find("closed") == syncline::Value("yes")) return "closed";
+    if (tx.doc("revoked/" + session).exists()) return "log in";
     if (!expiry_.renew(tx, "session/" + session, lifetime_)) return "log in";
     const auto window = replica_.now().wall / std::chrono::seconds(10) * 10;
     auto rate = tx.counter("rate/" + std::to_string(window) + "/" + session);

@@ -187,6 +187,21 @@ TEST(ServiceLives, ARevocationSurvivesItsInstanceAndTheOthersStayListed) {
                                                         testing::HasSubstr(":80/west")));
 }
 
+TEST(ServiceLives, ARevocationEndsALoginThatArrivesLater) {
+  Cloud cloud(1);
+  for (int i = 0; i < 3; ++i) cloud.start({});
+  cloud.run_for(5s);
+  cloud.move(0, 1);
+  ASSERT_EQ(cloud.ask(0, "login ada"), "ok");
+  ASSERT_EQ(cloud.ask(0, "login bob"), "ok");
+  ASSERT_EQ(cloud.ask(1, "revoke ada"), "ok");
+  cloud.move(0, 0);
+  cloud.run_for(10s);
+  ASSERT_EQ(cloud.ask(2, "visit bob"), "ok");
+  EXPECT_EQ(cloud.ask(2, "visit ada"), "log in");
+  EXPECT_EQ(cloud.ask(0, "visit ada"), "log in");
+}
+
 TEST(ServiceLives, AStopBehindAPartitionSaysWhatItLoses) {
   Story story(3, std::vector<Cloud::Plan>(3));
   story.cloud.move(0, 1);
