@@ -153,17 +153,17 @@ void Sweeper::diagnose(Diagnosis& diagnosis) const {
   };
   if (const auto unlisted = std::ranges::find_if(all, &ExpiryReport::needs_members); unlisted != all.end()) {
     const char* const remedy = "Add each lasting hub as a member, and start the others as ephemeral nodes.";
-    if (diagnosis.replica().members().value_or(std::vector<Member>()).empty()) {
-      warn(Finding::Code::expiry_needs_members, *unlisted, "there are several hubs, but no members", remedy);
-    } else {
-      diagnosis
-          .add(Finding::Code::expiry_needs_members, Finding::Level::warning, unlisted->keyspace,
-               fmt::format(
-                   "This hub is no member, so a key in \"{}\" can be erased although it was renewed here",
-                   unlisted->keyspace),
-               remedy)
-          .keyspace = unlisted->keyspace;
-    }
+    const std::string& keyspace = unlisted->keyspace;
+    const std::string what =
+        diagnosis.replica().members().value_or(std::vector<Member>()).empty()
+            ? fmt::format(
+                  "This hub can't erase all expired keys in \"{}\": there are several hubs, but no members",
+                  keyspace)
+            : fmt::format(
+                  "This hub is no member, so a key in \"{}\" can be erased although it was renewed here",
+                  keyspace);
+    diagnosis.add(Finding::Code::expiry_needs_members, Finding::Level::warning, keyspace, what, remedy)
+        .keyspace = keyspace;
   }
   for (const ExpiryReport& each : all) {
     if (!each.error) continue;

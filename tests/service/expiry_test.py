@@ -70,11 +70,11 @@ class Expiry(Case):
         eventually(other.keys)
         self.ask("PUT", OLD)
         eventually(lambda: metric(self.hub, "waiting_keys") == 1)
-        self.assertIn("several hubs, but no members", syncline("doctor", "--data", "hub").stdout)
+        self.assertRegex(syncline("doctor", "--data", "hub").stdout, "This hub can't erase .* but no members")
         for hub in self.hub, other:
             self.hub.cli("members", "add", hub.ask("GET", "/v1/members").body["self"])
         eventually(lambda: metric(self.hub, "erased_total") + metric(other, "erased_total") >= 1)
-        eventually(lambda: "not erased" not in syncline("doctor", "--data", "hub").stdout)
+        eventually(lambda: "no members" not in syncline("doctor", "--data", "hub").stdout)
         self.assertEqual(list(json.loads(other.cli("export", "shop"))), ["kept"])
 
     def test_wrong_input_is_refused_with_its_reason(self):
