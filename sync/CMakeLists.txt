@@ -175,6 +175,8 @@ syncline_library(sync
     parts/admission.h
     parts/audiences.cc
     parts/audiences.h
+    parts/ending_marks.cc
+    parts/ending_marks.h
     parts/engine_parts.h
     parts/engine_reports.cc
     parts/engine_reports.h
@@ -441,6 +443,6 @@ syncline_compile_cold(syncline_sync
   "link/(health_message|rules_exchange|stall_probe)"
   "own/(delivery_facts|drop_notes|lent_actors|offered_changes|offline_prints|own_work)"
   "link/id_message" "parts/spare_ids" "session/id_exchange"
-  "pass/loss_marks" "rules/rules_file"
+  "parts/ending_marks" "pass/loss_marks" "rules/rules_file"
   "session/(beacon|grant|health|refusal)_exchange"
   "session/(copy_check|file_messages|requests|rereads|rival_orders|role_changes)")

@@ -8,6 +8,7 @@
 #include "crdt/hidden_leaves.h"
 #include "store/reader.h"
 #include "sync/names/names.h"
+#include "sync/parts/ending_marks.h"
 #include "sync/parts/known_rules.h"
 #include "sync/rules/write_check.h"
 
@@ -20,12 +21,12 @@ class HiddenSweep {
   HiddenSweep(Committer& committer, Links& links, ReplicaLog& log, std::string name)
       : committer_(committer), links_(links), log_(log), name_(std::move(name)) {}
 
-  // Sweeps the next slice.
+  // Sweeps the next slice, or the loss marks.
   Result<void> step(WriteAccess access) {
-    is_finished_ = true;
+    const Stage stage = std::exchange(stage_, stage_ == Stage::leaves ? Stage::marks : Stage::finished);
     KeyspaceState* const keyspace = access.engine().find_keyspace(name_);
     if (keyspace == nullptr) return {};
-    auto hidden = find(access.engine(), *keyspace);
+    auto hidden = stage == Stage::leaves ? find(access.engine(), *keyspace) : find_marks(*keyspace);
     if (hidden) spare_forbidden(access.engine().rules_desk().check_for(*keyspace), *hidden);
     if (!hidden && hidden.error().code != Errc::damaged) return tl::unexpected(hidden.error());
     if (!hidden) {
@@ -36,11 +37,20 @@ class HiddenSweep {
     }
     return {};
   }
-  bool is_finished() const { return is_finished_; }
+  bool is_finished() const { return stage_ == Stage::finished; }
   std::uint64_t kept() const { return kept_; }
 
  private:
+  // The marks come last, because they may name hidden leaves.
+  enum class Stage { leaves, marks, finished };
+
   static constexpr std::size_t slice_leaves_max = 4'096;
+
+  // The list of members has no keys of an app, and a limited hub may remove nothing there.
+  Result<std::vector<std::string>> find_marks(const KeyspaceState& keyspace) const {
+    if (name_ == members_keyspace) return std::vector<std::string>();
+    return marks_with_erased_keys(keyspace);
+  }
 
   Result<std::vector<std::string>> find(const Engine& engine, const KeyspaceState& keyspace) {
     // A document that has lost its first leaf looks erased, and removing the others would spread the loss.
@@ -60,7 +70,7 @@ class HiddenSweep {
           return next_.empty();
         });
     if (!scanned) return tl::unexpected(scanned.error());
-    is_finished_ = next_.empty();
+    if (!next_.empty()) stage_ = Stage::leaves;
     Reader reader(engine, keyspace);
     document::SourceOf source(reader);
     HiddenLeaves hidden(source);
@@ -101,7 +111,7 @@ class HiddenSweep {
   std::string name_;
   std::string next_;  // The first leaf of the next slice.
   std::uint64_t kept_ = 0;
-  bool is_finished_ = false;
+  Stage stage_ = Stage::leaves;
   bool has_warned_ = false;
 };
 

@@ -1,4 +1,5 @@
-// Removes the hidden leaves (crdt/hidden_leaves.h) of all keyspaces, before a purge or a backup.
+// Removes the hidden leaves (crdt/hidden_leaves.h) of all keyspaces, before a purge or a backup. Also removes
+// the loss marks that name erased keys.
 //
 // It writes ordinary changes. If only this store lacked the leaves, peers would take that for damage, and a
 // repair would bring them back (I6).

@@ -49,10 +49,12 @@ Result<void> Intake::give_up_lost(OpenKeyspace& keyspace, Time now) {
   return marked;
 }
 
-// Hubs take no pass from a replica that may only read, so it needs no mark.
+// Hubs take no pass from a replica that may only read, so it needs no mark. A writer needs one for its own
+// pass and for an adoption. In the list of members, hubs of earlier releases would never accept its mark.
 Result<void> Intake::mark_loss(OpenKeyspace& keyspace, std::string_view loss, Time now) {
   const std::string& name = keyspace.name();
-  if (keyspace.deliveries.access() < Access::write || is_agreed(name) || is_local_keyspace(name)) return {};
+  const Access needed = name == members_keyspace ? Access::carry : Access::write;
+  if (keyspace.deliveries.access() < needed || is_agreed(name) || is_local_keyspace(name)) return {};
   const std::uint32_t self = own_.writer(keyspace);
   const std::string leaf = loss_mark_leaf({keyspace.actors()[self], keyspace.version()[self] + 1});
   std::vector<RowView> rows{{leaf, {}, true, Hlc::from_wall(now.wall), loss}};

@@ -21,6 +21,7 @@
 #include "sync/names/expiry_marks.h"
 #include "sync/names/names.h"
 #include "sync/names/seed_id.h"
+#include "sync/pass/loss_marks.h"
 #include "sync/session/session_impl.h"
 
 namespace syncline {
@@ -65,6 +66,7 @@ Result<void> LinkedKeyspace::check_votes_stay(const ChangeView& change) const {
 
 // Returns false if a limited hub adds or removes a member, or changes the entry of another one. It may only
 // announce the ids and the share of its own store. The link lives on, so that its other keyspaces still sync.
+// A loss mark may pass, because the session removes it at once.
 bool LinkedKeyspace::keeps_members(const ChangeView& change) const {
   if (believes() || state.name() != members_keyspace) return true;
   std::string store;
@@ -72,7 +74,8 @@ bool LinkedKeyspace::keeps_members(const ChangeView& change) const {
   const std::string ids = leaf_prefix(store, Type::or_set);
   const std::string shares = leaf_prefix(store, Type::lww_map);
   return std::all_of(change.rows.begin(), change.rows.end(), [&](const RowView& row) {
-    return row.leaf.starts_with(ids) || row.leaf.starts_with(shares);
+    return row.leaf.starts_with(ids) || row.leaf.starts_with(shares) ||
+           (row.leaf.starts_with(loss_marks_prefix) && row.removed.empty());
   });
 }
 

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "sync/names/seed_id.h"
+#include "sync/parts/ending_marks.h"
 #include "sync/parts/engine_parts.h"
 
 namespace syncline {
@@ -15,6 +17,18 @@ bool rests_after_failures(const LinkedKeyspace& keyspace, Time now) {
   const LinkContext& link = keyspace.link;
   return keyspace.state.delivery.keeps_failing() && link.peer.is_attached() &&
          now.monotonic < link.began + rest_ticks * link.options.tick_interval;
+}
+
+// Removes the loss marks that a peer has just brought although it may not carry. The same record has the
+// removal, so this replica never shows a state with such a mark.
+Result<void> end_marks_of_peer(const LinkedKeyspace& keyspace, OwnActors& own, const LocalVersion& before,
+                               Time now) {
+  auto ended = end_loss_marks(keyspace.state, own, now, [&](const IndexedDot& dot) {
+    const ActorId& writer = keyspace.state.actors()[dot.actor];
+    return !before.contains(dot) && (keyspace.link.peer.rules().covers(writer) || has_seed_mark(writer));
+  });
+  keyspace.link.reports.queue_events(keyspace.state);
+  return ended;
 }
 
 }  // namespace
@@ -196,6 +210,8 @@ Result<void> KeyspaceSession::take_change(const ChangeView& change, const Offere
     is_over_quota = !keyspace_.may_begin(first, now);
     return !is_over_quota;
   };
+  // Such a change must not wait in the buffer, because nothing would remove its mark later.
+  const bool has_stray_mark = !keyspace_.believes() && writes_loss_mark(change);
   // If the change can't be merged now, a pass brings it later, or a device sends it again.
   if (link_.is_inner()) {
     auto taken = intake_.receive_from_front(keyspace_.state, *mapped, link_.translator.strangers(),
@@ -205,13 +221,17 @@ Result<void> KeyspaceSession::take_change(const ChangeView& change, const Offere
   } else if (!gate_.is_surprised_by(IndexedDot{mapped->actor, last}) && gate_.may_merge() && !is_apart() &&
              keyspace_.keeps_members(change) && !keyspace_.is_rival(first.actor) &&
              !rests_after_failures(keyspace_, now) && keyspace_.border.admits(*mapped) &&
+             (!has_stray_mark || is_due(keyspace_.state, *mapped)) &&
              offered.admit(*mapped, link_.translator.strangers()) && is_within_quota()) {
     const auto origin = link_.peer.is_attached() || !keyspace_.believes() ? Origin::below : Origin::elsewhere;
     // The changes that it frees may have to go to other hubs.
     const bool is_only_for_relays = keyspace_.is_among_equals() && !keyspace_.state.changes.has_early();
     const std::uint64_t place = keyspace_.state.log().end();
+    const LocalVersion before = has_stray_mark ? keyspace_.state.version() : LocalVersion();
     const auto applied =
         intake_.receive_change(keyspace_.state, *mapped, link_.translator.strangers(), origin, now);
+    if (has_stray_mark)
+      if (auto ended = end_marks_of_peer(keyspace_, own_, before, now); !ended) return ended;
     if (!applied) return tl::unexpected(applied.error());
     if (is_only_for_relays && *applied == Applied::now) {
       ++link_.news_for_relays;
@@ -280,7 +300,11 @@ void KeyspaceSession::merge_slice(Time now) {
 
 Result<void> KeyspaceSession::merge_pass(Time now) {
   using Outcome = PassReceiver::Merge::Outcome;
+  const bool is_own_pass = !keyspace_.takes_passes();
+  const LocalVersion before = is_own_pass ? keyspace_.state.version() : LocalVersion();
   const auto merge = receiver_.merge(now);
+  if (is_own_pass)
+    if (auto ended = end_marks_of_peer(keyspace_, own_, before, now); !ended) return ended;
   if (!merge) return tl::unexpected(merge.error());
   if (merge->outcome == Outcome::merged) {
     meet_strangers();

@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "crdt/bytes.h"
+#include "sync/parts/ending_marks.h"
 #include "sync/pass/loss_marks.h"
 #include "tests/fuzz/target.h"
 #include "tests/sync/peers.h"
@@ -21,6 +22,7 @@ bool read_loss_mark(std::string_view input) {
   LossMarks of_stranger(*peer.shop, {}, 0);
   EXPECT_TRUE(marks.add_own() && of_stranger.add_own());
   EXPECT_FALSE(of_stranger.cover("k", {0, 1})) << "only a sender that has a mark is excused by it";
+  EXPECT_TRUE(marks_with_erased_keys(*peer.shop));
   const bool covers_first = marks.cover("k", {0, 1});
   EXPECT_TRUE(covers_first || !marks.cover("k", {0, 2}));
   return covers_first;

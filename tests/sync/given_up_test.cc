@@ -2,11 +2,16 @@
 #include <gtest/gtest.h>
 
 #include <array>
+#include <fstream>
+#include <iterator>
 #include <string>
 
+#include "sync/parts/ending_marks.h"
 #include "sync/parts/spare_ids.h"
 #include "sync/pass/loss_marks.h"
 #include "tests/support/scale.h"
+#include "tests/support/source_path.h"
+#include "tests/sync/border.h"
 #include "tests/sync/slices.h"
 
 namespace syncline::slices {
@@ -68,6 +73,10 @@ class GivenUpWorld {
   }
   void wait(std::chrono::days time) { clock_.pass(time); }
   Content content() const { return hub_.content(); }
+  std::size_t outdated_marks_without(std::size_t number) {
+    hub_.remove(clock_, {item(number)});
+    return marks_with_erased_keys(*hub_.shop).value().size();
+  }
 
  private:
   void meet(Peer& one, Peer& other) {
@@ -161,17 +170,21 @@ TEST(GivenUp, ItsWritersIdIsInheritedOnlyOnceItsMarkIsOld) {
 }
 
 TEST(GivenUp, ItsMarkKeepsItsBytes) {
-  using namespace std::string_literals;
   const Content content = GivenUpWorld(Loss::leaf, false, 5).content();
   const auto& [key, live] = *content.rbegin();
   const std::string writer(content.begin()->second.at(0).dot.actor.view());
   ASSERT_TRUE(key.starts_with(loss_marks_prefix));
   EXPECT_EQ(key, leaf_key("syncline.lost", Type{127}, std::string(live.at(0).dot.actor.view()) + "\1"));
-  EXPECT_EQ(live.at(0).payload.bytes,
-            "\1\12k\0\1\3"s
-            "101\0\1\0\11k\0\1\3"s
-            "103\0\1\1"s +
-                writer + "\5");
+  std::ifstream file(source_path("tests/sync/golden/loss-mark-1.bin"), std::ios::binary);
+  std::string golden(std::istreambuf_iterator<char>(file), {});
+  const std::size_t placeholder = golden.find("writer of items.");
+  ASSERT_NE(placeholder, std::string::npos);
+  EXPECT_EQ(live.at(0).payload.bytes, golden.replace(placeholder, writer.size(), writer));
+}
+
+TEST(GivenUp, OnlyAnErasedNeighbourOutdatesItsMark) {
+  for (const auto& [erased, outdated] : {std::pair(0U, 0U), {1U, 1U}, {3U, 1U}, {4U, 0U}})
+    EXPECT_EQ(GivenUpWorld(Loss::leaf, false, 5).outdated_marks_without(erased), outdated) << erased;
 }
 
 TEST(GivenUp, AMalformedMarkCoversNothing) {
@@ -187,6 +200,123 @@ TEST(GivenUp, AMalformedMarkCoversNothing) {
   for (const std::string& bad :
        {""s, "\1\0\0"s, "\1\7a"s, "\1\0\0\1short"s, "\2\1b\0\1a\0\0"s, "\xff\xff\xff\x7f"s})
     EXPECT_FALSE(covers(bad));
+}
+
+// Two hubs have five items. `writer` may write, but not carry.
+class GivenUpByWriter : public testing::Test {
+ protected:
+  GivenUpByWriter() {
+    hub.put(clock, items(0, 5));
+    Link(clock, hub, away).run(second);
+  }
+  void name_writer() {
+    ASSERT_TRUE(writer.engine->write_as(phone, clock.now));
+    writer.persist();
+  }
+  void connect(Peer& to) { Border(clock, to, writer, may(Access::write)).run(10 * second); }
+  void forge_mark() { writer.put(clock, {loss_mark_leaf({{}, 1})}, std::string_view("\1\0\0\0", 4)); }
+  void give_up(const std::string& keyspace = "shop") {
+    writer.disk->lose(keyspace, item(2));
+    writer.restart();
+    name_writer();
+    writer.shop = *writer.engine->open_keyspace(keyspace);
+    ASSERT_TRUE(writer.engine->scrub(*writer.shop, 100));
+    ASSERT_TRUE(writer.engine->give_up_lost_at(*writer.shop, clock.now));
+    writer.persist();
+  }
+  void expect_that_an_erasure_holds() {
+    expect_equal(hub, writer);
+    hub.remove(clock, {item(3)});
+    Peer reader(9);  // The log keeps a change until a peer has it.
+    Link(clock, hub, reader).run(second);
+    hub.engine->cut_log(*hub.shop, 0, true);
+    Link(clock, hub, away).run(10 * second);
+    EXPECT_TRUE(away.live(item(3)).empty());
+    EXPECT_FALSE(away.live(item(2)).empty());
+    expect_equal(hub, away);
+  }
+  // Lets the hub and the writer use the list of members in the place of "shop".
+  void open_members() {
+    for (Peer* const peer : {&hub, &writer}) peer->shop = *peer->engine->open_keyspace(members_keyspace);
+  }
+  void connect_as_hub() {
+    Link link(clock, hub, writer);
+    link.session(0).limit_peer({{{"shop", Access::write}}, phone, true});
+    link.run(10 * second);
+  }
+
+  static constexpr milliseconds second{1'000};
+  TestClock clock;
+  Peer hub{1};
+  Peer away{2};
+  Peer writer{3, {.change_bytes_max = 1'024}, true};
+};
+
+TEST_F(GivenUpByWriter, BringsNoErasedKeyBack) {
+  name_writer();
+  connect(hub);
+  give_up();
+  connect(hub);
+  expect_that_an_erasure_holds();
+}
+
+TEST_F(GivenUpByWriter, NorDoesAForgedMark) {
+  name_writer();
+  forge_mark();
+  connect(hub);
+  expect_that_an_erasure_holds();
+}
+
+TEST_F(GivenUpByWriter, NorAMarkThatComesBeforeItsDependency) {
+  Peer third(4);
+  third.put(clock, {item(7)});
+  name_writer();
+  connect(third);
+  forge_mark();
+  connect(hub);
+  Link(clock, hub, third).run(second);
+  connect(hub);
+  expect_that_an_erasure_holds();
+}
+
+TEST_F(GivenUpByWriter, NorAMarkInAnOwnPass) {
+  for (const std::string& own : items(10, 20)) writer.put(clock, {own}, std::string(200, 'x'));
+  forge_mark();
+  writer.persist();
+  name_writer();
+  connect(hub);
+  EXPECT_EQ(hub.engine->metrics().passes_merged, 1U);
+  expect_that_an_erasure_holds();
+}
+
+TEST_F(GivenUpByWriter, StaysAtAHubThatAdoptsTheWriter) {
+  away.put(clock, {item(7)});
+  name_writer();
+  connect(away);
+  give_up();
+  writer.engine->cut_log(*writer.shop, 0, true);
+  Border link(clock, hub, writer, may(Access::write));
+  link.run(second);
+  link.session(0).adopt("shop", clock.now);
+  link.run(10 * second);
+  EXPECT_EQ(link.session(0).metrics().full_passes_in, 1U);
+  EXPECT_FALSE(hub.live(item(7)).empty());
+  EXPECT_FALSE(hub.live(item(2)).empty());
+}
+
+TEST_F(GivenUpByWriter, LeavesALimitedHubInSyncWithTheMembers) {
+  name_writer();
+  open_members();
+  hub.put(clock, items(0, 5));
+  forge_mark();  // A hub that doesn't know its limits yet writes a mark.
+  connect_as_hub();
+  expect_equal(hub, writer);
+  const Version before = hub.version();
+  give_up(std::string(members_keyspace));
+  connect_as_hub();
+  expect_equal(hub, writer);
+  EXPECT_EQ(hub.version(), before);
+  EXPECT_EQ(hub.content().size(), 5U);
 }
 
 }  // namespace

@@ -251,6 +251,26 @@ TEST_F(DamagedDelivery, AHubThatCannotSendItsChangesIsStalled) {
   EXPECT_EQ(shop().digests(), hub->keyspace("shop").digests());
 }
 
+TEST_F(DamagedDelivery, APurgeLeavesNoErasedKeyInTheMarkOfGivenUpDamage) {
+  const auto key = [](int number) { return "secret-" + std::to_string(number); };
+  must(hub->keyspace("shop").update([&](Update& tx) {
+    for (int i = 100; i < 400; ++i) tx.reg(key(i)).set("value " + std::to_string(i) + std::string(100, '.'));
+  }));
+  must(hub->purge());
+  hub.reset();
+  spoil("hub.db", "value 250");
+  start_hub_in_file();
+  must(hub->scrub());
+  must(hub->give_up_damage("shop"));
+  must(hub->keyspace("shop").update([&](Update& tx) {
+    for (int i = 100; i < 400; ++i) tx.erase(key(i));
+  }));
+  EXPECT_EQ(must(hub->purge()).hidden_kept, 0U);
+  hub.reset();
+  std::ifstream file(folder / "hub.db", std::ios::binary);
+  EXPECT_EQ(std::string(std::istreambuf_iterator<char>(file), {}).find("secret-"), std::string::npos);
+}
+
 // The hub's disk has lost the write of a page. Only the device has "NEWER" in two neighbouring keys.
 class LostWrite : public DamagedDelivery {
  protected:
