@@ -77,8 +77,12 @@ Result<std::size_t> LeafDigests::recount() {
 void LeafDigests::handle_repaired(const Digest& before, bool sender_had_all) {
   Digest came = sum_;
   came -= before;
-  if (!sender_had_all && came != *missing_) return;
-  trust();
+  if (sender_had_all || came == *missing_) return trust();
+  if (is_unknown_) return;
+  // After a restart, only the sum shows the loss. So it must not go on matching the leaves.
+  Digest expected = sum_;
+  set_sum(expected += *missing_);
+  missing_.reset();
 }
 
 Result<LeafDigests::Scrubbed> LeafDigests::scrub(std::size_t leaves_max) {

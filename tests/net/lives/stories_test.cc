@@ -237,6 +237,12 @@ TEST(Stories, GivingUpAValueBesideAStalePageRemovesNothingAtPeers) {
       "damage-value a; calm");
 }
 
+TEST(Stories, ARestartAfterAFutileRepairHidesNoStalePage) {
+  expect_to_pass(
+      "set links certificates; start a lasting; start b lasting; start c ephemeral-device; settle; write b; "
+      "wait 1s; lose-database a; wait 13s; lose-write b; overwrite b; wait 16s; lose-write b; calm");
+}
+
 TEST(Stories, ADropSetsWorkAsideThatNoHubHasHeardOf) {
   expect_to_pass("start a device; write a; drop a");
   expect_to_pass("start a lasting; start b device; settle; stop a; drop b; write b; drop b");
