@@ -90,6 +90,7 @@ bool MetHubs::tend(const View& view, AddressBook& book, Milliseconds forget_afte
   const auto forget = [&](const Hub& hub) {
     if (!hub.away_since) return false;
     const AddressBook::Entry* const entry = book.find(hub.address);
+    if (entry != nullptr && entry->self) return true;  // A peer has missed the former owner of this address.
     // The address was forgotten, is of no use, or now belongs to another hub.
     if (entry == nullptr ? !hub.address.empty()
                          : entry->is_forgotten || entry->is_apart || (entry->node && entry->node != hub.node))

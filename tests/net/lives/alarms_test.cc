@@ -38,6 +38,14 @@ TEST(AlarmStories, APartitionBringsNoHubBackWhosePortHasRefused) {
       "wait 13s; start b ephemeral; wait 13s");
 }
 
+TEST(AlarmStories, AHubKeepsNoDoubtAboutTheFormerOwnerOfItsAddress) {
+  expect_true_alarms(
+      "set seed 15076; set join addresses; set bootstrap 30s; set expiry on; start a ephemeral; "
+      "start b ephemeral; start c lasting; wait 100ms; bootstrap b; settle; write b; revoke c; log-in c; "
+      "wait 1s; write b; wipe b; wait 5ms; dns c stale; wait 13s; wipe c; wait 13s; dns d partial; "
+      "start d ephemeral; wait 32s; clock d 0s; start c lasting; write a; start e device; wait 100ms; calm");
+}
+
 TEST(AlarmStories, AHubInheritsNoDoubtAboutOneThatItSawLeave) {
   expect_true_alarms(
       "set ids reuse; set join addresses; set writes steady; start a lasting; start b ephemeral-file; "
