@@ -228,6 +228,23 @@ class OneHub(Case):
         self.assertFalse(any(b"a secret plan" in file.read_bytes() for file in Path("hub").glob("replica*")))
         self.assertEqual([hub.write("ada"), hub.grant("ada", "bob", "viewer", "project/ada/2")], [403, 200])
 
+    def test_a_role_that_a_restore_has_kept_takes_effect_on_an_open_link(self) -> None:
+        with mock.patch.dict(RULES["project/{owner}/*"], keys={"by": {"write": ["owner", "editor"]}}):
+            hub = Hub(self, "hub")
+        hub.write("ada")
+        hub.cli("grant", PLANS, "bob", "editor")
+        bob = hub.device("bob", PLANS)
+        hub.cli("backup", "backup.db")
+        hub.cli("grant", PLANS, "bob", "none")
+        eventually(lambda: not mine(bob))
+        hub.restore()
+        eventually(lambda: bob.ask("GET", "/v1/delivery").body["summary"]["current"])
+        hub.cli("grant", PLANS, "bob", "editor")
+        hub.cli("restored", "--done")
+        eventually(lambda: mine(bob))
+        bob.cli("load", PLANS, "--timeout", "50s")
+        self.assertTrue(bob.ask("GET", "/v1/may-write", keyspace=PLANS, key="by").body["may_write"])
+
     def test_full_disks_delay_a_removal_but_lose_no_work(self) -> None:
         with with_disk_that_fills("hub.full"):
             hub = Hub(self, "hub")
