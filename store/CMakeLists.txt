@@ -151,6 +151,7 @@ syncline_library(store UMBRELLA
     chores/record_backup.h
     chores/tidying.h
     commit/agreements.h
+    commit/aside_heads.h
     commit/aside_list.cc
     commit/aside_list.h
     commit/commit_listener.h

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "fmt/core.h"
+#include "store/commit/aside_heads.h"
 #include "store/reader.h"
 #include "store/update.h"
 
@@ -162,6 +163,22 @@ Result<void> erase_ticket(Engine& engine, std::uint64_t id) {
 }
 
 }  // namespace
+
+Result<std::vector<AsideHead>> read_aside_heads(Engine& engine) {
+  constexpr std::size_t empty_object_bytes = 2;
+  std::vector<AsideHead> heads;
+  const auto index = read_aside_index(engine);
+  if (!index) return tl::unexpected(index.error());
+  if (index->bytes.empty()) return heads;
+  Reader reader(engine, *engine.find_keyspace(aside_keyspace));
+  for (const auto& [id, bytes] : index->bytes) {
+    const auto fields = reader.map(std::to_string(id));
+    heads.push_back({id, blob_in(fields.find(keyspace_field)),
+                     bytes == empty_object_bytes && fields.find(fmt::format("{}0", file_field))});
+  }
+  if (reader.error()) return tl::unexpected(*reader.error());
+  return heads;
+}
 
 Result<std::vector<SetAside>> AsideList::read(Engine& engine) {
   const auto index = read_aside_index(engine);

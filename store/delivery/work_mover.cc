@@ -8,6 +8,7 @@
 #include "crdt/document/json_scalars.h"
 #include "crdt/document/json_tree.h"
 #include "fmt/core.h"
+#include "store/commit/aside_heads.h"
 #include "store/commit/told_store.h"
 #include "store/delivery/only_here.h"
 #include "store/json/json.h"
@@ -45,6 +46,31 @@ Result<void> check_item(const SetAside& item, RestoreOptions options) {
   return {};
 }
 
+bool has_only_files(const SetAside& item) {
+  return item.values == "{}" && !item.restorable && !item.files.empty();
+}
+
+// Returns whether the keyspace uses each file of the item again, and hubs have so many copies of it.
+bool are_files_back(const FileConnector& files, const SetAside& item, unsigned copies_min) {
+  return files.exchange() != nullptr && std::ranges::all_of(item.files, [&](const std::string& file) {
+           const auto reference = FileReference::parse(file);
+           const auto record =
+               reference ? files.exchange()->record(reference->in(item.keyspace)) : std::nullopt;
+           return record && !record->is_dropped && record->copies >= copies_min;
+         });
+}
+
+// Returns the id of an item that has only files, all of which a hub has got since.
+std::optional<std::uint64_t> find_uploaded_item(Engine& engine, AsideList& list, const FileConnector& files) {
+  if (files.exchange() == nullptr) return std::nullopt;
+  for (const AsideHead& head : read_aside_heads(engine).value_or(std::vector<AsideHead>())) {
+    if (!head.has_only_files || engine.find_keyspace(head.keyspace) == nullptr) continue;
+    if (const auto entry = list.find(engine, head.id); entry && are_files_back(files, entry->item, 1))
+      return head.id;
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 void WorkMover::tend(ReplicaLock& lock) {
@@ -70,6 +96,12 @@ void WorkMover::tend(ReplicaLock& lock) {
 }
 
 void WorkMover::tend_returns(ReplicaLock& lock) {
+  while (lock.is_open() && find_uploaded_item(lock.open_access().engine(), list_, files_)) {
+    auto access = committer_.await_idle(lock);
+    if (!access || committer_.refusal(*access)) return;
+    const auto id = find_uploaded_item(access->engine(), list_, files_);
+    if (!id || !list_.remove_returned(access->engine(), *id) || !commit(std::move(*access))) break;
+  }
   while (lock.is_open() && returns_.find_due(lock.open_access())) {
     auto access = committer_.await_idle(lock);
     if (!access || committer_.refusal(*access)) return;
@@ -157,12 +189,23 @@ Result<void> WorkMover::restore(WriteAccess access, std::uint64_t id, RestoreOpt
   auto entry = list_.find(engine, id);
   if (!entry) return tl::unexpected(entry.error());
   SetAside& item = entry->item;
-  if (auto possible = check_item(item, options); !possible) return possible;
+  if (auto possible = check_item(item, options); !possible && !has_only_files(item)) return possible;
   KeyspaceState* const keyspace = engine.find_keyspace(item.keyspace);
   if (keyspace == nullptr)
     return failure(
         Errc::no_peer,
         fmt::format("keyspace \"{}\" isn't here: open it, and wait until it has loaded", item.keyspace));
+  if (has_only_files(item)) {
+    files_.catch_up(access);
+    if (!are_files_back(files_, item, 0))
+      return failure(
+          Errc::unsupported,
+          fmt::format("item {} has only files, and no value here refers to some of them: wait until "
+                      "the keyspace has loaded, or attach them again, or dismiss the item",
+                      id));
+    const Result<void> removed = list_.remove(engine, id);
+    return removed ? commit(std::move(access)) : removed;
+  }
   if (engine.records_edits(item.keyspace))
     return failure(Errc::unsupported,
                    fmt::format("keyspace \"{}\" is judged now: make the edits again", item.keyspace));

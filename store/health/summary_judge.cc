@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "crdt/bytes.h"
+#include "store/commit/aside_heads.h"
 #include "store/links/hub_doubts.h"
 #include "store/quorum/hub_round.h"
 #include "sync/delivery/delivery_tracker.h"
@@ -27,6 +28,15 @@ void set_membership(SummaryJudge::Names& names, const std::string& name, bool is
 SyncProblem problem_of(SyncProblem::Kind kind, const std::string& keyspace, Obstacle obstacle) {
   return {kind, keyspace, obstacle, std::string(reason_of(obstacle)),
           std::string(remedy_in(keyspace, obstacle))};
+}
+
+// An empty name stands for the items that can't be read.
+SummaryJudge::Names keyspaces_with_items(Engine& engine, std::size_t count) {
+  const std::vector<AsideHead> heads = read_aside_heads(engine).value_or(std::vector<AsideHead>());
+  SummaryJudge::Names names;
+  for (const AsideHead& head : heads) names.insert(head.keyspace);
+  if (count > heads.size()) names.emplace();
+  return names;
 }
 
 }  // namespace
@@ -183,8 +193,9 @@ SyncSummary SummaryJudge::summary(const AsideList& aside, Time now) {
   if (!aside_count_) aside_count_ = aside.count(engine_).value_or(1);
   if (*aside_count_ == 0) return summary;
   summary.safe = false;
-  summary.problems.push_back(
-      {SyncProblem::Kind::set_aside, {}, std::nullopt, "work was set aside", "restore or dismiss it"});
+  for (const std::string& name : keyspaces_with_items(engine_, *aside_count_))
+    summary.problems.push_back({SyncProblem::Kind::set_aside, name, std::nullopt,
+                                "unsent changes were set aside", "restore or dismiss them"});
   return summary;
 }
 

@@ -6,9 +6,9 @@ import unittest
 from typing import Any
 from unittest import mock
 
-from attached import PHOTO, await_state, files_in, findings, get, keep, post
-from grants_test import PLANS, Hub, answer_of
-from harness import Case, Daemon, eventually
+from attached import PHOTO, await_state, files_in, findings, get, keep, post, reference_of
+from grants_test import PLANS, Hub, answer_of, mine
+from harness import Case, Daemon, eventually, syncline
 
 
 def await_item(device: Daemon) -> Any:
@@ -43,6 +43,51 @@ class LostRoles(Case):
         self.assertEqual(hub.call("ada", "DELETE", "grants/keyspace", keyspace=PLANS).status, 200)
         await_files(hub, 0)
         await_files(device, 0)
+
+
+class RemovalDuringAnUpload(Case):
+    """The hub has Bob's reference to a photo, but not its bytes, when it removes him."""
+
+    def setUp(self) -> None:
+        super().setUp()
+        self.hub = Hub(self, "hub")
+        self.hub.cli("put", PLANS, "photo", json.dumps(reference_of(PHOTO)))
+        self.hub.cli("grant", PLANS, "bob", "editor")
+        self.bob = self.hub.device("bob", PLANS)
+        self.hub.stop()
+        post(self.bob, PHOTO, PLANS)
+        self.bob.stop()
+        self.hub.start()
+        self.hub.cli("grant", PLANS, "bob", "none")
+        self.bob.start()
+        self.assertEqual(await_item(self.bob)["values"], {})
+
+    def readmit(self, role: str) -> None:
+        self.hub.cli("grant", PLANS, "bob", role)
+        eventually(lambda: mine(self.bob))
+        self.bob.cli("load", PLANS, "--timeout", "50s")
+
+    def problems(self) -> Any:
+        summary = self.bob.ask("GET", "/v1/delivery").body["summary"]
+        return [(each["keyspace"], each["reason"]) for each in summary["problems"]]
+
+    def test_the_item_goes_when_the_hub_has_its_file(self) -> None:
+        self.assertEqual(self.problems(), [(PLANS, "unsent changes were set aside")])
+        self.readmit("editor")
+        eventually(lambda: not self.problems())
+        self.assertTrue(get(self.hub, reference_of(PHOTO), keyspace=PLANS).body == PHOTO)
+        self.bob.cli("restore-work", "1")  # An app may still show the item.
+
+    def test_a_restore_needs_a_value_that_refers_to_the_file(self) -> None:
+        self.hub.cli("put", PLANS, "photo", "1")
+        self.readmit("viewer")
+        self.assertIn("has only files", syncline("--data", "bob", "restore-work", "1").stderr)
+        self.hub.cli("put", PLANS, "photo", json.dumps(reference_of(PHOTO)))
+        eventually(lambda: self.bob.value("photo", keyspace=PLANS) != 1)
+        self.assertEqual(len(answer_of(self.bob, "set-aside")["items"]), 1, "a viewer uploads nothing")
+        self.bob.cli("restore-work", "1")
+        self.assertEqual(answer_of(self.bob, "set-aside")["items"], [])
+        self.assertTrue(get(self.bob, reference_of(PHOTO), keyspace=PLANS).body == PHOTO)
 
 
 class EvictionsAfterARestore(Case):

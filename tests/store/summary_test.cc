@@ -300,7 +300,7 @@ TEST_F(Screen, WatchersHearOfEachProblemAndOfItsEnd) {
   EXPECT_EQ(told(), "unsafe current, delivery shop:read_only");
   must(device->start_over("shop"));
   run(6s);
-  EXPECT_EQ(told(), "unsafe current, set_aside ");
+  EXPECT_EQ(told(), "unsafe current, set_aside shop");
   must(device->dismiss(1));
   EXPECT_EQ(told(), "safe current");
   device->set_needs_login(true);

@@ -49,8 +49,8 @@ export function lastCopiesOf(
     copies.push({
       keyspace,
       cause: 'set_aside',
-      reason: 'work was set aside',
-      remedy: 'restore or dismiss it',
+      reason: 'unsent changes were set aside',
+      remedy: 'restore or dismiss them',
     });
   return copies;
 }

@@ -66,7 +66,7 @@ test('unsent changes, unsent files and work that was set aside are not safe', as
   db.setOnline(true);
   await until(() => brief(db), [false, true, 'delivery menu read_only']);
   await db.startOver('menu');
-  await until(() => brief(db), [false, true, 'set_aside null null']);
+  await until(() => brief(db), [false, true, 'set_aside menu null']);
   await db.setAside.dismiss(1);
   await until(() => brief(db), [true, true]);
 
