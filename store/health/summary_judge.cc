@@ -10,6 +10,7 @@
 #include "store/quorum/hub_round.h"
 #include "sync/delivery/delivery_tracker.h"
 #include "sync/grants/told_facts.h"
+#include "sync/parts/known_grants.h"
 #include "sync/state/keyspace_state.h"
 
 namespace syncline {
@@ -37,6 +38,13 @@ SummaryJudge::Names keyspaces_with_items(Engine& engine, std::size_t count) {
   for (const AsideHead& head : heads) names.insert(head.keyspace);
   if (count > heads.size()) names.emplace();
   return names;
+}
+
+// Leaves out a keyspace that may be only local.
+bool expects_first_sync(Engine& engine, const KeyspaceState& keyspace, const Delivery& delivery) {
+  return !delivery.loaded && !delivery.obstacle &&
+         (delivery.connected || engine.delivery_desk().has_met_hub(keyspace) ||
+          engine.grants().entry(keyspace.name()));
 }
 
 }  // namespace
@@ -77,7 +85,10 @@ void SummaryJudge::judge(const std::string& name, Time now) {
   const bool has_data = has_any_change(keyspace);
   const bool is_doubted = delivery.obstacle && delivery.obstacle != Obstacle::damaged;
   set_membership(unsafe_, name, has_data && (is_doubted || may_have_last_copy(engine_, links_, name, now)));
-  set_membership(unserved_, name, keyspace != nullptr && !is_served(*keyspace, delivery));
+  const bool is_unserved = keyspace != nullptr && !is_served(*keyspace, delivery);
+  set_membership(unserved_, name, is_unserved);
+  // The time says nothing about a keyspace that has never loaded.
+  if (is_unserved && expects_first_sync(engine_, *keyspace, delivery)) current_at_.reset();
   if (delivery.obstacle) {
     troubled_.insert_or_assign(name, std::move(delivery));
   } else {

@@ -86,7 +86,11 @@ Delivery DeliveryTracker::state_of(const KeyspaceState& state, Time now) {
     delivery.obstacle = obstacle;
   if (view.is_passing) delivery.obstacle.reset();
   if (delivery.obstacle) delivery.rule = view.obstacle ? view.rule : facts.rule();
-  if (!delivery.obstacle && dots.empty() && (facts.knows_loss() || have_hubs_lost_data(keyspace)))
+  // A hub that serves the keyspace may only be behind, so its link decides when to report a loss.
+  const bool may_catch_up = !is_agreed(keyspace.name()) &&
+                            (view.stance == HubView::Stance::serves || delivery.access == Access::carry);
+  if (!delivery.obstacle && dots.empty() &&
+      ((facts.knows_loss() && !may_catch_up) || have_hubs_lost_data(keyspace)))
     delivery.obstacle = Obstacle::hub_lost_data;
   delivery.state = summary_of(delivery);
   if (delivery.obstacle) return delivery;

@@ -4,6 +4,9 @@
 #include <utility>
 #include <vector>
 
+#include "sync/attachments/file_exchange.h"
+#include "sync/parts/known_grants.h"
+
 namespace syncline {
 
 void DeliveryCheck::refresh() {
@@ -25,12 +28,40 @@ void DeliveryCheck::check_hub() {
     delivery_.note_at_hub(state, peer_.version().known);
     const std::optional<Obstacle> obstacle = obstacle_at_hub();
     const bool is_news = link_.obstacles.set_found(state.name(), obstacle);
-    if (is_news || is_first || obstacle || has_hub_lost_data()) delivery_.review(state);
+    is_old_loss_ = is_old_loss_ && state.delivery.knows_loss();
+    if (is_first) {
+      compare_first();
+    } else if (is_news || obstacle || has_hub_lost_data()) {
+      delivery_.review(state);
+    }
     if (is_news) state.note_change();  // The hubs must hear of it.
   }
   if (state.delivery.awaits_first_sync() && link_.peer.vouches() &&
       peer_.version().is_within(state.version()))
     delivery_.note_first_sync(state);
+}
+
+// If the hubs have less than before, they were restored or are behind. In both cases, this device may have
+// the last copy of changes and files. Steady writes never cause this, so it needs no patience.
+void DeliveryCheck::compare_first() {
+  OpenKeyspace& state = keyspace_.state;
+  DeliveryFacts& facts = state.delivery;
+  const LocalVersion before = facts.at_hubs();
+  is_old_loss_ = facts.knows_loss() && facts.access() != Access::carry;
+  delivery_.review(state);
+  if (!link_.options.attached) return;
+  if (is_agreed(state.name())) return;  // One voter may lack what a majority has.
+  const std::vector<IndexedRange> own = facts.own_beyond(facts.at_hubs());
+  bool has_less = false;
+  for (const IndexedDot& last : state.persisted_version().since(facts.at_hubs())) {
+    if (before[last.actor] <= facts.at_hubs()[last.actor]) continue;
+    has_less = true;
+    const auto is_same_writer = [&](const IndexedRange& each) { return each.actor == last.actor; };
+    if (std::none_of(own.begin(), own.end(), is_same_writer) && facts.note_loss()) facts.note_changed();
+  }
+  FileExchange* const files = grants_.files();
+  if (has_less && files != nullptr && keyspace_.terms.here >= Access::write)
+    files->withdraw_receipts(state.name(), files->confirmed_marks(state.name()));
 }
 
 // Under steady writes, the hub may always be a little ahead. But a pass has all that it had at one moment.

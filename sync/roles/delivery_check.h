@@ -19,17 +19,21 @@
 
 namespace syncline {
 
+class KnownGrants;
+
 class DeliveryCheck {
  public:
   DeliveryCheck(LinkedKeyspace& keyspace, const PeerKnowledge& peer, const OwnWorkGate& gate,
-                const Pusher& pusher, DeliveryTracker& delivery, TurnedAway& turned_away)
+                const Pusher& pusher, DeliveryTracker& delivery, TurnedAway& turned_away,
+                const KnownGrants& grants)
       : link_(keyspace.link),
         delivery_(delivery),
         turned_away_(turned_away),
         keyspace_(keyspace),
         peer_(peer),
         gate_(gate),
-        pusher_(pusher) {}
+        pusher_(pusher),
+        grants_(grants) {}
 
   // Continues in a keyspace that was at rest.
   void resume() { has_compared_ = true; }
@@ -43,7 +47,7 @@ class DeliveryCheck {
   // Looks for a change of another writer that the hub lacks, and that this device may not pass on.
   void look_for_loss(Time now);
   // Returns whether the hub has lacked such a change for too long to be getting it from another hub.
-  bool has_hub_lost_data() const { return loss_ && loss_->certain_at == Agenda::never; }
+  bool has_hub_lost_data() const { return is_old_loss_ || (loss_ && loss_->certain_at == Agenda::never); }
   // Returns when to call look_for_loss() again.
   std::chrono::milliseconds due() const { return loss_ ? loss_->certain_at : Agenda::never; }
 
@@ -65,6 +69,7 @@ class DeliveryCheck {
   };
 
   void check_hub();
+  void compare_first();
   std::optional<Obstacle> obstacle_at_hub() const;
   void check_device();
   std::optional<Obstacle> obstacle_here() const;
@@ -81,6 +86,8 @@ class DeliveryCheck {
   bool has_compared_ = false;
   std::optional<Blocked> blocked_;
   std::optional<Loss> loss_;
+  bool is_old_loss_ = false;  // The hub still lacks changes that the hub of an earlier link lacked.
+  const KnownGrants& grants_;
 };
 
 }  // namespace syncline

@@ -58,7 +58,7 @@ KeyspaceSession::KeyspaceSession(LinkContext& link, const SharedKeyspaces& sibli
       sender_(keyspace_, peer_, gate_, parts.sent_rounds),
       receiver_(keyspace_, peer_, status_, gate_, judge_, parts.intake, parts.ids),
       cuts_(keyspace_, peer_, std::move(cuts), parts.members),
-      delivery_(keyspace_, peer_, gate_, pusher_, parts.delivery, parts.turned_away) {}
+      delivery_(keyspace_, peer_, gate_, pusher_, parts.delivery, parts.turned_away, parts.grants) {}
 
 void KeyspaceSession::begin_equal() {
   OpenKeyspace& state = keyspace_.state;

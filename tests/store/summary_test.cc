@@ -307,6 +307,57 @@ TEST_F(Screen, WatchersHearOfEachProblemAndOfItsEnd) {
   EXPECT_EQ(told(), "safe current, login :needs_login");
 }
 
+TEST_F(Screen, AKeyspaceThatHasNeverLoadedLeavesNoTime) {
+  put_in(*hub, "other", "tea");
+  connect(with_roles(std::make_shared<PeerRoles>(
+              "ada", std::vector{Grant{"other", "editor", Access::write, 1, false, true}})),
+          200ms);
+  ASSERT_TRUE(device->summary().current_at);
+  device->keyspace("other");
+  EXPECT_FALSE(device->summary().current_at);
+  start_device();
+  device->keyspace("other");
+  EXPECT_FALSE(device->summary().current_at);
+  connect();
+  EXPECT_TRUE(device->summary().current_at);
+}
+
+TEST_F(Screen, AHubThatLacksWhatItHadIsUnsafeAtOnceButMayCatchUp) {
+  Replica other = another_hub();
+  put(*hub, "tea");
+  connect();
+  line.reset();
+  std::swap(*hub, other);
+  dial();
+  EXPECT_EQ(finish(catch_up_all()), "ok");
+  EXPECT_EQ(shown(), "unsafe current");
+  ASSERT_TRUE(Wire(clock, *hub, other).sync());
+  EXPECT_EQ(finish(catch_up_all()), "ok");
+  EXPECT_EQ(shown(), "safe current");
+}
+
+TEST_F(Screen, AShortSessionLearnsThatTheHubHasLostData) {
+  put(*hub, "tea");
+  connect();
+  start_hub();
+  dial();
+  EXPECT_EQ(finish(catch_up_all()), "ok");
+  start_device();
+  EXPECT_EQ(shown(), "unsafe stale, delivery shop:hub_lost_data");
+  dial();
+  for (int step = 0; step < 60; ++step, run(50ms))
+    ASSERT_EQ(device_says(), "unavailable 0 hub_lost_data") << step;
+}
+
+TEST_F(Screen, StaysSafeUnderSteadyWritesOfOthersAndReconnections) {
+  connect(may(Access::write), 400ms);
+  for (int step = 0; step < 300; ++step, run(50ms)) {
+    put(*hub, "hub", step);
+    if (step % 100 == 50) dial();
+    ASSERT_TRUE(device->summary().safe) << step;
+  }
+}
+
 TEST_F(Screen, DataThatTheHubsDenyOrHaveLostIsNotSafe) {
   put(*hub, "tea");
   connect();

@@ -16,6 +16,13 @@ SYNCLINE_CALL(keeper_delivery) void keeper_delivery(Replica* keeper) {
   answer().json(delivery_json(keyspace ? keyspace->delivery() : Delivery()));
 }
 
+// Input: a keyspace. Returns whether the hubs lack changes of other writers that they once had.
+SYNCLINE_CALL(keeper_knows_loss) bool keeper_knows_loss(Replica* keeper) {
+  const PastedKeyspace locked(*keeper, {});
+  const KeyspaceState* const keyspace = locked.engine().find_keyspace(Input().bytes());
+  return keyspace != nullptr && locked.engine().delivery_desk().knows_loss(*keyspace);
+}
+
 // Returns how many keyspaces there are. Answer: those that were opened or dropped since the last call, or for
 // which keeper_delivery() may have another answer. It never names a keyspace of votes.
 SYNCLINE_CALL(keeper_news) std::size_t keeper_news(Replica* keeper) {

@@ -164,7 +164,7 @@ export class Borrower {
     const isOtherStore = this.#noteStore(news);
     if (news.setAside !== undefined) this.#workspace.setAside.replace(news.setAside);
     for (const loan of news.loans) this.#borrow(loan, isOtherStore);
-    if (news.grants !== undefined) this.#workspace.grants.replace(news.grants);
+    if (news.grants !== undefined) this.#workspace.handleGrants(news.grants);
     for (const { keyspace, reference } of this.#workspace.handleFiles(news.files))
       this.ask({ type: 'file', command: { kind: 'fetch', keyspace, reference } }).catch(() => undefined);
     this.#wasAway = false;

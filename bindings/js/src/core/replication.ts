@@ -24,6 +24,7 @@ interface ReplicationCalls {
   keeper_evicted(keeper: number): void;
   keeper_grants_revision(keeper: number): number;
   keeper_delivery(keeper: number): void;
+  keeper_knows_loss(keeper: number): number;
   keeper_news(keeper: number): number;
   keeper_check_loading(keeper: number): number;
   keeper_check_judged(keeper: number): number;
@@ -273,6 +274,11 @@ export class Keeper extends Device {
   delivery(keyspace: string): Delivery {
     this.calls.keeper_delivery(this.about(keyspace));
     return this.core.answer().read() as Delivery;
+  }
+
+  /** Returns whether the hub lacks changes of other writers that it once had. It may only be behind. */
+  knowsLoss(keyspace: string): boolean {
+    return this.calls.keeper_knows_loss(this.about(keyspace)) !== 0;
   }
 
   /**

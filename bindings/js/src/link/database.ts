@@ -8,7 +8,7 @@ import { whenUploaded } from '../files/uploads.js';
 import { Grants } from '../grants/grants.js';
 import type { LinkedKeyspace, WaitOptions } from '../linked/index.js';
 import { type HubLogin, listAtHub } from './hub-api.js';
-import { lastCopiesOf, lossIn } from './last-copies.js';
+import { type Evidence, lastCopiesOf, lossIn } from './last-copies.js';
 import type { SetAside } from './set-aside.js';
 import type { Status } from './status.js';
 import type { Backend, Workspace } from './workspace.js';
@@ -108,11 +108,12 @@ export class Database {
         'invalid_argument',
         `the name of a keyspace must be a string, not ${typeof name}`,
       );
-    return this.#inTurn(name, async () => {
+    const opened = this.#inTurn(name, async () => {
       this.#checkOpen();
       if (!this.#workspace.keyspaces.has(name)) await this.#backend.load(name);
       return this.#workspace.open(name, this.#backend) as unknown as LinkedKeyspace<Schema>;
     });
+    return this.#workspace.board.whileOpening(name, opened);
   }
 
   /** @internal Like keyspace(), but does nothing if this device lacks the keyspace, or loses it meanwhile. */
@@ -233,7 +234,7 @@ export class Database {
     await this.#backend.countUnsynced(); // Other tabs may have unsaved changes.
     // The status lacks a keyspace that was only just opened.
     const deliveries = this.keyspaces().map((name) => this.#workspace.board.delivery(name));
-    return lastCopiesOf(deliveries, this.status.unsentFiles, this.grants.mine(), this.setAside.list());
+    return lastCopiesOf(deliveries, this.status.unsentFiles, this.#evidence(), this.setAside.list());
   }
 
   /**
@@ -258,7 +259,8 @@ export class Database {
     const setAside = this.setAside.list().length;
     const files = this.status.unsentFiles;
     // This device may have the last copy of what others wrote.
-    const lost = this.status.deliveries.flatMap((each) => lossIn(each, this.grants.mine()) ?? []);
+    const evidence = this.#evidence();
+    const lost = this.status.deliveries.flatMap((each) => lossIn(each, evidence) ?? []);
     const unsynced = waiting + setAside + files + lost.length;
     let advice = lost[0]?.remedy ?? `wait for synced()${files > 0 ? ' and uploaded()' : ''}`;
     if (setAside > 0) advice = 'dismiss what was set aside';
@@ -276,6 +278,11 @@ export class Database {
     this.#workspace.end('logged_out');
     await (this.#stopped = this.#backend.stop(true));
     return true;
+  }
+
+  #evidence(): Evidence {
+    const { board } = this.#workspace;
+    return { grants: this.grants.mine(), hubLacks: (name) => board.workIn(name)?.hubLacks === true };
   }
 
   // Opens, closes and drops a keyspace in the order of the calls. Never runs `work` at once, because the caller may be

@@ -3,12 +3,26 @@ import type { Delivery, Grant, LastCopy, SetAside } from '../core/records.js';
 
 const ADOPT = "ask the hub's operator to adopt this device";
 
+/** What a device knows beside the states of delivery. */
+export interface Evidence {
+  readonly grants: readonly Grant[];
+  /** See Work.hubLacks. */
+  readonly hubLacks: (keyspace: string) => boolean;
+}
+
 /** Returns why the hub may lack changes of a keyspace in which none of this device wait. */
-export function lossIn(delivery: Delivery, grants: readonly Grant[]): LastCopy | undefined {
+export function lossIn(delivery: Delivery, { grants, hubLacks }: Evidence): LastCopy | undefined {
   const { keyspace, cause, loaded, waiting } = delivery;
   const [reason, remedy] = [delivery.reason ?? '', delivery.remedy ?? ''];
   if (waiting > 0) return undefined;
   if (cause === 'hub_lost_data') return { keyspace, cause: 'refused', reason, remedy: ADOPT };
+  if (hubLacks(keyspace))
+    return {
+      keyspace,
+      cause: 'unconfirmed',
+      reason: 'the hub lacks earlier changes that the device has',
+      remedy: `wait until the hub has caught up, or ${ADOPT}`,
+    };
   if (!loaded) return undefined;
   if (cause === 'not_held' || cause === 'quota') return { keyspace, cause: 'unheld', reason, remedy };
   if (cause === 'stalled') return { keyspace, cause: 'unconfirmed', reason, remedy };
@@ -18,15 +32,15 @@ export function lossIn(delivery: Delivery, grants: readonly Grant[]): LastCopy |
   return undefined;
 }
 
-function lastCopyIn(delivery: Delivery, grants: readonly Grant[]): LastCopy | undefined {
+function lastCopyIn(delivery: Delivery, evidence: Evidence): LastCopy | undefined {
   const { keyspace, state, waiting, loaded, connected, cause, reason, remedy } = delivery;
-  if (state === 'refused' || (cause === 'no_access' && loaded && !lossIn(delivery, grants)))
+  if (state === 'refused' || (cause === 'no_access' && loaded && !lossIn(delivery, evidence)))
     return { keyspace, cause: 'refused', reason: reason ?? '', remedy: remedy ?? '' };
   if (waiting > 0)
     return { keyspace, cause: 'unsent', reason: 'no hub has some changes', remedy: 'wait for synced()' };
   const offline = { reason: 'no hub is connected', remedy: 'connect this device' };
   return (
-    lossIn(delivery, grants) ??
+    lossIn(delivery, evidence) ??
     (loaded && !connected ? { keyspace, cause: 'unconfirmed', ...offline } : undefined)
   );
 }
@@ -34,10 +48,10 @@ function lastCopyIn(delivery: Delivery, grants: readonly Grant[]): LastCopy | un
 export function lastCopiesOf(
   deliveries: readonly Delivery[],
   unsentFiles: number,
-  grants: readonly Grant[],
+  evidence: Evidence,
   setAside: readonly SetAside[],
 ): LastCopy[] {
-  const copies = deliveries.flatMap((each) => lastCopyIn(each, grants) ?? []);
+  const copies = deliveries.flatMap((each) => lastCopyIn(each, evidence) ?? []);
   if (unsentFiles > 0)
     copies.push({
       keyspace: '',

@@ -182,7 +182,7 @@ export class SingleReplica implements Backend {
 
   #showLists(setAside: string, grants: string): void {
     this.#workspace.setAside.replace(setAside);
-    this.#workspace.grants.replace(grants);
+    this.#workspace.handleGrants(grants);
   }
 
   #collect(outbox: Outbox): number {

@@ -65,6 +65,8 @@ export interface Work {
   /** Only `read` stops writes. A user without any access writes on, and that work waits. */
   readonly access: 'read' | 'carry';
   readonly delivery: Delivery;
+  /** The hub lacks changes of other writers that it once had. `delivery` may not say so yet. */
+  readonly hubLacks?: boolean;
   /** Why the first sync can't come at present. */
   readonly loadingProblem: Problem | null;
   /** The error of writes if the access is `read` because the keeper lacks the option `judged`. */
@@ -120,6 +122,8 @@ export class StatusBoard {
   readonly #work = new Map<string, Work>();
   /** The part of #work with changes that wait for the hub. */
   readonly #unsynced = new Map<string, Work>();
+  /** The keyspaces that this tab is opening, once for each call. */
+  readonly #opening: string[] = [];
   #incomplete: ReadonlySet<string> = new Set();
   /** The lists of the status, and the place of each delivery. They are absent after a change of all keyspaces. */
   #lists: (Pick<Status, 'keyspaces' | 'deliveries'> & { places: Map<string, number> }) | undefined;
@@ -139,6 +143,7 @@ export class StatusBoard {
   #announced: Status | undefined;
   #isStale = true;
   #isQueued = false;
+  #isDeferred = false;
 
   constructor(open: OpenWork) {
     this.#open = open;
@@ -219,6 +224,23 @@ export class StatusBoard {
     this.touch();
   }
 
+  /** Counts a keyspace as open while `opened` is pending. */
+  async whileOpening<T>(keyspace: string, opened: Promise<T>): Promise<T> {
+    this.#opening.push(keyspace);
+    this.touch();
+    try {
+      return await opened;
+    } finally {
+      this.#opening.splice(this.#opening.indexOf(keyspace), 1);
+      this.touch();
+    }
+  }
+
+  /** Makes watchers wait for the microtasks that are queued now. */
+  defer(): void {
+    this.#isDeferred = this.#isQueued;
+  }
+
   /** Notes whether this tab lacks data that the keeper had when it became current. */
   setLagging(isLagging: boolean): void {
     this.#isLagging = isLagging;
@@ -263,6 +285,11 @@ export class StatusBoard {
 
   #announce(): void {
     this.#isQueued = false;
+    if (this.#isDeferred) {
+      this.#isDeferred = false;
+      this.touch();
+      return;
+    }
     const status = this.status;
     if (status === this.#announced) return;
     this.#announced = status;
@@ -298,7 +325,18 @@ export class StatusBoard {
       deliveries,
       unsentFiles: this.#unsentFiles,
     };
-    return { ...status, summary: summaryOf(this.#summary, status, this.#hasAll(), former?.summary) };
+    const names = [...this.#open.keys(), ...this.#opening];
+    const isDated = !names.some((name) => this.#awaitsFirstSync(name));
+    const summary = isDated ? this.#summary : { ...this.#summary, current: false, current_at: null };
+    return { ...status, summary: summaryOf(summary, status, this.#hasAll(), former?.summary) };
+  }
+
+  #awaitsFirstSync(name: string): boolean {
+    if (name.startsWith('votes/')) return false;
+    const delivery = this.#work.get(name)?.delivery;
+    if (!delivery) return true;
+    const isRefused = delivery.cause !== null && !LETS_CHANGES_LEAVE.has(delivery.cause);
+    return !delivery.loaded && !isRefused && !this.#summary.current;
   }
 
   // The keeper's summary doesn't cover a keyspace that was opened, or has started over, since its report.

@@ -9,6 +9,7 @@ export interface Summary {
   readonly current: boolean;
   /**
    * When the device was last current, in milliseconds since 1970, or null if it never was. It survives a restart.
+   * It is also null while an open keyspace has never loaded.
    * While the device is current, it advances with catchUp(), and otherwise once a minute at most.
    */
   readonly currentAt: number | null;

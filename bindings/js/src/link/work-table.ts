@@ -96,6 +96,7 @@ export class WorkTable {
       refused: state === 'refused' ? waiting : 0,
       access: access === 'read' ? access : 'carry',
       delivery,
+      hubLacks: this.#keeper.knowsLoss(keyspace),
       loadingProblem: this.#loadingProblem(delivery),
       missingOption: access === 'read' ? problemIn(() => this.#keeper.checkJudged(keyspace)) : undefined,
     };

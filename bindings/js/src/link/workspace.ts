@@ -148,6 +148,13 @@ export class Workspace {
     };
   }
 
+  /** Takes the user's roles. Their watchers may open keyspaces, so these run before the watchers of the status. */
+  handleGrants(json: string): void {
+    const former = this.grants.list();
+    this.grants.replace(json);
+    if (this.grants.list() !== former) this.board.defer();
+  }
+
   /** Takes the keeper's news about files. Returns the downloads that it must be asked for again. */
   handleFiles(update: FileUpdate | undefined): FileNews[] {
     if (!update) return [];

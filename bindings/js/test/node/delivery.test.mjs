@@ -170,11 +170,33 @@ test('a reader keeps the last copy of what a hub has lost, unless its user confi
   await other.close();
   const [db, shop] = await connect(t, 'ada', 'last');
   await shop.loaded();
+  db.setOnline(false);
   await site.hub.wipe();
+  db.setOnline(true);
+  await db.catchUp({ timeout: 30_000 });
+  assert.deepEqual([db.status.summary.safe, (await db.lastCopies()).length], [false, 1]);
+  await assert.rejects(db.logout(), { code: 'unsynced' });
   await until(() => brief(shop), ['unavailable', 0, 'hub_lost_data']);
   assert.deepEqual(await lastCopies(db), ['last refused']);
   await assert.rejects(db.logout(), { code: 'unsynced', message: /adopt/ });
   assert.equal(await db.logout({ confirm: ({ unsynced }) => unsynced === 1 }), true);
+});
+
+test('a file that the hub has lost with its record is there again before logout() agrees', async (t) => {
+  const [db, shop] = await connect(t, 'ada', 'photos');
+  const photo = await shop.attach(new Uint8Array(randomBytes(50_000)), 'image/jpeg');
+  await shop.register('photo').set(photo).synced();
+  await db.uploaded();
+  db.setOnline(false);
+  await site.hub.wipe();
+  db.setOnline(true);
+  await db.catchUp({ timeout: 30_000 });
+  await db.synced();
+  await db.uploaded();
+  assert.equal(await db.logout(), true);
+  const [, read] = await connect(t, 'bob', 'photos');
+  await read.file(photo).fetch({ timeout: 30_000 });
+  assert.equal(read.file(photo).status().state, 'here');
 });
 
 test('lastCopies() names what would be lost with the device', async (t) => {

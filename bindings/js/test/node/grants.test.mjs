@@ -269,3 +269,19 @@ test('logout() asks if the hub has lost the role, because it may have lost the d
   await assert.rejects(bob.logout(), { code: 'unsynced', message: /role/ });
   assert.equal(await bob.logout({ confirm: ({ unsynced }) => unsynced === 1 }), true);
 });
+
+test('a new device that opens the keyspace of each role has no time before their data', async (t) => {
+  const name = 'team/ada/first';
+  const ada = await openDevice(t, site, 'ada');
+  await (await ada.keyspace(name)).doc('card/1').put({ title: 'Plan' }).synced();
+  await ada.grants.set(name, 'dora', 'editor');
+  const dora = await openDevice(t, site, 'dora', { online: false });
+  dora.grants.watch(() => void dora.keyspace(name));
+  const seen = new Set();
+  dora.watchStatus(({ summary, deliveries }) => {
+    if (summary.currentAt !== null) seen.add(deliveries.some(({ loaded }) => loaded));
+  });
+  dora.setOnline(true);
+  await until(() => seen.has(true), true);
+  assert.deepEqual([...seen], [true]);
+});
