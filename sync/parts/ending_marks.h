@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
+#include "crdt/export.h"
 #include "sync/parts/own_actors.h"
 
 namespace syncline {
@@ -19,6 +20,6 @@ Result<void> end_loss_marks(OpenKeyspace& keyspace, OwnActors& own, Time now,
                             absl::FunctionRef<bool(const IndexedDot&)> must_end);
 
 // Returns the leaves of the marks that name a leaf which no longer exists. Fails like a scan.
-Result<std::vector<std::string>> marks_with_erased_keys(const KeyspaceState& keyspace);
+SYNCLINE_EXPORT Result<std::vector<std::string>> marks_with_erased_keys(const KeyspaceState& keyspace);
 
 }  // namespace syncline

@@ -1,6 +1,7 @@
-// Questions about the log and the actors of a keyspace. Internal to sync/.
+// Questions about the log and the actors of a keyspace. Internal to sync/ and store/.
 #pragma once
 
+#include "crdt/export.h"
 #include "crdt/version.h"
 #include "sync/access_rules.h"
 #include "sync/state/keyspace_state.h"
@@ -23,6 +24,6 @@ bool has_seeded(const KeyspaceState& keyspace, std::uint32_t actor);
 // Returns how many seeds the keyspace has. O(actors).
 std::size_t seed_count(const KeyspaceState& keyspace);
 // Returns how many actors with this prefix the keyspace knows.
-std::size_t actors_of(const KeyspaceState& keyspace, const ActorPrefix& writers);
+SYNCLINE_EXPORT std::size_t actors_of(const KeyspaceState& keyspace, const ActorPrefix& writers);
 
 }  // namespace syncline

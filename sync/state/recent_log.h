@@ -13,6 +13,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "crdt/causal_context.h"
+#include "crdt/export.h"
 #include "sync/state/log_block.h"
 #include "sync/state/short_queue.h"
 
@@ -47,11 +48,11 @@ class RecentLog {
 
   // Returns whether the log has an entry for each of the actor's dots from `first` to `last`. True if first >
   // last.
-  bool covers(std::uint32_t actor, std::uint64_t first, std::uint64_t last) const;
+  SYNCLINE_EXPORT bool covers(std::uint32_t actor, std::uint64_t first, std::uint64_t last) const;
   // Calls `fn` with the leaves of all dots from `first` to `last` that have an entry. Joins consecutive dots
   // of one leaf.
-  void for_each_name(std::uint32_t actor, std::uint64_t first, std::uint64_t last,
-                     absl::FunctionRef<void(const RowName&)> fn) const;
+  SYNCLINE_EXPORT void for_each_name(std::uint32_t actor, std::uint64_t first, std::uint64_t last,
+                                     absl::FunctionRef<void(const RowName&)> fn) const;
   // Returns the number of the entry with this dot, or nothing.
   std::optional<std::uint64_t> find_number(std::uint32_t actor, std::uint64_t counter) const;
   // Returns the entry with this dot, or nothing.
