@@ -160,7 +160,8 @@ void SummaryJudge::follow(Time now) {
 bool SummaryJudge::remember() {
   has_news_ = false;
   store_at_.reset();
-  if (!current_at_) return false;
+  // A write that fails would end the links.
+  if (!current_at_ || is_store_gone_ || engine_.delivery_desk().is_store_stopped()) return false;
   std::string bytes;
   put_varint(bytes, static_cast<std::uint64_t>(current_at_->count()));
   return engine_.told().set(current_at_fact, bytes);
