@@ -3,6 +3,7 @@
 import concurrent.futures
 import json
 import os
+import re
 import shutil
 import unittest
 from pathlib import Path
@@ -218,8 +219,9 @@ class OneHub(Case):
             hub.grant("ada", "bob", role)
         eventually(lambda: not has(bob))
         hub.restore()
-        eventually(lambda: "A device of the user 'bob' knows a later change" in findings(hub))
-        self.assertRegex(findings(hub), "^A device[^.]* again The grants were restored[^.]* roles again$")
+        bobs = "A device of the user 'bob'"
+        expected = f"{bobs} knows a later change[^.]* {bobs} refuses[^.]* The grants were restored[^.]* again"
+        eventually(lambda: re.fullmatch(expected, findings(hub)))
         self.assertEqual([hub.write("ada"), hub.grant("ada", "bob", "viewer")], [200, 200])
         eventually(lambda: mine(bob) == {PLANS: "viewer"})
         hub.cli("put", PLANS, "k", '"a secret plan"')

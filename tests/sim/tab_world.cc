@@ -1,5 +1,7 @@
 #include "tests/sim/tab_world.h"
 
+#include <algorithm>
+
 namespace syncline::sim {
 
 Meeting::Meeting(Web& web, Browser& browser, Replica& hub, bool checks_names)
@@ -150,6 +152,13 @@ std::string TabWorld::verdict() {
   std::vector<Who> all{y};
   if (browsers_.size() > 1) all = {x, y, x};
   for (const Who who : all) settle(who), meet(who);
+  // A keeper removes its share of an erased counter by a change of its own.
+  const auto has_collected = [&](Who who) {
+    settle(who);
+    return browser(who).keeper().keyspace("shop").pending() > 0;
+  };
+  if (std::ranges::any_of(all, has_collected))
+    for (const Who who : all) settle(who), meet(who);
   for (const Who who : all) {
     settle(who);
     if (browser(who).keeper().keyspace("shop").digests() != hub_->keyspace("shop").digests())

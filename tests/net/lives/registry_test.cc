@@ -34,7 +34,8 @@ class EphemeralFleet : public testing::Test {
     plan.node.ephemeral = true;
     plan.node.tags = std::move(tags);
     if (host.kind().is_hub) plan.node.listen = "0.0.0.0:7946";
-    (host.kind().is_hub ? plan.node.join : plan.node.attach) = {hosts_[0].machine().ip() + ":7946"};
+    std::vector<std::string>& hubs = host.kind().is_hub ? plan.node.join : plan.node.attach;
+    hubs.push_back(hosts_[0].machine().ip() + ":7946");
     EXPECT_TRUE(host.start(plan));
     return host;
   }
