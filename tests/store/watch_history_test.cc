@@ -326,7 +326,7 @@ class ResumeSearch {
     if (act == 17 && !shop(0).version().empty()) must(replicas_[0]->backup(backup_ = new_path()));
     if (act == 18 && !backup_.empty()) restore();
     seen_.push_back(shop(at).version());
-    for (int i = 0; i < 3; ++i) check(shop(at), seen_[random_.below(seen_.size())]);
+    for (int i = 0; i < 3; ++i) check(at, seen_[random_.below(seen_.size())]);
   }
 
   std::map<std::string, int> counts;
@@ -336,7 +336,9 @@ class ResumeSearch {
     Dot dot;
     std::string key;
     bool erases;
+    bool is_from_file;
     bool is_unknown = false;
+    bool was_undone = false;  // By a restore of the file.
   };
 
   Keyspace shop(std::size_t at) { return replicas_[at]->keyspace("shop"); }
@@ -362,7 +364,11 @@ class ResumeSearch {
     open_file();
     EXPECT_NE(shop(0).repairs(), repairs);
     // A backup has no log, so the restored store must take its changes for erasures.
-    for (Written& each : written_) each.is_unknown = each.is_unknown || shop(0).version().contains(each.dot);
+    for (Written& each : written_) {
+      const bool is_kept = shop(0).version().contains(each.dot);
+      each.is_unknown = each.is_unknown || is_kept;
+      each.was_undone = each.is_from_file && !is_kept;
+    }
   }
 
   void meet(std::size_t one, std::size_t other) {
@@ -379,14 +385,18 @@ class ResumeSearch {
       if (!erases) tx.reg(key).set(value);
     }));
     if (before.includes(after)) return;
-    written_.push_back({{after.entries().front().first, after.entries().front().second}, key, erases});
+    written_.push_back(
+        {{after.entries().front().first, after.entries().front().second}, key, erases, at == 0});
   }
 
-  void check(Keyspace keyspace, const Version& since) {
+  void check(std::size_t at, const Version& since) {
+    Keyspace keyspace = shop(at);
     const Version here = keyspace.version();
     std::set<std::string> changed;
-    bool has_erasure = false, has_unknown = false;
+    bool has_erasure = false, has_unknown = false, has_undone = false;
     for (const Written& each : written_) {
+      if (at == 0 && each.was_undone && since.contains(each.dot) && !here.contains(each.dot))
+        has_undone = true;
       if (!here.contains(each.dot) || since.contains(each.dot)) continue;
       changed.insert(each.key);
       has_erasure = has_erasure || each.erases;
@@ -396,7 +406,7 @@ class ResumeSearch {
     const bool is_ahead = !here.includes(since);
     if (!keys) {
       EXPECT_EQ(keys.error().code, Errc::version_too_old);
-      EXPECT_TRUE((has_erasure || has_unknown) && !since.empty()) << to_string(keys.error());
+      EXPECT_TRUE((has_erasure || has_unknown || has_undone) && !since.empty()) << to_string(keys.error());
     } else if (!since.empty() || !has_erasure) {
       EXPECT_THAT(*keys, testing::ElementsAreArray(changed));
     }
