@@ -412,6 +412,8 @@ TEST(ManyKeyspaces, ALinkKeepsAtMost256BytesOfAnIdleOne) {
   auto link = std::make_unique<Link>(many.clock, many.a, many.b);
   link->run(milliseconds(5'000));
   EXPECT_TRUE(link->session(0).in_sync() && link->session(1).in_sync());
+  for (const std::size_t end : {0U, 1U})
+    while (link->session(end).poll_event()) continue;  // A transport takes them, too.
   const std::size_t with_link = allocated();
   link.reset();
   EXPECT_LE(with_link - allocated(), 2 * count * 256);
