@@ -1,6 +1,7 @@
 #include "crdt/document/differences.h"
 
 #include <algorithm>
+#include <array>
 #include <map>
 #include <set>
 #include <utility>
@@ -94,6 +95,38 @@ class ShiftFinder {
   Dots removed_, added_;
 };
 
+// Tells from the changed pages alone that a text reads differently: some byte occurs more or less often.
+class ByteBalance {
+ public:
+  ByteBalance(const Difference& difference, Keys pages, const sequence::BaseCopies& copies)
+      : copies_(copies) {
+    for (const std::string_view page : pages) {
+      count(difference.before, page, -1);
+      count(difference.after, page, 1);
+    }
+  }
+
+  bool proves_change() const { return copied_ == 0 && counts_ != Counts{}; }
+
+ private:
+  using Counts = std::array<std::ptrdiff_t, 256>;
+
+  void count(Source& source, std::string_view page, std::ptrdiff_t sign) {
+    source.for_each_live(page, [&](const LiveDotView& live) {
+      if (live.bytes.empty() || continues_character(live.bytes.front())) return;  // A header.
+      if (!copies_.empty() && copies_.touches({live.dot, {}})) {
+        copied_ += sign;
+        return;
+      }
+      for (const char byte : live.bytes) counts_[static_cast<unsigned char>(byte)] += sign;
+    });
+  }
+
+  const sequence::BaseCopies& copies_;
+  Counts counts_{};
+  std::ptrdiff_t copied_ = 0;  // Characters in copies of the base, which readers may not see.
+};
+
 void append_operation(std::string& patch, std::string_view op, std::string_view pointer,
                       const std::optional<std::string>& json) {
   patch.append(patch.empty() ? "[" : ",").append(R"({"op":")").append(op).append(R"(","path":)");
@@ -113,6 +146,7 @@ class PatchWriter {
     const bool is_same = was.form() == is.form() && was.held().bytes == is.held().bytes;
     if (is_same && is.form() == Form::object) return compare_members(was, is, pointer, keys);
     if (is_same && is.form() == Form::array && compare_elements(is, pointer, keys)) return;
+    if (is_same && is.form() == Form::text && compare_text(is, pointer, keys)) return;
     const auto json = render(after_, is);
     if (was.form() == Form::absent || !json) {
       if (!is_same) append_operation(patch_, json ? "add" : "remove", pointer, json);
@@ -132,6 +166,19 @@ class PatchWriter {
       if (const auto name = step.member_name())
         compare(was.member(before_, *name), is.member(after_, *name), below(pointer, *name), its);
     });
+  }
+
+  // Returns false, and writes nothing, if only the old text can show whether this one has changed.
+  bool compare_text(const Spot& text, const std::string& pointer, Keys keys) {
+    const std::string object = text.content() + static_cast<char>(Type::text);
+    const Keys pages = keys_below(keys, sequence::leaves_of(object, sequence::LeafKind::content));
+    if (pages.empty()) return true;
+    const sequence::Index& index = after_.index(object);
+    if (!ByteBalance(difference_, pages, index.order.copies()).proves_change()) return false;
+    std::optional<std::string> json(std::in_place);
+    append_string(*json, index.text());
+    append_operation(patch_, "replace", pointer, json);
+    return true;
   }
 
   // Returns false, and writes nothing, if the array must be compared as a whole.

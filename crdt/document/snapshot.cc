@@ -2,8 +2,19 @@
 
 #include <algorithm>
 #include <memory>
+#include <string>
+#include <utility>
 
 namespace syncline::document {
+namespace {
+
+// Returns the text that this leaf is a page of, or an empty view.
+std::string_view text_of_page(std::string_view leaf) {
+  const std::string_view object = sequence::object_of_any_page(leaf);
+  return !object.empty() && sequence::type_of(object) == Type::text ? object : std::string_view();
+}
+
+}  // namespace
 
 // NOLINTNEXTLINE(cppcoreguidelines-pro-type-member-init): the first block is raw memory.
 Snapshot::Snapshot() {
@@ -11,16 +22,25 @@ Snapshot::Snapshot() {
   leaves_.reserve(usual_leaves);
 }
 
+// A scan unpacks each character that it passes. So a new scan begins behind a long text.
 Snapshot::Snapshot(Source& source, std::string_view path) : Snapshot() {
-  source.scan(path, [this](std::string_view leaf, std::span<const LiveDotView> live) {
+  constexpr std::size_t passed_dots_max = 200;  // They cost about as much as a search.
+  std::size_t passed_dots = 0;
+  std::string behind_text;
+  const auto visit = [&](std::string_view leaf, std::span<const LiveDotView> live) {
+    const std::size_t copied = leaves_.size();
     add(leaf, live);
-    return true;
-  });
+    passed_dots = leaves_.size() > copied ? 0 : passed_dots + live.size();
+    if (passed_dots <= passed_dots_max) return true;
+    behind_text = sequence::leaves_of(text_of_page(leaf), sequence::LeafKind::value);
+    return false;
+  };
+  source.scan(path, visit);
+  while (!behind_text.empty()) source.scan_from(path, std::exchange(behind_text, {}), visit);
 }
 
 void Snapshot::add(std::string_view leaf, std::span<const LiveDotView> live) {
-  const std::string_view object = sequence::object_of_any_page(leaf);
-  if (!object.empty() && sequence::type_of(object) == Type::text) return;
+  if (!text_of_page(leaf).empty()) return;
   auto* const dots = allocate<LiveDotView>(live.size());
   for (std::size_t i = 0; i < live.size(); ++i) {
     std::construct_at(dots + i, LiveDotView{live[i].dot, live[i].stamp, copy(live[i].bytes)});

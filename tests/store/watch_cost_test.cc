@@ -121,5 +121,32 @@ TEST_F(WatchTest, EditsAreRightAfterChangesThatNobodyFollowed) {
   expect_append_at(6);
 }
 
+// Returns how many leaves an edit of a watched document reads, whose text has so many characters.
+std::size_t reads_of_watched_edit(std::size_t characters, std::size_t erased, std::string_view inserted) {
+  const TestClock clock;
+  const auto store = std::make_shared<ReadCountingStore>();
+  Replica replica = open_replica(clock, 1, {.store = store});
+  Keyspace shop = replica.keyspace("shop");
+  std::string body(characters, 'a');
+  must(shop.update([&](Update& tx) {
+    tx.doc("note").put(R"({"body":"","title":"Minutes"})");
+    tx.doc("note").at("/body").text().insert(0, body);
+  }));
+  int batches = 0;
+  const Subscription watch = shop.watch("note", [&](const EventBatch&) { ++batches; });
+  const std::size_t before = store->reads();
+  must(shop.update([&](Update& tx) { tx.doc("note").at("/body").text().splice(9, erased, inserted); }));
+  EXPECT_EQ(must(shop.doc("note").json()),
+            R"({"body":")" + body.replace(9, erased, inserted) + R"(","title":"Minutes"})");
+  EXPECT_EQ(batches, 1);
+  return store->reads() - before;
+}
+
+TEST(WatchCost, AKeystrokeInADocumentReadsNoOtherPagesOfItsText) {
+  EXPECT_EQ(reads_of_watched_edit(25'600, 0, "x"), reads_of_watched_edit(2'560, 0, "x"));
+  EXPECT_EQ(reads_of_watched_edit(25'600, 1, ""), reads_of_watched_edit(2'560, 1, ""));
+  EXPECT_EQ(reads_of_watched_edit(25'600, 1, "x"), reads_of_watched_edit(2'560, 1, "x"));
+}
+
 }  // namespace
 }  // namespace syncline
