@@ -66,6 +66,30 @@ TEST_F(ScanCost, ANewRecordTakesFewStatements) {
   }
 }
 
+TEST_F(ScanCost, AnAbsentElementIsCachedUntilItIsInserted) {
+  Replica replica = open(path);
+  Keyspace shop = replica.keyspace("shop");
+  const auto insert_from = [&](int first) {
+    must(shop.update([&](Update& tx) {
+      for (int token = first; token < 4'000; token += 2) tx.set("revoked").insert(token);
+    }));
+  };
+  const auto count_odd = [&] {
+    int found = 0;
+    for (int token = 1; token < 4'000; token += 200)
+      found += must(shop.set("revoked").contains(token)) ? 1 : 0;
+    return found;
+  };
+  insert_from(0);
+  EXPECT_EQ(count_odd() + count_odd(), 0);
+  run = 0;
+  EXPECT_EQ(count_odd(), 0);
+  EXPECT_EQ(run, 0);
+
+  insert_from(1);
+  EXPECT_EQ(count_odd(), 20);
+}
+
 // An import reads each key before it writes it.
 TEST_F(ScanCost, DoesNotGrowWithTheWritesOfItsUpdate) {
   const auto processor_time = [&](int updates, int keys) {

@@ -1,5 +1,6 @@
 #include "store/file/leaves/leaf_cache.h"
 
+#include <algorithm>
 #include <cstring>
 #include <limits>
 #include <new>
@@ -45,6 +46,18 @@ void LeafCache::put(std::int64_t keyspace, std::string_view leaf, std::string_vi
   }
   ring_.push_back(entry);
   bytes_ += bytes;
+}
+
+void LeafCache::note_absent(std::int64_t keyspace, std::string_view leaf) {
+  constexpr std::size_t bits_max = std::size_t{1} << 19;
+  if (misses_ >= missed_.size() / 8) {
+    missed_.assign(std::clamp<std::size_t>(bytes_max_ / 16, 64, bits_max), false);
+    misses_ = 0;
+  }
+  const std::size_t bit = Hash()(Key{keyspace, leaf}) % missed_.size();
+  if (missed_[bit]) return put(keyspace, leaf, "");
+  missed_[bit] = true;
+  ++misses_;
 }
 
 void LeafCache::update(std::int64_t keyspace, std::string_view leaf, std::string_view value) {

@@ -25,10 +25,14 @@ class LeafCache {
   LeafCache(const LeafCache&) = delete;
   LeafCache& operator=(const LeafCache&) = delete;
 
-  // Returns the leaf's value if it is in the cache. Valid until the next call. O(1).
+  // Returns the leaf's value if it is in the cache, which is empty if the leaf is absent. Valid until the
+  // next call. O(1).
   std::optional<std::string_view> find(std::int64_t keyspace, std::string_view leaf);
   // Adds a leaf, unless it is in the cache. May drop others. O(1) over many calls.
   void put(std::int64_t keyspace, std::string_view leaf, std::string_view value);
+  // Notes that the store lacks a leaf, and caches that if it was noted lately. An update looks for each new
+  // leaf once, and those would only displace others.
+  void note_absent(std::int64_t keyspace, std::string_view leaf);
   // Changes the value of a leaf if it is in the cache. An empty value removes the leaf.
   void update(std::int64_t keyspace, std::string_view leaf, std::string_view value);
   void clear() {
@@ -39,6 +43,7 @@ class LeafCache {
     clear();
     entries_.rehash(0);
     ring_.shrink_to_fit();
+    std::vector<bool>().swap(missed_);
   }
 
   std::size_t memory_bytes() const { return bytes_; }
@@ -88,6 +93,8 @@ class LeafCache {
   absl::flat_hash_set<Entry*, Hash, Equal> entries_;
   std::vector<Entry*> ring_;
   std::size_t hand_ = 0;
+  std::vector<bool> missed_;  // A bit for the hash of each leaf that note_absent() has lately got.
+  std::size_t misses_ = 0;    // How many of these bits are set.
 };
 
 }  // namespace syncline

@@ -43,7 +43,11 @@ Result<RowState> StoredLeaves::look_up(std::int64_t keyspace, std::string_view l
 }
 
 Result<std::optional<std::string_view>> StoredLeaves::find(const Keyspace& keyspace, std::string_view leaf) {
-  if (const auto kept = cache_.find(keyspace.id, leaf)) return kept;
+  if (const auto kept = cache_.find(keyspace.id, leaf)) {
+    if (!kept->empty()) return kept;
+    if (damage_.is_none()) return std::nullopt;
+    cache_.update(keyspace.id, leaf, {});  // The leaf may be among the lost ones.
+  }
   if (const auto* const former = former_.find(keyspace.id, leaf)) return find_former(keyspace, leaf, *former);
   if (const auto scanned = damage_.is_none() ? scanned_.find(keyspace.id, leaf) : std::nullopt) {
     if (scanned->empty()) return std::nullopt;
@@ -60,7 +64,10 @@ Result<std::optional<std::string_view>> StoredLeaves::find(const Keyspace& keysp
     return found_;
   }
   if (auto checked = check_pages(); !checked) return failure(Errc::storage, checked.error().detail);
-  if (*found == RowState::absent && quarantine().empty()) return std::nullopt;
+  if (*found == RowState::absent && quarantine().empty()) {
+    if (damage_.is_none()) cache_.note_absent(keyspace.id, leaf);
+    return std::nullopt;
+  }
   const StoredPlace place(keyspace.id, leaf);
   if (*found == RowState::damaged)
     if (auto done = damage_.examine(place); !done) return tl::unexpected(done.error());
@@ -260,7 +267,7 @@ Result<void> StoredLeaves::write_unbundled(std::int64_t keyspace, std::string_vi
                                            std::string_view value) {
   if (quarantine().range_at(keyspace, leaf) != nullptr) return {};  // See BundleWriter::write_some().
   if (!hides_writes_) return put_or_erase_row(database_, keyspace, {leaf, value});
-  if (const auto kept = cache_.find(keyspace, leaf)) {
+  if (const auto kept = cache_.find(keyspace, leaf); kept && !kept->empty()) {
     former_.keep(keyspace, leaf, {FormerLeaves::State::whole, std::string(*kept)});
     return put_or_erase_row(database_, keyspace, {leaf, value});
   }
