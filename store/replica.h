@@ -87,9 +87,10 @@ struct ReplicaOptions {
   std::shared_ptr<RecordStore> store{};
   // The memory for a replica in a file, which may itself be far larger. A quarter is for the recent logs of
   // all keyspaces; EngineOptions::log_bytes_max also limits each. The rest caches what was read. At least a
-  // few MiB. For a replica in memory, it limits only the logs.
+  // few MiB. For a replica in memory, it limits only the logs. It also sizes the indexes of texts and lists,
+  // which come on top (EngineOptions::index_memory_bytes).
   //
-  // Three things come on top: the ids of all writers, changes on their way, and the events that wait for
+  // Three more things come on top: the ids of all writers, changes on their way, and the events that wait for
   // watchers. A change takes five times its size while it is written. So does a pass, up to a sixteenth of
   // this limit; a larger one is staged on disk (EngineOptions::pass_memory_bytes).
   std::size_t memory_bytes = std::size_t{256} << 20;

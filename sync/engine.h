@@ -121,6 +121,9 @@ struct EngineOptions {
   // A device's log keeps this much of what its hubs have, and 256 bytes more for each leaf of the keyspace.
   // Has no effect if `log_bytes_max` is above its default.
   std::size_t log_delivered_bytes = 1024 * 1024;
+  // The indexes of the last 256 texts and lists stay in memory, and this much of those that were used before.
+  // With 0, it is an eighth of ReplicaOptions::memory_bytes, or nothing without a replica.
+  std::size_t index_memory_bytes = 0;
 };
 SYNCLINE_DEPRECATED_USE_END
 

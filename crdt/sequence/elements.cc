@@ -73,11 +73,21 @@ void Elements::add(ElementDot dot) {
   const Dot key = dot.dot;
   remove(key);
   if (!ranks_.empty()) ranks_.insert(rank_of(dot));
+  content_bytes_ += dot.content.size();
   dots_.emplace(key, std::move(dot));
 }
 
 void Elements::remove(const Dot& dot) {
-  if (const auto removed = dots_.extract(dot)) ranks_.erase(rank_of(removed.mapped()));
+  const auto removed = dots_.extract(dot);
+  if (!removed) return;
+  ranks_.erase(rank_of(removed.mapped()));
+  content_bytes_ -= removed.mapped().content.size();
+}
+
+std::size_t Elements::memory_bytes() const {
+  constexpr std::size_t node_bytes = 48;
+  return dots_.size() * (node_bytes + sizeof(Dot) + sizeof(ElementDot)) +
+         ranks_.size() * (node_bytes + sizeof(Rank)) + content_bytes_;
 }
 
 const std::set<Elements::Rank>& Elements::ranks() const {

@@ -68,6 +68,8 @@ class SYNCLINE_EXPORT Elements {
   const ElementDot* shown(ElementId id) const;
   // Returns the positions of all elements that readers see, sorted by dot. O(dots).
   std::vector<const ElementDot*> all_shown() const;
+  // Estimates the memory in use. O(1).
+  std::size_t memory_bytes() const;
 
  private:
   // Sorts the dots of an element: first its presences, last the position that counts.
@@ -87,6 +89,7 @@ class SYNCLINE_EXPORT Elements {
   std::map<Dot, ElementDot> dots_;
   // The ranks of all dots, or none. They are built on first use, because reading and inserting need none.
   mutable std::set<Rank> ranks_;
+  std::size_t content_bytes_ = 0;
 };
 
 }  // namespace syncline::sequence

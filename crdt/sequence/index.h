@@ -48,6 +48,10 @@ struct SYNCLINE_EXPORT Index {
   std::vector<const ElementDot*> elements_at(std::size_t first, std::size_t count) const;
   // Returns where readers see the element, or nothing.
   std::optional<std::size_t> position_of(ElementId id) const;
+  // Estimates the memory in use, without the formats. O(actors).
+  std::size_t rough_bytes() const {
+    return 2 * object.size() + order.rough_bytes() + elements.memory_bytes();
+  }
 
   std::string object;  // Its leaf_prefix().
   Order order;

@@ -1,11 +1,14 @@
 // Keeps the indexes of the texts and lists that were used last.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
+#include <list>
 #include <map>
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "../bytes.h"
 #include "index.h"
@@ -17,11 +20,16 @@ namespace syncline::sequence {
 template <class Entry>
 class IndexCache {
  public:
+  // So many entries stay, however large they are.
   static constexpr std::size_t entries_max = 256;
+  using Weigh = std::size_t (*)(const Entry&);
 
   IndexCache() = default;
   IndexCache(const IndexCache&) = delete;
   IndexCache& operator=(const IndexCache&) = delete;
+
+  // Also keeps the entries that were used before those, up to this many bytes.
+  void keep_older(std::size_t bytes_max, Weigh weigh) { older_bytes_max_ = bytes_max, weigh_ = weigh; }
 
   std::size_t size() const { return entries_.size(); }
 
@@ -35,7 +43,7 @@ class IndexCache {
   Entry* find_last(const void* owner, std::string_view object) {
     return is_last(owner, object) ? &last_->second.entry : nullptr;
   }
-  // Returns the object's entry. To make room for a new one, drops the entry that was unused for longest.
+  // Returns the object's entry. To make room for a new one, drops those that were unused for longest.
   Entry& use(const void* owner, std::string_view object) {
     if (!is_last(owner, object)) make_last(owner, object);
     return last_->second.entry;
@@ -43,11 +51,19 @@ class IndexCache {
   // Drops the entries for which drops(owner, entry) returns true.
   template <class Drops>
   void drop_if(const Drops& drops) {
-    last_ = nullptr;
-    std::erase_if(entries_, [&](const auto& each) { return drops(each.first.first, each.second.entry); });
+    for (auto each = entries_.begin(); each != entries_.end();)
+      each = drops(each->first.first, std::as_const(each->second.entry)) ? erase(each) : std::next(each);
   }
   void drop(const void* owner) {
-    drop_if([owner](const void* each, const Entry&) { return each == owner; });
+    auto each = entries_.lower_bound(KeyView(owner, {}));
+    while (each != entries_.end() && each->first.first == owner) each = erase(each);
+  }
+  // Calls visit(Entry&), first for the entry that was used last, until it returns false.
+  template <class Visit>
+  void for_each_by_use(const Visit& visit) {
+    for (const Uses* const uses : {&recent_, &older_})
+      for (Node* const node : *uses)
+        if (!visit(node->second.entry)) return;
   }
 
  private:
@@ -59,10 +75,15 @@ class IndexCache {
       return a.first != b.first ? std::less<>()(a.first, b.first) : a.second < b.second;
     }
   };
+  struct Used;
+  using Node = std::pair<const Key, Used>;
+  using Uses = std::list<Node*>;  // The first one was used last.
   struct Used {
     Entry entry;
-    std::uint64_t used = 0;
+    typename Uses::iterator place;
+    std::size_t older_bytes = 0;  // Zero while it is among the recent ones.
   };
+  using Entries = std::map<Key, Used, Less>;
 
   bool is_last(const void* owner, std::string_view object) const {
     return last_ != nullptr && last_->first.first == owner && equal_bytes(last_->first.second, object);
@@ -70,17 +91,39 @@ class IndexCache {
   void make_last(const void* owner, std::string_view object) {
     auto found = entries_.find(KeyView(owner, object));
     if (found == entries_.end()) {
-      const auto by_use = [](const auto& a, const auto& b) { return a.second.used < b.second.used; };
-      if (size() == entries_max) entries_.erase(std::min_element(entries_.begin(), entries_.end(), by_use));
       found = entries_.try_emplace(Key(owner, object)).first;
+      found->second.place = recent_.insert(recent_.begin(), &*found);
     }
-    found->second.used = ++uses_;
-    last_ = &*found;
+    make_last(*found);
+  }
+  void make_last(Node& node) {
+    recent_.splice(recent_.begin(), uses_of(node.second), node.second.place);
+    older_bytes_ -= std::exchange(node.second.older_bytes, 0);
+    last_ = &node;
+    if (recent_.size() > entries_max) make_older(*recent_.back());
+  }
+  void make_older(Node& node) {
+    Used& used = node.second;
+    older_.splice(older_.begin(), recent_, used.place);
+    used.older_bytes = sizeof node + node.first.second.size() + (weigh_ != nullptr ? weigh_(used.entry) : 0);
+    older_bytes_ += used.older_bytes;
+    while (older_bytes_ > older_bytes_max_) erase(entries_.find(older_.back()->first));
+  }
+  Uses& uses_of(const Used& used) { return used.older_bytes == 0 ? recent_ : older_; }
+  typename Entries::iterator erase(typename Entries::iterator entry) {
+    if (last_ == &*entry) last_ = nullptr;
+    uses_of(entry->second).erase(entry->second.place);
+    older_bytes_ -= entry->second.older_bytes;
+    return entries_.erase(entry);
   }
 
-  std::map<Key, Used, Less> entries_;
-  std::pair<const Key, Used>* last_ = nullptr;  // The entry that was used last.
-  std::uint64_t uses_ = 0;
+  Entries entries_;
+  Uses recent_;
+  Uses older_;
+  Node* last_ = nullptr;  // The entry that was used last.
+  std::size_t older_bytes_ = 0;
+  std::size_t older_bytes_max_ = 0;
+  Weigh weigh_ = nullptr;
 };
 
 }  // namespace syncline::sequence

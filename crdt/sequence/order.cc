@@ -107,6 +107,11 @@ std::size_t Order::memory_bytes() const {
   return tree_.memory_bytes() + bunches_.memory_bytes() + (children_ ? children_->size() * child_bytes : 0);
 }
 
+// A bunch has about three items. Following a peer also builds the tables that find them.
+std::size_t Order::rough_bytes() const {
+  return 256 + tree_.length().utf8 * 3 / 2 + bunches_.size() * (children_ ? 320 : 64);
+}
+
 // ---- what this replica writes ----
 
 // Returns whether the item is a character of the bunch, or a child of it from this slot on.

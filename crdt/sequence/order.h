@@ -76,6 +76,8 @@ class SYNCLINE_EXPORT Order {
   [[nodiscard]] bool remove(const DotRun& characters, const Report& report);
 
   std::size_t memory_bytes() const;
+  // Like memory_bytes(), but rougher. O(actors).
+  std::size_t rough_bytes() const;
   // Returns how many headers insert() has stepped over, to test its cost.
   std::uint64_t headers_passed() const { return headers_passed_; }
 

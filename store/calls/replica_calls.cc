@@ -116,6 +116,7 @@ Result<Replica> Replica::open(ReplicaOptions options) {
   if (options.engine.entropy == EngineOptions{}.entropy)
     if (auto drawn = draw(options.engine.entropy); !drawn) return tl::unexpected(drawn.error());
   if (options.engine.pass_memory_bytes == 0) options.engine.pass_memory_bytes = options.memory_bytes / 16;
+  if (options.engine.index_memory_bytes == 0) options.engine.index_memory_bytes = options.memory_bytes / 8;
   ReplicaState::NodeId node{};
   if (auto drawn = draw(node); !drawn) return tl::unexpected(drawn.error());
 

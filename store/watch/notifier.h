@@ -46,7 +46,11 @@ class Notifier {
         waits_(keeper, keyspaces),
         presence_(queue_, links),
         deliveries_(queue_, committer),
-        companions_(committer) {}
+        companions_(committer) {
+    indexes_.keep_older(options.engine.index_memory_bytes, [](const std::optional<sequence::Index>& index) {
+      return index ? index->rough_bytes() : 0;
+    });
+  }
 
   // These two need no lock.
   CallbackQueue& of_app() { return of_app_; }

@@ -20,6 +20,7 @@ Engine::Impl::Impl(const EngineOptions& chosen, LeafSource* source_) : EnginePar
       options.pass_memory_bytes > 0 ? options.pass_memory_bytes : std::size_t{16} << 20;
   work.passes = {source != nullptr ? source->staging() : nullptr,
                  std::min(wanted, options.staged_bytes_max / 2)};
+  work.indexes.keep_older(options.index_memory_bytes);
   scratch.leaf_limits = {options.key_bytes_max, options.value_bytes_max, options.path_depth_max,
                          options.change_bytes_max};
 }

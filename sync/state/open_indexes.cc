@@ -7,6 +7,11 @@
 
 namespace syncline {
 
+void OpenIndexes::keep_older(std::size_t bytes_max) {
+  cache_.keep_older(bytes_max,
+                    [](const Entry& entry) { return entry.index ? entry.index->rough_bytes() : 0; });
+}
+
 OpenIndexes::Entry* OpenIndexes::entry_of_page(const KeyspaceState& keyspace, std::string_view leaf) {
   const std::string_view object = sequence::object_of_any_page(leaf);
   return object.empty() ? nullptr : cache_.find(&keyspace, object);
@@ -59,7 +64,10 @@ sequence::Index& OpenIndexes::write(const KeyspaceState& keyspace, std::string_v
 }
 
 void OpenIndexes::drop_written() {
-  cache_.drop_if([this](const void*, const Entry& entry) { return entry.change == change_; });
+  cache_.for_each_by_use([this](Entry& entry) {
+    if (entry.change == change_) entry = {}, --written_;
+    return written_ > 0;
+  });
 }
 
 }  // namespace syncline

@@ -18,6 +18,9 @@ class KeyspaceState;
 
 class OpenIndexes {
  public:
+  // Like IndexCache::keep_older().
+  void keep_older(std::size_t bytes_max);
+
   // Returns the index of an object, which is valid until the next call. `scan` reads the keyspace. If it
   // fails, call forget() after using the index.
   sequence::Index& read(const KeyspaceState& keyspace, std::string_view object,
@@ -39,8 +42,9 @@ class OpenIndexes {
   }
   // Ends the open transaction. Unless its writes were applied, drops the indexes that it used.
   void end_change(bool is_applied) {
-    if (!std::exchange(is_change_open_, false)) return;
+    if (written_ == 0) return;
     if (!is_applied) drop_written();
+    written_ = 0;
     ++change_;
   }
 
@@ -73,14 +77,13 @@ class OpenIndexes {
 
   // Returns whether the leaf has the size of a page of the object that the open transaction wrote last.
   bool is_in_step(const KeyspaceState& keyspace, std::string_view leaf) {
-    if (!is_change_open_ || leaf.size() < sequence::page_name_bytes) return false;
+    if (written_ == 0 || leaf.size() < sequence::page_name_bytes) return false;
     const Entry* const entry =
         cache_.find_last(&keyspace, {leaf.data(), leaf.size() - sequence::page_name_bytes});
     return entry != nullptr && entry->change == change_;
   }
   sequence::Index& begin_writing(Entry& entry) {
-    entry.change = change_;
-    is_change_open_ = true;
+    if (std::exchange(entry.change, change_) != change_) ++written_;
     return *entry.index;
   }
   void drop_written();
@@ -92,7 +95,7 @@ class OpenIndexes {
   sequence::IndexCache<Entry> cache_;
   CounterSums counters_;
   std::uint64_t change_ = 1;  // The number of the open or next transaction that uses an index.
-  bool is_change_open_ = false;
+  std::size_t written_ = 0;   // How many entries the open transaction has used.
 };
 
 }  // namespace syncline

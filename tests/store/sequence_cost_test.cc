@@ -126,6 +126,29 @@ TEST(SequenceCost, ScansAfterRemovals) {
                        [](Update& tx, std::size_t i, std::size_t) { tx.set("k").erase(i); });
 }
 
+// Returns how many leaves are scanned for one append to each of 300 watched lists.
+std::uint64_t scanned_for_appends(std::size_t index_memory_bytes) {
+  const auto store = std::make_shared<ScanCountingStore>();
+  const TestClock clock;
+  ReplicaOptions options{.store = store};
+  options.engine.index_memory_bytes = index_memory_bytes;
+  Replica replica = open_replica(clock, 1, options);
+  Keyspace rooms = replica.keyspace("rooms");
+  const Subscription watch = rooms.watch("", [](const EventBatch&) {});
+  const auto append_to_each = [&] {
+    for (int room = 0; room < 300; ++room)
+      must(rooms.update([&](Update& tx) { tx.list(std::to_string(room)).push_back("hello"); }));
+    return store->visits();
+  };
+  const std::uint64_t before = append_to_each();
+  return append_to_each() - before;
+}
+
+TEST(SequenceCost, ListsKeepTheirIndexesWhileTheseFitIntoMemory) {
+  EXPECT_EQ(scanned_for_appends(0), 0U);
+  EXPECT_GE(scanned_for_appends(10'000), 600U);
+}
+
 // Many headers gather between the elements, so the writer searches for its place.
 TEST(SequenceCost, ManyMovesInAShortListGiveTheOrderThatPeersRead) {
   Random random(1);

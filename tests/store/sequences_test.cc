@@ -236,11 +236,24 @@ TEST_F(Sequences, ALongTextSurvivesEditsEverywhereAndARestart) {
 }
 
 TEST_F(Sequences, MoreTextsThanOpenIndexesCanBeWrittenInOneChange) {
-  must(adas.update([](Update& tx) {
+  ReplicaOptions options;
+  options.engine.index_memory_bytes = 10'000;
+  Replica small = open_replica(clock, 7, options);
+  Keyspace texts = small.keyspace("texts");
+  must(texts.update([](Update& tx) {
     for (const char* piece : {"b", "a"})
       for (int i = 0; i < 600; ++i) tx.text(std::to_string(i)).insert(0, piece);
   }));
-  for (int i = 0; i < 600; ++i) ASSERT_EQ(must(adas.text(std::to_string(i)).str()), "ab");
+  for (int i = 0; i < 600; ++i) ASSERT_EQ(must(texts.text(std::to_string(i)).str()), "ab");
+}
+
+TEST_F(Sequences, AFailedUpdateLeavesNothingInTheIndexesOfManyTexts) {
+  EXPECT_EQ(code_of(adas.update([](Update& tx) {
+              for (int i = 0; i < 600; ++i) tx.text(std::to_string(i)).insert(0, "a");
+              tx.fail({Errc::aborted, "no"});
+            })),
+            "aborted");
+  for (int i = 0; i < 600; ++i) ASSERT_EQ(must(adas.text(std::to_string(i)).str()), "");
 }
 
 TEST_F(Sequences, LimitsOfValuesAndChangesHold) {
