@@ -395,6 +395,8 @@ syncline_library(sync
     state/open_indexes.cc
     state/open_indexes.h
     state/pass_room.h
+    state/persisted_indexes.cc
+    state/persisted_indexes.h
     state/persistence.cc
     state/range_digests.cc
     state/range_digests.h

@@ -37,6 +37,10 @@ struct SYNCLINE_EXPORT Index {
   // Brings the index up to date after pages have changed. `pages` must be sorted, and `scan` must read the
   // new state. Usually takes O(changed dots · log items), but builds the index again if a header was removed.
   void follow(std::span<const PageChange> pages, const PageScan& scan, Edits* edits = nullptr);
+  // Returns from how many changed pages on build() is faster than follow().
+  std::size_t followed_pages_max() const {
+    return 32 + size() / (type_of(object) == Type::text ? 2'048 : 128);
+  }
   // Sets `marks`. From then on, follow() must also get the pages with formats that changed.
   void read_marks_from(const PageScan& scan);
 

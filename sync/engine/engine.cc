@@ -131,7 +131,7 @@ Result<void> Engine::drop_keyspace(std::string_view name) {
 
 Result<std::optional<std::string_view>> Engine::find(const KeyspaceState& keyspace,
                                                      std::string_view leaf) const {
-  auto found = impl_->persisted.is_on ? keyspace.leaves().find_persisted(leaf) : keyspace.leaves().find(leaf);
+  auto found = impl_->shows_persisted ? keyspace.leaves().find_persisted(leaf) : keyspace.leaves().find(leaf);
   if (!found) impl_->report_lost(keyspace);
   return found;
 }
@@ -144,7 +144,7 @@ Result<void> Engine::scan(const KeyspaceState& keyspace, std::string_view from,
 Result<void> Engine::scan_prefix(const KeyspaceState& keyspace, std::string_view prefix,
                                  std::string_view from,
                                  absl::FunctionRef<bool(std::string_view, std::string_view)> visit) const {
-  auto scanned = impl_->persisted.is_on ? keyspace.leaves().scan_persisted(from, visit, prefix)
+  auto scanned = impl_->shows_persisted ? keyspace.leaves().scan_persisted(from, visit, prefix)
                                         : keyspace.leaves().scan(from, visit, prefix);
   if (!scanned) impl_->report_lost(keyspace);
   return scanned;
@@ -162,13 +162,13 @@ void Engine::for_each_live(const KeyspaceState& keyspace, std::string_view value
 }
 
 Version Engine::version(const KeyspaceState& keyspace) const {
-  return to_version(keyspace, impl_->persisted.is_on ? keyspace.persisted_version() : keyspace.version());
+  return to_version(keyspace, impl_->shows_persisted ? keyspace.persisted_version() : keyspace.version());
 }
 Version Engine::persisted_version(const KeyspaceState& keyspace) const {
   return to_version(keyspace, keyspace.persisted_version());
 }
 DigestPair Engine::digests(const KeyspaceState& keyspace) const {
-  return impl_->persisted.is_on ? keyspace.persisted_digests() : keyspace.digests();
+  return impl_->shows_persisted ? keyspace.persisted_digests() : keyspace.digests();
 }
 DigestPair Engine::persisted_digests(const KeyspaceState& keyspace) const {
   return keyspace.persisted_digests();
@@ -220,7 +220,7 @@ Result<DigestPair> Engine::recompute_digests(const KeyspaceState& keyspace) cons
 }
 
 std::uint64_t Engine::repairs(const KeyspaceState& keyspace) const {
-  return impl_->persisted.is_on ? keyspace.persisted_repairs() : keyspace.repairs();
+  return impl_->shows_persisted ? keyspace.persisted_repairs() : keyspace.repairs();
 }
 std::uint64_t Engine::restore_number() const { return impl_->restore_number; }
 void Engine::note_replaced(KeyspaceState& keyspace, std::uint64_t repairs) {
@@ -360,6 +360,11 @@ void Engine::runs_of(const KeyspaceState& keyspace, std::string_view value, std:
 }
 
 Result<const sequence::Index*> Engine::index(const KeyspaceState& keyspace, std::string_view object) const {
+  if (impl_->hides_newest(keyspace, object)) {
+    auto stored = keyspace.indexes().persisted().read(keyspace, object);
+    if (!stored) impl_->report_lost(keyspace);
+    return stored;
+  }
   Result<void> scanned;
   const auto scan_pages = [&](std::string_view prefix, const sequence::PageVisit& visit) {
     std::vector<DotRun> runs;
@@ -370,15 +375,6 @@ Result<const sequence::Index*> Engine::index(const KeyspaceState& keyspace, std:
       return true;
     });
   };
-  PersistedReads& reads = impl_->persisted;
-  if (impl_->hides_newest(keyspace, object)) {
-    if (!reads.index || reads.keyspace != &keyspace || reads.object != object)
-      reads.index = sequence::Index::build(object, std::cref(scan_pages));
-    reads.keyspace = scanned ? &keyspace : nullptr;
-    reads.object = object;
-    if (scanned) return &*reads.index;
-    return tl::unexpected(scanned.error());
-  }
   const sequence::Index& found = keyspace.indexes().read(keyspace, object, std::cref(scan_pages));
   if (scanned) return &found;
   keyspace.indexes().forget(keyspace);

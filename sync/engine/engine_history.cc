@@ -33,7 +33,7 @@ std::vector<std::string> each_leaf_once(std::vector<std::string> leaves) {
 
 Result<std::vector<std::string>> Engine::touched_since(const KeyspaceState& keyspace,
                                                        const Version& since) const {
-  const LocalVersion& last = impl_->persisted.is_on ? keyspace.persisted_version() : keyspace.version();
+  const LocalVersion& last = impl_->shows_persisted ? keyspace.persisted_version() : keyspace.version();
   const LocalVersion seen = counters_in(keyspace, since);
   std::vector<std::string> leaves;
   for (const auto& [actor, counter] : last.since(seen))
@@ -66,7 +66,7 @@ Result<std::vector<std::string>> Engine::changed_since(const KeyspaceState& keys
   const LocalVersion seen = counters_in(keyspace, since);
   std::vector<std::string> leaves;
   if (!since.empty()) {  // A reader that has seen nothing needs no erasures.
-    const LocalVersion& last = impl_->persisted.is_on ? keyspace.persisted_version() : keyspace.version();
+    const LocalVersion& last = impl_->shows_persisted ? keyspace.persisted_version() : keyspace.version();
     for (const IndexedRange& dots : keyspace.erasures().between(seen, last))
       if (!append_logged(keyspace.log(), dots, leaves)) return touched;
   }

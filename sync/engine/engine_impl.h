@@ -21,22 +21,13 @@ struct PendingRecords {
   std::uint64_t sequence = 0;        // Of the newest record.
 };
 
-// What Engine::show_persisted() needs.
-struct PersistedReads {
-  bool is_on = false;
-  // The index of one text or list as it is on disk, because the shared indexes follow newer changes.
-  const KeyspaceState* keyspace = nullptr;
-  std::string object;
-  std::optional<sequence::Index> index;
-};
-
 struct Engine::Impl : EngineParts {
   Impl(const EngineOptions& chosen, LeafSource* source);
   Result<void> restore(Head head);
   std::unique_ptr<OpenKeyspace> make_keyspace(std::string name);
   // Returns whether reads must show this object as it is on disk, although the indexes may know more.
   bool hides_newest(const KeyspaceState& keyspace, std::string_view object) const {
-    return persisted.is_on &&
+    return shows_persisted &&
            (scratch.open || keyspace.leaves().has_pending(object) || keyspace.is_showing_pass());
   }
   void report_lost(const KeyspaceState& keyspace) { reports.report_lost(*keyspaces.all()[keyspace.place]); }
@@ -57,7 +48,7 @@ struct Engine::Impl : EngineParts {
     bool is_stored = false;  // A record of it is on disk.
   } trial;                   // See Engine::begin_trial().
   PendingRecords records;
-  PersistedReads persisted;
+  bool shows_persisted = false;  // See Engine::show_persisted().
   std::uint64_t restore_number = 0;
   TransactionScratch scratch;
   std::set<Dot> restored_writers;  // See Head::restored_writers.

@@ -30,10 +30,7 @@ bool Engine::has_record() const {
 
 bool Engine::is_persisted(const KeyspaceState& keyspace) const { return !keyspace.has_unpersisted(); }
 
-void Engine::show_persisted(bool on) {
-  impl_->persisted.is_on = on;
-  impl_->persisted.index.reset();
-}
+void Engine::show_persisted(bool on) { impl_->shows_persisted = on; }
 
 std::optional<Record> Engine::poll_record() {
   Impl& impl = *impl_;

@@ -176,9 +176,11 @@ bool LeafStore::is_vacant(std::string_view prefix) const {
   return scanned && !has_leaf && lost_.empty();
 }
 
-bool LeafStore::for_each_pending(absl::FunctionRef<void(std::string_view, std::string_view)> fn) const {
+bool LeafStore::for_each_pending(absl::FunctionRef<void(std::string_view, std::string_view)> fn,
+                                 std::string_view prefix) const {
   if (in_memory()) return false;
-  for (auto at = table_.begin(); at.valid(); at.next()) fn(at.key(), at.value());
+  for (auto at = table_.lower_bound(prefix); at.valid() && at.key().starts_with(prefix); at.next())
+    fn(at.key(), at.value());
   return true;
 }
 

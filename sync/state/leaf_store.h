@@ -94,7 +94,8 @@ class LeafStore {
   // Calls fn for each leaf that records which aren't on disk yet may change, in order. `kept` is what memory
   // has for the leaf: while `kept` stays equal, the leaf reads equal. All other leaves read as the source has
   // them. In memory, any leaf may have changed; then returns false and calls nothing.
-  bool for_each_pending(absl::FunctionRef<void(std::string_view leaf, std::string_view kept)> fn) const;
+  bool for_each_pending(absl::FunctionRef<void(std::string_view leaf, std::string_view kept)> fn,
+                        std::string_view prefix = {}) const;
   // Returns whether a leaf that starts with `prefix` was written and isn't on disk yet.
   bool has_pending(std::string_view prefix) const {
     if (in_memory()) return false;

@@ -10,6 +10,7 @@ namespace syncline {
 void OpenIndexes::keep_older(std::size_t bytes_max) {
   cache_.keep_older(bytes_max,
                     [](const Entry& entry) { return entry.index ? entry.index->rough_bytes() : 0; });
+  persisted_.keep_older(bytes_max);
 }
 
 OpenIndexes::Entry* OpenIndexes::entry_of_page(const KeyspaceState& keyspace, std::string_view leaf) {
@@ -21,8 +22,7 @@ void OpenIndexes::remember(const KeyspaceState& keyspace, std::string_view leaf,
   Entry* const entry = entry_of_page(keyspace, leaf);
   if (entry == nullptr || !entry->index || entry->change == change_ || entry->before.contains(leaf)) return;
   entry->before.emplace(leaf, before);
-  // Catching up with more pages would take longer than building the index again.
-  if (entry->before.size() > 32 + entry->index->size() / 2'048) *entry = {};
+  if (entry->before.size() > entry->index->followed_pages_max()) *entry = {};
 }
 
 // Returns false if a page can't be read.

@@ -11,6 +11,7 @@
 
 #include "crdt/sequence/index_cache.h"
 #include "sync/state/counter_sums.h"
+#include "sync/state/persisted_indexes.h"
 
 namespace syncline {
 
@@ -52,6 +53,7 @@ class OpenIndexes {
   void note_write(const KeyspaceState& keyspace, std::string_view leaf, std::string_view before) {
     if (cache_.size() > 0 && !is_in_step(keyspace, leaf)) remember(keyspace, leaf, before);
     if (!counters_.empty()) counters_.note_write(keyspace, leaf, before);
+    persisted_.note_write(keyspace, leaf, before);
   }
   // Drops the index that has this page, if the leaf is a page.
   void forget_page(const KeyspaceState& keyspace, std::string_view leaf) {
@@ -60,13 +62,16 @@ class OpenIndexes {
   void forget(const KeyspaceState& keyspace) {
     cache_.drop(&keyspace);
     counters_.forget(keyspace);
+    persisted_.forget(keyspace);
   }
   void forget_all() {
     cache_.drop_if([](const void*, const Entry&) { return true; });
     counters_.forget_all();
+    persisted_.forget_all();
   }
-  // The sums of counters follow the same writes.
+  // These two follow the same writes.
   CounterSums& counters() { return counters_; }
+  PersistedIndexes& persisted() { return persisted_; }
 
  private:
   struct Entry {
@@ -94,6 +99,7 @@ class OpenIndexes {
 
   sequence::IndexCache<Entry> cache_;
   CounterSums counters_;
+  PersistedIndexes persisted_;
   std::uint64_t change_ = 1;  // The number of the open or next transaction that uses an index.
   std::size_t written_ = 0;   // How many entries the open transaction has used.
 };

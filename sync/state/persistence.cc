@@ -108,6 +108,8 @@ std::optional<bool> KeyspaceState::end_record(std::uint64_t sequence) {
   if (!flight) return std::nullopt;
   const bool was_showing_pass = is_showing_pass();
   leaves_.handle_persisted(flight->leaves);
+  work_.indexes.persisted().note_commit();
+  if (was_showing_pass) work_.indexes.persisted().forget(*this);
   if (LeafListener* const listener = work_.listener) {
     if (was_showing_pass && !is_showing_pass()) listener->note_all(name_, LeafListener::View::persisted);
     flight->leaves.for_each_leaf(

@@ -77,6 +77,34 @@ TEST_F(SharedCommits, ReadsReturnDuringASyncAndShowWhatIsOnDisk) {
               ElementsAre("gone", "large", "old", "text", "waits", "zebra"));
 }
 
+TEST_F(SharedCommits, ReadsOfATextFollowEachCommitWhileTheNextOneWaits) {
+  Random random(1);
+  std::string written(3'000, 'a');
+  must(shop.update([&](Update& tx) { tx.text("text").insert(0, written); }));
+  const auto next_edit = [&](char letter) {
+    const std::size_t at = random.below(written.size() - 2);
+    const std::string inserted(1 + random.below(200), letter);
+    written.replace(at, 2, inserted);
+    return [at, inserted](Update& tx) { tx.text("text").splice(at, 2, inserted); };
+  };
+  std::string on_disk = written;
+  Pending running = hold(next_edit('b'));
+  for (char letter = 'c'; letter <= 'z'; ++letter) {
+    std::string committed = written;
+    Pending waiting = start(next_edit(letter));
+    if (letter % 4 != 0) {
+      EXPECT_EQ(must(shop.text("text").str()), on_disk);
+    }
+    disk.let_one_sync();
+    must(std::exchange(running, std::move(waiting)).get());
+    disk.await_held_sync();
+    on_disk = std::move(committed);
+  }
+  disk.release_syncs();
+  must(running.get());
+  EXPECT_EQ(must(shop.text("text").str()), written);
+}
+
 TEST_F(SharedCommits, AFailedSyncFailsAllCallersAndLeavesNothing) {
   int batches = 0;
   const Subscription watch = shop.watch("", [&](const EventBatch&) { ++batches; });
