@@ -58,6 +58,19 @@ namespace syncline::bindings {
 inline Replica& unwrap(sl_replica* replica) { return *required(replica, "replica").replica; }
 inline Keyspace& unwrap(sl_keyspace* keyspace) { return required(keyspace, "keyspace").keyspace; }
 
+// Calls look(Reader&) by detail::read_repeatable(). A read that has given up may seem to lack an element, so
+// its refusals don't count.
+template <class Look>
+void read_repeatable(sl_keyspace* keyspace, const Look& look) {
+  take(detail::read_repeatable(unwrap(keyspace), [&look](Reader& reader) {
+    try {
+      look(reader);
+    } catch (...) {
+      if (!reader.error()) throw;
+    }
+  }));
+}
+
 // These return what a call through this handle works on.
 inline calls::Target target_of(sl_replica* replica) {
   return {.replica = &unwrap(replica), .positions = replica->positions};

@@ -98,7 +98,7 @@ Json keys_from(Reader& reader, std::string_view prefix, std::string_view first, 
 
 // Reports a keyspace that is closed or dropped, for calls that would take it for an empty one.
 Keyspace& unwrap_open(sl_keyspace* keyspace) {
-  take(unwrap(keyspace).read([](Reader&) {}));
+  read_repeatable(keyspace, [](Reader&) {});
   return unwrap(keyspace);
 }
 
@@ -108,7 +108,7 @@ sl_code sl_get(sl_keyspace* keyspace, sl_text place, sl_text type, sl_text eleme
   return call([&] {
     sl_bytes& out = required(json, "json");
     std::string found;
-    take(unwrap(keyspace).read([&](Reader& reader) { found = read_object(reader, place, type, element); }));
+    read_repeatable(keyspace, [&](Reader& reader) { found = read_object(reader, place, type, element); });
     out = copy_out(found);
   });
 }
@@ -137,8 +137,8 @@ sl_code sl_keys(sl_keyspace* keyspace, sl_text prefix, sl_text first, size_t cou
   return call([&] {
     sl_bytes& out = required(json, "json");
     Json keys;
-    take(unwrap(keyspace).read(
-        [&](Reader& reader) { keys = keys_from(reader, view(prefix), view(first), count); }));
+    read_repeatable(keyspace,
+                    [&](Reader& reader) { keys = keys_from(reader, view(prefix), view(first), count); });
     out = copy_out(dump(keys));
   });
 }
@@ -148,7 +148,7 @@ sl_code sl_objects(sl_keyspace* keyspace, sl_text place, sl_bytes* json) {
     sl_bytes& out = required(json, "json");
     const operations::Path path = parse_place(place);
     std::string found;
-    take(unwrap(keyspace).read([&](Reader& reader) { found = objects_to_text(reader, path); }));
+    read_repeatable(keyspace, [&](Reader& reader) { found = objects_to_text(reader, path); });
     out = copy_out(found);
   });
 }

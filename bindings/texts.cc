@@ -209,7 +209,7 @@ sl_code sl_size(sl_keyspace* keyspace, sl_text place, sl_text type, sl_text poin
     size_t& out = required(size, "size");
     const SequenceAddress address(place, type, pointer, SequenceAddress::Lists::accept);
     std::size_t found = 0;
-    take(unwrap(keyspace).read([&](Reader& reader) { found = address.size(reader, keyspace->positions); }));
+    read_repeatable(keyspace, [&](Reader& reader) { found = address.size(reader, keyspace->positions); });
     out = found;
   });
 }

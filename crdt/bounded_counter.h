@@ -28,22 +28,24 @@ class BasicBoundedView {
 
   // Returns what is left of all that was added, or 0 if nothing was.
   typename Home::template Answer<std::int64_t> total() const {
-    return home_.look([](auto& reader, Place place) { return bounded_total(reader, place); });
+    return detail::look_repeatable(home_,
+                                   [](auto& reader, Place place) { return bounded_total(reader, place); });
   }
   // Returns how much the actor can spend. Pass Keyspace::actor() for what this replica can spend.
   typename Home::template Answer<std::int64_t> available(const ActorId& actor) const {
-    return home_.look(
-        [&actor](auto& reader, Place place) { return bounded_available(reader, place, actor); });
+    return detail::look_repeatable(
+        home_, [&actor](auto& reader, Place place) { return bounded_available(reader, place, actor); });
   }
   // Returns the actors that hold rights, sorted. The rights of a lost actor can't be spent until take_over()
   // is called.
   typename Home::template Answer<std::vector<Holding>> holdings() const {
-    return home_.look([](auto& reader, Place place) { return bounded_holdings(reader, place); });
+    return detail::look_repeatable(home_,
+                                   [](auto& reader, Place place) { return bounded_holdings(reader, place); });
   }
 
   // Returns how much this replica can spend: 0 before its first write.
   Result<std::int64_t> available() const requires AskingHome<Home> {
-    return home_.look([](auto& reader, Place place) {
+    return detail::look_repeatable(home_, [](auto& reader, Place place) {
       const auto self = reader.self();
       return self ? bounded_available(reader, place, *self) : 0;
     });

@@ -21,11 +21,13 @@ class BasicCounterView {
 
   // Returns 0 if the counter doesn't exist. Clamped to 64 bits. O(actors that counted).
   typename Home::template Answer<std::int64_t> total() const {
-    return home_.look([](auto& reader, Place place) { return counter_total(reader, type, place).total; });
+    return detail::look_repeatable(
+        home_, [](auto& reader, Place place) { return counter_total(reader, type, place).total; });
   }
   // Returns whether anything was counted since the last reset.
   typename Home::template Answer<bool> exists() const {
-    return home_.look([](auto& reader, Place place) { return counter_total(reader, type, place).exists; });
+    return detail::look_repeatable(
+        home_, [](auto& reader, Place place) { return counter_total(reader, type, place).exists; });
   }
 
  protected:

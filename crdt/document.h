@@ -30,17 +30,26 @@ class DocumentTextHome {
 
   template <class Fn>
   auto look(Fn&& fn) const {
-    return home_.look([&](auto& reader, Place document) {
+    return home_.look(at_text(fn));
+  }
+  template <class Fn>
+  auto look_repeatable(const Fn& fn) const {
+    return detail::look_repeatable(home_, at_text(fn));
+  }
+
+ private:
+  template <class Fn>
+  auto at_text(Fn& fn) const {
+    return [this, &fn](auto& reader, Place document) {
       document::SourceOf source(reader);
       const document::Reading reading(source, document, pointer_);
       if (const auto path = reading.text_path()) return fn(reader, Place::at(*path));
       Text plain;
       static_cast<void>(plain.splice({}, 0, 0, reading.value().value_or(Value()).text().value_or("")));
       return fn(plain.state(), Place());
-    });
+    };
   }
 
- private:
   Home home_;
   std::string pointer_;
 };
@@ -72,11 +81,12 @@ class BasicDocumentView {
   template <class T>
   Result<std::optional<T>> get() const {
     std::string path;
-    const Result<std::optional<std::string>> stored = home_.look([&](auto& reader, Place place) {
-      path = place.path();
-      document::SourceOf source(reader);
-      return document::Reading(source, place, pointer_).json();
-    });
+    const Result<std::optional<std::string>> stored =
+        detail::look_repeatable(home_, [&](auto& reader, Place place) {
+          path = place.path();
+          document::SourceOf source(reader);
+          return document::Reading(source, place, pointer_).json();
+        });
     if (!stored) return tl::unexpected(stored.error());
     if (!*stored) return {};
     Result<T> object = detail::decode_struct<T>(**stored);
@@ -117,7 +127,7 @@ class BasicDocumentView {
  private:
   template <class T>
   Answer<T> read(T (document::Reading::*call)() const) const {
-    return home_.look([&](auto& reader, Place place) {
+    return detail::look_repeatable(home_, [&](auto& reader, Place place) {
       document::SourceOf source(reader);
       return (document::Reading(source, place, pointer_).*call)();
     });

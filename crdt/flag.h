@@ -18,7 +18,8 @@ class BasicFlagView {
 
   // Returns false if the flag was never touched. O(log leaves).
   typename Home::template Answer<bool> enabled() const {
-    return home_.look([](auto& reader, Place place) { return flag_enabled(reader, type, place); });
+    return detail::look_repeatable(
+        home_, [](auto& reader, Place place) { return flag_enabled(reader, type, place); });
   }
 
  protected:

@@ -18,17 +18,18 @@ class BasicHistogramView {
 
   // Returns how many numbers were added.
   typename Home::template Answer<std::int64_t> count() const {
-    return home_.look(
-        [](auto& reader, Place place) { return histogram_distribution(reader, place).count(); });
+    return detail::look_repeatable(
+        home_, [](auto& reader, Place place) { return histogram_distribution(reader, place).count(); });
   }
   // Returns the number below which the share `q` of all numbers lies; see Distribution::quantile().
   typename Home::template Answer<std::optional<double>> quantile(double q) const {
-    return home_.look(
-        [q](auto& reader, Place place) { return histogram_distribution(reader, place).quantile(q); });
+    return detail::look_repeatable(
+        home_, [q](auto& reader, Place place) { return histogram_distribution(reader, place).quantile(q); });
   }
   // Returns all counts, to ask several questions about one moment. Also has min(), max() and mean().
   typename Home::template Answer<Distribution> distribution() const {
-    return home_.look([](auto& reader, Place place) { return histogram_distribution(reader, place); });
+    return detail::look_repeatable(
+        home_, [](auto& reader, Place place) { return histogram_distribution(reader, place); });
   }
 
  protected:

@@ -16,8 +16,27 @@
 #include "leaf_access.h"
 #include "leaf_map.h"
 #include "operation.h"
+#include "value.h"
 
 namespace syncline {
+
+namespace detail {
+// The types whose ValueTraits are ours.
+template <class T>
+concept BuiltInValue = std::integral<T> || std::same_as<T, double> || std::same_as<T, Value> ||
+    std::same_as<T, std::string> || std::same_as<T, Blob>;
+
+// Like home.look(fn), for a function that only computes its result. A keyspace may run it beside other reads,
+// and more than once. `T` is the type of values that it converts, because the app's code may not expect that.
+template <class T = Value, class Home, class Fn>
+auto look_repeatable(const Home& home, const Fn& fn) {
+  if constexpr (BuiltInValue<T> && requires { home.look_repeatable(fn); }) {
+    return home.look_repeatable(fn);
+  } else {
+    return home.look(fn);
+  }
+}
+}  // namespace detail
 
 // The home in an open change. Reads see the change's own writes.
 template <LeafAccess A>

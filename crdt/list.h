@@ -26,12 +26,13 @@ class BasicListView {
   }
   // Returns at most `count` elements from position `first` on.
   Answer<std::vector<ListItem>> items(std::size_t first = 0, std::size_t count = std::string::npos) const {
-    return home_.look(
-        [&](auto& reader, Place place) { return sequence::list_items(reader, place, first, count); });
+    return detail::look_repeatable(
+        home_, [&](auto& reader, Place place) { return sequence::list_items(reader, place, first, count); });
   }
   // Returns the values of all elements. An object has a null value.
   Answer<std::vector<Value>> values() const {
-    return home_.look([](auto& reader, Place place) { return sequence::list_values(reader, place); });
+    return detail::look_repeatable(
+        home_, [](auto& reader, Place place) { return sequence::list_values(reader, place); });
   }
   // Returns the position of the element with this ListItem::id, or nothing if it was erased.
   Answer<std::optional<std::size_t>> find(std::string_view id) const {
@@ -51,8 +52,9 @@ class BasicListView {
  private:
   template <class Fn>
   auto look(const Fn& fn) const {
-    return home_.look(
-        [&](auto& reader, Place place) { return sequence::with_index(reader, place, Type::list, fn); });
+    return detail::look_repeatable(home_, [&](auto& reader, Place place) {
+      return sequence::with_index(reader, place, Type::list, fn);
+    });
   }
 };
 

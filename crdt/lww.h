@@ -41,8 +41,8 @@ class BasicRegisterView {
 
   // Returns the value, or nothing if it was never set or was cleared. O(log leaves).
   typename Home::template Answer<std::optional<T>> value() const {
-    return home_.look(
-        [](auto& reader, Place place) { return detail::object_of<T>(register_get(reader, place)); });
+    return detail::look_repeatable<T>(
+        home_, [](auto& reader, Place place) { return detail::object_of<T>(register_get(reader, place)); });
   }
   [[deprecated("use value()")]] typename Home::template Answer<std::optional<T>> get() const {
     return value();
@@ -86,15 +86,16 @@ class BasicFieldsView {
 
   // Returns the field's value, or nothing if there is no such field. O(log leaves).
   typename Home::template Answer<std::optional<T>> find(std::string_view field) const {
-    return home_.look(
-        [field](auto& reader, Place place) { return detail::object_of<T>(map_get(reader, place, field)); });
+    return detail::look_repeatable<T>(home_, [field](auto& reader, Place place) {
+      return detail::object_of<T>(map_get(reader, place, field));
+    });
   }
   [[deprecated("use find()")]] typename Home::template Answer<std::optional<T>> get(
       std::string_view field) const {
     return find(field);
   }
   typename Home::template Answer<std::size_t> size() const {  // O(size).
-    return home_.look([](auto& reader, Place place) {
+    return detail::look_repeatable<T>(home_, [](auto& reader, Place place) {
       std::size_t size = 0;
       map_for_each(reader, place, {}, [&size](std::string_view, const Value& value) {
         if (ValueTraits<T>::from_value(value)) ++size;
@@ -104,7 +105,7 @@ class BasicFieldsView {
     });
   }
   typename Home::template Answer<bool> empty() const {  // O(log leaves + fields that aren't a T).
-    return home_.look([](auto& reader, Place place) {
+    return detail::look_repeatable<T>(home_, [](auto& reader, Place place) {
       bool empty = true;
       map_for_each(reader, place, {}, [&empty](std::string_view, const Value& value) {
         empty = !ValueTraits<T>::from_value(value).has_value();

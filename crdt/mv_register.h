@@ -35,12 +35,12 @@ class BasicMvView {
   // Returns all values that no later write replaced, unique and in the order of their canonical bytes. There
   // are several only after concurrent writes. There is none if the register was never set or was cleared.
   typename Home::template Answer<std::vector<T>> values() const requires(type == Type::mv_register) {
-    return home_.look(
-        [](auto& reader, Place place) { return detail::objects_of<T>(mv_get(reader, type, place)); });
+    return detail::look_repeatable<T>(
+        home_, [](auto& reader, Place place) { return detail::objects_of<T>(mv_get(reader, type, place)); });
   }
   // Returns the greatest or least value, or nothing if the register was never set or was cleared.
   typename Home::template Answer<std::optional<T>> value() const requires(type != Type::mv_register) {
-    return home_.look([](auto& reader, Place place) -> std::optional<T> {
+    return detail::look_repeatable<T>(home_, [](auto& reader, Place place) -> std::optional<T> {
       auto all = detail::objects_of<T>(mv_get(reader, type, place));
       return all.empty() ? std::nullopt : std::optional<T>(std::move(all.front()));
     });

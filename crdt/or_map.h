@@ -27,7 +27,7 @@ class BasicMapView {
   }
   // Returns whether any object exists under the name.
   typename Home::template Answer<bool> contains(std::string_view name) const {
-    return home_.look([name](auto& reader, Place place) {
+    return detail::look_repeatable(home_, [name](auto& reader, Place place) {
       bool found = false;
       for_each_child(reader, place, type, name, [&](std::string_view child, Type) {
         found = child == name;
@@ -39,7 +39,7 @@ class BasicMapView {
   // Returns the names and types of all objects in the map, sorted by both. One name may have objects of
   // several types, which are independent. O(children * log leaves).
   typename Home::template Answer<std::vector<std::pair<std::string, Type>>> children() const {
-    return home_.look([](auto& reader, Place place) {
+    return detail::look_repeatable(home_, [](auto& reader, Place place) {
       std::vector<std::pair<std::string, Type>> all;
       for_each_child(reader, place, type, {}, [&all](std::string_view name, Type child) {
         all.emplace_back(name, child);

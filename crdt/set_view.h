@@ -19,12 +19,12 @@ class BasicSetView {
   [[deprecated("move the home")]] explicit BasicSetView(const Home& home) : home_(home) {}
 
   typename Home::template Answer<bool> contains(const T& element) const {  // O(log leaves).
-    return home_.look([&element](auto& reader, Place place) {
+    return detail::look_repeatable<T>(home_, [&element](auto& reader, Place place) {
       return set_contains(reader, type, place, to_value_bytes(element));
     });
   }
   typename Home::template Answer<std::size_t> size() const {  // O(size).
-    return home_.look([](auto& reader, Place place) {
+    return detail::look_repeatable<T>(home_, [](auto& reader, Place place) {
       std::size_t size = 0;
       set_for_each(reader, type, place, [&size](std::string_view bytes) {
         if (from_value_bytes<T>(bytes)) ++size;
@@ -34,7 +34,7 @@ class BasicSetView {
     });
   }
   typename Home::template Answer<bool> empty() const {  // O(log leaves + elements that aren't a T).
-    return home_.look([](auto& reader, Place place) {
+    return detail::look_repeatable<T>(home_, [](auto& reader, Place place) {
       bool empty = true;
       set_for_each(reader, type, place, [&empty](std::string_view bytes) {
         empty = !from_value_bytes<T>(bytes).has_value();
@@ -45,7 +45,7 @@ class BasicSetView {
   }
   // Returns the elements in the order of their canonical bytes.
   typename Home::template Answer<std::vector<T>> elements() const {
-    return home_.look([](auto& reader, Place place) {
+    return detail::look_repeatable<T>(home_, [](auto& reader, Place place) {
       std::vector<T> all;
       set_for_each(reader, type, place, [&all](std::string_view bytes) {
         if (auto element = from_value_bytes<T>(bytes)) all.push_back(std::move(*element));

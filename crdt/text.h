@@ -39,7 +39,7 @@ class BasicTextView {
   }
   // Returns the formats, sorted by attribute and position. O(marks · log size).
   Answer<std::vector<TextSpan>> spans() const {
-    return home_.look([](auto& reader, Place place) {
+    return detail::look_repeatable(home_, [](auto& reader, Place place) {
       const auto marks = sequence::read_marks(leaf_prefix(place, Type::text), sequence::scan_of(reader));
       return sequence::with_index(reader, place, Type::text,
                                   [&](const Index& index) { return sequence::spans_of(marks, index.order); });
@@ -76,8 +76,9 @@ class BasicTextView {
  private:
   template <class Fn>
   auto look(const Fn& fn) const {
-    return home_.look(
-        [&](auto& reader, Place place) { return sequence::with_index(reader, place, Type::text, fn); });
+    return detail::look_repeatable(home_, [&](auto& reader, Place place) {
+      return sequence::with_index(reader, place, Type::text, fn);
+    });
   }
   Answer<std::size_t> convert(std::size_t at, std::size_t Length::*from, std::size_t Length::*to) const {
     return look([&](const Index& index) { return index.order.tree().prefix(from, at).*to; });

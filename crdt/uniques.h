@@ -17,11 +17,13 @@ class BasicUniquesView {
 
   // Returns about how many different values were added. The standard error is 0.8 %.
   typename Home::template Answer<std::int64_t> count() const {
-    return home_.look([](auto& reader, Place place) { return uniques_summary(reader, place).count(); });
+    return detail::look_repeatable(
+        home_, [](auto& reader, Place place) { return uniques_summary(reader, place).count(); });
   }
   // Returns what is known about the values, for example to count those of two days together.
   typename Home::template Answer<UniquesSummary> summary() const {
-    return home_.look([](auto& reader, Place place) { return uniques_summary(reader, place); });
+    return detail::look_repeatable(home_,
+                                   [](auto& reader, Place place) { return uniques_summary(reader, place); });
   }
 
  protected:

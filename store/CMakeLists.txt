@@ -46,11 +46,15 @@ syncline_library(store UMBRELLA
     access/guarded_parts.h
     access/interruption.h
     access/read_access.h
+    access/read_pacers.cc
+    access/read_pacers.h
     access/replica_gate.cc
     access/replica_gate.h
     access/replica_log.cc
     access/replica_log.h
     access/replica_mutex.h
+    access/shared_readers.cc
+    access/shared_readers.h
     access/timekeeper.cc
     access/timekeeper.h
     access/write_inside.h

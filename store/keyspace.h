@@ -66,7 +66,14 @@ struct PeerPresence {
   friend bool operator==(const PeerPresence&, const PeerPresence&) = default;
 };
 
+class Keyspace;
 class KeyspaceHome;
+
+namespace detail {
+// Like Keyspace::read(), but beside other reads. The Reader may fail at any point, and `look` then runs
+// again. So it must only read objects, run no function of the app, and replace its whole result each time.
+SYNCLINE_EXPORT Result<void> read_repeatable(const Keyspace& keyspace, absl::FunctionRef<void(Reader&)> look);
+}  // namespace detail
 
 // Views read one place. They own what they need, so you can keep them as long as you like.
 using DocumentView = Document::View<KeyspaceHome>;
@@ -77,8 +84,9 @@ using RegisterView = LwwRegister<Value>::View<KeyspaceHome>;
 using TextView = Text::View<KeyspaceHome>;
 using ListView = List::View<KeyspaceHome>;
 
-// A handle on one keyspace. It is cheap to copy. Any thread may use it; each call takes the replica's only
-// lock. Reads are local, see every update that has returned, and don't wait for a commit.
+// A handle on one keyspace. It is cheap to copy. Any thread may use it; one lock guards the replica. Reads
+// are local, see every update that has returned, and don't wait for a commit. A short read through a view
+// doesn't wait for a long read either. In memory, such reads run in parallel, except in texts and lists.
 //
 // Calls fail with `storage` or `damaged` if the disk does, and with `closed` after the Replica was destroyed
 // or the keyspace dropped, and in a forked child. Calls that return no Result then behave as if the keyspace
@@ -495,9 +503,13 @@ class SYNCLINE_EXPORT Keyspace {
   friend class Replica;
   friend class SharedReplica;
   friend class UpdateBatch;
+  friend Result<void> detail::read_repeatable(const Keyspace&, absl::FunctionRef<void(Reader&)>);
   Keyspace(const detail::ReplicaHandle& state, KeyspaceSlot& slot);
   template <class Fn>
   auto look(Fn&& fn) const;
+  template <class Rank, class Fn>
+  auto try_look(Rank rank, Fn&& fn) const;
+  bool try_without_lock(absl::FunctionRef<void(Reader&)> look_at) const;
   Result<Subscription> resume(std::string_view prefix, const Version& since,
                               std::function<void(const EventBatch&)> notify, bool takes_snapshot);
   Result<Version> write(const std::string_view* token, absl::FunctionRef<void(Update&)> write);
@@ -526,6 +538,15 @@ class KeyspaceHome {
       if (!read) return tl::unexpected<Error>(read.error());
       return std::move(*answer);
     }
+  }
+  // Like look(), by detail::read_repeatable().
+  template <class Fn>
+  auto look_repeatable(const Fn& fn) const -> Result<std::invoke_result_t<Fn, Reader&, Place>> {
+    std::optional<std::invoke_result_t<Fn, Reader&, Place>> answer;
+    const Result<void> read = detail::read_repeatable(
+        keyspace_, [&](Reader& reader) { answer.emplace(fn(reader, Place::at(path_))); });
+    if (!read) return tl::unexpected<Error>(read.error());
+    return std::move(*answer);
   }
   // Asks peers about the object of this type at this place; see Keyspace::ask().
   Result<void> ask(Type type, std::string_view request) const {

@@ -3,6 +3,7 @@
 
 #include <optional>
 #include <span>
+#include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -14,6 +15,25 @@
 #include "key_range.h"
 
 namespace syncline {
+
+namespace detail {
+// Decides when a Reader pauses for other reads, or gives up.
+class ReadPacer {
+ public:
+  // Whether reads without the lock use a cache, too.
+  enum class Cache { under_lock, shared };
+
+  // Counts a leaf. Returns false if the reader should call pause().
+  virtual bool step() = 0;
+  // Runs other reads. Returns false if this read must give up instead.
+  virtual bool pause() = 0;
+  // Returns false if this read must give up instead.
+  virtual bool may_change(Cache cache) = 0;
+
+ protected:
+  ~ReadPacer() = default;
+};
+}  // namespace detail
 
 // Reads like a Keyspace, but always at the same moment and without a Result. If the disk fails, the call that
 // passed the Reader fails. Keyspace::read() and similar calls pass one to your function; it lives as long as
@@ -59,6 +79,7 @@ class Reader {
   // Calls see(const LiveDotView&) for each live dot of the leaf.
   template <class See>
   void for_each_live(std::string_view leaf, See&& see) {
+    if (!step() && !pause()) return;
     auto value = engine_.find(keyspace_, leaf);
     if (!value) {
       fail(std::move(value.error()));
@@ -76,14 +97,12 @@ class Reader {
   // Like scan(), but starts at the first leaf that isn't below `from`. `from` must not be below `prefix`.
   template <class Visit>
   void scan_from(std::string_view prefix, std::string_view from, Visit&& visit) {
-    auto scanned = engine_.scan_prefix(
-        keyspace_, prefix, from, [&](std::string_view leaf, std::string_view value) -> bool {
-          if (!leaf.starts_with(prefix)) return false;
-          live_.clear();
-          engine_.for_each_live(keyspace_, value, [this](const LiveDotView& dot) { live_.push_back(dot); });
-          return visit(leaf, std::span<const LiveDotView>(live_));
-        });
-    if (!scanned) fail(std::move(scanned.error()));
+    if (!step() && !pause()) return;
+    std::string paused_at;
+    while (auto next = scan_part(prefix, from, visit)) {
+      if (!pause()) return;
+      from = paused_at = std::move(*next);
+    }
   }
   // Like LeafSource::step_back().
   std::string step_back(std::string_view end, std::size_t count) const {
@@ -92,17 +111,22 @@ class Reader {
 
   // Returns the index of the text or list with this leaf_prefix(). It is valid until the next call.
   const sequence::Index& index(std::string_view object) {
-    auto found = engine_.index(keyspace_, object);
-    if (found) return **found;
-    fail(std::move(found.error()));
+    if (may_change(Cache::under_lock)) {
+      auto found = engine_.index(keyspace_, object);
+      if (found) return **found;
+      fail(std::move(found.error()));
+    }
     return *(empty_ = std::make_unique<sequence::Index>());
   }
 
   // Like Engine::kept_sum() and keep_sum().
   std::optional<counter::Sum> kept_sum(std::string_view object) const {
+    if (engine_.is_sum_behind(keyspace_, object) && !may_change(Cache::shared)) return counter::Sum();
     return engine_.kept_sum(keyspace_, object);
   }
-  void keep_sum(std::string_view object) const { engine_.keep_sum(keyspace_, object); }
+  void keep_sum(std::string_view object) const {
+    if (may_change(Cache::shared)) engine_.keep_sum(keyspace_, object);
+  }
 
   // Returns the actor under which this replica writes here, or nothing before its first write.
   std::optional<ActorId> self() const { return engine_.own_actor(keyspace_); }
@@ -112,15 +136,50 @@ class Reader {
 
  private:
   friend class JudgeAccess;
+  friend class Keyspace;
+  using Cache = detail::ReadPacer::Cache;
 
-  void fail(Error error) {
+  // Scans until a pause is due, and then returns the next leaf. No scan stays open during a pause, so a store
+  // needn't expect calls in the middle of one.
+  template <class Visit>
+  std::optional<std::string> scan_part(std::string_view prefix, std::string_view from, Visit& visit) {
+    std::optional<std::string> next;
+    const bool is_nested = std::exchange(is_scanning_, true);
+    bool is_first = true;
+    auto scanned = engine_.scan_prefix(
+        keyspace_, prefix, from, [&](std::string_view leaf, std::string_view value) -> bool {
+          if (!leaf.starts_with(prefix)) return false;
+          if (!std::exchange(is_first, false) && !is_nested && pacer_ != nullptr && !pacer_->step()) {
+            next = leaf;
+            return false;
+          }
+          live_.clear();
+          engine_.for_each_live(keyspace_, value, [this](const LiveDotView& dot) { live_.push_back(dot); });
+          return visit(leaf, std::span<const LiveDotView>(live_));
+        });
+    is_scanning_ = is_nested;
+    if (!scanned) fail(std::move(scanned.error())), next.reset();
+    return next;
+  }
+
+  bool step() const { return pacer_ == nullptr || is_scanning_ || pacer_->step(); }
+  bool pause() const { return pacer_->pause() || give_up(); }
+  bool may_change(Cache cache) const { return pacer_ == nullptr || pacer_->may_change(cache) || give_up(); }
+  // Ends the read like a failure of the disk. The keyspace then begins it again.
+  bool give_up() const {
+    fail({Errc::aborted, {}});
+    return false;
+  }
+  void fail(Error error) const {
     if (!error_) error_ = std::move(error);
   }
 
   const Engine& engine_;
   const KeyspaceState& keyspace_;
   std::vector<LiveDotView> live_;
-  std::optional<Error> error_;
+  detail::ReadPacer* pacer_ = nullptr;
+  bool is_scanning_ = false;
+  mutable std::optional<Error> error_;
   std::unique_ptr<sequence::Index> empty_;  // Stands in for an index that the disk failed to give.
 };
 

@@ -280,6 +280,16 @@ class SYNCLINE_EXPORT Engine {
   // Returns the kept sum of the counter with this leaf_prefix(), or nothing. See counter::add_shares().
   std::optional<counter::Sum> kept_sum(const KeyspaceState& keyspace, std::string_view object) const;
   void keep_sum(const KeyspaceState& keyspace, std::string_view object) const;
+  // Returns whether kept_sum() would have to change what is kept.
+  bool is_sum_behind(const KeyspaceState& keyspace, std::string_view object) const;
+  // Runs `other_reads`, after which the last result of index() is still valid.
+  void keep_index_during(absl::FunctionRef<void()> other_reads);
+
+  // Returns whether the engine has no LeafSource.
+  bool is_in_memory() const;
+  // Returns whether find(), the scans, and kept_sum() of a sum that isn't behind change nothing. Several
+  // threads may then call them at once.
+  bool can_share_reads(const KeyspaceState& keyspace) const;
 
   // While `on`, find(), scan(), index(), version(), digests(), touched_since(), changed_since() and repairs()
   // show only what is on disk. They may then also be called while a transaction waits for LeafSource::find().

@@ -8,7 +8,6 @@
 #include <optional>
 #include <string>
 #include <utility>
-#include <vector>
 
 #include "../bytes.h"
 #include "index.h"
@@ -48,6 +47,17 @@ class IndexCache {
     if (!is_last(owner, object)) make_last(owner, object);
     return last_->second.entry;
   }
+  // Runs `work`, which may use other entries, but drop none. The entry that was used last stays, and is the
+  // last one again afterwards.
+  template <class Work>
+  void keep_last_during(const Work& work) {
+    Node* const kept = last_;
+    if (kept == nullptr) return work();
+    ++kept->second.pins;
+    work();
+    make_last(*kept);
+    --kept->second.pins;
+  }
   // Drops the entries for which drops(owner, entry) returns true.
   template <class Drops>
   void drop_if(const Drops& drops) {
@@ -82,6 +92,7 @@ class IndexCache {
     Entry entry;
     typename Uses::iterator place;
     std::size_t older_bytes = 0;  // Zero while it is among the recent ones.
+    unsigned pins = 0;            // While it has any, it stays among them.
   };
   using Entries = std::map<Key, Used, Less>;
 
@@ -100,7 +111,8 @@ class IndexCache {
     recent_.splice(recent_.begin(), uses_of(node.second), node.second.place);
     older_bytes_ -= std::exchange(node.second.older_bytes, 0);
     last_ = &node;
-    if (recent_.size() > entries_max) make_older(*recent_.back());
+    const auto is_free = [](const Node* each) { return each->second.pins == 0; };
+    if (recent_.size() > entries_max) make_older(**std::find_if(recent_.rbegin(), recent_.rend(), is_free));
   }
   void make_older(Node& node) {
     Used& used = node.second;

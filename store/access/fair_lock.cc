@@ -18,35 +18,43 @@ struct FairLock::Waiter {
   // asleep <-> racing: the lock became free, and the first waiter tries to take it.
   // asleep -> owner: the lock was handed over.
   // asleep, racing -> borrower: the lock was lent.
-  enum class State { asleep, racing, owner, borrower };
+  // asleep, racing -> guest: a long read has paused.
+  enum class State { asleep, racing, owner, borrower, guest };
 
   bool may_borrow = false;
+  Rank rank = Rank::of_library;
   bool has_lost = false;
   State state = State::asleep;
   std::chrono::steady_clock::time_point since = std::chrono::steady_clock::now();
   std::condition_variable changed;
 };
 
-bool FairLock::wait_for_turn(bool may_borrow) {
+FairLock::Turn FairLock::wait_for_turn(bool may_borrow, Rank rank) {
   std::unique_lock guard(guard_);
   if (may_borrow && loans_left_ > 0 && !is_borrowed_) {
     --loans_left_;
     is_borrowed_ = true;
-    return true;
+    return Turn::borrowed;
   }
-  if (take_or_mark()) return false;
+  if (take_or_mark()) return Turn::after_waiting;
   const auto self = queue_.emplace_back(std::make_shared<Waiter>());
   self->may_borrow = may_borrow;
+  self->rank = rank;
+  std::atomic<unsigned>& of_rank = waiting_[static_cast<std::size_t>(rank)];
+  ++of_rank;
+  const absl::Cleanup stop_waiting = [&of_rank] { --of_rank; };
   for (;;) {
     self->changed.wait(guard, [&] { return self->state != Waiter::State::asleep; });
-    if (self->state != Waiter::State::racing) return self->state == Waiter::State::borrower;
+    if (self->state == Waiter::State::owner) return Turn::after_waiting;
+    if (self->state == Waiter::State::borrower) return Turn::borrowed;
+    if (self->state == Waiter::State::guest) return Turn::as_guest;
     if (take_or_mark()) break;
     self->state = Waiter::State::asleep;
     self->has_lost = true;
   }
   queue_.pop_front();
   if (!queue_.empty()) state_.fetch_or(must_wake, std::memory_order_relaxed);
-  return false;
+  return Turn::after_waiting;
 }
 
 // Takes the lock if it is free. Otherwise makes its holder look at the queue, and returns false.
@@ -129,8 +137,30 @@ void FairLock::lend_to_next() {
   queue_.erase(next);
 }
 
-void FairLock::give_back() {
+void FairLock::let_guests_in(Rank host) {
+  std::unique_lock guard(guard_);
+  const auto is_guest = [&](const auto& each) {
+    return each->rank < host && (each->may_borrow || !is_borrowed_);
+  };
+  for (auto left = std::count_if(queue_.begin(), queue_.end(), is_guest); left > 0; --left) {
+    const auto next = std::find_if(queue_.begin(), queue_.end(), is_guest);
+    if (next == queue_.end()) break;
+    (*next)->state = Waiter::State::guest;
+    (*next)->changed.notify_one();
+    queue_.erase(next);
+    const std::size_t before = guests_++;
+    returned_.wait(guard, [&] { return guests_ == before; });
+  }
+  // The racing waiter, which would have set this, may have become a guest.
+  if (!queue_.empty()) state_.fetch_or(must_wake, std::memory_order_relaxed);
+}
+
+void FairLock::give_back(Turn turn) {
   const std::lock_guard guard(guard_);
+  if (turn == Turn::as_guest) {
+    --guests_;
+    return returned_.notify_all();
+  }
   is_borrowed_ = false;
   lend_to_next();
   if (!is_borrowed_) returned_.notify_one();

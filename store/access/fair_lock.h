@@ -6,6 +6,7 @@
 // Internal to store/.
 #pragma once
 
+#include <array>
 #include <atomic>
 #include <chrono>
 #include <condition_variable>
@@ -15,25 +16,40 @@
 #include <mutex>
 
 #include "absl/functional/function_ref.h"
+#include "store/access/shared_readers.h"
 #include "store/system/machine.h"
+#include "store/system/thread.h"
 
 namespace syncline {
 
 class FairLock {
  public:
-  // Holds the lock, or borrows it. Its thread may only read what a lender keeps consistent.
+  // A read may pause for reads of a lower rank, which are then its *guests*. So a function of the app never
+  // begins in the middle of another one, which might hold a mutex that both need.
+  enum class Rank {
+    brief,       // Runs only our code, and ends soon.
+    of_app,      // May run a function of the app.
+    of_library,  // Runs only our code, for any time.
+  };
+  // How a reader has got the lock.
+  enum class Turn { at_once, after_waiting, borrowed, as_guest };
+
+  // Holds the lock, or borrows it. Its thread may only read what a lender keeps consistent. Shared readers go
+  // on meanwhile.
   class Reading {
    public:
-    // Without `may_borrow`, waits like any other thread.
-    explicit Reading(FairLock& lock, bool may_borrow = true)
-        : lock_(lock), is_borrowed_(!lock.try_lock() && lock.wait_for_turn(may_borrow)) {}
-    ~Reading() { is_borrowed_ ? lock_.give_back() : lock_.unlock(); }
+    // Without `may_borrow`, never interrupts a writer.
+    explicit Reading(FairLock& lock, bool may_borrow = true, Rank rank = Rank::of_app)
+        : lock_(lock), turn_(lock.try_lock() ? Turn::at_once : lock.wait_for_turn(may_borrow, rank)) {}
+    ~Reading() { turn_ < Turn::borrowed ? lock_.unlock() : lock_.give_back(turn_); }
     Reading(const Reading&) = delete;
     Reading& operator=(const Reading&) = delete;
 
+    Turn turn() const { return turn_; }
+
    private:
     FairLock& lock_;
-    bool is_borrowed_;
+    Turn turn_;
   };
 
   // While this exists, pause() lets readers in. The holder makes it.
@@ -49,7 +65,8 @@ class FairLock {
   };
 
   void lock() {
-    if (!try_lock()) wait_for_turn(false);
+    if (!try_lock()) wait_for_turn(false, Rank::of_library);
+    if (os::has_threads) shared_readers_.exclude();
   }
   void unlock() {
     unsigned expected = locked;
@@ -71,6 +88,16 @@ class FairLock {
     if (steps_to_pause_ != 0 && --steps_to_pause_ == 0) let_readers_in();
   }
 
+  // ---- for a Reading ----
+  // Returns whether a read of a lower rank waits.
+  bool has_guests(Rank host) const {
+    return waiting_[0].load(std::memory_order_relaxed) > 0 ||
+           (host == Rank::of_library && waiting_[1].load(std::memory_order_relaxed) > 0);
+  }
+  // Lets the reads of a lower rank that wait now have the lock, one at a time. They pass waiting writers.
+  void let_guests_in(Rank host);
+
+  SharedReaders& shared_readers() { return shared_readers_; }
   // Returns how many threads wait for the lock.
   std::size_t waiting() const;
 
@@ -86,16 +113,17 @@ class FairLock {
     state_.store(locked, std::memory_order_relaxed);
     return true;
   }
-  // Returns whether the lock is only borrowed.
-  bool wait_for_turn(bool may_borrow);
+  Turn wait_for_turn(bool may_borrow, Rank rank);
   bool take_or_mark();
   void pass_on();
   void let_readers_in();
   void lend_to_next();
-  void give_back();
+  void give_back(Turn turn);
   void take_back(std::unique_lock<std::mutex>& guard);
 
+  SharedReaders shared_readers_;
   std::atomic<unsigned> state_ = 0;
+  std::array<std::atomic<unsigned>, 3> waiting_{};  // How many threads of each rank wait.
 
   // ---- guarded by the lock itself ----
   std::size_t steps_to_pause_ = 0;  // Zero without a Pausing, and during a loan.
@@ -105,7 +133,8 @@ class FairLock {
   std::deque<std::shared_ptr<Waiter>> queue_;
   std::size_t loans_left_ = 0;  // How many more readers may borrow the lock.
   bool is_borrowed_ = false;
-  std::condition_variable returned_;  // No reader has the lock any more.
+  std::size_t guests_ = 0;            // A guest may have a guest, too.
+  std::condition_variable returned_;  // A guest has left, or no reader has the lock any more.
 };
 
 }  // namespace syncline

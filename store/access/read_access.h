@@ -17,11 +17,11 @@ class ReadAccess {
 
   // Takes the lock. A reader of what is on disk also gets in while the holder waits for the disk, or pauses
   // in a long write. The replica may be closed, and seems so if the gate is barred.
-  ReadAccess(ReplicaGate& gate, View view)
+  ReadAccess(ReplicaGate& gate, View view, FairLock::Rank rank = FairLock::Rank::brief)
       : gate_(gate),
         view_(view),
         reading_(gate.is_barred() ? Held()
-                                  : Held(std::in_place, gate.mutex_.base(), view == View::persisted)) {
+                                  : Held(std::in_place, gate.mutex_.base(), view == View::persisted, rank)) {
     enter();
   }
   // Reads under the lock of `access`, which has the same view meanwhile.
@@ -48,6 +48,7 @@ class ReadAccess {
 
  private:
   friend struct KeyspaceSlot;  // When a slot finds its keyspace, it turns on the events for its watchers.
+  friend class LockedRead;
 
   using Held = std::optional<FairLock::Reading>;
 

@@ -64,9 +64,11 @@ class ReplicaGate {
   Time now();
 
  private:
+  friend class LockedRead;
   friend class LongWrite;
   friend class ReadAccess;
   friend class ReplicaLock;
+  friend class SharedRead;
   friend class WriteAccess;
 
   // unopened -> open -> closed. A Replica that was moved from has an unopened gate.

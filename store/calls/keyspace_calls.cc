@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "crdt/reading.h"
+#include "store/access/read_pacers.h"
 #include "store/calls/replica_state.h"
 #include "store/edits/judge_access.h"
 #include "store/json/keyspace_json.h"
@@ -66,19 +67,24 @@ Result<Version> Keyspace::write(const std::string_view* token, absl::FunctionRef
 
 // ---- reads ----
 
-// Returns the result of fn(const ReadAccess&, Reader&), or the error of the read.
-template <class Fn>
-auto Keyspace::look(Fn&& fn) const {
+// Returns the result of fn(const ReadAccess&, Reader&), or the error of the read. Returns nothing if a brief
+// read has given up.
+template <class Rank, class Fn>
+auto Keyspace::try_look(Rank rank, Fn&& fn) const {
   using Answer = std::invoke_result_t<Fn, const ReadAccess&, Reader&>;
-  if (state_->gate.is_barred()) return Result<Answer>(tl::unexpected(state_->gate.refusal()));
-  const ReadAccess reading(state_->gate, slot_->view);
+  using Outcome = std::optional<Result<Answer>>;
+  if (state_->gate.is_barred()) return Outcome(tl::unexpected(state_->gate.refusal()));
+  ReadAccess reading(state_->gate, slot_->view, rank);
   const KeyspaceState* keyspace = slot_->find(reading);
   if (keyspace == nullptr)
-    return Result<Answer>(tl::unexpected(reading.is_open() ? slot_->problem() : state_->gate.refusal()));
+    return Outcome(tl::unexpected(reading.is_open() ? slot_->problem() : state_->gate.refusal()));
+  LockedRead pacer(reading, rank);
   Reader reader(reading.engine(), *keyspace);
+  if (os::has_threads) reader.pacer_ = &pacer;
   const Inside inside = reading.inside();
   // `fn` may destroy this handle.
-  const auto checked = [&reader, &inside, &chores = state_->chores](Result<Answer> answer) {
+  const auto checked = [&, &chores = state_->chores](Result<Answer> answer) -> Outcome {
+    if (pacer.has_given_up()) return std::nullopt;
     if (inside.has_nested_call()) answer = tl::unexpected(inside_error());
     if (!reader.error()) return answer;
     chores.note_failed_read(*reader.error());
@@ -90,6 +96,30 @@ auto Keyspace::look(Fn&& fn) const {
   } else {
     return checked(fn(reading, reader));
   }
+}
+
+template <class Fn>
+auto Keyspace::look(Fn&& fn) const {
+  return *try_look(FairLock::Rank::of_app, fn);
+}
+
+bool Keyspace::try_without_lock(absl::FunctionRef<void(Reader&)> look_at) const {
+  if (!SharedRead::is_worth_trying(state_->gate) || state_->gate.is_barred()) return false;
+  SharedRead shared(state_->gate);
+  const KeyspaceState* const keyspace = shared.engine() != nullptr ? slot_->found(shared) : nullptr;
+  if (keyspace == nullptr || !shared.engine()->can_share_reads(*keyspace)) return false;
+  Reader reader(*shared.engine(), *keyspace);
+  reader.pacer_ = &shared;
+  look_at(reader);
+  return !reader.error();
+}
+
+Result<void> detail::read_repeatable(const Keyspace& keyspace, absl::FunctionRef<void(Reader&)> look) {
+  if (!os::has_threads) return keyspace.read(look);
+  if (keyspace.try_without_lock(look)) return {};
+  const auto under_lock = [look](const ReadAccess&, Reader& reader) { look(reader); };
+  if (auto done = keyspace.try_look(FairLock::Rank::brief, under_lock)) return std::move(*done);
+  return *keyspace.try_look(FairLock::Rank::of_library, under_lock);
 }
 
 Result<void> Keyspace::read(absl::FunctionRef<void(Reader&)> look_at) const {
@@ -106,7 +136,10 @@ Result<void> Keyspace::for_each_key(std::string_view prefix,
 }
 
 Result<std::string> Keyspace::to_json(std::string_view prefix, JsonTypes types) const {
-  return look([&](const ReadAccess&, Reader& reader) { return syncline::to_json(reader, prefix, types); });
+  std::string json;
+  return detail::read_repeatable(*this,
+                                 [&](Reader& reader) { json = syncline::to_json(reader, prefix, types); })
+      .map([&] { return std::move(json); });
 }
 
 Result<std::vector<LiveWrite>> Keyspace::describe(std::string_view key) const {

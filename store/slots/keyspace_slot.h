@@ -3,6 +3,7 @@
 // Internal to store/. Use it under the replica's lock.
 #pragma once
 
+#include <atomic>
 #include <memory>
 #include <optional>
 #include <string>
@@ -17,6 +18,8 @@
 
 namespace syncline {
 
+class SharedRead;
+
 struct KeyspaceSlot {
   KeyspaceSlot(std::string_view its_name, ReadAccess::View its_view, UpdateTokens::Life life)
       : name(its_name), view(its_view), life_(life) {}
@@ -27,6 +30,8 @@ struct KeyspaceSlot {
   const KeyspaceState* find(const ReadAccess& access) {
     return access.is_open() ? find_in(access.engine_if_open()) : nullptr;
   }
+  // Returns the keyspace if the last search found it, and it still exists.
+  const KeyspaceState* found(const SharedRead& /*admitted*/) const { return keyspace_; }
   // Returns an access during which the keyspace exists. Fails with problem().
   Result<WriteAccess> enter(ReplicaLock& lock);
   // Returns whether the last search found the keyspace, and it still exists.
@@ -57,7 +62,7 @@ struct KeyspaceSlot {
 
   KeyspaceState* find_in(Engine* engine);
 
-  KeyspaceState* keyspace_ = nullptr;
+  std::atomic<KeyspaceState*> keyspace_ = nullptr;  // A reader under the lock may set it beside shared ones.
   Error problem_{Errc::closed, "the keyspace isn't open"};
   UpdateTokens::Life life_;
   std::optional<Error> undone_;

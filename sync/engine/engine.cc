@@ -377,13 +377,27 @@ Result<const sequence::Index*> Engine::index(const KeyspaceState& keyspace, std:
   };
   const sequence::Index& found = keyspace.indexes().read(keyspace, object, std::cref(scan_pages));
   if (scanned) return &found;
-  keyspace.indexes().forget(keyspace);
+  keyspace.indexes().forget_object(keyspace, object);
   return tl::unexpected(scanned.error());
 }
 
 std::optional<counter::Sum> Engine::kept_sum(const KeyspaceState& keyspace, std::string_view object) const {
   CounterSums& sums = keyspace.indexes().counters();
   return sums.empty() || impl_->hides_newest(keyspace, object) ? std::nullopt : sums.find(keyspace, object);
+}
+
+bool Engine::is_sum_behind(const KeyspaceState& keyspace, std::string_view object) const {
+  return keyspace.indexes().counters().is_behind(keyspace, object);
+}
+
+void Engine::keep_index_during(absl::FunctionRef<void()> other_reads) {
+  impl_->work.indexes.keep_last_during(other_reads);
+}
+
+bool Engine::is_in_memory() const { return impl_->source == nullptr; }
+
+bool Engine::can_share_reads(const KeyspaceState& keyspace) const {
+  return is_in_memory() && keyspace.leaves().lost().empty();
 }
 
 void Engine::keep_sum(const KeyspaceState& keyspace, std::string_view object) const {

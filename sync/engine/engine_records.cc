@@ -30,7 +30,10 @@ bool Engine::has_record() const {
 
 bool Engine::is_persisted(const KeyspaceState& keyspace) const { return !keyspace.has_unpersisted(); }
 
-void Engine::show_persisted(bool on) { impl_->shows_persisted = on; }
+// In memory, both views are equal, and other threads may be reading.
+void Engine::show_persisted(bool on) {
+  if (!is_in_memory()) impl_->shows_persisted = on;
+}
 
 std::optional<Record> Engine::poll_record() {
   Impl& impl = *impl_;

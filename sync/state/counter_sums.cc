@@ -92,6 +92,14 @@ std::optional<counter::Sum> CounterSums::find(const KeyspaceState& keyspace, std
   return stored.has_failed() ? std::nullopt : sum;
 }
 
+bool CounterSums::is_behind(const KeyspaceState& keyspace, std::string_view object) const {
+  const auto counters = keyspaces_.find(&keyspace);
+  if (counters == keyspaces_.end()) return false;
+  const auto entry = counters->second.find(object);
+  return entry != counters->second.end() &&
+         (!entry->second.before.empty() || !keyspace.leaves().lost().empty());
+}
+
 bool CounterSums::catch_up(const KeyspaceState& keyspace, std::string_view object, Entry& entry) {
   ShareReader stored(keyspace);
   const auto take_before = [&](std::string_view leaf, See see) {

@@ -32,6 +32,8 @@ class CounterSums {
   // Like find(), but takes the leaves of one owner from `read`.
   std::optional<counter::Sum> find(const KeyspaceState& keyspace, std::string_view object,
                                    const ActorId& owner, ReadLeaf read);
+  // Returns whether find() would change a sum, or drop it.
+  bool is_behind(const KeyspaceState& keyspace, std::string_view object) const;
   // Reads the counter, and keeps its sum unless that fails.
   void keep(const KeyspaceState& keyspace, std::string_view object);
 

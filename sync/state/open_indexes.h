@@ -23,7 +23,7 @@ class OpenIndexes {
   void keep_older(std::size_t bytes_max);
 
   // Returns the index of an object, which is valid until the next call. `scan` reads the keyspace. If it
-  // fails, call forget() after using the index.
+  // fails, call forget_object() after using the index.
   sequence::Index& read(const KeyspaceState& keyspace, std::string_view object,
                         const sequence::PageScan& scan);
   // Like read(), for the open transaction. `scan` includes its writes.
@@ -40,6 +40,10 @@ class OpenIndexes {
   const sequence::Index* written(const KeyspaceState& keyspace, std::string_view object) {
     const Entry* const entry = cache_.find(&keyspace, object);
     return entry != nullptr && entry->index && entry->change == change_ ? &*entry->index : nullptr;
+  }
+  // Like IndexCache::keep_last_during().
+  void keep_last_during(absl::FunctionRef<void()> other_reads) {
+    cache_.keep_last_during([&] { persisted_.keep_last_during(other_reads); });
   }
   // Ends the open transaction. Unless its writes were applied, drops the indexes that it used.
   void end_change(bool is_applied) {
@@ -58,6 +62,9 @@ class OpenIndexes {
   // Drops the index that has this page, if the leaf is a page.
   void forget_page(const KeyspaceState& keyspace, std::string_view leaf) {
     if (Entry* const entry = cache_.size() > 0 ? entry_of_page(keyspace, leaf) : nullptr) *entry = {};
+  }
+  void forget_object(const KeyspaceState& keyspace, std::string_view object) {
+    cache_.use(&keyspace, object) = {};
   }
   void forget(const KeyspaceState& keyspace) {
     cache_.drop(&keyspace);

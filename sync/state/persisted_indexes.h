@@ -11,6 +11,7 @@
 #include <string>
 #include <string_view>
 
+#include "absl/functional/function_ref.h"
 #include "crdt/error.h"
 #include "crdt/sequence/index_cache.h"
 
@@ -25,6 +26,8 @@ class PersistedIndexes {
 
   // Returns the index of an object, which is valid until the next call.
   Result<const sequence::Index*> read(const KeyspaceState& keyspace, std::string_view object);
+  // Like IndexCache::keep_last_during().
+  void keep_last_during(absl::FunctionRef<void()> other_reads) { cache_.keep_last_during(other_reads); }
 
   // Notes that a leaf of the keyspace is about to change.
   void note_write(const KeyspaceState& keyspace, std::string_view leaf, std::string_view before) {

@@ -161,6 +161,7 @@ syncline_test(shared_commits_test
     harness.h
     held_disk.h
     many_writers_test.cc
+    parallel_reads_test.cc
     rare_calls_test.cc
     shared_commits_test.cc
   LINKS syncline::store syncline_dep::sqlite)
