@@ -72,6 +72,14 @@ if(SYNCLINE_ROCKSDB_LIBRARY AND SYNCLINE_ROCKSDB_INCLUDE)
   target_link_libraries(busy_bench PRIVATE "${SYNCLINE_ROCKSDB_LIBRARY}")
 endif()
 
+syncline_bench(reads_bench SOURCES reads_bench.cc record.h LINKS syncline::store syncline_dep::fmt)
+
+find_path(SYNCLINE_VALGRIND_INCLUDE valgrind/callgrind.h)
+if(SYNCLINE_VALGRIND_INCLUDE)
+  syncline_bench(costs_bench SOURCES costs/main.cc costs/subjects.cc costs/subjects.h record.h
+    LINKS syncline::store syncline_dep::fmt)
+endif()
+
 syncline_bench(query_bench SOURCES data.h query_bench.cc record.h
   LINKS syncline::query syncline_dep::fmt syncline_dep::sqlite)
 
