@@ -68,6 +68,8 @@ class SYNCLINE_EXPORT FileExchange {
   void check(const FileId& file, Time now);
   // Returns whether a check has found the file sound within this hour.
   bool was_checked(const FileId& file) const;
+  // Makes the next offer of each of the keyspace's files hash it again.
+  void forget_checks(std::string_view keyspace);
 
   // ---- the application ----
   // Returns the limit that a new file of this size would exceed. `name` is the uploader's, or empty.

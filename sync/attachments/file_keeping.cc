@@ -135,6 +135,12 @@ bool FileExchange::was_checked(const FileId& file) const {
   return entry != nullptr && entry->check == Impl::Entry::Check::recent;
 }
 
+void FileExchange::forget_checks(std::string_view keyspace) {
+  using Check = Impl::Entry::Check;
+  for (Impl::Entry* const entry : impl_->entries_of(keyspace))
+    if (entry->check == Check::recent) entry->check = Check::due;
+}
+
 void FileExchange::Impl::begin_check(Entry& entry) {
   if (!entry.takes_room() || std::exchange(entry.check, Entry::Check::running) == Entry::Check::running)
     return;

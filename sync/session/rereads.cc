@@ -2,6 +2,7 @@
 #include <memory>
 #include <string>
 
+#include "sync/attachments/file_exchange.h"
 #include "sync/link/reread_questions.h"
 #include "sync/session/session_impl.h"
 
@@ -35,8 +36,13 @@ Result<void> Session::Impl::receive_reread(std::string_view body, Time now) {
   const std::uint32_t number = shared.lists().at_theirs(static_cast<std::uint32_t>(*index));
   if (number == KeyspaceLists::none) return {};  // The peer hasn't heard of a drop yet.
   const auto is = [&](RereadKind each) { return *kind == static_cast<std::uint64_t>(each); };
-  if (is(RereadKind::question) && served_features().has(Feature::rereads))
+  if (is(RereadKind::question) && served_features().has(Feature::rereads)) {
     made(rereads).handle_question(number);
+    // A device offers its files next, and would otherwise get receipts for checks of up to an hour ago.
+    const OpenKeyspace* const keyspace = shared.state_of(number);
+    if (FileExchange* const files = parts.grants.files(); files != nullptr && keyspace != nullptr)
+      files->forget_checks(keyspace->name());
+  }
   if (rereads && (is(RereadKind::sound) || is(RereadKind::damaged)))
     rereads->handle_answer(number, is(RereadKind::sound) ? Reread::sound : Reread::damaged, now.monotonic);
   return {};

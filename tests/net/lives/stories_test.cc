@@ -154,6 +154,12 @@ TEST(Stories, AnHeirHasTheAttachedFiles) {
       "start a ephemeral; start b lasting; settle; attach a; wait 3s; lose-files b; leave a; calm");
 }
 
+TEST(Stories, AnEarlierCheckOfAFileIsNoProofForADevice) {
+  expect_to_pass(
+      "set bootstrap never; start a lasting; start b device; attach b; start c ephemeral; await c; "
+      "stop c; lose-files a; discard b");
+}
+
 TEST(Stories, ADeviceKeepsTheLastCopyOfOtherWriters) {
   expect_to_pass(
       "start a ephemeral; settle; write a; start b ephemeral-device; wait 1s; stop a; stop b; calm");
