@@ -21,8 +21,8 @@ bool any_transport(const Transports& transports, bool Surroundings::*fact) {
                      [&](const auto& each) { return each.second.*fact; });
 }
 
-// Hubs with narrower prefixes have only a part of this hub's data, and a silent hub may have the rest. With
-// `bootstrap_after`, the owner has said how long to wait for it.
+// Hubs with narrower prefixes or fewer keyspaces have only a part of this hub's data, and a silent hub may
+// have the rest. With `bootstrap_after`, the owner has said how long to wait for it.
 bool may_miss_other_parts(const Transports& transports) {
   return std::ranges::any_of(transports, [](const auto& each) {
     return each.second.bootstrap_after && !each.second.unanswered.empty();
@@ -254,9 +254,11 @@ void Joining::look_at(const std::shared_ptr<LinkState>& link, Hub& hub, Millis n
   hub.has_arrived = hub.has_arrived || !hub.point->look(session, terms);
   if (hub.point->take_probed()) links_.wake_later(link);
   const auto is_held = [&](const std::string& prefix) { return theirs.covers(prefix); };
-  const bool holds_all = !theirs.is_narrow() || (!own.empty() && std::ranges::all_of(own.all(), is_held));
-  // A hub without prefixes has only what its app has opened. One before 0.6 tells neither a stage nor its
-  // clock.
+  // A hub without prefixes has only what its app has opened.
+  const bool holds_all = theirs.is_narrow() ? !own.empty() && std::ranges::all_of(own.all(), is_held)
+                                            : !theirs.empty() || !engine_.is_hub() || !hub.has_arrived ||
+                                                  lists_open_keyspaces(session);
+  // A hub before 0.6 tells neither a stage nor its clock.
   const bool is_older = session.health() == nullptr || !session.health()->clock_lead();
   const bool is_doubtful = engine_.is_hub() && hub.has_arrived &&
                            ((theirs.empty() && !own.empty()) || (is_older && !has_foreign_changes(session)));
@@ -265,6 +267,12 @@ void Joining::look_at(const std::shared_ptr<LinkState>& link, Hub& hub, Millis n
   } else {
     (!hub.has_arrived ? company.awaits_data : holds_all ? company.has_whole : company.has_part) = true;
   }
+}
+
+bool Joining::lists_open_keyspaces(const Session& session) const {
+  return std::ranges::all_of(engine_.keyspace_names(), [&](const std::string& name) {
+    return !has_delivery(name) || session.peer_lists(name);
+  });
 }
 
 // Returns whether the peer has changes that this replica hasn't made in this run.

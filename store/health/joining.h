@@ -101,6 +101,7 @@ class Joining {
 
   Company look_at_hubs(Millis now);
   void look_at(const std::shared_ptr<LinkState>& link, Hub& hub, Millis now, Company& company);
+  bool lists_open_keyspaces(const Session& session) const;
   bool has_foreign_changes(const Session& session) const;
   bool has_data(const Company& company) const;
   State assess(const Company& company, Millis now);

@@ -170,6 +170,22 @@ TEST(Bootstrap, WithNeverAPartOfTheDataIsNotEnoughWhileAHubIsSilent) {
   EXPECT_TRUE(waiting.check_ready());
 }
 
+TEST(Bootstrap, WithNeverAHubThatLacksAnOpenKeyspaceIsNotEnoughWhileAnotherIsSilent) {
+  SilentHub whole;
+  Replica older = Replica::open().value();
+  const Version written = older.keyspace("menu").update([](Update& tx) { tx.counter("n").add(1); }).value();
+  const Node only_menu = Node::start(older, quick()).value();
+  Peer newer;
+  const Keyspace menu = newer.replica.keyspace("menu");
+  newer.start(bootstrapping(NodeOptions::never, {only_menu.address(), whole.address()}));
+  ASSERT_TRUE(eventually([&] { return menu.version().includes(written); }));
+  EXPECT_FALSE(newer.node->wait_until_synced(1s));
+  EXPECT_FALSE(newer.replica.check_ready());
+  whole.node->resume();
+  ASSERT_TRUE(eventually([&] { return newer.replica.check_ready().has_value(); }));
+  EXPECT_TRUE(newer.get("route"));
+}
+
 TEST(Bootstrap, AfterADurationNamesTheSilentSeedAlsoToItsHeirs) {
   SilentHub old;
   const auto started = std::chrono::steady_clock::now();
