@@ -67,6 +67,7 @@ AddressBook::Entry* AddressBook::meet(const std::string& address, const NodeId& 
   if (!reached && !same_store && entry->reason == Reason::reached) return entry;
   entry->reason = same_store ? std::max(entry->reason, reason) : reason;
   entry->node = node;
+  entry->tenant.reset();
   entry->is_ephemeral = false;
   entry->lost = false;
   entry->met = ++meetings_;
@@ -81,6 +82,7 @@ void AddressBook::meet_in_passing(const std::string& address, const NodeId& node
   if (entry == nullptr) return;
   entry->reason = Reason::told;
   entry->node = node;
+  entry->tenant.reset();
   entry->is_ephemeral = is_ephemeral;
   entry->is_first_hand = entry->lost = false;
   entry->met = is_ephemeral ? ++meetings_ : 0;

@@ -39,7 +39,7 @@ class AddressBook {
     std::size_t entries_max = 0;  // Without the addresses that the application joined.
     // An address that no node was met at is forgotten after so many failures in a row.
     std::size_t failures_max = 0;
-    std::uint64_t seed = 0;  // For the random part of waits.
+    std::uint64_t seed = 0;        // For the random part of waits.
     bool keeps_ephemeral = false;  // The addresses of ephemeral nodes stay until forget(), if there is room.
   };
 
@@ -74,8 +74,11 @@ class AddressBook {
     bool is_record = false;                      // A joined name has this address among others.
     // The node that was met there never comes back. The reason stays `told`, so the address isn't stored.
     bool is_ephemeral = false;
-    bool is_forgotten = false;  // The operator has given it up, but it is joined. It is dialled, but not missed.
+    bool is_forgotten =
+        false;  // The operator has given it up, but it is joined. It is dialled, but not missed.
     std::chrono::milliseconds added{0};
+    // The ephemeral node that was last met there, while the lasting one in `node` is away.
+    std::optional<NodeId> tenant{};
 
     bool is_seed() const { return joined || is_record; }
     // Returns whether this node now has the address at which it met another one.

@@ -223,9 +223,14 @@ bool Topology::is_blocked(const LinkPeer& peer) const {
   return blocked_.contains(peer.address) || blocked_.contains(peer.dialled);
 }
 
+bool Topology::has_tenant(const AddressBook::Entry& entry, const LinkPeers& links) {
+  return entry.tenant && links.lead_to(*entry.tenant);
+}
+
 bool Topology::is_linked(const std::string& address, const AddressBook::Entry& entry,
                          const LinkPeers& links) {
   if (entry.node && links.lead_to(*entry.node)) return true;
+  if (has_tenant(entry, links)) return false;
   // Another store may claim the address at which one has answered. Only a dial shows who is there now.
   return entry.reason == AddressBook::Reason::reached ? links.is_greeting(address) : links.lead_to(address);
 }
@@ -233,7 +238,7 @@ bool Topology::is_linked(const std::string& address, const AddressBook::Entry& e
 bool Topology::may_dial(const std::string& address, const AddressBook::Entry& entry,
                         const LinkPeers& links) const {
   return !entry.self && !entry.dialling && !blocked_.contains(address) && !is_linked(address, entry, links) &&
-         !names_.is_pool(address);
+         !has_tenant(entry, links) && !names_.is_pool(address);
 }
 
 Topology::Dials Topology::take_due(const LinkPeers& links, Milliseconds now) {
@@ -316,10 +321,17 @@ bool Topology::has_room_for(const sockaddr_storage& remote, const LinkPeers& lin
 }
 
 void Topology::meet(const std::string& address, const LinkPeer& peer, bool reached, Milliseconds now) {
-  const AddressBook::Entry* const entry = book_.find(address);
+  AddressBook::Entry* const entry = book_.find(address);
   const bool is_alias = address != peer.address;
   if (names_.is_pool(address)) return;
-  if (peer.is_ephemeral || (is_alias && entry != nullptr && entry->is_record && !entry->joined)) {
+  // Platforms reuse addresses. An ephemeral node replaces a lasting hub only at one that the operator has
+  // named.
+  const bool is_tenant = peer.is_ephemeral && !is_device() && entry != nullptr && !entry->joined &&
+                         entry->reason != AddressBook::Reason::told &&
+                         !on_same_store(*entry->node, *peer.node);
+  if (is_tenant) {
+    entry->tenant = peer.node;
+  } else if (peer.is_ephemeral || (is_alias && entry != nullptr && entry->is_record && !entry->joined)) {
     book_.meet_in_passing(address, *peer.node, peer.is_ephemeral && !is_alias, now);
   } else {
     book_.meet(address, *peer.node, reached, now);
@@ -465,6 +477,7 @@ std::vector<PeerState> Topology::unlinked(const LinkPeers& links) const {
                            ? "this node now has that address: join the peer at its new one, or forget it"
                            : entry.last_error,
          .prefixes = entry.prefixes ? HeldPrefixes(entry.prefixes->all()) : std::nullopt});
+    if (has_tenant(entry, links)) states.back().last_error = "an ephemeral node now has that address";
     // Nothing would ever end the error of a hub that isn't dialled again.
     if (is_device() && needs_.is_spare(entry, links)) states.back().last_error.clear();
     states.back().ephemeral = may_vanish(address);

@@ -168,6 +168,7 @@ class Topology {
  private:
   void add(const std::string& address, bool joined, Milliseconds now);
   // Returns whether a link to this address, or to the node behind it, exists.
+  static bool has_tenant(const AddressBook::Entry& entry, const LinkPeers& links);
   static bool is_linked(const std::string& address, const AddressBook::Entry& entry, const LinkPeers& links);
   bool is_former(const AddressBook::Entry& entry, const LinkPeers& links) const;
   bool is_founder(const LinkPeers& links) const;

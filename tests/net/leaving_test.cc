@@ -420,5 +420,22 @@ TEST(AbsentHubs, TakeAFewFindings) {
   EXPECT_EQ(found.size(), 6U);
 }
 
+TEST(Ephemeral, ANodeAtTheAddressOfALastingHubDoesNotHideThatItIsAway) {
+  Peer hub(quick());
+  Peer lasting(quick({hub.address()}));
+  ASSERT_TRUE(lasting.node->wait_until_synced(patience));
+  NodeOptions options = ephemeral({hub.address()});
+  options.listen = lasting.address();
+  lasting.node.reset();
+  Peer tenant(options);
+  ASSERT_TRUE(tenant.node->wait_until_synced(patience));
+  const auto is_missed = [&] { return codes_at(hub).find("hub_away") != std::string::npos; };
+  EXPECT_TRUE(eventually([&] { return hub.connected() == 1 && is_missed(); }));
+  tenant.node.reset();
+  EXPECT_TRUE(eventually([&] { return hub.connected() == 0 && is_missed(); }));
+  ASSERT_TRUE(hub.node->forget(options.listen));
+  EXPECT_TRUE(eventually([&] { return is_healthy(hub.replica.findings()); })) << codes_at(hub);
+}
+
 }  // namespace
 }  // namespace syncline::test::leaving
