@@ -8,9 +8,26 @@
 #include "service/restore/restore_report.h"
 #include "store/access/interruption.h"
 #include "store/health/departure.h"
+#include "sync/delivery/delivery_tracker.h"
 
 namespace syncline::service {
 namespace {
+
+// The last hub of a cluster expects `no_peer`. But if connected hubs didn't take its writes, it wasn't the
+// last.
+Result<void> leave_at_stop(Replica& replica, Node& node, bool force) {
+  const bool had_hub = std::ranges::any_of(node.peers(), [](const PeerState& peer) {
+    return peer.state == PeerState::State::connected && peer.role != PeerState::Role::device;
+  });
+  Result<void> left = node.leave_with(Service::leaving_time, {.force = force});
+  const auto has_unsent = [&](const std::string& name) {
+    return has_delivery(name) && replica.keyspace(name).pending() > 0;
+  };
+  if (!left && left.error().code == Errc::no_peer && had_hub &&
+      std::ranges::any_of(replica.keyspaces(), has_unsent))
+    left.error().code = Errc::denied;
+  return left;
+}
 
 // A daemon of 0.5 or before kept the mark of an unfinished first sync itself.
 void hand_over_joining_mark(const Replica& replica, const ServiceOptions& options) {
@@ -239,7 +256,7 @@ void Daemon::stop() {
   // The calls below may wait for minutes, and none of them can answer any more.
   if (leaves) bridges.stop();
   // After begin_leaving(), only the end of the membership is left to deliver.
-  if (node && leaves) options.on_left(node->leave_with(Service::leaving_time, {.force = writes.is_closed()}));
+  if (node && leaves) options.on_left(leave_at_stop(replica, *node, writes.is_closed()));
   waiting_workers.stop();
   key_workers.stop();
   file_workers.stop();

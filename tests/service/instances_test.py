@@ -104,6 +104,15 @@ class Ephemeral(Case):
         eventually(lambda: daemon.ask("GET", "/readyz").status == 200)
         return daemon
 
+    def test_a_stop_fails_if_the_hub_has_not_taken_the_writes(self):
+        hub = Daemon(self, "hub", "--keyspaces", "edge")
+        hub.cli("put", "edge", "k", "7")
+        for way in "attach", "join":
+            instance = self.instance(way, None, f"--{way}", hub.address)
+            instance.cli("put", "usage", "k", "1")
+            instance.process.terminate()
+            self.assertEqual(instance.process.wait(PATIENCE), 3)
+
     def test_one_kill_is_a_notice_and_a_minority_warns(self):
         a = self.instance("a")
         b, c = self.instance("b", a), self.instance("c", a)
