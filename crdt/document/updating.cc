@@ -90,6 +90,10 @@ void update_object(Sink& sink, const Spot& object, const Revision& revision) {
 // Returns false unless the new value is an integer, and so is its difference.
 bool update_counter(Sink& sink, const Spot& counter, const Revision& revision) {
   const bool has_base = revision.base != nullptr && revision.base->integer();
+  // The caller never saw this counter. A default leaves it alone, and another number makes it a conflict.
+  if (!has_base && has_concurrent_writes(sink))
+    return revision.wanted->integer() == 0 &&
+           (revision.base == nullptr || revision.base->kind() == JsonKind::null);
   const auto from = (has_base ? revision.base : revision.current)->integer(), to = revision.wanted->integer();
   std::int64_t by = 0;
   if (!from || !to || __builtin_sub_overflow(*to, *from, &by)) return false;

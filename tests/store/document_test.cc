@@ -67,6 +67,22 @@ TEST_F(SavedForms, KeepItIfTheNewValueBecomesAText) {
   EXPECT_THAT(lost(adas), ElementsAre(R"("Gas leak")"));
 }
 
+TEST_F(SavedForms, KeepACounterThatTheUserNeverSaw) {
+  put(adas, "{}");
+  must(adas.update([](Update& tx) { tx.doc("d").at("/likes").counter().add(5); }));
+  const auto save_as_counter = [&](const char* json) {
+    must(adas.update([&](Update& tx) {
+      tx.doc("d").save(json, "{}");
+      tx.doc("d").at("/likes").declare_counter();
+    }));
+    return read(adas);
+  };
+  EXPECT_EQ(save_as_counter(R"({"likes":0})"), R"({"likes":5})");
+  EXPECT_THAT(lost(adas), testing::IsEmpty());
+  EXPECT_EQ(save_as_counter(R"({"likes":3})"), R"({"likes":3})");
+  EXPECT_THAT(lost(adas), ElementsAre("5"));
+}
+
 TEST_F(SavedForms, KeepAPointOnlyIfBothChangedTheSameNumber) {
   put(adas, R"({"line":[[1,2.5],[3,4.5]]})");
   save(adas, "9", "1", "/line/0/0");
