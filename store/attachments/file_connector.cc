@@ -216,6 +216,13 @@ void FileConnector::handle_closed(const WriteAccess& access, const LinkState& li
 
 // ---- garbage ----
 
+void FileConnector::doubt_receipts(const WriteAccess& access) {
+  for (const std::string& keyspace : open_->exchange_.keyspaces())
+    if (open_->search_.complete(access.engine(), keyspace, access.now()))
+      open_->exchange_.doubt_receipts(keyspace, access.now());
+  tend(access);
+}
+
 void FileConnector::begin_collecting(const std::string& keyspace) { open_->search_.restart(keyspace); }
 
 Result<bool> FileConnector::collect(const WriteAccess& access, const std::string& keyspace,

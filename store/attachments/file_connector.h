@@ -83,6 +83,8 @@ class FileConnector {
   void handle_closed(const WriteAccess& access, const LinkState& link);
 
   // ---- garbage ----
+  // Like FileExchange::doubt_receipts(), for all keyspaces. Searches first, so that no erased file returns.
+  void doubt_receipts(const WriteAccess& access);
   // Begins a search of the whole keyspace.
   void begin_collecting(const std::string& keyspace);
   // Does a slice of that search, and returns whether more is left. At its end, deletes the garbage.

@@ -23,6 +23,8 @@ class SYNCLINE_EXPORT FileHost {
   // Calls `use` under the replica's lock, and then wakes the links that have work. Does nothing if the
   // replica is closed. After each call on the replica or a link, poll for jobs, records and changed files.
   void with(absl::FunctionRef<void(FileExchange&, Time now)> use) const;
+  // Like FileExchange::doubt_receipts(), for all keyspaces.
+  void doubt_receipts() const;
 
  private:
   std::shared_ptr<ReplicaState> state_;

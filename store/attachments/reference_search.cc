@@ -133,6 +133,14 @@ Result<bool> ReferenceSearch::advance(Engine& engine, const std::string& keyspac
   return false;
 }
 
+bool ReferenceSearch::complete(Engine& engine, const std::string& keyspace, Time now) {
+  if (catch_up(engine, keyspace, now) && !plans_[keyspace].has_loss) return true;
+  restart(keyspace);
+  while (advance(engine, keyspace, now).value_or(false)) {
+  }
+  return catch_up(engine, keyspace, now);
+}
+
 bool ReferenceSearch::catch_up(Engine& engine, const std::string& keyspace, Time now) {
   search_changed(engine, keyspace, changed_leaves_max, now);
   const auto known = plans_.find(keyspace);

@@ -60,6 +60,9 @@ class ReferenceSearch final : public LeafListener {
   std::optional<std::string> run(Engine& engine, Time now);
   // Does a slice of the walk that restart() has asked for. Returns whether more is left, or the walk's error.
   Result<bool> advance(Engine& engine, const std::string& keyspace, Time now);
+  // Like catch_up(), but first completes the search of all leaves if one is running, or if a reference has
+  // gone.
+  bool complete(Engine& engine, const std::string& keyspace, Time now);
   // Searches the changed leaves. Returns whether the exchange then knows each reference of the keyspace.
   bool catch_up(Engine& engine, const std::string& keyspace, Time now);
   // Searches the changed leaves of all keyspaces without the usual pause.

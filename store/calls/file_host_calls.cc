@@ -15,6 +15,12 @@ FileHost::FileHost(Replica& replica, std::vector<FileRecord> records) : state_(r
   turn.finish();
 }
 
+void FileHost::doubt_receipts() const {
+  CallTurn turn(state_);
+  if (const auto access = turn.access()) turn->files.doubt_receipts(*access);
+  turn.finish();
+}
+
 void FileHost::with(absl::FunctionRef<void(FileExchange&, Time)> use) const {
   CallTurn turn(state_);
   if (const auto access = turn.access()) {

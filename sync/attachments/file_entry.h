@@ -93,6 +93,7 @@ struct Entry {
   Quota quota = Quota::none;
   bool is_erased = false;      // See AttachmentStatus. Only settle() sets it.
   bool is_leaving = false;     // The cache evicts it as soon as a hub confirms it anew.
+  bool is_doubted = false;     // This device asks its hubs whether they still have it.
   std::uint32_t landings = 0;  // Jobs that will turn a draft or a partial file into this file.
   FileLinkId pulled_from = 0;
   std::uint64_t bytes_done = 0;

@@ -136,6 +136,12 @@ class SYNCLINE_EXPORT FileExchange {
   // Returns whether a file of the keyspace is here, and no other hub is known to have it.
   bool has_last_copy(std::string_view keyspace) const;
 
+  // ---- before a logout ----
+  // Asks a device's hub about each confirmed file that is in use. One that the hub lacks becomes unsent.
+  void doubt_receipts(std::string_view keyspace, Time now);
+  // Returns whether a connected hub has yet to answer such a question.
+  bool awaits_answers() const;
+
   // ---- before an eviction; a mark is the beginning of a file's hash ----
   static constexpr std::size_t mark_bytes = 8;
   // Returns the marks of the files that are here, and that a hub has confirmed.

@@ -159,7 +159,8 @@ void FileExchange::Impl::settle(Entry& entry) {
   const bool needs_proof = home.leavers > 0 || (entry.is_leaving && entry.is_referenced());
   const bool offers = is_served && (!record.is_safe || needs_proof) && (record.is_on_hub || !entry.is_erased);
   to_offer_.set(entry, offers);
-  to_ask_hubs_.set(entry, wants || (entry.is_leaving && !offers));
+  entry.is_doubted = entry.is_doubted && is_served && entry.is_referenced();
+  to_ask_hubs_.set(entry, wants || entry.is_doubted || (entry.is_leaving && !offers));
   // A reader's question alone must not reach the writers.
   const bool seeks = entry.quest == Entry::Quest::writers_too && role_ == Role::hub &&
                      (entry.is_referenced() || entry.is_damaged());

@@ -260,6 +260,7 @@ void FileExchange::Impl::handle_stored(Channel& channel, const FileMessage& mess
   if (entry == nullptr) return;
   Talk& with = talk(*entry, channel);
   with.is_source = true;
+  if (channel.peer.is_hub) entry->is_doubted = false;
   if (!channel.peer.is_hub || message.copies == 0) return;
   with.heard = {message.copies, message.is_safe};
   if (!entry->is_here()) return;
@@ -288,6 +289,9 @@ void FileExchange::Impl::handle_denial(Channel& channel, const FileMessage& mess
     // A device can make this replica hash a file only once an hour.
     const bool may_check = channel.peer.is_hub || entry->check == Entry::Check::due;
     if (message.obstacle == FileObstacle::wrong_hash && may_check) begin_check(*entry);
+  } else if (entry->is_doubted && channel.peer.takes_uploads) {
+    entry->is_doubted = false;
+    withdraw_receipt(*entry, channel.id);
   } else if (entry->is_leaving && channel.peer.takes_uploads) {
     end_eviction(*entry, false);
   }
@@ -364,6 +368,22 @@ void FileExchange::Impl::refuse_offers(Entry& entry, FileObstacle why) {
   for (Talk& each : entry.talks)
     if (std::exchange(each.has_offered, false)) find_channel(each.link)->refuse(entry.file(), why);
   stir(entry);
+}
+
+void FileExchange::doubt_receipts(std::string_view keyspace, Time now) {
+  Impl& self = impl_->at(now);
+  for (Impl::Entry* const entry : self.entries_of(keyspace)) {
+    entry->is_doubted = entry->record.copies > 0;
+    self.to_ask_hubs_.renew(*entry);
+    self.stir(*entry);
+  }
+  self.settle();
+}
+
+bool FileExchange::awaits_answers() const {
+  return std::ranges::any_of(impl_->to_ask_hubs_.all(), [this](const auto& each) {
+    return each.second->is_doubted && impl_->is_asking_hubs(*each.second);
+  });
 }
 
 bool FileExchange::Impl::is_asking_hubs(const Entry& entry) const {

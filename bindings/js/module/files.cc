@@ -167,6 +167,14 @@ SYNCLINE_CALL(files_command) int files_command(const FileHost* host, FileCommand
   return done;
 }
 
+SYNCLINE_CALL(files_doubt) void files_doubt(const FileHost* host) { host->doubt_receipts(); }
+
+SYNCLINE_CALL(files_await_answers) bool files_await_answers(const FileHost* host) {
+  bool awaits = false;
+  host->with([&](FileExchange& exchange, Time /*now*/) { awaits = exchange.awaits_answers(); });
+  return awaits;
+}
+
 // Input: the bytes that the job has read.
 SYNCLINE_CALL(files_result)
 void files_result(const FileHost* host, double number, FileObstacle obstacle, bool is_absent, double length) {

@@ -2,6 +2,7 @@
 import type { Core } from '../core/core.js';
 import { type ErrorCode, SynclineError } from '../core/errors.js';
 import type { Keeper } from '../core/replication.js';
+import { Deferred } from '../link/deferred.js';
 import { problemOf } from '../link/problem.js';
 import { type Job, Jobs, type Outcome } from './jobs.js';
 import { describe, prefixOf } from './references.js';
@@ -13,6 +14,8 @@ interface ExchangeCalls {
   files_open(keeper: number): number;
   files_close(host: number): void;
   files_command(host: number, command: number): number;
+  files_doubt(host: number): void;
+  files_await_answers(host: number): number;
   files_result(host: number, job: number, obstacle: number, isAbsent: number, length: number): void;
   files_take(host: number, keeper: number, wantsAll: number): number;
 }
@@ -52,6 +55,8 @@ export class KeeperFiles {
   readonly #untold = new Set<Map<string, FileNews>>();
   /** The files whose last record says that they were given up with their keyspace. */
   readonly #dropped = new Set<string>();
+  /** Exists while the hub is asked about the files. */
+  #answered: Deferred | undefined;
   /** It is 0 after stop(). */
   #host: number;
 
@@ -84,6 +89,7 @@ export class KeeperFiles {
   /** Resolves when the command's effect is in the store, and in the next update of each reader. */
   async run(command: FileCommand): Promise<void> {
     const { kind, keyspace, reference } = command;
+    if (kind === 'ask-hub') return this.#askHub();
     if (['attach', 'fetch', 'pin'].includes(kind) && !this.#keeper.has(keyspace))
       throw new SynclineError('closed', `this device has dropped the keyspace "${keyspace}"`);
     const { name } = describe(this.#core, keyspace, reference);
@@ -97,6 +103,7 @@ export class KeeperFiles {
   /** Starts the work that is due. Returns the milliseconds until the next call is due. */
   collect(): number {
     const { dueIn } = this.#take();
+    if (this.#answered && !this.#calls.files_await_answers(this.#host)) this.#endAsking();
     return this.#known.size > 0 && dueIn < DUE_MS_MAX ? dueIn : Infinity;
   }
 
@@ -125,7 +132,22 @@ export class KeeperFiles {
   async stop(): Promise<void> {
     if (this.#host !== 0 && !this.#core.failure) this.#calls.files_close(this.#host);
     this.#host = 0;
+    this.#endAsking();
     await Promise.all(this.#queues.values());
+  }
+
+  async #askHub(): Promise<void> {
+    if (this.#host === 0) return;
+    this.#calls.files_doubt(this.#host);
+    const { promise } = (this.#answered ??= new Deferred());
+    this.collect();
+    this.wake();
+    await promise;
+  }
+
+  #endAsking(): void {
+    this.#answered?.resolve();
+    this.#answered = undefined;
   }
 
   /** Gives a record to the core. Returns its file, if the record is sound and says that there are bytes. */

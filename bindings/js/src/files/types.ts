@@ -41,7 +41,8 @@ export interface FileReader {
 
 /** A call that only the keeper can carry out. Repeating it does no harm. */
 export interface FileCommand {
-  readonly kind: 'attach' | 'fetch' | 'pin' | 'unpin' | 'evict' | 'use' | 'check' | 'found';
+  /** `ask-hub` names no file. It makes each file unsent that the hub has lost, and waits for those answers. */
+  readonly kind: 'attach' | 'fetch' | 'pin' | 'unpin' | 'evict' | 'use' | 'check' | 'found' | 'ask-hub';
   readonly keyspace: string;
   readonly reference: string;
   /** For `attach`: the name under which the caller has stored the bytes. */

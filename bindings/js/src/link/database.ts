@@ -8,7 +8,7 @@ import { whenUploaded } from '../files/uploads.js';
 import { Grants } from '../grants/grants.js';
 import type { LinkedKeyspace, WaitOptions } from '../linked/index.js';
 import { type HubLogin, listAtHub } from './hub-api.js';
-import { type Evidence, lastCopiesOf, lossIn } from './last-copies.js';
+import { type Evidence, HUB_ANSWER_MS, lastCopiesOf, lossIn, UNANSWERED } from './last-copies.js';
 import type { SetAside } from './set-aside.js';
 import type { Status } from './status.js';
 import type { Backend, Workspace } from './workspace.js';
@@ -226,15 +226,16 @@ export class Database {
   }
 
   /**
-   * Returns what would be lost with this device. If that is nothing, the connected hub has all its data. Doesn't wait
-   * for the hub, so call synced() and uploaded() first. The entry about files has an empty `keyspace`.
+   * Returns what would be lost with this device. Before it returns nothing, it asks the connected hub what it has.
+   * Doesn't wait for uploads, so call synced() and uploaded() first. The entry about files has an empty `keyspace`.
    */
   async lastCopies(): Promise<LastCopy[]> {
     this.#checkOpen();
-    await this.#backend.countUnsynced(); // Other tabs may have unsaved changes.
-    // The status lacks a keyspace that was only just opened.
-    const deliveries = this.keyspaces().map((name) => this.#workspace.board.delivery(name));
-    return lastCopiesOf(deliveries, this.status.unsentFiles, this.#evidence(), this.setAside.list());
+    const known = await this.#knownLastCopies();
+    if (known.length > 0 || this.keyspaces().length === 0) return known;
+    const hasAnswered = await this.#askHubAgain();
+    const copies = await this.#knownLastCopies();
+    return hasAnswered || copies.length > 0 ? copies : [UNANSWERED];
   }
 
   /**
@@ -255,13 +256,14 @@ export class Database {
   async logout({ confirm }: LogoutOptions = {}): Promise<boolean> {
     if (this.#isLoggedOut()) return true;
     this.#checkOpen();
-    const waiting = await this.#backend.countUnsynced();
-    const setAside = this.setAside.list().length;
-    const files = this.status.unsentFiles;
-    // This device may have the last copy of what others wrote.
-    const evidence = this.#evidence();
-    const lost = this.status.deliveries.flatMap((each) => lossIn(each, evidence) ?? []);
-    const unsynced = waiting + setAside + files + lost.length;
+    let count = await this.#countLosses();
+    if (count.unsynced === 0 && this.status.connection === 'connected') {
+      await this.#askHubAgain(); // Without an answer, the device goes by what it knew last.
+      if (this.#isLoggedOut()) return true;
+      this.#checkOpen();
+      count = await this.#countLosses();
+    }
+    const { unsynced, setAside, files, lost } = count;
     let advice = lost[0]?.remedy ?? `wait for synced()${files > 0 ? ' and uploaded()' : ''}`;
     if (setAside > 0) advice = 'dismiss what was set aside';
     if (unsynced > 0) {
@@ -278,6 +280,36 @@ export class Database {
     this.#workspace.end('logged_out');
     await (this.#stopped = this.#backend.stop(true));
     return true;
+  }
+
+  async #countLosses(): Promise<{ unsynced: number; setAside: number; files: number; lost: LastCopy[] }> {
+    const waiting = await this.#backend.countUnsynced();
+    const setAside = this.setAside.list().length;
+    const files = this.status.unsentFiles;
+    // This device may have the last copy of what others wrote.
+    const evidence = this.#evidence();
+    const lost = this.status.deliveries.flatMap((each) => lossIn(each, evidence) ?? []);
+    return { unsynced: waiting + setAside + files + lost.length, setAside, files, lost };
+  }
+
+  async #knownLastCopies(): Promise<LastCopy[]> {
+    await this.#backend.countUnsynced(); // Other tabs may have unsaved changes.
+    // The status lacks a keyspace that was only just opened.
+    const deliveries = this.keyspaces().map((name) => this.#workspace.board.delivery(name));
+    return lastCopiesOf(deliveries, this.status.unsentFiles, this.#evidence(), this.setAside.list());
+  }
+
+  // The hub may have been restored since its last word. Returns false if it is connected, but doesn't answer in time.
+  async #askHubAgain(): Promise<boolean> {
+    if (this.status.connection !== 'connected') return true;
+    const ask = async () => {
+      await this.#backend.catchUp(undefined, { timeout: HUB_ANSWER_MS });
+      await this.#backend.runOnFile({ kind: 'ask-hub', keyspace: '', reference: '' });
+      return true;
+    };
+    let timer: ReturnType<typeof setTimeout> | undefined;
+    const late = new Promise<boolean>((resolve) => (timer = setTimeout(resolve, HUB_ANSWER_MS, false)));
+    return Promise.race([ask().catch(() => false), late]).finally(() => clearTimeout(timer));
   }
 
   #evidence(): Evidence {

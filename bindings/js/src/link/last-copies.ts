@@ -1,7 +1,16 @@
-// What would be lost with this device. A page can't wait for a hub, so this follows the states of delivery.
+// What would be lost with this device. This follows the states of delivery.
 import type { Delivery, Grant, LastCopy, SetAside } from '../core/records.js';
 
 const ADOPT = "ask the hub's operator to adopt this device";
+
+/** How long logout() and lastCopies() wait for a connected hub to say what it has. */
+export const HUB_ANSWER_MS = 5_000;
+export const UNANSWERED: LastCopy = {
+  keyspace: '',
+  cause: 'unconfirmed',
+  reason: "the hub hasn't said in time what it has",
+  remedy: 'wait for catchUp(), and ask again',
+};
 
 /** What a device knows beside the states of delivery. */
 export interface Evidence {

@@ -199,6 +199,42 @@ test('a file that the hub has lost with its record is there again before logout(
   assert.equal(read.file(photo).status().state, 'here');
 });
 
+test('logout() asks a hub that has only just connected what it has', async (t) => {
+  const [other, written] = await connect(t, 'bob', 'early');
+  await written.register('r').set(1).synced();
+  await other.close();
+  const [db, shop] = await connect(t, 'ada', 'early');
+  await shop.loaded();
+  db.setOnline(false);
+  await site.hub.wipe();
+  db.setOnline(true);
+  await new Promise((resolve) => db.watchStatus(({ connection }) => connection === 'connected' && resolve()));
+  await assert.rejects(db.logout(), { code: 'unsynced' });
+});
+
+test('a reader keeps the last copy of a file after a restore without files, unless it was erased', async (t) => {
+  const [writer, written] = await connect(t, 'ada', 'menu');
+  const photo = await written.attach(new Uint8Array(randomBytes(5_000)), 'image/jpeg');
+  await written.register('photo').set(photo).synced();
+  await writer.uploaded();
+  assert.equal(await writer.logout(), true);
+  const [[first, shown], [second, cached]] = await Promise.all([1, 2].map(() => connect(t, 'guest', 'menu')));
+  for (const menu of [shown, cached]) await menu.loaded().then(() => menu.file(photo).fetch());
+  assert.deepEqual(await lastCopies(first), []);
+  const backup = join(scratchFolder(), 'backup.db');
+  site.hub.command('backup', backup);
+  await site.hub.wipe({ backup });
+  for (const db of [first, second]) await db.catchUp({ timeout: 30_000 });
+  await assert.rejects(first.logout(), { code: 'unsynced' });
+  assert.deepEqual(await lastCopies(first), [' files']);
+
+  const [, edited] = await connect(t, 'ada', 'menu');
+  await edited.loaded();
+  await edited.erase('photo').synced();
+  assert.equal(await second.logout(), true);
+  await site.hub.wipe();
+});
+
 test('lastCopies() names what would be lost with the device', async (t) => {
   const [db, shop] = await connect(t, 'ada', 'copies', { online: false });
   shop.counter('n').add(1);
