@@ -69,12 +69,15 @@ class Scene {
     if (setting == Setting::watched) watch_ = keyspace_.watch("", [](const EventBatch&) {});
   }
 
-  // Returns the mean of some calls. Two more come first, which may build indexes.
+  // Returns the mean of some calls. Others come first, which may build indexes and fill caches.
   template <class Target>
   double cost_of(const CountedCall<Target>& call) {
-    for (std::size_t nth = 0; nth < 2 + counted_calls; ++nth) {
-      if (nth == 2) CALLGRIND_ZERO_STATS;
-      run(call, std::to_string(calls_++ % objects_), 2 + nth * parts_ / 24);
+    const bool is_cached = std::is_same_v<Target, Reader> && setting_ == Setting::in_file;
+    const std::size_t uncounted = is_cached && call.touches == Touches::part ? 2 * counted_calls : 2;
+    for (std::size_t nth = 0; nth < uncounted + counted_calls; ++nth) {
+      if (nth == uncounted) CALLGRIND_ZERO_STATS;
+      run(call, std::to_string(calls_++ % objects_),
+          2 + (is_cached ? nth % counted_calls : nth) * parts_ / 24);
     }
     return take_count() / counted_calls;
   }
