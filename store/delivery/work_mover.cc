@@ -222,8 +222,9 @@ Result<void> WorkMover::restore(WriteAccess access, std::uint64_t id, RestoreOpt
 Result<void> WorkMover::keep_unsaved(WriteAccess access, std::string_view keyspace, std::string values) {
   if (const auto refused = committer_.refusal(access)) return tl::unexpected(*refused);
   if (!values.starts_with('{')) return failure(Errc::invalid_argument, "the values must be a JSON object");
-  SetAside item{0,  std::string(keyspace), access.now().wall,
-                {}, std::move(values),     "a tab made the changes while the keyspace started over"};
+  SetAside item{
+      0,  std::string(keyspace), access.now().wall,
+      {}, std::move(values),     "a tab made the changes while the keyspace started over or was dropped"};
   const auto id = list_.add(access.engine(), {std::move(item)}, AsideList::OnFailure::undone);
   return id ? commit(std::move(access)) : tl::unexpected(id.error());
 }

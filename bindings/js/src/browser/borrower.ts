@@ -222,6 +222,7 @@ export class Borrower {
       return;
     }
     if ('wasDropped' in loan) {
+      if (open?.progress.unsaved) this.#keepUnsaved(loan.keyspace, this.#front.unsavedValues(loan.keyspace));
       this.#workspace.handleGivenUp(loan.keyspace, loan.wasEvicted ? 'evict' : 'drop');
       this.#front.drop(loan.keyspace);
       this.#keyspaces.delete(loan.keyspace);
@@ -259,8 +260,7 @@ export class Borrower {
     // The list also tells of earlier keepers.
     if (loan.wasGivenUp || this.#workspace.setAside.list().some((item) => item.keyspace === loan.keyspace)) {
       this.#workspace.handleGivenUp(loan.keyspace, 'start-over');
-      const command = { kind: 'keep-unsaved', of: loan.keyspace, values } as const;
-      if (values !== '{}') this.ask({ type: 'command', command }).catch(() => undefined); // saved() has rejected.
+      this.#keepUnsaved(loan.keyspace, values);
       return;
     }
     if (this.#wasAway && open.progress.unsaved === 0) return;
@@ -269,6 +269,12 @@ export class Borrower {
       'saved',
       new SynclineError('storage', `the change is lost, because ${LOSSES.copied}`),
     );
+  }
+
+  // Sets aside what this tab has written since the keeper gave the keyspace up.
+  #keepUnsaved(keyspace: string, values: string): void {
+    const command = { kind: 'keep-unsaved', of: keyspace, values } as const;
+    if (values !== '{}') this.ask({ type: 'command', command }).catch(() => undefined); // saved() rejects.
   }
 
   // In a tab, the first sync counts only when its data has come on from the keeper.

@@ -70,6 +70,32 @@ test('all tabs follow the rules and the role, and lose the keyspace together', a
   assert.deepEqual(await databasesOf(first, 'bob'), ['syncline/test/bob']);
 });
 
+test('each edit that a tab makes during its removal reaches the hub, or is set aside', async (t) => {
+  const [ada, name] = [await openDevice(t, site, 'ada'), 'team/ada/typing'];
+  const adas = await loaded(ada, name);
+  await ada.grants.set(name, 'tina', 'editor');
+  await openTab(browser, site, 'tina');
+  const tab = await openTab(browser, site, 'tina');
+  await tab.evaluate(async (name) => (window.team = await db.keyspace(name)).loaded(), name);
+  const typed = tab.evaluate(async () => {
+    for (const keys = []; ; keys.push(`card/${keys.length}`)) {
+      try {
+        team.doc(`card/${keys.length}`).put({ title: 'Mine' });
+      } catch {
+        return keys;
+      }
+      await new Promise((resolve) => setTimeout(resolve));
+    }
+  });
+  await until(() => adas.has('card/0'));
+  await ada.grants.set(name, 'tina', null);
+  const keys = await typed;
+  await until(async () => {
+    const aside = await tab.evaluate(() => db.setAside.list().flatMap(({ values }) => Object.keys(values)));
+    return keys.filter((key) => !adas.has(key) && !aside.includes(key));
+  }, []);
+});
+
 test('a tab of a user without access says that no key may be written or erased', async () => {
   const tab = await openTab(browser, site, 'dora');
   await tab.evaluate(async () => void (window.team = await db.keyspace('ada')));
