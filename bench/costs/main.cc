@@ -110,7 +110,11 @@ class Scene {
     };
     if (setting_ != Setting::during_commit) return counted_read();
     during_next_sync = counted_read;
-    while (during_next_sync) update([&](Update& tx) { subject_.edits.front().run(tx, key, i); });
+    update([&](Update& tx) {
+      subject_.edits.front().run(tx, key, i);
+      tx.counter("commits").add(1);  // The edit may change nothing.
+    });
+    require(!during_next_sync, "each commit syncs");
   }
 
   const Subject& subject_;
@@ -159,11 +163,11 @@ int count_all(std::string_view type) {
 }  // namespace syncline::bench
 
 // These replace the C library's. A commit has released the lock when it calls them.
-extern "C" int fsync(int /*file*/) {
+extern "C" [[gnu::visibility("default")]] int fsync(int /*file*/) {
   if (auto read = std::exchange(syncline::bench::during_next_sync, {})) std::thread(read).join();
   return 0;
 }
-extern "C" int fdatasync(int file) { return fsync(file); }
+extern "C" [[gnu::visibility("default")]] int fdatasync(int file) { return fsync(file); }
 
 int main(int argc, char** argv) {
   using namespace syncline::bench;

@@ -26,7 +26,7 @@ struct Subject {
   // Adds part `i` to an object that has the parts before it.
   std::function<void(Update&, const std::string& key, std::size_t i)> grow;
   std::vector<CountedCall<Reader>> reads;
-  std::vector<CountedCall<Update>> edits;  // The first one writes something each time.
+  std::vector<CountedCall<Update>> edits;  // Reads during a commit meet the first one.
   Touches event = Touches::part;           // What a watcher gets.
 };
 
