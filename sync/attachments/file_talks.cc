@@ -235,8 +235,10 @@ void FileExchange::Impl::handle_offer(Channel& channel, const FileId& file, File
   if (!entry.is_here()) return;
   if (!channel.peer.is_hub) entry.record.was_referenced = false;  // Its new reference may follow.
   restart_idle_time(entry);
-  // The peer may delete its copy after the answer, so this one must be sound.
-  if (!entry.is_proven() || channel.peer.is_hub || entry.check == Entry::Check::due) begin_check(entry);
+  // The peer may delete its copy after the answer, so this one must be sound. A peer without a name could
+  // also act as a hub, so the limit of one check an hour would protect nothing.
+  const bool is_trusted = channel.peer.is_hub || channel.peer.name.empty();
+  if (!entry.is_proven() || is_trusted || entry.check == Entry::Check::due) begin_check(entry);
 }
 
 void FileExchange::Impl::handle_question(Channel& channel, const FileId& file) {

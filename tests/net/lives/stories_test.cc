@@ -158,6 +158,9 @@ TEST(Stories, AnEarlierCheckOfAFileIsNoProofForADevice) {
   expect_to_pass(
       "set bootstrap never; start a lasting; start b device; attach b; start c ephemeral; await c; "
       "stop c; lose-files a; discard b");
+  expect_to_pass(
+      "start a ephemeral; start b ephemeral; start c memory-device; attach c; wait 1s; leave b; "
+      "lose-files a; leave c");
 }
 
 TEST(Stories, ADeviceKeepsTheLastCopyOfOtherWriters) {
