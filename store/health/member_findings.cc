@@ -88,10 +88,13 @@ void Diagnosis::check_members() {
   const std::vector<NodeAddress> addresses = replica_.addresses();
 
   std::vector<const Member*> hubs;
-  std::vector<const Member*> others;  // Devices, and members of which this hub knows no address.
+  std::vector<const Member*> others;    // Devices, and members of which this hub knows no address.
+  std::vector<const Member*> indirect;  // Hubs that sync through another one, which passes no question on.
   std::size_t unanswered = 0;
   for (std::size_t i = 0; i < members.size(); ++i) {
     const Member& member = members[i];
+    if (reach[i].way == Reach::Way::through_hub && reach[i].kind == Reach::Kind::hub)
+      indirect.push_back(&member);
     if (reach[i].way != Reach::Way::none) continue;
     const bool is_hub = reach[i].kind == Reach::Kind::hub ||
                         std::ranges::count(addresses, member.id, &NodeAddress::store) > 0 ||
@@ -107,8 +110,8 @@ void Diagnosis::check_members() {
   const auto leaves_majority = [&](std::size_t away) { return 2 * (total - unanswered - away) > total; };
   std::vector<const Member*> away = hubs;
   away.insert(away.end(), others.begin(), others.end());
+  const auto append = [](std::string* text, const Member* member) { *text += member_text(*member); };
   if (!away.empty() && !leaves_majority(away.size())) {
-    const auto append = [](std::string* text, const Member* member) { *text += member_text(*member); };
     // A device may only be asleep, but confirmed writes and fresh reads fail all the same.
     const Level level = hubs.empty() || leaves_majority(hubs.size()) ? Level::warning : Level::error;
     add(Code::members_missing, level, away.front()->id,
@@ -118,6 +121,12 @@ void Diagnosis::check_members() {
         .store = away.front()->id;
     return;
   }
+  if (!indirect.empty() && !leaves_majority(away.size() + indirect.size()))
+    add(Code::members_missing, Level::warning, indirect.front()->id,
+        "No majority can confirm a write here, because this hub has no direct link to " +
+            absl::StrJoin(indirect, ", ", append),
+        "Check the network between these hubs, or confirm writes on another hub.")
+        .store = indirect.front()->id;
   for (const Member* member : others)
     add(Code::member_away, Level::notice, member->id,
         fmt::format("The member {} isn't connected", member_text(*member)),

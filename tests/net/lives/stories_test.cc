@@ -212,6 +212,11 @@ TEST(Stories, MembersWithoutAMajorityAreNotHealthy) {
       "start a lasting; start b lasting; settle; members a; wait 3s; stop b; forget b; wait 32s; calm");
 }
 
+TEST(Stories, AHubThatReachesAMajorityOnlyThroughAnotherIsNotHealthy) {
+  expect_to_pass(
+      "start a ephemeral; start b lasting; start c lasting; settle; members b; cut c a; wait 32s; calm");
+}
+
 TEST(Stories, AMemberThatLeavesTakesNoMajorityAlong) {
   expect_to_pass("start a lasting; start b lasting; members a; wait 1s; leave b; wait 32s; calm");
 }
