@@ -17,7 +17,7 @@ constexpr std::size_t marked_actors_max = 512;
 // Returns the gaps between readable leaves in which leaves are lost, because the damage may be in a key, too.
 // Returns all keys if the lost leaves are unknown.
 Result<std::vector<LeafRange>> gaps_with_loss(const KeyspaceState& keyspace) {
-  const std::vector<LeafRange> all(1);
+  std::vector<LeafRange> all(1);
   if (keyspace.leaf_digests().is_distrusted()) return all;
   const LostLeaves& lost = keyspace.leaves().lost();
   const std::vector<std::string> keys = lost.list();

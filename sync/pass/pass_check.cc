@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "crdt/leaf_key.h"
+#include "sync/state/keyspace_queries.h"
 
 namespace syncline::rules {
 namespace {
