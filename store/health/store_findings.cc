@@ -87,7 +87,8 @@ void Diagnosis::check_damage(const FileHealth& file) {
         fmt::format("This store was copied while it was written. {} keyspaces mix several states, and "
                     "can't be read or written",
                     facts_.withheld.size()),
-        is_agreed(first) || has_votes(first)
+        has_votes(first) ? "Connect another hub, or restore a backup. Otherwise recover the agreed keyspace."
+        : is_agreed(first)
             ? "Connect another hub, or restore a backup."
             : "Connect a hub that has the data, or adopt a device that has it. Otherwise restore a backup, "
               "or give the damage up and keep what is left.");

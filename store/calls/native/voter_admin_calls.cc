@@ -157,7 +157,11 @@ Result<void> VoterAdmin::check_recovery(const std::string& keyspace,
     if (decided)
       return failure(Errc::aborted,
                      fmt::format("\"{}\" needs no recovery, because its voters can decide", keyspace));
-    if (decided.error().code != Errc::no_peer && decided.error().code != Errc::timeout) return decided;
+    // A recovery replaces damaged votes. But a linked voter repairs them, which undoes nothing.
+    const bool is_alone =
+        std::ranges::count(replica->voting(keyspace).voters, Voter::State::linked, &Voter::state) == 0;
+    const Errc why = decided.error().code;
+    if (why != Errc::no_peer && why != Errc::timeout && (why != Errc::damaged || !is_alone)) return decided;
   }
   CallTurn turn(state_);
   const auto access = turn.access();
