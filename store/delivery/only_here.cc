@@ -48,6 +48,8 @@ std::set<std::string> keys_only_here(const WriteAccess& access, const Links& lin
   const KeyspaceState* const keyspace = access.engine().find_keyspace(name);
   std::optional<Version> hub = version_of_hub(links, name);
   if (!hub) hub = access.engine().delivery_desk().delivered(*keyspace);
+  if (const auto less = version_of_failing_hub(access.engine(), links, name); less && hub->includes(*less))
+    hub = less;
   if (doubt_about_hubs(access.engine(), links, name, access.now()) != HubDoubt::none) hub.emplace();
   std::set<std::string> keys;
   const auto add_key_of = [&keys, is_judged = reader.is_judged()](std::string_view leaf) {

@@ -22,7 +22,8 @@ Result<void> SettingAside::drop(WriteAccess access, std::string_view name) {
                          (tracker.expects_hubs() && !access.engine().is_borrowed(*keyspace));
   const bool has_work = is_device && has_delivery(name) &&
                         (is_agreed(name) ? tracker.knows_loss(*keyspace)
-                                         : may_have_last_copy(access.engine(), links_, name, access.now()));
+                                         : may_have_last_copy(access.engine(), links_, name, access.now()) ||
+                                               version_of_failing_hub(access.engine(), links_, name));
   auto values = has_work ? read_waiting_work(access, committer_, links_, name) : std::string("{}");
   if (!values) return tl::unexpected(values.error());
   return drop(std::move(access), name, std::move(*values), [](const WriteAccess&) {});

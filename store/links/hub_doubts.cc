@@ -8,6 +8,7 @@
 #include "sync/grants/told_facts.h"
 #include "sync/keyspace/open_keyspace.h"
 #include "sync/parts/known_grants.h"
+#include "sync/session/link_point.h"
 
 namespace syncline {
 namespace {
@@ -60,6 +61,17 @@ HubDoubt remembered_doubt(Engine& engine, std::string_view keyspace, Time now) {
 bool may_have_last_copy(Engine& engine, const Links& links, std::string_view keyspace, Time now) {
   return engine.delivery_desk().has_last_copy(*engine.find_keyspace(keyspace)) ||
          doubt_about_hubs(engine, links, keyspace, now) != HubDoubt::none;
+}
+
+std::optional<Version> version_of_failing_hub(Engine& engine, const Links& links, std::string_view keyspace) {
+  for (const auto& link : links.all()) {
+    if (!link->session || !link->session->is_to_hub() ||
+        LinkPoint::refusal_of_hub(*link->session, std::string(keyspace)) != Obstacle::hub_cannot_write)
+      continue;
+    Version there = link->session->peer_copy(keyspace).value_or(PeerCopy()).version.value_or(Version());
+    if (!there.includes(engine.version(*engine.find_keyspace(keyspace)))) return there;
+  }
+  return std::nullopt;
 }
 
 void remember_differences(Engine& engine, const Links& links, std::span<const std::string> keyspaces) {

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -26,6 +27,10 @@ HubDoubt doubt_about_hubs(Engine& engine, const Links& links, std::string_view k
 HubDoubt remembered_doubt(Engine& engine, std::string_view keyspace, Time now);
 // Returns whether changes wait, the hubs have lost some, or there is a doubt. The keyspace must exist.
 bool may_have_last_copy(Engine& engine, const Links& links, std::string_view keyspace, Time now);
+
+// Returns what a linked hub has whose store takes no writes, if it lacks changes of this device's copy. These
+// have fewer copies than the links suggest, and the other hub may have died unnoticed.
+std::optional<Version> version_of_failing_hub(Engine& engine, const Links& links, std::string_view keyspace);
 
 // Remembers for offline use that hubs differ in these keyspaces. Forgets those in which a hub is equal again.
 void remember_differences(Engine& engine, const Links& links, std::span<const std::string> keyspaces);
