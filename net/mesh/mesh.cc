@@ -102,6 +102,7 @@ void Mesh::start() {
   stored_.shared.tend(links_.peers(), now());
   for (const std::string& address : options_.join) join(address);
   if (topology_.is_device()) topology_.attach(options_.attach, now());
+  if (!topology_.is_device()) inherit_doubts();
   links_.check();
   roster_talk_.start();
   start_timers();
@@ -154,6 +155,10 @@ void Mesh::keep_addresses() {
 
 void Mesh::follow_first_sync() {
   if (topology_.is_joining() && !reporter_.health().is_joining()) topology_.handle_settled();
+  inherit_doubts();
+}
+
+void Mesh::inherit_doubts() {
   for (HubDoubts& doubts : reporter_.health().take_inherited_doubts()) {
     std::erase_if(doubts.hubs,
                   [this](const MissedHub& hub) { return stored_.shared.is_forgotten(hub.address); });
@@ -397,7 +402,7 @@ void Mesh::finish_event() {
     changed_ = false;
     dial_due();
     topology_.note_ended_hubs(links_.peers());
-    reporter_.handle_addresses(links_.peers());
+    reporter_.handle_addresses(links_.peers(), state_ != State::running);
   }
   links_.remove_ended();
   reporter_.post();

@@ -153,6 +153,7 @@ class Mesh final : private TcpLink::Owner {
   void keep_addresses();
   // Tells the topology what the replica has learned from the hubs that it has loaded from.
   void follow_first_sync();
+  void inherit_doubts();
 
   // Keeps one of two links after reconnect(): the old one only if it has answered.
   void choose_survivor(TcpLink& newer);

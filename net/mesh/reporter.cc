@@ -137,9 +137,10 @@ PeerRow Reporter::row_of(const LinkView& link) const {
   return row;
 }
 
-void Reporter::handle_addresses(const LinkPeers& links) {
+void Reporter::handle_addresses(const LinkPeers& links, bool is_stopping) {
   news_.unlinked = topology_.unlinked(links);
   around_ = topology_.surroundings(links);
+  around_->is_stopping = is_stopping;
   news_.is_attaching = around_->is_attaching;
   news_.addresses = topology_.book().metrics();
   has_news_ = true;

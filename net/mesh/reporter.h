@@ -43,7 +43,7 @@ class Reporter {
   void handle_adopted(const LinkPeer& peer, const PeerAdopted& adopted) const;
   void handle_refused(const LoginStatus::Refusals& logins) const;
   // The addresses changed, or which of them have a link. O(addresses).
-  void handle_addresses(const LinkPeers& links);
+  void handle_addresses(const LinkPeers& links, bool is_stopping);
 
   // Updates the Board if something changed, and then calls on_peer for each peer that connected or was lost.
   void post();

@@ -49,6 +49,7 @@ void MetHubs::add_missed(const NodeId& node, const MissedHub& hub, Milliseconds 
 
 void MetHubs::join_minority(const HubDoubts& doubts) {
   own_weight_ = doubts.minority;
+  is_outnumbered_ = true;
   for (auto& [store, hub] : hubs_)
     hub.is_latecomer = !hub.away_since && std::ranges::count(doubts.hubs, store, &MissedHub::store) == 0;
 }

@@ -8,6 +8,7 @@
 #include "store/health/health_admin.h"
 #include "store/system/files.h"
 #include "sync/delivery/delivery_tracker.h"
+#include "sync/grants/told_facts.h"
 #include "sync/names/holding.h"
 #include "sync/names/names.h"
 #include "sync/parts/spare_ids.h"
@@ -15,6 +16,8 @@
 
 namespace syncline {
 namespace {
+
+constexpr std::string_view joining_fact = "joining";
 
 bool any_transport(const Transports& transports, bool Surroundings::*fact) {
   return std::any_of(transports.begin(), transports.end(),
@@ -49,8 +52,9 @@ Joining::Joining(Engine& engine, Links& links, const Transports& transports, Rep
       links_(links),
       transports_(transports),
       log_(log),
+      store_path_(store_path),
       joining_mark_(store_path.empty() ? "" : HealthAdmin::joining_mark(store_path)),
-      joined_mark_(store_path.empty() ? "" : store_path + "-joined") {}
+      joined_mark_(side_file("-joined")) {}
 
 // ---- the rules ----
 
@@ -122,7 +126,7 @@ void Joining::handle_transport(const Surroundings& first, bool is_new) {
       log_.add(LogLevel::info, "this hub began a cluster", {{"reason", "it has no address to join"}});
     return settle();
   }
-  if (is_awaited() || (!is_new && !has_mark_file(joining_mark_))) return;
+  if (is_awaited() || (!is_new && !is_marked())) return;
   set_mark_file(joining_mark_, true);
   state_ = State::loading;
   sources_.clear();
@@ -183,12 +187,15 @@ void Joining::settle() {
   const bool was_ordered = beginning_ && beginning_->was_ordered;
   if (is_awaited() && !transports_.empty() && (was_ordered || around().bootstrap_after)) set_joined(true);
   set_mark_file(joining_mark_, false);
+  engine_.told().set(joining_fact, {});
   state_ = State::settled;
   hubs_.clear();
   looked_at_.reset();
   search_ = {};
   tell(0);
 }
+
+void Joining::mark_store() { engine_.told().set(joining_fact, lacks_data() ? "1" : ""); }
 
 void Joining::set_joined(bool is_set) {
   has_joined_ = is_set;
@@ -203,7 +210,16 @@ void Joining::tell(std::uint8_t stage) {
 
 // ---- facts ----
 
-bool Joining::lacks_data() const { return is_awaited() || has_mark_file(joining_mark_); }
+bool Joining::lacks_data() const { return is_awaited() || is_marked(); }
+
+// The fact goes only with a later commit, so it may outlast the wait.
+bool Joining::is_marked() const {
+  return has_mark_file(joining_mark_) || (!engine_.told().find(joining_fact).empty() && !has_joined());
+}
+
+std::string Joining::side_file(std::string_view suffix) const {
+  return store_path_.empty() ? std::string() : store_path_ + std::string(suffix);
+}
 
 bool Joining::has_joined() const { return has_joined_ || has_mark_file(joined_mark_); }
 

@@ -21,6 +21,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "store/access/replica_log.h"
@@ -48,6 +49,11 @@ class Joining {
   // Begins a cluster now, unless this hub has found one. Returns whether it did.
   bool bootstrap(Millis now);
 
+  // Notes a wait among the engine's facts, so that a replica from a forced backup waits, too.
+  void mark_store();
+
+  // Returns the path of a file beside the store, or an empty one if there is no store.
+  std::string side_file(std::string_view suffix) const;
   State state() const { return state_; }
   bool is_awaited() const { return state_ != State::settled; }
   // Like is_awaited(), but also counts the wait of an earlier run before a transport has begun.
@@ -110,6 +116,7 @@ class Joining {
   bool waits_for_ids(Millis now);
   const Surroundings& around() const { return transports_.begin()->second; }
   void begin_cluster(ClusterBeginning begun);
+  bool is_marked() const;
   void settle();
   void set_joined(bool is_set);
   void tell(std::uint8_t stage);
@@ -118,6 +125,7 @@ class Joining {
   Links& links_;
   const Transports& transports_;
   ReplicaLog& log_;
+  const std::string store_path_;
   const std::string joining_mark_;  // Exists while the wait lasts.
   const std::string joined_mark_;   // See has_joined().
   State state_ = State::settled;

@@ -3,10 +3,42 @@
 #include <algorithm>
 #include <utility>
 
+#include "store/system/files.h"
 #include "sync/link/health_message.h"
 #include "sync/session/health_exchange.h"
 
 namespace syncline {
+namespace {
+
+constexpr std::string_view cut_off_suffix = "-cut-off";
+
+}  // namespace
+
+void SharedDoubts::handle_transport(bool is_new) {
+  constexpr std::size_t file_bytes_max = 3 * HealthMessage::names_max * HealthMessage::name_bytes_max;
+  const std::string path = joining_.side_file(cut_off_suffix);
+  if (path.empty() || !transports_.empty()) return;
+  const auto file = os::File::open(path, os::File::Use::read);
+  if (!file) return;
+  const auto message = HealthMessage::parse(file->read_beginning(file_bytes_max));
+  if (is_new || !engine_.is_hub() || !message || !*message) {
+    static_cast<void>(os::remove_file(path));
+  } else {
+    of_last_run_ = kept_ = (*message)->doubts;
+  }
+}
+
+// The next run counts each absence from its own start. If the file can't be written, it lacks the warning.
+void SharedDoubts::keep(HubDoubts doubts) {
+  const std::string path = joining_.side_file(cut_off_suffix);
+  if (!doubts.is_cut_off()) doubts = {};
+  for (MissedHub& hub : doubts.hubs) hub.away = {};
+  if (path.empty() || engine_.is_ephemeral() || std::exchange(kept_, doubts) == doubts) return;
+  static_cast<void>(os::remove_file(path));
+  if (!doubts.is_cut_off()) return;
+  if (const auto file = os::File::open(path, os::File::Use::create_new))
+    file->write_beginning(HealthMessage{.kind = HealthMessage::Kind::doubts, .doubts = kept_}.body());
+}
 
 void SharedDoubts::handle_work(const Session& session) {
   HealthExchange* const peer = session.health();
@@ -43,6 +75,7 @@ void SharedDoubts::review() {
            !std::ranges::all_of(hub.address, is_printable);
   });
   own.hubs.resize(std::min(own.hubs.size(), HealthMessage::names_max));
+  if (!transports_.empty() && !of_last_run_ && !transports_.begin()->second.is_stopping) keep(own);
   const HubDoubts brief{.minority = is_cut_off() ? 1U : 0U};
   if (own == for_hubs_ && brief == for_devices_) return;
   for_hubs_ = std::move(own);
@@ -59,6 +92,7 @@ bool SharedDoubts::tell(const Session& session) const {
 
 std::vector<HubDoubts> SharedDoubts::take_inherited() {
   std::vector<HubDoubts> inherited;
+  if (of_last_run_) inherited.push_back(*std::exchange(of_last_run_, std::nullopt));
   for (auto each = untaken_.begin(); each != untaken_.end();) {
     const bool is_source = joining_.is_source(each->first);
     if (is_source) inherited.push_back(std::move(each->second.doubts));
@@ -74,7 +108,7 @@ bool SharedDoubts::is_cut_off() const {
       return each.second.came_with_data && each.second.doubts.is_cut_off() && joining_.is_source(each.first);
     };
     return std::ranges::any_of(transports_, [](const auto& each) { return each.second.is_cut_off; }) ||
-           std::ranges::any_of(untaken_, is_pending);
+           std::ranges::any_of(untaken_, is_pending) || of_last_run_.has_value();
   }
   bool has_hub = false;
   for (const auto& link : links_.all()) {

@@ -2,12 +2,13 @@
 // because a new hub has never met the hubs that its predecessor misses.
 //
 // A hub takes over the doubts of its sources, and its transport then judges for itself when they end. A
-// device only learns whether its hubs are cut off.
+// device only learns whether its hubs are cut off. A lasting hub also hands them to its own next run.
 //
 // Internal to store/. Use it under the replica's lock, and wake the links afterwards.
 #pragma once
 
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -22,6 +23,9 @@ class SharedDoubts {
   SharedDoubts(const Engine& engine, Links& links, const Transports& transports, const Joining& joining)
       : engine_(engine), links_(links), transports_(transports), joining_(joining) {}
 
+  // Takes up the doubts of a lasting hub's last run, if it was cut off then. Call it before the first
+  // transport is among the transports.
+  void handle_transport(bool is_new);
   // Tells the peer this hub's doubts, and takes the peer's.
   void handle_work(const Session& session);
   // Call it when the replica's wait has just ended.
@@ -42,6 +46,7 @@ class SharedDoubts {
   };
 
   bool tell(const Session& session) const;
+  void keep(HubDoubts doubts);
   std::set<std::string> passed_over_by_sources() const;
 
   const Engine& engine_;
@@ -49,7 +54,9 @@ class SharedDoubts {
   const Transports& transports_;
   const Joining& joining_;
   std::map<NodeName, Heard> untaken_;
-  std::set<std::string> passed_over_;  // Only those that this hub dials, so that it sees them answer.
+  std::set<std::string> passed_over_;     // Only those that this hub dials, so that it sees them answer.
+  std::optional<HubDoubts> of_last_run_;  // Until the transport takes them.
+  HubDoubts kept_;                        // What the file beside the store has.
   HubDoubts for_hubs_;
   HubDoubts for_devices_;  // A device must not learn who else is connected.
 };

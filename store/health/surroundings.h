@@ -55,8 +55,9 @@ struct Surroundings {
   // ---- hubs that come and go ----
   // The stores of the hubs that this hub has met in this run, and that have neither left nor been forgotten.
   std::vector<std::string> met{};
-  bool is_cut_off = false;  // There are ephemeral hubs, and this one reaches at most half of all.
-  HubDoubts doubts{};       // What replicas that load from this hub must know.
+  bool is_cut_off = false;   // There are ephemeral hubs, and this one reaches at most half of all.
+  bool is_stopping = false;  // It ends its links itself, so it only seems cut off.
+  HubDoubts doubts{};        // What replicas that load from this hub must know.
   std::chrono::milliseconds forget_after = std::chrono::hours(1);  // See NodeOptions.
   std::size_t writers_max = WireLimits().actors_max;
 };

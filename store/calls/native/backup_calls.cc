@@ -8,8 +8,10 @@
 #include "store/calls/replica_state.h"
 #include "store/chores/hidden_sweep.h"
 #include "store/chores/record_backup.h"
+#include "store/commit/told_store.h"
 #include "store/file/sqlite_backup.h"
 #include "store/health/replica_health.h"
+#include "sync/grants/told_facts.h"
 
 namespace syncline {
 namespace {
@@ -115,7 +117,23 @@ Result<void> check_may_back_up(const detail::ReplicaHandle& state, const BackupO
                  "until it is ready, or force the backup");
 }
 
+// Lets the backup say whether the replica had its cluster's data. A backup must rescue the data even if this
+// fails.
+void store_readiness(const detail::ReplicaHandle& state) {
+  CallTurn turn(state);
+  auto access = turn.access();
+  if (!access || turn->committer.refusal(*access)) return turn.finish();
+  Engine& engine = access->engine();
+  Joining& joining = turn->health->joining();
+  joining.mark_store();
+  const bool keeps_facts = joining.lacks_data() || engine.find_keyspace(told_keyspace) != nullptr;
+  if (keeps_facts && engine.told().has_unsaved() && save_told(engine))
+    static_cast<void>(turn->committer.commit(std::move(*access), Need::durable));
+  turn.finish();
+}
+
 Result<MadeBackup> make_backup(const detail::ReplicaHandle& state, const std::string& path) {
+  store_readiness(state);
   // A backup must rescue the data even if this fails.
   if (const auto swept = sweep_hidden_leaves(turns_of(state), state->committer, state->links, state->log);
       !swept)

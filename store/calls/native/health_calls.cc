@@ -162,6 +162,7 @@ void HealthAdmin::begin_transport(const NodeName& node, Surroundings around, boo
   if (const auto access = turn.access()) {
     ReplicaHealth& health = *turn->health;
     health.joining().handle_transport(around, is_new);
+    health.doubts().handle_transport(is_new);
     health.set_surroundings(node, std::move(around), access->now());
   }
   turn.finish();

@@ -267,7 +267,7 @@ class Author {
   }
 
   void save() {
-    if (random_.chance(1, 5)) return on(start_hub(), "back-up");
+    if (random_.chance(1, 5)) return on(start_hub(), any({"back-up", "force-backup"}));
     const std::string name = hub();
     on(name, any({"back-up", "back-up", "restore"}));
   }

@@ -113,6 +113,7 @@ void Crew::kill(Host& host) {
 void Crew::restart(Host& host, const std::function<void()>& meanwhile) {
   if (!host.runs() || !host.kind().is_lasting()) return;
   oracle_.observe();
+  oracle_.handle_restart(host);
   host.close();
   meanwhile();
   start(host);
@@ -167,15 +168,18 @@ void Crew::evict(Host& host) {
 
 // ---- disks ----
 
-bool Crew::back_up(Host& host) {
+bool Crew::back_up(Host& host, const BackupOptions& options) {
   if (!host.runs()) return false;
   const std::string folder = site_.folder() + "/backup-" + std::to_string(++backups_);
   std::filesystem::create_directories(folder);
-  if (!host.call([&](Replica& replica, Node& /*node*/) { return replica.backup(folder + "/replica.db"); }))
+  if (!host.call([&](Replica& replica, Node& /*node*/) {
+        return replica.backup_with(folder + "/replica.db", options);
+      }))
     return false;
   copy_attached_files(host.files(), folder + "/replica.db-files");
   last_backup_ = folder;
-  oracle_.check_backup(host);
+  options.force ? oracle_.observe() : oracle_.check_backup(host);
+  is_backup_of_ready_ = !options.force || oracle_.was_ready(host) || oracle_.is_damaged(host);
   return true;
 }
 
@@ -184,7 +188,7 @@ void Crew::restore(Host& host) {
   kill(host);
   host.wipe();
   std::filesystem::copy(last_backup_, host.folder(), std::filesystem::copy_options::recursive);
-  launch(host, site_.plan_for(host), true);
+  launch(host, site_.plan_for(host), is_backup_of_ready_);
   host.call([](Replica& replica, Node& /*node*/) { static_cast<void>(replica.scrub()); });
 }
 

@@ -38,7 +38,7 @@ class Crew {
   void evict(Host& host);
 
   // Replaces the last backup, if it succeeds.
-  bool back_up(Host& host);
+  bool back_up(Host& host, const BackupOptions& options = {});
   // Puts the last backup on a lasting host, and starts it.
   void restore(Host& host);
   // Copies the files of a lasting host to another disk.
@@ -63,6 +63,7 @@ class Crew {
   Oracle& oracle_;
   int backups_ = 0;
   std::string last_backup_;  // Its folder.
+  bool is_backup_of_ready_ = false;
   bool has_founded_ = false;
   std::multimap<const Host*, std::string> stores_;  // All that each host has had.
 };

@@ -114,6 +114,10 @@ class Life {
         {"sync", [this](Host& host) { sync(host, false); }},
         {"sync-strictly", [this](Host& host) { sync(host, true); }},
         {"confirm", [this](Host& host) { confirm(host); }}};
+    if (step.verb == "write-early") {  // Some apps don't wait until they are ready.
+      if (host_of(step).runs()) ledger_.write(host_of(step), value);
+      return true;
+    }
     const auto request = requests.find(step.verb);
     if (request == requests.end()) return false;
     if (serves(host_of(step))) request->second(host_of(step));
@@ -157,6 +161,7 @@ class Life {
         {"hand-over", [&] { crew_.hand_over(host_of(step)); }},
         {"start-over", [&] { crew_.start_over(host_of(step)); }},
         {"back-up", [&] { crew_.back_up(host_of(step)); }},
+        {"force-backup", [&] { crew_.back_up(host_of(step), {.force = true}); }},
         {"restore", [&] { crew_.restore(host_of(step)); }},
         {"move", [&] { crew_.move(host_of(step)); }},
         {"members", [&] { crew_.name_members(host_of(step)); }},

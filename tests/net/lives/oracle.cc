@@ -4,6 +4,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <utility>
 
 namespace syncline::lives {
 
@@ -39,7 +40,7 @@ void Oracle::handle_start(Host& host, bool is_restored) {
   Copy& copy = place->second;
   copy.host = &host;
   copy.started_at = site_.world().age();
-  copy.met.clear();
+  if (!std::exchange(copy.keeps_count, false) || !host.is_ready()) copy.met.clear();
   if (is_restored) copy.when_ready = ledger_.held_by(host);
   if (!is_new) {
     if (!is_new_again(host)) return;
@@ -54,6 +55,10 @@ void Oracle::handle_start(Host& host, bool is_restored) {
       copy.others_at_start[store] = other.has;
     }
   }
+}
+
+void Oracle::handle_restart(Host& host) {
+  copy_of(host).keeps_count = std::ranges::count(host.findings(), Finding::Code::cut_off, &Finding::code) > 0;
 }
 
 void Oracle::handle_drop(Host& host) {

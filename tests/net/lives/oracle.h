@@ -41,6 +41,8 @@ class Oracle {
   void observe();
   // Call observe() before the start.
   void handle_start(Host& host, bool is_restored);
+  // Notes that the host is about to be closed, and started again at once.
+  void handle_restart(Host& host);
   void handle_link(const Host& host, const std::string& peer_store) {
     copy_of(host).greeted.insert(peer_store);
   }
@@ -97,6 +99,7 @@ class Oracle {
     std::set<std::string> gone_at_start{};
     bool was_bootstrapped = false;
     bool is_damaged = false;
+    bool keeps_count = false;  // It was cut off before its restart.
     std::optional<Micros> dropped_at{};
     std::map<std::string, Micros> met{};  // The hubs that it must count, and when it last had a link to each.
     std::set<std::string> greeted{};      // The stores to which it has ever had a link.

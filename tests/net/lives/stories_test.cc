@@ -266,5 +266,30 @@ TEST(Stories, ADeviceNoticesThatTheClockOfItsHubWasSet) {
   expect_to_pass("start a ephemeral; clock a 1h; start b ephemeral-device; wait 1s; calm");
 }
 
+TEST(Stories, ALoneVoterWithDamagedVotesCanRecover) {
+  expect_to_pass("start a lasting; voters a; lose-write a; move a; calm");
+}
+
+TEST(Stories, ADeviceSetsAsideWhatAFailingHubLacks) {
+  const std::string before =
+      "set writes steady; start a device; start b lasting; start c lasting; lose-database b; wait 1s; lose "
+      "c; ";
+  expect_to_pass(before + "start-over a");
+  expect_to_pass(before + "drop a");
+}
+
+TEST(Stories, ARestartHidesNoPartition) {
+  expect_to_pass(
+      "start a lasting; start b ephemeral; start c ephemeral; settle; "
+      "write a; lose b; lose c; wait 32s; restart a; wait 5s; expect-warning a; forget b; forget c; wait 5s; "
+      "restart a; expect-healthy a; calm");
+}
+
+TEST(Stories, AHubFromAForcedBackupStillAwaitsItsData) {
+  expect_to_pass(
+      "set bootstrap never; start a lasting; bootstrap a; write a; stop a; start b lasting; write-early b; "
+      "force-backup b; restore b; wait 5s; start a; calm");
+}
+
 }  // namespace
 }  // namespace syncline::lives
