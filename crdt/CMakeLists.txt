@@ -154,6 +154,7 @@ syncline_library(crdt UMBRELLA
     sequence/base_copies.cc
     sequence/bunches.cc
     sequence/difference.cc
+    sequence/element_array.cc
     sequence/elements.cc
     sequence/format_history.cc
     sequence/garbage.cc

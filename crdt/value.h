@@ -49,7 +49,7 @@ class SYNCLINE_EXPORT Value {
   }
   Value(double value) : data_(value) {}
   Value(std::string text) : data_(std::move(text)) {}
-  Value(std::string_view text) : data_(std::string(text)) {}
+  Value(std::string_view text) : data_(std::in_place_type<std::string>, text) {}
   // Takes a text that ends with a zero byte. A null pointer gives null.
   Value(const char* text) : data_(text != nullptr ? Data(std::string(text)) : Data()) {}
 #ifdef __cpp_char8_t

@@ -70,29 +70,43 @@ ListItem ElementDot::to_item() const {
 }
 
 void Elements::add(ElementDot dot) {
-  const Dot key = dot.dot;
-  remove(key);
+  remove(dot.dot);
   if (!ranks_.empty()) ranks_.insert(rank_of(dot));
+  if (copy_) copy_->emplace(dot.dot, dot);
   content_bytes_ += dot.content.size();
-  dots_.emplace(key, std::move(dot));
+  dots_.add(std::move(dot));
 }
 
 void Elements::remove(const Dot& dot) {
-  const auto removed = dots_.extract(dot);
-  if (!removed) return;
-  ranks_.erase(rank_of(removed.mapped()));
-  content_bytes_ -= removed.mapped().content.size();
+  const ElementDot* const removed = dots_.find(dot);
+  if (removed == nullptr) return;
+  ranks_.erase(rank_of(*removed));
+  if (copy_) copy_->erase(removed->dot);
+  content_bytes_ -= removed->content.size();
+  dots_.remove(removed->dot);
+}
+
+const ElementDot& Elements::at(const Dot& dot) const {
+  const ElementDot* const found = dots_.find(dot);
+  SYNCLINE_ASSERT(found != nullptr);
+  return *found;
+}
+
+const std::map<Dot, ElementDot>& Elements::all() const {
+  if (copy_) return *copy_;
+  copy_.emplace();
+  for (const ElementDot* const each : dots_.sorted()) copy_->emplace(each->dot, *each);
+  return *copy_;
 }
 
 std::size_t Elements::memory_bytes() const {
   constexpr std::size_t node_bytes = 48;
-  return dots_.size() * (node_bytes + sizeof(Dot) + sizeof(ElementDot)) +
-         ranks_.size() * (node_bytes + sizeof(Rank)) + content_bytes_;
+  return dots_.memory_bytes() + ranks_.size() * (node_bytes + sizeof(Rank)) + content_bytes_;
 }
 
 const std::set<Elements::Rank>& Elements::ranks() const {
   if (ranks_.empty())
-    for (const auto& [dot, element] : dots_) ranks_.insert(rank_of(element));
+    for (const ElementDot* const each : dots_.sorted()) ranks_.insert(rank_of(*each));
   return ranks_;
 }
 
@@ -112,14 +126,9 @@ const ElementDot* Elements::shown(ElementId id) const {
 }
 
 std::vector<const ElementDot*> Elements::all_shown() const {
-  std::vector<const ElementDot*> dots(dots_.size());
-  std::vector<KeyedPlace> ids(dots_.size());
-  std::size_t count = 0;
-  for (const auto& [dot, element] : dots_) {
-    dots[count] = &element;
-    ids[count] = {element.id, count};
-    ++count;
-  }
+  const std::vector<const ElementDot*> dots = dots_.sorted();
+  std::vector<KeyedPlace> ids(dots.size());
+  for (std::size_t place = 0; place < dots.size(); ++place) ids[place] = {dots[place]->id, place};
   radix_sort(ids, &KeyedPlace::key);
   std::vector<const ElementDot*> shown(dots.size());
   for (auto each = ids.begin(); each != ids.end();) {

@@ -54,14 +54,52 @@ struct SYNCLINE_EXPORT ElementDot {
   ListItem to_item() const;
 };
 
+// The dots of a list, side by side in arrays. None moves until it is removed.
+//
+// While dots only arrive in ascending order, as when a list is loaded, bisection finds them. The first other
+// change builds a hash table.
+class SYNCLINE_EXPORT ElementArray {
+ public:
+  // The dot must not be here.
+  void add(ElementDot dot);
+  // The dot must be here.
+  void remove(const Dot& dot);
+
+  // Returns null if the dot isn't here.
+  const ElementDot* find(const Dot& dot) const;
+  // Like find(), but tries `next` first, and sets it for the following dot. Start it at 0.
+  const ElementDot* find(const Dot& dot, std::size_t& next) const;
+  std::vector<const ElementDot*> sorted() const;
+  std::size_t size() const { return used_ - free_.size(); }
+  std::size_t memory_bytes() const;
+
+ private:
+  using Slot = std::uint32_t;
+  static constexpr Slot no_slot = UINT32_MAX;
+
+  Slot slot_of(const Dot& dot) const;
+  std::size_t home_of(const Dot& dot) const;
+  std::size_t bucket_of(const Dot& dot) const;
+  std::vector<Slot> slots() const;
+  void build_table();
+
+  std::vector<std::vector<ElementDot>> chunks_;
+  Slot used_ = 0;  // The slots from here on were never used.
+  std::vector<Slot> free_;
+  std::vector<Slot> table_;  // Empty, or at most half full. A taken bucket sends a dot to the next one.
+  std::uint64_t salt_ = 0;
+};
+
 class SYNCLINE_EXPORT Elements {
  public:
   void add(ElementDot dot);
   void remove(const Dot& dot);
 
   // Returns the dot, which must be here.
-  const ElementDot& at(const Dot& dot) const { return dots_.at(dot); }
-  const std::map<Dot, ElementDot>& all() const { return dots_; }
+  const ElementDot& at(const Dot& dot) const;
+  const ElementArray& dots() const { return dots_; }
+  // Deprecated: from the first call on, this keeps a copy of dots().
+  const std::map<Dot, ElementDot>& all() const;
   // Returns all dots of an element. The pointers live until these dots are removed.
   std::vector<const ElementDot*> dots_of(ElementId id) const;
   // Returns the position where readers see the element, or null. O(log dots).
@@ -86,7 +124,8 @@ class SYNCLINE_EXPORT Elements {
   }
   const std::set<Rank>& ranks() const;
 
-  std::map<Dot, ElementDot> dots_;
+  ElementArray dots_;
+  mutable std::optional<std::map<Dot, ElementDot>> copy_;  // For all().
   // The ranks of all dots, or none. They are built on first use, because reading and inserting need none.
   mutable std::set<Rank> ranks_;
   std::size_t content_bytes_ = 0;

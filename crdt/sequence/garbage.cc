@@ -48,9 +48,10 @@ Garbage Garbage::find(std::string_view object, const PageScan& scan) {
     garbage.dots.emplace(header, header_of(parent));
     needed.push_back({header.actor, counter_end});  // An actor may continue its newest bunch.
   }
-  for (const auto& [dot, element] : list.all()) {
-    if (element.kind == ElementDot::Kind::presence) continue;
-    if (list.shown(element.id) != nullptr) {
+  for (const ElementDot* const element : list.dots().sorted()) {
+    const Dot& dot = element->dot;
+    if (element->kind == ElementDot::Kind::presence) continue;
+    if (list.shown(element->id) != nullptr) {
       needed.push_back(dot);
     } else {
       garbage.dots.emplace(dot, header_of(dot));

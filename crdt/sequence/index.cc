@@ -135,8 +135,8 @@ bool follow_list(Index& index, const PageDifference& difference, std::vector<Lis
 std::vector<std::string> payloads_of(const Index& index) {
   std::vector<std::string> payloads;
   for (std::size_t at = 0; at < index.size(); ++at) {
-    const auto found = index.elements.all().find(index.order.dot_at(at));
-    payloads.push_back(found != index.elements.all().end() ? found->second.to_payload() : std::string());
+    const ElementDot* const found = index.elements.dots().find(index.order.dot_at(at));
+    payloads.push_back(found != nullptr ? found->to_payload() : std::string());
   }
   return payloads;
 }
@@ -191,6 +191,41 @@ void follow_marks(MarkIndex& marks, std::span<const PageChange> pages, const Ord
   }
 }
 
+std::vector<Id> ids_at(const ItemTree& tree, std::size_t first, std::size_t count) {
+  std::vector<Id> ids(count);
+  for (std::size_t place = 0; place < count;) {
+    const ItemTree::Found start = tree.seek(first + place + 1);
+    ids[place++] = start.id;
+    std::size_t at = start.behind.offset;
+    for (const Item& item : ItemTree::rest_of_node(start.behind)) {
+      for (; at < item.characters && place < count; ++at) ids[place++] = item.id + at;
+      at = 0;
+    }
+  }
+  return ids;
+}
+
+// Calls visit(id, its place) for different ids. Those of one writer often lie so close that a table sorts
+// them.
+template <class Visit>
+void for_each_ascending(const std::vector<Id>& ids, const Visit& visit) {
+  if (ids.empty()) return;
+  Id least = ids.front(), greatest = least;
+  for (const Id id : ids) least = std::min(least, id), greatest = std::max(greatest, id);
+  if ((greatest - least) / 4 < ids.size()) {
+    std::vector<std::uint32_t> places(clamped_size(greatest - least + 1), UINT32_MAX);
+    for (std::uint32_t place = 0; place < ids.size(); ++place)
+      places[clamped_size(ids[place] - least)] = place;
+    for (std::size_t at = 0; at < places.size(); ++at)
+      if (places[at] != UINT32_MAX) visit(least + at, places[at]);
+    return;
+  }
+  std::vector<KeyedPlace> sorted(ids.size());
+  for (std::size_t place = 0; place < ids.size(); ++place) sorted[place] = {ids[place], place};
+  radix_sort(sorted, &KeyedPlace::key);
+  for (const auto& [id, place] : sorted) visit(id, place);
+}
+
 }  // namespace
 
 void Index::read_marks_from(const PageScan& scan) {
@@ -238,21 +273,35 @@ void Index::follow(std::span<const PageChange> pages, const PageScan& scan, Edit
 }
 
 // Looks the dots up in ascending order, because each is then usually the successor of the last one.
-std::vector<const ElementDot*> Index::elements_at(std::size_t first, std::size_t count) const {
-  std::vector<KeyedPlace> ids(first < size() ? std::min(count, size() - first) : 0);
-  for (std::size_t place = 0; place < ids.size(); ++place)
-    ids[place] = {order.tree().seek(first + place + 1).id, place};
-  radix_sort(ids, &KeyedPlace::key);
+[[gnu::flatten]] std::vector<const ElementDot*> Index::elements_at(std::size_t first,
+                                                                   std::size_t count) const {
+  const std::vector<Id> ids =
+      ids_at(order.tree(), first, first < size() ? std::min(count, size() - first) : 0);
   std::vector<const ElementDot*> found(ids.size());
-  const std::map<Dot, ElementDot>& all = elements.all();
-  auto next = all.end();
-  for (const auto& [id, place] : ids) {
-    const Dot dot = order.dot_of(id);
-    if (next == all.end() || next->first != dot) next = all.find(dot);
-    SYNCLINE_ASSERT(next != all.end());
-    found[place] = &next++->second;
-  }
+  std::size_t next = 0;
+  for_each_ascending(ids, [&](Id id, std::size_t place) {
+    found[place] = elements.dots().find(order.dot_of(id), next);
+    SYNCLINE_ASSERT(found[place] != nullptr);
+  });
   return found;
+}
+
+[[gnu::flatten]] std::vector<Value> Index::carried_values() const {
+  const std::vector<const ElementDot*> positions = elements_at(0, size());
+  std::vector<Value> values;
+  values.reserve(positions.size());
+  const char text_tag = Value("").to_bytes().front();
+  for (const ElementDot* const position : positions) {
+    const std::string_view content = position->content;
+    if (position->kind != ElementDot::Kind::value) {
+      values.emplace_back();
+    } else if (content.starts_with(text_tag)) {
+      values.emplace_back(content.substr(1));  // Moving a text would cost as much as making it.
+    } else {
+      values.push_back(*Value::from_bytes(content));
+    }
+  }
+  return values;
 }
 
 std::optional<std::size_t> Index::position_of(ElementId id) const {

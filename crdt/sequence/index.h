@@ -50,6 +50,8 @@ struct SYNCLINE_EXPORT Index {
   // Returns at most `count` elements from position `first` on. A long range is much faster than calls of
   // element_at().
   std::vector<const ElementDot*> elements_at(std::size_t first, std::size_t count) const;
+  // Returns the values that the positions of all elements carry. An object has a null value.
+  std::vector<Value> carried_values() const;
   // Returns where readers see the element, or nothing.
   std::optional<std::size_t> position_of(ElementId id) const;
   // Estimates the memory in use, without the formats. O(actors).

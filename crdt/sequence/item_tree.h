@@ -9,6 +9,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -82,6 +83,10 @@ class SYNCLINE_EXPORT ItemTree {
   static std::optional<Item> peek(Cursor cursor) { return next(cursor); }
   // Like peek(), and moves the cursor behind that item.
   static std::optional<Item> next(Cursor& cursor);
+  // Returns the item behind the place, whole, and those that follow it in the same node.
+  static std::span<const Item> rest_of_node(const Cursor& cursor) {
+    return std::span(cursor.node->items).subspan(cursor.item);
+  }
 
   // Inserts valid UTF-8, or a header if `text` is empty. Returns the place behind it.
   Cursor insert(Cursor cursor, Id id, std::string_view text);

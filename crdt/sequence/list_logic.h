@@ -92,6 +92,7 @@ std::vector<ListItem> list_items(R& reader, Place place, std::size_t at = 0,
 template <LeafReader R>
 std::vector<Value> list_values(R& reader, Place place) {
   return with_index(reader, place, Type::list, [&](const Index& index) {
+    if (scan_set_values(reader, place, 1)) return index.carried_values();  // No value was set.
     std::vector<Value> values;
     values.reserve(index.size());
     read_range(reader, place, index, 0, index.size(),

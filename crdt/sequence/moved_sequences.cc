@@ -82,10 +82,10 @@ void MovedSequences::move_list(LeafEdit& edit, const Index& now) {
     if (moves(now.order.dot_at(at))) moved.push_back(at);
   // A position that lost against a moving one would count meanwhile. The new position will beat it again.
   for (const std::size_t at : moved) editor.take_out(now.element_at(at).id, false);
-  for (const auto& [dot, element] : now.elements.all()) {
-    if (element.kind != ElementDot::Kind::presence || !moves(dot)) continue;
-    links_.push_back({now.object, dot, editor.next()});
-    editor.add_presence(element.id);
+  for (const ElementDot* const element : now.elements.dots().sorted()) {
+    if (element->kind != ElementDot::Kind::presence || !moves(element->dot)) continue;
+    links_.push_back({now.object, element->dot, editor.next()});
+    editor.add_presence(element->id);
   }
   for (const std::size_t at : moved) editor.place(std::min(at, editor.index().size()), now.element_at(at));
 }

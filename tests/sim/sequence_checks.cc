@@ -53,7 +53,7 @@ Finding check_index(const Engine& engine, const KeyspaceState& keyspace, std::st
   for (std::size_t at = 0; at < built.size(); ++at)
     if (open.order.anchor(at, Side::right) != built.order.anchor(at, Side::right))
       return "an open index has another dot or header than the leaves at position " + std::to_string(at);
-  if (open.elements.all().size() != built.elements.all().size())
+  if (open.elements.dots().size() != built.elements.dots().size())
     return "an open index has other hidden elements than the leaves";
   return {};
 }
