@@ -394,6 +394,8 @@ syncline_library(sync
     state/lost_leaves.h
     state/open_indexes.cc
     state/open_indexes.h
+    state/packed_documents.cc
+    state/packed_documents.h
     state/pass_room.h
     state/persisted_indexes.cc
     state/persisted_indexes.h

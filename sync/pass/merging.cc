@@ -289,13 +289,16 @@ void PassMerge::write_edits() {
 void PassMerge::load_leaves() {
   const auto newest = newest_of(pass_);
   keyspace_.begin_load(pass_.digests.state);  // check_digests() has shown what the leaves add up to.
+  keyspace_.begin_packing();
   for (StagedChunk& chunk : pass_.chunks) {
+    if (chunk.new_round && &chunk != &pass_.chunks.front()) keyspace_.end_packing();  // Its keys start again.
     for (const auto& [leaf, value] : chunk.leaves) {
       if (value.empty() || (newest && newest->at(leaf) != &chunk)) continue;
       keyspace_.load_leaf(leaf, value);
     }
     if (!newest) chunk.leaves = decltype(chunk.leaves)();  // Otherwise `newest` refers to them.
   }
+  keyspace_.end_packing();
 }
 
 Result<MergeOutcome> PassMerge::run(Mender& mender, std::uint64_t now) {
@@ -349,7 +352,10 @@ void PassMerge::log_pass(const LocalVersion& before) {
     if (pass_.full && names.size() > names_of_full_max) return;
   }
   if (!std::is_sorted(names.begin(), names.end(), by_dot)) std::sort(names.begin(), names.end(), by_dot);
-  make_name_entries(names, [this](const LogEntry& entry) { keyspace_.append_log(entry); });
+  std::string buffer;
+  make_name_entries(names, [&](const LogEntry& entry) {
+    keyspace_.append_log(keyspace_.in_memory() ? with_short_names(entry, buffer) : entry);
+  });
 }
 
 void PassMerge::forget(absl::FunctionRef<bool(const std::string&)> is_outdated) {

@@ -61,7 +61,8 @@ Result<OutboundPass> OutboundPass::resume(const KeyspaceState& keyspace, LocalVe
     pass.cursor_ = std::move(cursor);
     return pass;
   }
-  auto names = pass.names_between(pass.base_, pass.start_);
+  Arena leaves;
+  auto names = pass.names_between(pass.base_, pass.start_, leaves);
   if (!names) return tl::unexpected(names.error());
   pass.keep(std::move(*names));
   const auto after =
@@ -120,8 +121,8 @@ Result<void> OutboundPass::name_by_sketch(Chunk& chunk) {
   return {};
 }
 
-Result<OutboundPass::Names> OutboundPass::names_between(const LocalVersion& base,
-                                                        const LocalVersion& end) const {
+Result<OutboundPass::Names> OutboundPass::names_between(const LocalVersion& base, const LocalVersion& end,
+                                                        Arena& leaves) const {
   const std::vector<IndexedDot> missing = end.since(base);
   std::uint64_t dots = 0;
   for (const auto& [actor, last] : missing) dots += last - base[actor];
@@ -132,13 +133,13 @@ Result<OutboundPass::Names> OutboundPass::names_between(const LocalVersion& base
     if (!keyspace_->log().covers(actor, base[actor] + 1, last))
       return failure(Errc::version_too_old, "the log doesn't name all leaves");
     keyspace_->log().for_each_name(actor, base[actor] + 1, last, [&](const RowName& name) {
-      names.emplace_back(name.leaf, IndexedRange{name.dot.actor, name.dot.counter, name.count});
+      names.emplace_back(leaves.copy(name.leaf), IndexedRange{name.dot.actor, name.dot.counter, name.count});
     });
   }
   return sorted_by_leaf(names);
 }
 
-// Copies the names of a round, each leaf once, because the log may drop them before the round ends.
+// Copies the names of a round, each leaf once, so that they last until the round ends.
 void OutboundPass::keep(Names names) {
   const auto is_new = [&names](std::size_t i) { return i == 0 || names[i].first != names[i - 1].first; };
   std::size_t bytes = 0;
@@ -214,7 +215,8 @@ Result<bool> OutboundPass::read_all(Chunk& chunk, std::size_t bytes) {
 // Ends the round. If the leaves that changed since it began fit into this chunk, they are added and the pass
 // is complete. Otherwise they get another round.
 Result<void> OutboundPass::try_to_close(Chunk& chunk, std::size_t bytes) {
-  auto touched = names_between(start_, chunk.version);
+  Arena keys;
+  auto touched = names_between(start_, chunk.version, keys);
   if (!touched) return tl::unexpected(touched.error());
   Chunk rest{.bytes = chunk.bytes};
   std::size_t at = 0;
@@ -266,7 +268,8 @@ Result<void> OutboundPass::begin_round(Chunk& chunk) {
   if (by_sketch) {
     if (auto named = name_by_sketch(chunk); !named || chunk.more_cells > 0) return named;
   } else if (!from_nothing_) {
-    auto names = names_between(base_, start_);
+    Arena leaves;
+    auto names = names_between(base_, start_, leaves);
     if (!names) return tl::unexpected(names.error());
     const std::size_t named = names->size();
     for (const std::string& leaf : besides_) names->emplace_back(leaf, IndexedRange{});

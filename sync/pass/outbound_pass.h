@@ -92,8 +92,8 @@ class OutboundPass {
   bool is_first_sync() const;
   bool prefers_all() const;
   Result<void> name_by_sketch(Chunk& chunk);
-  // Returns the leaves that changed between two versions. The views live until the log changes.
-  Result<Names> names_between(const LocalVersion& base, const LocalVersion& end) const;
+  // Returns the leaves that changed between two versions. Their bytes are in `leaves`.
+  Result<Names> names_between(const LocalVersion& base, const LocalVersion& end, Arena& leaves) const;
   void keep(Names names);
   Result<void> read_named(Chunk& chunk, const Names& names, std::size_t& at, std::size_t bytes) const;
   Result<bool> read_all(Chunk& chunk, std::size_t bytes);

@@ -83,6 +83,9 @@ class KeyspaceState : public ChangeOrder::Item {
   // Fill an empty keyspace with leaves that add up to `sum`.
   void begin_load(const Digest& sum);
   void load_leaf(std::string_view leaf, std::string_view value);
+  // See LeafStore::begin_packing().
+  void begin_packing() { leaves_.begin_packing(); }
+  void end_packing() { leaves_.end_packing(); }
   // Stores a value that the digests and the watchers count already.
   void put_counted(std::string_view leaf, const FoundLeaf& found, std::string_view value) {
     leaves_.put(leaf, found, value);

@@ -103,6 +103,8 @@ Result<std::optional<std::string_view>> LeafStore::find(std::string_view leaf) c
 Result<std::optional<std::string_view>> LeafStore::find_newest(std::string_view leaf) const {
   const auto entry = table_.find(leaf);
   if (in_memory() && lost_.waits(leaf)) return lost_leaf(leaf);
+  if (packed_ && !entry)
+    if (const std::string_view value = packed_->find(leaf); !value.empty()) return value;
   if (in_memory()) return entry;
   if (entry) return overlay_value(*entry);
   return find_stored(leaf, For::users);
@@ -125,6 +127,7 @@ Result<FoundLeaf> LeafStore::find_for_merge(std::string_view leaf) const {
 
 Result<void> LeafStore::scan_all(std::string_view from, std::string_view prefix, Lost lost,
                                  Visit visit) const {
+  if (packed_) return scan_with_packed(from, first_lost(from, prefix, lost), visit);
   auto overlay = table_.lower_bound(from);
   if (in_memory()) {
     const auto gap = first_lost(from, prefix, lost);
@@ -155,8 +158,22 @@ Result<void> LeafStore::scan_all(std::string_view from, std::string_view prefix,
   return {};
 }
 
+Result<void> LeafStore::scan_with_packed(std::string_view from, std::optional<std::string_view> gap,
+                                         Visit visit) const {
+  PackedDocuments::Cursor packed(*packed_, from);
+  for (auto single = table_.lower_bound(from); single.valid() || packed.valid();) {
+    const bool is_packed = !single.valid() || (packed.valid() && packed.key() < single.key());
+    const std::string_view leaf = is_packed ? packed.key() : single.key();
+    if (gap && *gap < leaf) break;
+    if (!visit(leaf, is_packed ? packed.value() : single.value())) return {};
+    is_packed ? packed.next() : single.next();
+  }
+  return gap ? lost_leaf(*gap) : Result<void>();
+}
+
 std::string LeafStore::step_back(std::string_view end, std::size_t count) const {
   std::string leaf(table_.step_back(end, count));
+  if (packed_) leaf = std::max(leaf, std::string(packed_->step_back(end, count)));
   if (in_memory()) return leaf;
   if (shows_merged(For::users)) {
     const auto scan_merged = [this](std::string_view from, Visit visit) {
@@ -202,11 +219,32 @@ void LeafStore::put(std::string_view leaf, const FoundLeaf& found, std::string_v
   if (was_there != !value.empty()) was_there ? --count_ : ++count_;
   if (!in_memory()) {
     put_for_record(leaf, value);
+  } else if (packed_) {
+    put_beside_packed(leaf, found, value);
   } else if (!value.empty()) {
     table_.put_at(found.position, leaf, value);
   } else if (was_there) {
     table_.erase_at(found.position, leaf);
   }
+}
+
+[[gnu::noinline]] void LeafStore::put_beside_packed(std::string_view leaf, const FoundLeaf& found,
+                                                    std::string_view value) {
+  if (is_packing_ && packed_->add(leaf, value)) return;
+  const bool was_in_table =
+      value.empty() ? table_.erase_at(found.position, leaf) : !table_.put_at(found.position, leaf, value);
+  if (!was_in_table && !found.value.empty()) packed_->remove(leaf);
+}
+
+void LeafStore::begin_packing() {
+  is_packing_ = in_memory();
+  if (is_packing_) packed_ = std::make_unique<PackedDocuments>();
+}
+
+void LeafStore::end_packing() {
+  if (!std::exchange(is_packing_, false)) return;
+  packed_->finish();
+  if (packed_->empty()) packed_.reset();
 }
 
 [[gnu::noinline]] void LeafStore::put_for_record(std::string_view leaf, std::string_view value) {
@@ -227,6 +265,7 @@ bool LeafStore::lose(std::string_view leaf) {
       return false;  // It replaces the leaf.
   if (!note_lost(leaf)) return false;
   if (in_memory()) table_.erase(leaf);
+  if (packed_) packed_->remove(leaf);
   return true;
 }
 
@@ -238,6 +277,12 @@ bool LeafStore::lose(std::string_view name, const LeafRange& range) {
     const std::string leaf(at.key());
     lost_.add(leaf);
     table_.erase(leaf);
+  }
+  while (packed_) {
+    const PackedDocuments::Cursor at(*packed_, range.from);
+    if (!at.valid() || !range.contains(at.key())) break;
+    lost_.add(at.key());
+    packed_->remove(at.key());
   }
   const auto add_merged = [&](std::string_view leaf, std::string_view) {
     if (range.contains(leaf)) lost_.add(leaf);
@@ -301,6 +346,7 @@ void LeafStore::undo(std::size_t persisted_count) {
   if (withheld_ == Withheld::released) withhold();
   if (area_ != nullptr) area_->undo();
   table_.clear();
+  packed_.reset();
   count_ = persisted_count;
 }
 

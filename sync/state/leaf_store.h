@@ -1,8 +1,9 @@
 // The leaves of one keyspace.
 //
-// Without a file, they are all in one table in memory. With a file, they are on disk, and the table has only
-// the overlay: the leaves that were written and aren't on disk yet. Reading also notices when leaves on disk
-// are lost. After a large pass, the merged leaves of a StagingArea lie between the two for a while.
+// Without a file, they are in a table in memory, or among the PackedDocuments of the first pass. With a file,
+// they are on disk, and the table has only the overlay: the leaves that were written and aren't on disk yet.
+// Reading also notices when leaves on disk are lost. After a large pass, the merged leaves of a StagingArea
+// lie between the two for a while.
 //
 // Internal to sync/.
 #pragma once
@@ -23,6 +24,7 @@
 #include "sync/state/leaf_table.h"
 #include "sync/state/leaf_value.h"
 #include "sync/state/lost_leaves.h"
+#include "sync/state/packed_documents.h"
 #include "sync/state/staging_area.h"
 
 namespace syncline {
@@ -53,7 +55,7 @@ class LeafStore {
   const std::string& keyspace() const { return keyspace_; }
   bool in_memory() const { return source_ == nullptr; }
   std::size_t count() const { return count_; }
-  std::size_t memory_bytes() const { return table_.memory_bytes(); }
+  std::size_t memory_bytes() const { return table_.memory_bytes() + (packed_ ? packed_->memory_bytes() : 0); }
 
   // ---- reading ----
   Result<std::optional<std::string_view>> find(std::string_view leaf) const;
@@ -71,6 +73,7 @@ class LeafStore {
   void find_in_memory(std::string_view leaf, FoundLeaf& found) const {
     table_.find_position(leaf, found.position);
     found.value = found.position.value();
+    if (packed_ && found.value.empty()) found.value = packed_->find(leaf);
   }
   // Returns the place of a leaf that isn't here, or that is lost, for writing.
   FoundLeaf place_of_absent(std::string_view leaf) const {
@@ -106,6 +109,10 @@ class LeafStore {
   // ---- writing ----
   // Replaces the value of a leaf that was found. An empty value erases it.
   void put(std::string_view leaf, const FoundLeaf& found, std::string_view value);
+  // Lets put() pack documents, if all leaves are in memory. There must be no leaf yet. Until end_packing(),
+  // the leaves must ascend, and none may be read.
+  void begin_packing();
+  void end_packing();
   void set_count(std::size_t count) { count_ = count; }
 
   // ---- lost leaves ----
@@ -178,6 +185,9 @@ class LeafStore {
                            Visit visit) const;
   // Reads a leaf from the source. Fails as `damaged` if the value can't be a leaf of this keyspace.
   Result<std::optional<std::string_view>> find_stored(std::string_view leaf, For reader) const;
+  void put_beside_packed(std::string_view leaf, const FoundLeaf& found, std::string_view value);
+  Result<void> scan_with_packed(std::string_view from, std::optional<std::string_view> gap,
+                                Visit visit) const;
   void put_for_record(std::string_view leaf, std::string_view value);
   bool note_lost(std::string_view leaf) const;
 
@@ -186,6 +196,8 @@ class LeafStore {
   LeafSource* source_;
   std::vector<const LeafStore*>& losing_;
   LeafTable table_;  // With a source, each entry begins with the number of the record that stores it.
+  std::unique_ptr<PackedDocuments> packed_;  // May be null. No leaf is in both.
+  bool is_packing_ = false;
   std::size_t count_ = 0;
   std::uint64_t epoch_ = 1;  // The number of the next record.
   mutable LostLeaves lost_;  // Mutable, because reading finds the damage.

@@ -353,6 +353,13 @@ std::optional<std::string_view> LeafTable::find(std::string_view key) const {
   return leaf->blocks[slot.index]->value();
 }
 
+std::span<char> LeafTable::find_to_change(std::string_view key) {
+  const Position position = find_position(key);
+  if (position.block_ == nullptr) return {};
+  Block* const block = position.leaf_->blocks[position.index_];
+  return {block->bytes() + block->key_size, block->value_size};
+}
+
 LeafTable::Cursor::Cursor(const EntryNode* leaf, std::size_t index) {
   if (leaf != nullptr && index == leaf->count) {
     leaf = leaf->next;

@@ -16,6 +16,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string_view>
 
 namespace syncline {
@@ -90,6 +91,8 @@ class LeafTable {
 
   // Returns the value under `key`, or nothing. The view lives until the next write. O(log n).
   std::optional<std::string_view> find(std::string_view key) const;
+  // Like find(), for a caller that changes bytes in place. Returns an empty span if the key is absent.
+  std::span<char> find_to_change(std::string_view key);
 
   // Adds or overwrites an entry. Returns true if the key is new. Both views may point into the table. O(log
   // n), or O(1) in a run of ascending keys with nothing between them.

@@ -15,6 +15,7 @@
 #include "crdt/bytes.h"
 #include "crdt/leaf_key.h"
 #include "sync/state/change_writer.h"
+#include "sync/state/key_head.h"
 #include "sync/state/leaf_value.h"
 
 namespace syncline {
@@ -138,6 +139,30 @@ std::string_view take_dependencies(TrustedReader& in) {
   return all.substr(0, all.size() - in.rest().size());
 }
 
+void append_row_name(std::string& bytes, const RowName& name) {
+  if (name.count > 1) {
+    put_varint(bytes, 0);
+    put_varint(bytes, name.count);
+  }
+  append_text(bytes, name.leaf);
+}
+
+// No other entry of names begins so, because a name has at least one dot.
+constexpr std::string_view short_names_mark{"\0\0", 2};
+constexpr std::string_view end_of_leaf{"\0\1", 2};
+
+void for_each_short_name(const LogEntry& entry, absl::FunctionRef<void(const RowName&)> fn) {
+  TrustedReader in(entry.bytes.substr(short_names_mark.size()));
+  std::string leaf;
+  for (RowName name{{entry.actor, entry.first}, {}}; !in.done(); name.dot.counter += name.count) {
+    const std::uint64_t head = in.varint();
+    name.count = (head & 1) != 0 ? in.varint() : 1;
+    leaf.resize(clamped_size(head >> 1));
+    name.leaf = leaf.append(in.text()).append(end_of_leaf);
+    fn(name);
+  }
+}
+
 }  // namespace
 
 void LogEntry::for_each_name(absl::FunctionRef<void(const RowName&)> fn) const {
@@ -148,6 +173,7 @@ void LogEntry::for_each_name(absl::FunctionRef<void(const RowName&)> fn) const {
       fn({{actor, counter}, row.leaf, row.count});
     });
   }
+  if (bytes.starts_with(short_names_mark)) return for_each_short_name(*this, fn);
   for (RowName name{{actor, first}, {}}; !in.done(); name.dot.counter += name.count) {
     name.leaf = in.text();
     name.count = name.leaf.empty() ? in.varint() : 1;
@@ -177,6 +203,9 @@ LogRecord LogEntry::to_record() const {
     put_varint(record.bytes, hlc);
     record.bytes.append(take_dependencies(in));
     append_text(record.bytes, leaf);
+  } else if (bytes.starts_with(short_names_mark)) {
+    for_each_name([&](const RowName& name) { append_row_name(record.bytes, name); });
+    return record;
   }
   record.bytes.append(in.rest());
   return record;
@@ -261,15 +290,30 @@ void make_name_entries(std::span<const RowName> names, absl::FunctionRef<void(co
       bytes.clear();
       entry = {.actor = name.dot.actor, .first = name.dot.counter};
     }
-    if (name.count > 1) {
-      put_varint(bytes, 0);
-      put_varint(bytes, name.count);
-    }
-    append_text(bytes, name.leaf);
+    append_row_name(bytes, name);
     entry.count += name.count;
     entry.bytes = bytes;
   }
   if (entry.count > 0) add(entry);
+}
+
+LogEntry with_short_names(LogEntry entry, std::string& buffer) {
+  constexpr std::size_t shortened_bytes_min = 4'096;
+  if (entry.bytes.size() < shortened_bytes_min) return entry;
+  buffer = short_names_mark;
+  std::string before;
+  bool are_leaves = true;
+  entry.for_each_name([&](const RowName& name) {
+    are_leaves = are_leaves && name.leaf.ends_with(end_of_leaf);
+    const std::string_view leaf = name.leaf.substr(0, name.leaf.size() - end_of_leaf.size());
+    const std::size_t shared = common_prefix(leaf, before);
+    put_varint(buffer, shared << 1 | (name.count > 1 ? 1U : 0U));
+    if (name.count > 1) put_varint(buffer, name.count);
+    append_text(buffer, leaf.substr(shared));
+    before = leaf;
+  });
+  if (are_leaves) entry.bytes = buffer;
+  return entry;
 }
 
 // The arrays move while they grow. So this reads everything first, and then makes the spans.

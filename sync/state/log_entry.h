@@ -42,7 +42,7 @@ struct LogEntry {
   std::size_t size() const { return sizeof hlc + leaf.size() + bytes.size(); }
   bool is_own() const { return origin == Origin::here; }
 
-  // Calls `fn` for the dots of each row, or for each name.
+  // Calls `fn` for the dots of each row, or for each name. The leaf lives only during the call.
   void for_each_name(absl::FunctionRef<void(const RowName&)> fn) const;
   // Calls fn(row, value) for each value that append_before() kept.
   void for_each_before(absl::FunctionRef<void(std::uint32_t row, std::string_view value)> fn) const;
@@ -80,6 +80,9 @@ void append_before(std::string& befores, std::uint32_t row, std::string_view val
 // Calls `add` with entries that have only names. `names` must be sorted by dot. If several have a dot, the
 // first one counts.
 void make_name_entries(std::span<const RowName> names, absl::FunctionRef<void(const LogEntry&)> add);
+// Shortens a large entry of names: each leaves out what it shares with the one before. The result borrows
+// from `buffer`. to_record() spells the names out again.
+LogEntry with_short_names(LogEntry entry, std::string& buffer);
 
 // Reads whole entries back as changes. The views live as long as the entry's bytes and the reader, and until
 // the next read().

@@ -144,14 +144,16 @@ void RecentLog::for_each_name(std::uint32_t actor, std::uint64_t first, std::uin
   const PerActor* const held = find_of(actor);
   if (held == nullptr || first > last) return;
   RowName joined{{}, {}, 0};
+  std::string joined_leaf;
   const auto add = [&](RowName name) {
     if (name.dot.counter < first) name.take(first - name.dot.counter);
     if (name.count == 0 || name.dot.counter > last) return;
     name = name.take(last - name.dot.counter + 1);
     if (name.dot.counter == joined.dot.counter + joined.count && name.leaf == joined.leaf) {
       joined.count += name.count;
-    } else if (const RowName done = std::exchange(joined, name); done.count > 0) {
-      fn(done);
+    } else {
+      if (joined.count > 0) fn(joined);
+      joined = {name.dot, joined_leaf.assign(name.leaf), name.count};
     }
   };
   for (std::size_t place = place_of(*held, first); place < held->blocks.size(); ++place) {

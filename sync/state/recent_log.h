@@ -50,7 +50,7 @@ class RecentLog {
   // last.
   SYNCLINE_EXPORT bool covers(std::uint32_t actor, std::uint64_t first, std::uint64_t last) const;
   // Calls `fn` with the leaves of all dots from `first` to `last` that have an entry. Joins consecutive dots
-  // of one leaf.
+  // of one leaf. The leaf lives only during the call.
   SYNCLINE_EXPORT void for_each_name(std::uint32_t actor, std::uint64_t first, std::uint64_t last,
                                      absl::FunctionRef<void(const RowName&)> fn) const;
   // Returns the number of the entry with this dot, or nothing.
