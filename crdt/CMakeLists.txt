@@ -112,6 +112,8 @@ syncline_library(crdt UMBRELLA
     document/editor.h
     document/element_matching.cc
     document/element_matching.h
+    document/flat_rendering.cc
+    document/flat_rendering.h
     document/fresh_list.cc
     document/fresh_list.h
     document/garbage.cc

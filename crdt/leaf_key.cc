@@ -97,15 +97,21 @@ Result<LeafPath> parse_leaf_key(std::string_view bytes) {
   return path;
 }
 
-[[gnu::flatten]] bool is_leaf_key(std::string_view bytes) {
-  if (!take_escaped(bytes, nullptr)) return false;
+// Each scan of a file checks each key, so this looks for zeros eight bytes at a time.
+bool is_leaf_key(std::string_view bytes) {
   std::size_t depth = 0;
-  do {
-    if (bytes.empty() || bytes.front() == zero || depth++ == leaf_depth_max) return false;
-    bytes.remove_prefix(1);
-    if (!take_escaped(bytes, nullptr)) return false;
-  } while (!bytes.empty());
-  return true;
+  for (std::size_t at = 0; at < bytes.size();) {
+    const std::uint64_t word = first_word({bytes.data() + at, bytes.size() - at});
+    const std::uint64_t zeros = (word - 0x0101'0101'0101'0101) & ~word & 0x8080'8080'8080'8080;
+    at += static_cast<std::size_t>(std::countr_zero(zeros)) / 8;
+    if (zeros == 0) continue;
+    at += 2;
+    if (at > bytes.size() || (bytes[at - 1] != end && bytes[at - 1] != escaped_zero)) return false;
+    if (bytes[at - 1] != end) continue;
+    if (at == bytes.size()) return depth > 0;
+    if (bytes[at++] == zero || depth++ == leaf_depth_max) return false;
+  }
+  return false;
 }
 
 std::optional<ObjectLeaf> object_leaf(std::string_view leaf) {

@@ -263,7 +263,6 @@ syncline_library(store UMBRELLA
     file/file_room.h
     file/foreign_merge.cc
     file/foreign_merge.h
-    file/gathered_writes.h
     file/head_sum.h
     file/known_writes.h
     file/leaves/bundle.cc
@@ -453,6 +452,8 @@ syncline_library(store UMBRELLA
     quorum/quorums.h
     quorum/recovery.cc
     quorum/recovery.h
+    reading/flat_documents.cc
+    reading/flat_documents.h
     reading/leaf_group.cc
     reading/leaf_group.h
     reading/listed_leaves.h
@@ -520,16 +521,16 @@ syncline_library(store UMBRELLA
     $<$<PLATFORM_ID:Windows>:bcrypt>
     # Header-only and used only inside, so users of the installed library don't need it.
     $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
-syncline_compile_alone(syncline_store "/(bundle|keyspace_calls|notifier)[.]")
+syncline_compile_alone(syncline_store "/(block|bundle|flat_documents|keyspace_calls|notifier)[.]")
 # No ordinary read, write or sync spends its time in these.
 syncline_compile_cold(syncline_store
   "links/hub_doubts"
   "(agreed|attachments|delivery|dependents|dropping|edits|grants|health|leases|quorum|slots)/"
   "calls/(admin|agree|ask|chore|cluster|delivery|drop|edit|erasing|file_host|grant|guarded_drop|hand_over)_"
   "calls/(member|offer|purge|rules|seed|summary|voting)_"
-  "calls/native/(async_voter|attach|attachment|backup|damage|departure|grant|health|hold|id|lease|memory|voter_admin)_"
+  "calls/native/(async_voter|attach|attachment|backup|damage|departure|format|grant|health|hold|id|lease|memory|voter_admin)_"
   "chores/(purging|record_backup)"
-  "file/(backup_reader|denied_files|disk_reserve|draft|making_room|origin_check|restore_mark|sqlite_backup|vote_|wiping)"
+  "file/(backup_reader|converting|denied_files|disk_reserve|draft|making_room|origin_check|restore_mark|sqlite_backup|vote_|wiping)"
   "file/damage/(copy_check|mixed_store|salvage|store_damage|table_walk)")
 # The macros of windows.h must reach no other source.
 set_source_files_properties(system/files_windows.cc system/machine_windows.cc PROPERTIES

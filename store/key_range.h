@@ -9,6 +9,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <type_traits>
 #include <utility>
 
@@ -48,6 +49,10 @@ class SYNCLINE_EXPORT KeyCursor {
 
   // Returns the next key, or nothing at the end.
   virtual std::optional<std::string> next() = 0;
+
+ protected:
+  // Sets what Reader::rendered() returns for this key.
+  static void show_rendered(Reader& reader, std::string_view key, std::string_view json);
 };
 }  // namespace detail
 

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "../crdt/bytes.h"
 #include "../crdt/crdt.h"
 #include "../crdt/error.h"
 #include "../crdt/leaf_access.h"
@@ -23,8 +24,8 @@ class ReadPacer {
   // Whether reads without the lock use a cache, too.
   enum class Cache { under_lock, shared };
 
-  // Counts a leaf. Returns false if the reader should call pause().
-  virtual bool step() = 0;
+  // Counts leaves. Returns false if the reader should call pause().
+  virtual bool step(std::size_t leaves) = 0;
   // Runs other reads. Returns false if this read must give up instead.
   virtual bool pause() = 0;
   // Returns false if this read must give up instead.
@@ -119,6 +120,11 @@ class Reader {
     return *(empty_ = std::make_unique<sequence::Index>());
   }
 
+  // Like document::Source::rendered(). A loop over documents renders small ones while it looks for them.
+  std::string_view rendered(std::string_view path) const {
+    return path == rendered_path_ ? std::string_view(rendered_json_) : std::string_view();
+  }
+
   // Like Engine::kept_sum() and keep_sum().
   std::optional<counter::Sum> kept_sum(std::string_view object) const {
     if (engine_.is_sum_behind(keyspace_, object) && !may_change(Cache::shared)) return counter::Sum();
@@ -137,6 +143,7 @@ class Reader {
  private:
   friend class JudgeAccess;
   friend class Keyspace;
+  friend class detail::KeyCursor;
   using Cache = detail::ReadPacer::Cache;
 
   // Scans until a pause is due, and then returns the next leaf. No scan stays open during a pause, so a store
@@ -145,24 +152,29 @@ class Reader {
   std::optional<std::string> scan_part(std::string_view prefix, std::string_view from, Visit& visit) {
     std::optional<std::string> next;
     const bool is_nested = std::exchange(is_scanning_, true);
-    bool is_first = true;
-    auto scanned = engine_.scan_prefix(
-        keyspace_, prefix, from, [&](std::string_view leaf, std::string_view value) -> bool {
-          if (!leaf.starts_with(prefix)) return false;
-          if (!std::exchange(is_first, false) && !is_nested && pacer_ != nullptr && !pacer_->step()) {
-            next = leaf;
-            return false;
-          }
-          live_.clear();
-          engine_.for_each_live(keyspace_, value, [this](const LiveDotView& dot) { live_.push_back(dot); });
-          return visit(leaf, std::span<const LiveDotView>(live_));
-        });
+    const bool is_paced = !is_nested && pacer_ != nullptr;
+    auto scanned = engine_.scan_prefix(keyspace_, prefix, from,
+                                       [&](std::string_view leaf, std::string_view value) -> bool {
+                                         if (!equal_bytes(leaf.substr(0, prefix.size()), prefix))
+                                           return false;
+                                         if (is_paced && !count_leaf()) {
+                                           next = leaf;
+                                           return false;
+                                         }
+                                         engine_.read_live(keyspace_, value, live_);
+                                         return visit(leaf, std::span<const LiveDotView>(live_));
+                                       });
     is_scanning_ = is_nested;
     if (!scanned) fail(std::move(scanned.error())), next.reset();
     return next;
   }
 
-  bool step() const { return pacer_ == nullptr || is_scanning_ || pacer_->step(); }
+  bool step() { return pacer_ == nullptr || is_scanning_ || count_leaf(); }
+  // Tells the pacer of several leaves at once, because a call for each would slow every scan.
+  bool count_leaf() {
+    constexpr std::size_t leaves_in_step = 8;
+    return (++leaves_ % leaves_in_step != 0 && !error_) || pacer_->step(leaves_in_step);
+  }
   bool pause() const { return pacer_->pause() || give_up(); }
   bool may_change(Cache cache) const { return pacer_ == nullptr || pacer_->may_change(cache) || give_up(); }
   // Ends the read like a failure of the disk. The keyspace then begins it again.
@@ -178,7 +190,9 @@ class Reader {
   const KeyspaceState& keyspace_;
   std::vector<LiveDotView> live_;
   detail::ReadPacer* pacer_ = nullptr;
+  std::size_t leaves_ = 0;
   bool is_scanning_ = false;
+  std::string rendered_path_, rendered_json_;  // Of the document that a loop has yielded last.
   mutable std::optional<Error> error_;
   std::unique_ptr<sequence::Index> empty_;  // Stands in for an index that the disk failed to give.
 };

@@ -270,6 +270,8 @@ class SYNCLINE_EXPORT Engine {
   // Calls fn(LiveDotView) for each live dot in `value`, which is a stored leaf of this keyspace.
   void for_each_live(const KeyspaceState& keyspace, std::string_view value,
                      absl::FunctionRef<void(const LiveDotView&)> fn) const;
+  // Like for_each_live(), but replaces the content of `live`.
+  void read_live(const KeyspaceState& keyspace, std::string_view value, std::vector<LiveDotView>& live) const;
 
   // Like for_each_live(), but gives sorted runs.
   void runs_of(const KeyspaceState& keyspace, std::string_view value, std::vector<DotRun>& runs) const;

@@ -19,13 +19,12 @@ constexpr std::string_view escaped_characters = "\"\\\b\f\n\r\t/";
 
 bool needs_escape(char c) { return static_cast<unsigned char>(c) < 0x20 || c == '"' || c == '\\'; }
 
-// Returns how many bytes at the front of `text` are ASCII that needs no escape. Reads eight bytes at once,
-// and so may leave out the last seven.
+// Returns how many bytes at the front of `text` are ASCII that needs no escape. Reads eight bytes at once.
 std::size_t plain_ascii_size(std::string_view text) {
   constexpr std::uint64_t ones = 0x0101'0101'0101'0101;
   std::size_t size = 0;
-  for (std::uint64_t word = 0; size + sizeof word <= text.size(); size += sizeof word) {
-    word = first_word({text.data() + size, sizeof word});
+  for (std::uint64_t word = 0; size < text.size(); size += sizeof word) {
+    word = first_word({text.data() + size, text.size() - size});  // Zeros follow the end.
     // A byte that is too small for a subtraction gets its high bit set. Only later bytes suffer from the
     // borrow.
     const std::uint64_t others =
@@ -106,7 +105,7 @@ std::optional<Value> whole_number<double>(std::string_view json) {
 
 }  // namespace
 
-std::size_t plain_size(std::string_view text) {
+[[gnu::flatten]] std::size_t plain_size(std::string_view text) {
   std::size_t size = plain_ascii_size(text);
   unsigned all_bits = 0;
   for (; size < text.size() && !needs_escape(text[size]); ++size)

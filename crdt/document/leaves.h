@@ -41,6 +41,8 @@ class SYNCLINE_EXPORT Source {
   }
   // Returns the index of a text or list. It is valid until the next call.
   virtual const sequence::Index& index(std::string_view object) = 0;
+  // Returns the JSON of the document with this path if the home has it at hand, or else an empty view.
+  virtual std::string_view rendered(std::string_view /*path*/) const { return {}; }
 
  private:
   virtual void each_live(std::string_view leaf, const See& see) = 0;
@@ -130,6 +132,10 @@ class SourceOf : public Source {
       built_ = std::make_unique<sequence::Index>(sequence::Index::build(object, sequence::scan_of(reader_)));
       return *built_;
     }
+  }
+  std::string_view rendered([[maybe_unused]] std::string_view path) const override {
+    if constexpr (requires { reader_.rendered(path); }) return reader_.rendered(path);
+    return {};
   }
 
  private:

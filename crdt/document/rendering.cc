@@ -186,6 +186,7 @@ class Renderer {
 }  // namespace
 
 std::optional<std::string> render(Source& source, std::string_view path, Held otherwise) {
+  if (const std::string_view json = source.rendered(path); !json.empty()) return std::string(json);
   return render(source, path, Snapshot(source, path), otherwise);
 }
 

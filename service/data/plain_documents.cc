@@ -7,6 +7,7 @@
 
 #include "crdt/document/rendering.h"
 #include "crdt/document/snapshot.h"
+#include "store/reading/flat_documents.h"
 #include "store/reading/leaf_group.h"
 #include "store/reading/listed_leaves.h"
 
@@ -83,9 +84,17 @@ void for_each_plain_document(Reader& reader, std::string_view prefix, std::strin
                              absl::FunctionRef<bool(std::string_view, std::string_view)> take) {
   std::string escaped_prefix;
   append_escaped_prefix(escaped_prefix, prefix);
-  PlainDocumentScan scan(take);
   bool goes_on = true;
-  scan_listed(reader, reader.is_judged(), escaped_prefix, Place(first_key).path(),
+  std::optional<std::string> last_flat;
+  for_each_flat_document(reader, escaped_prefix, Place(first_key).path(),
+                         [&](std::string_view key, std::string_view json) {
+                           last_flat = key;
+                           return goes_on = take(key, json);
+                         });
+  if (!goes_on || reader.error()) return;
+  PlainDocumentScan scan(take);
+  scan_listed(reader, reader.is_judged(), escaped_prefix,
+              last_flat ? prefix_end(Place(*last_flat).path()) : Place(first_key).path(),
               [&](std::string_view leaf, std::span<const LiveDotView> live) {
                 return goes_on = scan.add(leaf, live);
               });

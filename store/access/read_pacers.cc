@@ -1,6 +1,7 @@
 #include "store/access/read_pacers.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace syncline {
 namespace {
@@ -23,8 +24,9 @@ void LockedRead::admit_shared_readers() {
   if (os::has_threads && access_.engine().is_in_memory()) lock_.shared_readers().admit();
 }
 
-bool LockedRead::step() {
-  if (++steps_ == brief_steps_max) admit_shared_readers();
+bool LockedRead::step(std::size_t leaves) {
+  if (std::exchange(steps_, steps_ + leaves) < brief_steps_max && steps_ >= brief_steps_max)
+    admit_shared_readers();
   if (rank_ == FairLock::Rank::brief) return !has_given_up();
   if (!lock_.has_guests(rank_)) return true;
   const Clock::time_point now = Clock::now();

@@ -31,7 +31,7 @@ class SharedRead final : public detail::ReadPacer {
   const Engine* engine() const { return engine_; }
 
  private:
-  bool step() override { return ++steps_ <= brief_steps_max; }
+  bool step(std::size_t leaves) override { return (steps_ += leaves) <= brief_steps_max; }
   bool pause() override { return false; }
   bool may_change(Cache /*cache*/) override {
     steps_ = brief_steps_max;
@@ -55,7 +55,7 @@ class LockedRead final : public detail::ReadPacer {
  private:
   using Clock = std::chrono::steady_clock;
 
-  bool step() override;
+  bool step(std::size_t leaves) override;
   bool pause() override;
   bool may_change(Cache cache) override;
   void admit_shared_readers();

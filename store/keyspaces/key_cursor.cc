@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "store/key_range.h"
+#include "store/reading/flat_documents.h"
 #include "store/reading/leaf_group.h"
 #include "store/update.h"
 
@@ -27,6 +28,13 @@ class BatchedKeyCursor final : public detail::KeyCursor {
 
   std::optional<std::string> next() override {
     while (keys_left_ > 0 && !reader_.error()) {
+      if constexpr (std::is_same_v<R, Reader>) {
+        if (batch_.empty() && rendered_rest_.empty() && type_ == Type::document && !is_reverse_ &&
+            !is_exhausted_)
+          render_first_batch();
+        if (reader_.error()) break;
+        if (!rendered_rest_.empty()) return next_rendered();
+      }
       if (batch_.empty()) {
         if (is_exhausted_) break;
         is_reverse_ ? read_last_batch() : read_first_batch();
@@ -62,6 +70,32 @@ class BatchedKeyCursor final : public detail::KeyCursor {
   bool is_wanted(const LeafGroup& group) {
     return group.type == type_.value_or(group.type) && group.key != last_key_ &&
            object_exists(reader_, group.key, group.type) && !reader_.error();
+  }
+
+  // Takes the flat documents that come next. No Reader's data changes, so their JSON stays right.
+  void render_first_batch() {
+    constexpr std::size_t rendered_bytes_max = std::size_t{32} << 10;
+    std::size_t count = 0;
+    std::size_t last_at = 0;
+    rendered_.clear();
+    for_each_flat_document(reader_, prefix_, begin_, [&](std::string_view key, std::string_view json) {
+      last_at = rendered_.size();
+      (rendered_.append(key) += '\0').append(json) += '\0';
+      return ++count < std::min(stride_, keys_left_) && rendered_.size() < rendered_bytes_max;
+    });
+    rendered_rest_ = rendered_;
+    if (count == 0) return;
+    begin_ = above(rendered_.c_str() + last_at);
+    stride_ = std::min(2 * stride_, stride_max);
+  }
+
+  std::string next_rendered() {
+    const std::string_view key = rendered_rest_.data();
+    const std::string_view json = key.data() + key.size() + 1;
+    rendered_rest_.remove_prefix(key.size() + json.size() + 2);
+    show_rendered(reader_, key, json);
+    --keys_left_;
+    return std::string(key);
   }
 
   void read_first_batch() {
@@ -113,6 +147,8 @@ class BatchedKeyCursor final : public detail::KeyCursor {
   std::string end_;
   bool is_exhausted_ = false;
 
+  std::string rendered_;  // Keys and their JSON, each with a zero byte at its end.
+  std::string_view rendered_rest_;
   std::vector<LeafGroup> batch_;  // The next group is the last.
   std::size_t stride_ = 2;        // The size of the next batch. It starts small, because many loops end soon.
 };
@@ -120,6 +156,11 @@ class BatchedKeyCursor final : public detail::KeyCursor {
 }  // namespace
 
 namespace detail {
+
+void KeyCursor::show_rendered(Reader& reader, std::string_view key, std::string_view json) {
+  reader.rendered_path_.assign(key).append(flat_path_end);
+  reader.rendered_json_ = json;
+}
 
 std::unique_ptr<KeyCursor> KeyCursor::open(Reader& reader, const KeyRange& range, std::optional<Type> type) {
   return std::make_unique<BatchedKeyCursor<Reader>>(reader, range, type);

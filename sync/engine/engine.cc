@@ -161,6 +161,20 @@ void Engine::for_each_live(const KeyspaceState& keyspace, std::string_view value
   });
 }
 
+[[gnu::flatten]] void Engine::read_live(const KeyspaceState& keyspace, std::string_view value,
+                                        std::vector<LiveDotView>& live) const {
+  IndexedLive only;
+  read_only_dot(value, only);
+  if (only.count == 0) {
+    live = sorted_views(value, keyspace.actors());
+    return;
+  }
+  live.resize(1);
+  LiveDotView& view = live.front();
+  view.dot.actor = keyspace.actors()[only.dot.actor], view.dot.counter = only.dot.counter;
+  view.stamp = only.payload.stamp, view.bytes = only.payload.bytes;
+}
+
 Version Engine::version(const KeyspaceState& keyspace) const {
   return to_version(keyspace, impl_->shows_persisted ? keyspace.persisted_version() : keyspace.version());
 }
