@@ -1920,6 +1920,34 @@ paths:
         4XX: {$ref: '#/components/responses/Refused'}
         5XX: {$ref: '#/components/responses/Failed'}
 
+  /v1/convert:
+    post:
+      operationId: convertStore
+      tags: [Operating]
+      x-needs: operating
+      summary: Change the format of the store
+      description: >-
+        Other requests go on meanwhile. After a failure, the data is whole, so repeat the request.
+      parameters:
+        - name: format
+          in: query
+          required: true
+          description: Format 7 keeps documents in compressed blocks. Release 0.6 reads only format 6.
+          schema: {type: integer, enum: [6, 7]}
+      responses:
+        '200':
+          description: The store has the format.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [before, format]
+                properties:
+                  before: {type: integer}
+                  format: {type: integer}
+        4XX: {$ref: '#/components/responses/Refused'}
+        5XX: {$ref: '#/components/responses/Failed'}
+
   /v1/purge:
     post:
       operationId: purge

@@ -121,6 +121,7 @@ syncline_library(store UMBRELLA
     calls/native/blocking_calls.cc
     calls/native/damage_calls.cc
     calls/native/departure_calls.cc
+    calls/native/format_calls.cc
     calls/native/grant_hub_calls.cc
     calls/native/grant_request_calls.cc
     calls/native/health_calls.cc
@@ -233,6 +234,7 @@ syncline_library(store UMBRELLA
     file/compressor.h
     file/continuation.cc
     file/continuation.h
+    file/converting.cc
     file/damage/copy_check.cc
     file/damage/copy_check.h
     file/damage/frame_sum.h
@@ -265,6 +267,13 @@ syncline_library(store UMBRELLA
     file/foreign_merge.h
     file/head_sum.h
     file/known_writes.h
+    file/leaves/block.cc
+    file/leaves/block.h
+    file/leaves/block_cache.h
+    file/leaves/block_rows.cc
+    file/leaves/block_rows.h
+    file/leaves/block_writer.cc
+    file/leaves/block_writer.h
     file/leaves/bundle.cc
     file/leaves/bundle.h
     file/leaves/bundle_writer.cc
@@ -280,10 +289,13 @@ syncline_library(store UMBRELLA
     file/leaves/leaf_rows.h
     file/leaves/quarantine.cc
     file/leaves/quarantine.h
+    file/leaves/repacking.cc
+    file/leaves/repacking.h
     file/leaves/scanned_ranges.cc
     file/leaves/scanned_ranges.h
     file/leaves/stored_leaves.cc
     file/leaves/stored_leaves.h
+    file/leaves/value_coder.h
     file/making_room.cc
     file/merged_blocks.cc
     file/merged_blocks.h

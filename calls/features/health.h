@@ -94,6 +94,13 @@ inline void add_health_calls(CallTable& table) {
                [](const Call& call) {
                  return call.replica().backup_with(call.text("path"), {.force = call.flag("force")});
                });
+  table.answer(
+      {"convert",
+       "Gives the replica's file the compact format 7, or 6 for a rollback to 0.6.",
+       {{"format", Takes::count}}},
+      [](const Call& call) {
+        return call.replica().convert(static_cast<int>(std::min<std::uint64_t>(call.count("format"), 1'000)));
+      });
 }
 
 }  // namespace syncline::calls

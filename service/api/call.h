@@ -162,6 +162,7 @@ Response post_reload(Call& call);
 Response post_scrub(Call& call);
 Response post_backup(Call& call);
 Response post_purge(Call& call);
+Response post_convert(Call& call);
 // web_peer.cc
 Response get_peer(Call& call);
 

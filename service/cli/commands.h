@@ -74,6 +74,7 @@ int run_members(const CommandLine& line);
 int run_voters(const CommandLine& line);
 int run_backup(const CommandLine& line);
 int run_purge(const CommandLine& line);
+int run_convert(const CommandLine& line);
 int run_scrub(const CommandLine& line);
 int run_rejoin(const CommandLine& line);
 int run_adopt(const CommandLine& line);

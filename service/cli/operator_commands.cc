@@ -186,6 +186,16 @@ int run_backup(const CommandLine& line) {
   return files.missing == 0 && !answer.contains("damage") ? done : answer_is_no;
 }
 
+int run_convert(const CommandLine& line) {
+  if (::isatty(STDERR_FILENO) != 0)
+    fmt::print(stderr, "The daemon converts its store, and serves meanwhile...\n");
+  const Json answer = Client(line).ask(
+      {Client::Method::post, "/v1/convert", {{"format", line.argument(0)}}, {}, whole_store_patience});
+  return show(line, answer,
+              fmt::format("The store has format {}, and had {} before.\n", answer.value("format", 0),
+                          answer.value("before", 0)));
+}
+
 int run_purge(const CommandLine& line) {
   if (::isatty(STDERR_FILENO) != 0) fmt::print(stderr, "The daemon writes its whole store anew...\n");
   const Json answer = Client(line).ask(

@@ -36,8 +36,9 @@ Result<std::shared_ptr<SqliteStore>> open_file(const ReplicaOptions& options) {
       options.memory_bytes / 16;  // Four are for the logs, one for malloc's overhead.
   auto store = SqliteStore::open({.path = options.path,
                                   .page_cache_bytes = 5 * sixteenth,
-                                  .leaf_cache_bytes = 6 * sixteenth,
-                                  .relaxed = options.durability == Durability::relaxed});
+                                  .leaf_cache_bytes = 5 * sixteenth,
+                                  .relaxed = options.durability == Durability::relaxed,
+                                  .block_cache_bytes = sixteenth});
   if (!store) return tl::unexpected(explain_if_denied(options.path, std::move(store.error())));
   // Only load() calls this, while the options still have the hook.
   const auto log = [&hook = options.log](LogLevel level, std::string_view text, const auto& fields) {

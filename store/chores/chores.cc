@@ -10,6 +10,7 @@ namespace syncline {
 namespace {
 
 constexpr std::chrono::minutes review_pause{1};
+constexpr std::chrono::seconds upkeep_delay{1};
 
 }  // namespace
 
@@ -40,10 +41,11 @@ bool Chores::wait_until_due(ReplicaGate& gate) {
 }
 
 std::chrono::milliseconds Chores::next_due(ReplicaLock& lock) const {
-  const bool is_untidy = lock.is_open() && (lock.open_access().engine().is_untidy() || file_.needs_upkeep());
+  const bool is_untidy = lock.is_open() && lock.open_access().engine().is_untidy();
   return std::min({committer_.due().value_or(Timekeeper::never), file_.due().value_or(Timekeeper::never),
                    file_.disputed_due().value_or(Timekeeper::never),
                    is_untidy ? tidying_.due() : Timekeeper::never,
+                   lock.is_open() ? upkeep_due() : Timekeeper::never,
                    os::has_threads ? async_.due() : Timekeeper::never});
 }
 
@@ -66,11 +68,23 @@ void Chores::run(ReplicaLock& lock) {
     const bool has_tidied = !committer_.refusal(*access) && access->engine().tidy();
     const bool has_worked = has_tidied && committer_.commit(std::move(*access), Need::durable).stored;
     tidying_.note_slice(has_worked, keeper_.chore_time());
-  } else if (access && file_.needs_upkeep() && tidying_.due() <= time) {
-    const bool has_worked = file_.keep_up(log_);
-    const std::chrono::milliseconds end = keeper_.chore_time();
-    tidying_.note_slice(has_worked, end + (end - time));  // Other callers get half of the time.
+  } else if (access && upkeep_due() <= time) {
+    keep_up(time);
   }
+}
+
+std::chrono::milliseconds Chores::upkeep_due() const {
+  return file_.needs_upkeep() ? std::max(tidying_.due(), upkeep_at_) : Timekeeper::never;
+}
+
+void Chores::keep_up(std::chrono::milliseconds time) {
+  if (file_.take_need_to_delay_upkeep()) {
+    upkeep_at_ = time + upkeep_delay;
+    return;
+  }
+  const bool has_worked = file_.keep_up(log_);
+  const std::chrono::milliseconds end = keeper_.chore_time();
+  tidying_.note_slice(has_worked, end + (end - time));  // Other callers get half of the time.
 }
 
 Result<bool> Chores::scrub(WriteAccess access) {

@@ -63,6 +63,8 @@ class Chores {
 
  private:
   bool wait_until_due(ReplicaGate& gate);
+  std::chrono::milliseconds upkeep_due() const;
+  void keep_up(std::chrono::milliseconds time);
   Result<void> commit_purged(WriteAccess access);
 
   Committer& committer_;
@@ -74,6 +76,7 @@ class Chores {
   AsyncWork& async_;
 
   Tidying tidying_;
+  std::chrono::milliseconds upkeep_at_{0};  // The file's upkeep waits at least so long.
   std::function<void()> review_;
   std::chrono::milliseconds review_at_ = Timekeeper::never;
   CollectingSchedule collecting_;

@@ -186,11 +186,15 @@ bool ScrubbedFile::needs_rebuild() const { return may_have_file && store_ && sto
 
 bool ScrubbedFile::needs_upkeep() const { return store_ && store_->needs_upkeep(); }
 
+bool ScrubbedFile::take_need_to_delay_upkeep() {
+  return may_have_file && store_->take_need_to_delay_upkeep();
+}
+
 bool ScrubbedFile::keep_up(ReplicaLog& log) {
   if (!may_have_file) return false;
   const Result<void> done = store_->keep_up();
   if (!done)
-    log.add(LogLevel::warning, "migrating or shrinking the store has to wait",
+    log.add(LogLevel::warning, "migrating, compressing or shrinking the store has to wait",
             {{"cause", done.error().detail}});
   const std::optional<int> percent = store_->upkeep().percent_bundled();
   if (percent && std::exchange(reported_tenths_, *percent / 10) != *percent / 10)

@@ -61,6 +61,8 @@ class ScrubbedFile {
 
   // Returns whether the file is to be migrated or shrunk (store/file/upkeep.h).
   bool needs_upkeep() const;
+  // See Upkeep::take_need_to_wait(). Call it only if needs_upkeep().
+  bool take_need_to_delay_upkeep();
   // Does a slice of that, and logs its progress. Returns false if it failed.
   bool keep_up(ReplicaLog& log);
 

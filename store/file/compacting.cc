@@ -104,6 +104,7 @@ Result<void> SqliteStore::keep_up() {
 
 Result<void> SqliteStore::write_upkeep_slice() {
   auto done = transact([this] { return upkeep_.write_slice(); });
+  leaves_.forget_searches();
   if (done) done = upkeep_.plan();
   if (!done) return done;
   const bool is_last = upkeep_.task() == Upkeep::Task::none;  // Only a merge makes the file shorter.

@@ -7,8 +7,8 @@ namespace syncline {
 void Compressor::Free::operator()(ZSTD_CCtx_s* context) const { ZSTD_freeCCtx(context); }
 void Compressor::Free::operator()(ZSTD_DCtx_s* context) const { ZSTD_freeDCtx(context); }
 
-Compressor::Stored Compressor::compress(std::string_view bytes) {
-  constexpr int level = -1;  // It only removes repetitions, which costs less time than writing them.
+Compressor::Stored Compressor::compress(std::string_view bytes, Effort effort) {
+  const int level = static_cast<int>(effort);
   constexpr std::size_t kept_bytes_max = std::size_t{1} << 20;
   if (buffer_.size() > kept_bytes_max && buffer_.size() > 2 * bytes.size()) {
     buffer_.clear();

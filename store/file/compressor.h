@@ -1,6 +1,7 @@
-// Compresses the large rows of a store that are read whole: entries of the log, and the parts of passes.
+// Compresses the large rows of a store that are read whole: blocks, entries of the log, and the parts of
+// passes.
 //
-// Each leaf in them repeats its whole key, so they shrink to a fraction. Internal to store/.
+// Internal to store/.
 #pragma once
 
 #include <cstddef>
@@ -21,13 +22,18 @@ class Compressor {
   static constexpr std::size_t bytes_min = 512;
   static constexpr std::size_t bytes_max = std::size_t{64} << 20;
 
+  // The numbers are levels of Zstandard.
+  enum class Effort {
+    passing = -1,  // Only removes repetitions, which costs less time than writing them.
+    lasting = 1,
+  };
   struct Stored {
     std::string_view bytes;
     std::int64_t size = 0;  // The size before compression, or 0 if the bytes aren't compressed.
   };
 
   // Returns the bytes as they are, unless that saves room. Valid until the next call, and while `bytes` are.
-  Stored compress(std::string_view bytes);
+  Stored compress(std::string_view bytes, Effort effort = Effort::passing);
   // Returns nothing if the bytes aren't what compress() made.
   std::optional<std::string> expand(const Stored& stored);
 

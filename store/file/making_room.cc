@@ -44,6 +44,7 @@ Result<void> SqliteStore::write_within_room(const Record& record) {
   const DroppedRows rows = reserve_.is_lent() ? DroppedRows::stay : DroppedRows::go;
   auto done = write_record(record, numbers_, *database_, leaves_, proven_, rows);
   if (done) done = upkeep_.look_for_free_pages();
+  if (done && !record.keyspaces.empty()) upkeep_.note_last_block(leaves_.last_block());
   if (!done || !reserve_.exists()) return done;
   const RecordKind kind = kind_of_record(record);
   if (shortage_ == Shortage::met &&

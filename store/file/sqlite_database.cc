@@ -16,15 +16,15 @@ Error busy(const SqliteStoreOptions& options) {
   return Error{Errc::storage, fmt::format("{} is in use: {}", options.path, held)};
 }
 
-std::string schema_since(std::int64_t format) {
+std::string schema_since(std::int64_t format, int new_format) {
   return fmt::format("{} {} {} {} PRAGMA user_version={};", format < 2 ? store_schema_since_1 : "",
                      format < 3 ? store_schema_since_2 : "", format < 4 ? store_schema_since_3 : "",
-                     store_schema_since_5, store_format);
+                     store_schema_since_5, new_format);
 }
 
-Result<void> make_tables(Connection& connection) {
+Result<void> make_tables(Connection& connection, int format) {
   return connection.execute(fmt::format("BEGIN IMMEDIATE; {} {} PRAGMA application_id={}; COMMIT",
-                                        store_schema, schema_since(1), store_application_id));
+                                        store_schema, schema_since(1, format), store_application_id));
 }
 
 // The old rows are valid as they are. Upkeep bundles them later.
@@ -34,7 +34,7 @@ Result<void> migrate(Connection& connection, const CheckedFiles& files, std::int
   if (done && files.damaged_pages() > 0)
     done = failure(Errc::damaged, "a page of the store fails its checksum");
   if (done) done = mark_log(connection);
-  if (done) done = connection.execute(schema_since(format));
+  if (done) done = connection.execute(schema_since(format, store_format_without_blocks));
   if (done)
     done =
         connection.execute("INSERT INTO meta VALUES ('bundling keyspace', 0), ('bundling rows', 0); COMMIT");
@@ -44,18 +44,25 @@ Result<void> migrate(Connection& connection, const CheckedFiles& files, std::int
 }
 
 // Creates the tables in a new file, and updates those of an older format. Fails if it isn't a Syncline store.
-Result<void> check_format(Connection& connection, const CheckedFiles& files, const std::string& path) {
+// Returns the format that the file then has.
+Result<int> check_format(Connection& connection, const CheckedFiles& files,
+                         const SqliteStoreOptions& options) {
+  const std::string& path = options.path;
   const auto id = connection.integer("PRAGMA application_id");
   const auto format = connection.integer("PRAGMA user_version");
   const auto tables = connection.integer("SELECT count(*) FROM sqlite_schema");
   for (const auto& answer : {&id, &format, &tables})
     if (!*answer) return tl::unexpected(answer->error());
-  if (*id == 0 && *tables == 0) return make_tables(connection);
+  if (*id == 0 && *tables == 0)
+    return make_tables(connection, options.new_format).map([&] { return options.new_format; });
   if (*id != store_application_id) return failure(Errc::storage, path + " isn't a Syncline store");
   if (!is_known_format(*format))
     return failure(Errc::unsupported,
                    fmt::format("{} has format {}; this version reads up to {}", path, *format, store_format));
-  return *format == store_format ? Result<void>() : migrate(connection, files, format_of_version(*format));
+  if (format_of_version(*format) >= store_format_without_blocks) return static_cast<int>(*format);
+  return migrate(connection, files, format_of_version(*format)).map([] {
+    return store_format_without_blocks;
+  });
 }
 
 Result<void> set_up(Connection& connection, const SqliteStoreOptions& options) {
@@ -138,12 +145,21 @@ Result<std::unique_ptr<SqliteDatabase>> SqliteDatabase::open(const SqliteStoreOp
   auto connected = connect_recovered(options);
   if (!connected) return connected;
   std::unique_ptr<SqliteDatabase> database = std::move(*connected);
-  if (auto done = check_format(database->connection_, *database->files_, options.path); !done)
-    return tl::unexpected(done.error());
+  const auto format = check_format(database->connection_, *database->files_, options);
+  if (!format) return tl::unexpected(format.error());
+  database->format_ = *format;
   if (auto done = database->statements_.prepare(database->connection_); !done)
     return tl::unexpected(done.error());
   sqlite3_wal_hook(database->connection_.get(), &SqliteDatabase::count_log_pages, database.get());
   return database;
+}
+
+// A damaged page may hide blocks. No commit follows then, until the file is rebuilt.
+Result<std::int64_t> SqliteDatabase::last_block() {
+  if (last_block_ || !allows_blocks()) return last_block_.value_or(0);
+  auto found = connection_.integer("SELECT max(number) FROM bundles WHERE number < 0");
+  if (found && !files_->has_met_damage()) last_block_ = *found;
+  return found;
 }
 
 // ---- transactions ----
@@ -191,6 +207,7 @@ Result<void> SqliteDatabase::read_once(absl::FunctionRef<Result<void>()> read) {
 
 void SqliteDatabase::trim_memory() {
   sqlite3_db_release_memory(connection_.get());
+  blocks_.release();
   const Compressor used = std::exchange(compressor_, {});  // An assignment would keep its buffer.
 }
 

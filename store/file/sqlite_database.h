@@ -16,7 +16,9 @@
 #include "absl/functional/function_ref.h"
 #include "store/file/checked_files.h"
 #include "store/file/compressor.h"
+#include "store/file/leaves/block_cache.h"
 #include "store/file/sqlite.h"
+#include "store/file/sqlite_schema.h"
 #include "store/file/sqlite_statements.h"
 
 namespace syncline {
@@ -33,6 +35,10 @@ struct SqliteStoreOptions {
   std::optional<std::uint64_t> start;  // Replaces machine_start(), so that a test can restart the machine.
   bool knows_start = true;             // A test clears it, to be like a system without a boot id.
   std::size_t upkeep_pages = 256;      // About how many pages a slice of Upkeep reads.
+  std::size_t block_cache_bytes = std::size_t{16} << 20;  // See BlockCache.
+  int new_format = store_format;                          // The format that a new file gets.
+  // A smaller keyspace begins no block. It would save little room, and damage would cost more of it.
+  std::size_t block_keyspace_leaves_min = 4'096;
 };
 
 class SqliteDatabase {
@@ -52,8 +58,23 @@ class SqliteDatabase {
   Statements& statements() { return statements_; }
   Statement& operator[](Sql which) { return statements_[which]; }
   Compressor& compressor() { return compressor_; }
+  BlockCache& blocks() { return blocks_; }
   CheckedFiles& files() { return *files_; }
   const CheckedFiles& files() const { return *files_; }
+
+  // ---- the format ----
+  int format() const { return format_; }
+  bool allows_blocks() const { return format_ > store_format_without_blocks; }
+  bool wants_blocks() const { return allows_blocks() && !is_leaving_blocks_; }
+  // Call it when a transaction has changed the format.
+  void note_format(int format) { format_ = format, last_block_ = 0; }
+  void set_leaving_blocks(bool is_leaving) { is_leaving_blocks_ = is_leaving; }
+  // Returns a number that no block exceeds, or 0 if there is no block.
+  Result<std::int64_t> last_block();
+  void note_block(std::int64_t number) { last_block_ = number; }
+  // Count the new blocks of this run that are only parts of an edited, compressed one.
+  void count_expanded(std::int64_t blocks) { expanded_blocks_ += blocks; }
+  std::int64_t expanded_blocks() const { return expanded_blocks_; }
 
   // ---- transactions ----
   // Begins a transaction for reads, unless there is one. Reads share it until the next write, because
@@ -70,7 +91,7 @@ class SqliteDatabase {
   void roll_back();
   // Runs `read` with a small page cache, because these pages are read only once.
   Result<void> read_once(absl::FunctionRef<Result<void>()> read);
-  // Frees the cache of pages, and what the compressor keeps.
+  // Frees the caches of pages and of blocks, and what the compressor keeps.
   void trim_memory();
 
   // ---- the write-ahead log ----
@@ -112,6 +133,11 @@ class SqliteDatabase {
   Connection connection_;
   Statements statements_;
   Compressor compressor_;
+  BlockCache blocks_{options_.block_cache_bytes};
+  int format_ = store_format;
+  std::optional<std::int64_t> last_block_;
+  std::int64_t expanded_blocks_ = 0;
+  bool is_leaving_blocks_ = false;
   bool syncs_commits_ = false;
   bool is_log_marked_ = false;  // See mark_log().
   int log_pages_ = 0;           // Number of pages in the write-ahead log.

@@ -16,7 +16,10 @@ constexpr int store_application_id = 0x534c7374;
 //      staged passes have the ids of actors that the keyspace doesn't know (sync/pass/staged_pass.h)
 //   5  runs of dots in leaves (sync/state/leaf_value.h), in the log and in staged passes
 //   6  bundles; compressed rows in log, staged and merged
-constexpr int store_format = 6;
+//   7  blocks
+constexpr int store_format = 7;
+// Older formats are migrated to this one. Only its owner converts a store further.
+constexpr int store_format_without_blocks = 6;
 
 // Returns the format of a file with this `user_version`. Format 5 had two more numbers, for files with a pass
 // or a drop that was half done.

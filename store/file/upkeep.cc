@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <string>
+#include <utility>
 
 #include "fmt/core.h"
+#include "store/file/leaves/block_rows.h"
 #include "store/file/leaves/bundle_writer.h"
 #include "store/system/files.h"
 
@@ -25,10 +27,47 @@ Result<void> Upkeep::plan() {
   if (*percent < 100 || percent_) percent_ = static_cast<int>(*percent);
   const auto free = database_[Sql::free_pages].bind().only_integer();
   if (!free) return tl::unexpected(free.error());
-  if (task_ != Task::shrinking || *free == 0) task_ = *percent < 100 ? Task::bundling : Task::none;
+  const bool goes_on = (task_ == Task::shrinking && *free > 0) ||
+                       (task_ == Task::compressing && !walk_.has_ended() && database_.wants_blocks());
+  if (!goes_on) task_ = *percent < 100 ? Task::bundling : Task::none;
+  if (auto counted = count_blocks(); !counted) return counted;
   auto looked = look_for_free_pages();
   rewritten_pages_max_ = std::min(rewritten_pages_max_, quickly_rewritten_pages);
   return looked;
+}
+
+Result<void> Upkeep::count_blocks() {
+  const auto last = database_.last_block();
+  if (!last) return {};  // A store opens despite damaged blocks. The next read or write reports them.
+  const auto compressed =
+      *last == 0 ? 0 : database_.connection().integer("SELECT value FROM meta WHERE name = 'compressed'");
+  if (!compressed) return tl::unexpected(compressed.error());
+  // After a restart, the numbers of the newest blocks are used again if these are gone.
+  compressed_block_ = *compressed < 0 ? std::min(*compressed, *last) : BlockRows::first_number;
+  seen_block_ = *last == 0 ? BlockRows::first_number : *last;
+  note_last_block(*last);
+  return {};
+}
+
+// A walk reads all rows, so it waits for new blocks in proportion to the file. Those that edits have
+// expanded don't count, or the same blocks would be compressed again and again.
+void Upkeep::note_last_block(std::int64_t number) {
+  if (number == 0) return;
+  last_block_ = number;
+  if (task_ != Task::none || !database_.wants_blocks() || !damage_.is_none()) return;
+  const std::int64_t pages = database_.files().database_bytes() / std::int64_t{SqliteDatabase::page_bytes};
+  const std::int64_t expanded = database_.expanded_blocks() - expanded_before_;
+  if (number - compressed_block_ - expanded <
+      std::max(signed_of(database_.options().upkeep_pages), pages / 4))
+    return;
+  task_ = Task::compressing;
+  walk_ = Repacking(Repacking::Goal::compressed_blocks);
+}
+
+bool Upkeep::take_need_to_wait() {
+  constexpr std::int64_t calm_blocks_max = 32;
+  return task_ == Task::compressing &&
+         last_block_ - std::exchange(seen_block_, last_block_) > calm_blocks_max;
 }
 
 Result<void> Upkeep::look_for_free_pages() {
@@ -56,7 +95,20 @@ Result<Upkeep::Task> Upkeep::way_to_shrink(std::int64_t used_pages) {
 
 Result<void> Upkeep::write_slice() {
   if (task_ == Task::bundling) return bundle_slice();
+  if (task_ == Task::compressing) return compress_slice();
   return database_.connection().execute(fmt::format("PRAGMA incremental_vacuum({})", 4 * slice_pages_));
+}
+
+// If the transaction fails, its blocks stay plain until the next walk.
+Result<void> Upkeep::compress_slice() {
+  if (!database_.wants_blocks()) return {};
+  auto rest = walk_.after_slice(database_, damage_, std::max<std::size_t>(slice_pages_ / 4, 1));
+  if (!rest) return tl::unexpected(rest.error());
+  walk_ = std::move(*rest);
+  if (!walk_.has_ended()) return {};
+  expanded_before_ = database_.expanded_blocks();
+  return database_.last_block().and_then(
+      [this](std::int64_t last) { return database_[Sql::put_meta].bind(SqlText{"compressed"}, last).run(); });
 }
 
 // The rows `bundling ...` of the table `meta` say how far the slices have come.

@@ -49,7 +49,7 @@ syncline_fuzz(state SOURCES sequences.h state_fuzz.cc LINKS syncline_fuzz_frames
 syncline_fuzz(session SOURCES session_fuzz.cc LINKS syncline_fuzz_frames syncline_sim)
 syncline_fuzz(replicas SOURCES replicas_fuzz.cc sequences.h LINKS syncline_sim)
 syncline_fuzz(store SOURCES local_facts_fuzz.cc loss_marks_fuzz.cc store_fuzz.cc LINKS syncline_fuzz_frames syncline_sim)
-syncline_fuzz(record SOURCES record_fuzz.cc LINKS syncline_sim)
+syncline_fuzz(record SOURCES block_fuzz.cc record_fuzz.cc LINKS syncline_sim)
 syncline_fuzz(pages SOURCES pages_fuzz.cc LINKS syncline_sim)
 syncline_fuzz(journal SOURCES journal_fuzz.cc LINKS syncline_sim)
 syncline_fuzz(keys SOURCES keys_fuzz.cc LINKS syncline::net syncline_dep::openssl)

@@ -80,6 +80,25 @@ class RealDaemons(Case):
             self.assertEqual(daemon.keys(types=""), before)
             self.assertTrue(daemon.update(*ALL_TYPES, once="first")["repeated"])
 
+    def test_release_0_6_opens_a_store_before_a_conversion_and_after_the_way_back(self):
+        with earlier():
+            if "0.6.0" not in syncline("--version").stdout.split():
+                self.skipTest("only release 0.6 has a way back")
+        daemon = self.old("a")
+        for formats in ("", "76"):
+            daemon.stop()
+            daemon.start()
+            lines = (json.dumps({"id": f"{n}/{formats}", "a": n, "b": [n]}) for n in range(2_000))
+            daemon.cli("import", "shop", "--key-member", "id", stdin="\n".join(lines))
+            before = export(daemon)
+            for each in formats:
+                daemon.cli("convert", each)
+            daemon.stop()
+            with earlier():
+                daemon.start()
+            self.assertEqual(export(daemon), before)
+            daemon.cli("scrub")
+
     def test_each_command_line_moves_data_between_both_daemons(self):
         old = self.old("old")
         old.update(*ALL_TYPES)

@@ -143,9 +143,10 @@ syncline_test(disk_faults_test SOURCES faulty_disk.cc faulty_disk.h harness.h di
 # Passes that are larger than memory.
 syncline_test(large_pass_test SOURCES child.h faulty_disk.cc faulty_disk.h harness.h large_pass_test.cc
   LINKS syncline::store syncline_dep::sqlite syncline_dep::absl DEEP)
-# Bundles: their rows, their damage, and the migration to them.
+# Bundles and blocks: their rows, their damage, and the migration to them.
 syncline_test(bundles_test
-  SOURCES bundle_damage_test.cc bundle_fixture.h bundles_test.cc child.h faulty_disk.cc faulty_disk.h upkeep_test.cc
+  SOURCES blocks_test.cc bundle_damage_test.cc bundle_fixture.h bundles_test.cc child.h faulty_disk.cc faulty_disk.h
+    packed_records_test.cc upkeep_test.cc
   LINKS syncline::store syncline_dep::sqlite syncline_dep::absl DEEP)
 # Damaged logs and pages, and the ways out.
 syncline_test(salvage_test
@@ -169,7 +170,6 @@ syncline_test(shared_commits_test
 syncline_test(store_parts_test
   SOURCES
     commit_schedule_test.cc
-    gathered_writes_test.cc
     harness.h
     leaf_cache_test.cc
     quarantine_test.cc

@@ -83,6 +83,83 @@ TEST_F(Bundles, ActLikeAMapThatShowsACommitOnlyAtItsEnd) {
   EXPECT_GT(count("SELECT count(*) FROM bundles"), 5);
 }
 
+// Creates, edits, enlarges and erases documents, and writes other types among them.
+LeafMapping some_record_edits(Random& random, const LeafMapping& stored) {
+  LeafMapping edits;
+  const std::size_t first = random.below(600);
+  const bool is_bulk = random.chance(1, 6);
+  const std::size_t usual_kind = random.below(8);
+  for (std::size_t i = 1 + random.below(is_bulk ? 120 : 5); i > 0; --i) {
+    const std::string key =
+        std::to_string(is_bulk ? first + i : random.below(720)) + (i % 50 == 0 ? '\0' : 'k');
+    const std::string root = leaf_key(key, Type::document, ""), path = Place(key).path();
+    const auto member = [&](std::size_t number) {
+      return child_path(Place::at(root), Type::document, std::to_string(number));
+    };
+    const std::size_t kind = is_bulk && random.chance(19, 20) ? usual_kind : random.below(11);
+    if (kind < 5) {
+      edits[root] = "\1\5\7\1\1";
+      edits[member(1)] = "\1\6\7" + std::string(1, static_cast<char>(key.size() + 2)) + '"' + key + '"';
+      edits[member(2 + random.below(3))] = some_stored_value(random);
+    } else if (kind < 7) {
+      for (auto at = stored.lower_bound(path); at != stored.end() && at->first.starts_with(path); ++at)
+        edits[at->first] = "";
+    } else if (kind < 9) {
+      edits[random.chance(1, 5) ? root : member(random.below(7))] =
+          random.chance(1, 2) ? "" : some_stored_value(random);
+    } else if (kind == 9) {
+      edits[leaf_key(key, random.chance(1, 2) ? Type::lww_register : Type::or_set, "")] =
+          some_stored_value(random);
+    } else {
+      for (std::size_t number = random.below(90); number > 0; --number) edits[member(number)] = "small";
+    }
+  }
+  edits[leaf_key("0", Type::or_set, "")] = "";  // No record is empty.
+  return edits;
+}
+
+TEST_F(Bundles, AndBlocksActLikeAMapDuringUpkeepAndConversions) {
+  store = must(SqliteStore::open({.path = path,
+                                  .leaf_cache_bytes = 4'096,
+                                  .relaxed = true,
+                                  .side_files = false,
+                                  .upkeep_pages = 16,
+                                  .block_cache_bytes = 40'000,
+                                  .block_keyspace_leaves_min = 0}));
+  must(store->load());
+  Random random(1);
+  LeafMapping expected;
+  bool is_converting = false;
+  std::int64_t compressed = 0, rounds_without_blocks = 0;
+  for (std::size_t round = 1; round < 150 + scaled(2'000) && !HasFailure(); ++round) {
+    const LeafMapping edits = some_record_edits(random, expected);
+    const Record record = record_of(edits);
+
+    must(store->find("shop", edits.begin()->first));
+    must(store->write(record));
+    expect_leaves(expected, edits);
+    must(store->finish(record, store->sync()));
+    must(store->keep_up());
+    const bool allows_blocks = store->database().allows_blocks();
+    if (!is_converting && round % (allows_blocks ? 70 : 10) == 0)
+      is_converting = store->begin_conversion(allows_blocks ? 6 : 7).has_value();
+    if (is_converting) is_converting = must(store->convert_slice());
+
+    for (const auto& [leaf, value] : edits)
+      value.empty() ? void(expected.erase(leaf)) : void(expected[leaf] = value);
+    expect_leaves(expected, edits);
+    EXPECT_EQ(count("SELECT count(*) FROM bundles"), count("SELECT count(bundle) FROM leaves"));
+    EXPECT_EQ(count("SELECT total(leaves) + (SELECT count(*) - count(bundle) FROM leaves) FROM bundles"),
+              std::ssize(expected));
+    compressed += count("SELECT count(*) FROM bundles WHERE number < 0 AND bytes >= x'01'");
+    if (count("PRAGMA user_version") == 7) continue;
+    ++rounds_without_blocks;
+    EXPECT_EQ(count("SELECT count(*) FROM leaves WHERE bundle < 0"), 0);
+  }
+  EXPECT_GT(compressed, 100);
+  EXPECT_GT(rounds_without_blocks, 0);
+}
+
 // Reads a store that has room to remember what was read, and counts its statements.
 class RepeatedReads : public Bundles {
  protected:

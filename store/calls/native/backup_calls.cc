@@ -158,7 +158,8 @@ Result<MadeBackup> make_backup(const detail::ReplicaHandle& state, const std::st
     return SqliteBackup::begin(state->file.store(), access.engine(), path);
   };
   const auto of_records = [&](const WriteAccess& access) {
-    return RecordBackup::begin(access, state->keyspaces, state->committer.cluster(), path);
+    const int format = state->file.store() ? state->file.store()->database().format() : store_format;
+    return RecordBackup::begin(access, state->keyspaces, state->committer.cluster(), path, format);
   };
   const auto run = [&](const auto& begin) {
     return back_up(turns_of(state), state->committer, state->file, state->log, begin);

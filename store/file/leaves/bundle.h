@@ -14,6 +14,8 @@
 
 namespace syncline {
 
+struct BlockRecord;
+
 struct LeafBytes {
   std::string_view leaf, value;
 };
@@ -38,6 +40,8 @@ class Bundle {
 
   // Replaces the leaves. Returns false, and has none, if the bytes are malformed.
   [[nodiscard]] bool decode(std::string_view prefix, std::string_view bytes);
+  // Like decode(), for records of a block. These may have more than `leaves_max` leaves together.
+  [[nodiscard]] bool unpack(std::span<const BlockRecord> records);
 
   std::span<const LeafBytes> leaves() const { return leaves_; }
   std::span<const LeafBytes> leaves_from(std::string_view from) const;

@@ -29,6 +29,7 @@ Result<std::size_t> BundleWriter::write_some(Edits edits) {
   if (is_lost(leaf)) return 1;
   if (spot->row && spot->row->leaf < leaf) return damaged("the leaves of the store are out of order");
   if (spot->kind == Kind::gap) return fill_gap(edits, spot->row);
+  if (spot->row->names_block()) return damaged("a block of the store reads differently each time");
   if (spot->kind == Kind::bundle) return edit_bundle(edits, bundle_, spot->row->bundle);
   spot->kind == Kind::own_row ? keep(leaf, FormerLeaves::State::whole, spot->row->value)
                               : keep(leaf, FormerLeaves::State::damaged);
@@ -75,15 +76,13 @@ Result<std::size_t> BundleWriter::edit_bundle(Edits edits, const Bundle& bundle,
   const auto counted = [count] { return count; };
   const bool keeps_stub = leaves_.size() >= bundled_leaves_min && leaves_.back().leaf == stub.leaf;
   if (const auto bytes = keeps_stub ? Bundle::encode(leaves_, bundle_bytes_) : std::nullopt)
-    return put_bundle(stub, leaves_.size(), *bytes, Sql::update_bundle).map(counted);
-  Result<void> done = database_[Sql::erase_leaf].bind(keyspace_, stub.leaf).run();
-  if (done) done = database_[Sql::erase_bundle].bind(stub.bundle).run();
+    return put_bundle(database_, stub, leaves_.size(), *bytes, Sql::update_bundle).map(counted);
+  const Result<void> done = erase_row(database_, stub);
   return (done ? add(leaves_) : done).map(counted);
 }
 
 // ---- new rows ----
 
-// No row may lie between the leaves.
 Result<void> BundleWriter::add(Leaves leaves) {
   for (;;) {
     const auto large = std::find_if(leaves.begin(), leaves.end(), needs_own_row);
@@ -107,20 +106,12 @@ Result<void> BundleWriter::add_small(Leaves leaves) {
   if (!last_number_) {
     const auto last = database_[Sql::last_bundle].bind().only_integer();
     if (!last) return tl::unexpected(last.error());
-    last_number_ = *last;
+    last_number_ = std::max<std::int64_t>(*last, 0);
   }
   const LeafRow stub{.keyspace = keyspace_, .leaf = leaves.back().leaf, .bundle = ++*last_number_};
   return put_row(database_, stub).and_then([&] {
-    return put_bundle(stub, leaves.size(), *bytes, Sql::add_bundle);
+    return put_bundle(database_, stub, leaves.size(), *bytes, Sql::add_bundle);
   });
-}
-
-Result<void> BundleWriter::put_bundle(const LeafRow& stub, std::size_t leaves, std::string_view bytes,
-                                      Sql statement) {
-  const BundleRow row{stub.bundle, keyspace_, stub.right_checksum(), signed_of(leaves), 0, bytes};
-  return database_[statement]
-      .bind(row.number, row.keyspace, row.stub, row.leaves, row.right_checksum(), bytes)
-      .run();
 }
 
 // ---- gathering ----

@@ -39,6 +39,8 @@ class BundleWriter {
   Result<std::size_t> write_some(Edits edits);
   // Like write_some(), if the caller has read the bundle to which the first edit belongs.
   Result<std::size_t> edit_bundle(Edits edits, const Bundle& bundle, std::int64_t number);
+  // Writes new leaves of one object. No row may lie between them.
+  Result<void> add(std::span<const LeafBytes> leaves);
 
   struct Gathered {
     std::size_t rows = 0;             // How many were read.
@@ -56,9 +58,7 @@ class BundleWriter {
   }
   void keep(std::string_view leaf, FormerLeaves::State state, std::string_view value = {});
   Result<std::size_t> fill_gap(Edits edits, const std::optional<LeafRow>& next);
-  Result<void> add(Leaves leaves);
   Result<void> add_small(Leaves leaves);
-  Result<void> put_bundle(const LeafRow& stub, std::size_t leaves, std::string_view bytes, Sql statement);
   Result<void> gather_around(std::string_view leaf);
   Result<Gathered> read_runs(std::string_view prefix, std::string_view from, std::size_t rows_max,
                              std::vector<Run>& runs);

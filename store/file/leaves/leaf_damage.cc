@@ -103,6 +103,7 @@ Result<LeafDamage::Spot> LeafDamage::locate(std::int64_t keyspace, std::string_v
   if (!found) return tl::unexpected(found.error());
   if (!*found) return Spot();
   const LeafRow& row = **found;
+  if (row.names_block() && row.is_whole()) return locate_in_block(row, leaf, bundle);
   const bool is_sibling = row.leaf.starts_with(bundle_prefix(leaf));
   if ((!is_sibling && !row.is_stub()) || quarantine_.range_at(keyspace, row.leaf) != nullptr)
     return Spot{.row = row};
@@ -115,6 +116,24 @@ Result<LeafDamage::Spot> LeafDamage::locate(std::int64_t keyspace, std::string_v
       return tl::unexpected(state.error());
   if (row.leaf != leaf) return Spot{.row = row};
   return Spot{*is_whole ? Spot::Kind::own_row : Spot::Kind::damaged_row, row};
+}
+
+Result<LeafDamage::Spot> LeafDamage::locate_in_block(const LeafRow& stub, std::string_view leaf,
+                                                     Bundle& bundle) {
+  const auto block = record_prefix(leaf).empty() ? nullptr : sound_block(stub);
+  if (!block) return tl::unexpected(block.error());
+  if (!*block) return Spot{.row = stub};
+  const Block::Records rest = (*block)->records_from(leaf);
+  if (rest.empty() || !leaf.starts_with(rest.front().prefix)) return Spot{.row = stub};
+  if (bundle.unpack(rest.first(1))) return Spot{Spot::Kind::bundle, stub, *block};
+  return examine({stub.keyspace, std::string(stub.leaf)}).map([&](RowState) { return Spot{.row = stub}; });
+}
+
+Result<std::shared_ptr<const Block>> LeafDamage::sound_block(const LeafRow& stub) {
+  if (quarantine_.range_at(stub.keyspace, stub.leaf) != nullptr) return nullptr;
+  auto block = stub.is_whole() ? read_block(database_, stub) : nullptr;
+  if (!block || *block) return block;
+  return examine({stub.keyspace, std::string(stub.leaf)}).and_then([&](RowState) { return block; });
 }
 
 // ---- ranges ----
@@ -139,7 +158,8 @@ Result<std::string> LeafDamage::range_begin(const LeafRow& row) {
       "SELECT leaf, value, checksum, bundle FROM leaves WHERE keyspace = ? AND leaf < ? ORDER BY leaf DESC");
   if (!rows) return tl::unexpected(rows.error());
   rows->bind(row.keyspace, row.leaf);
-  for (std::string least(row.is_whole() ? bundle_prefix(row.leaf) : std::string_view());; least.clear()) {
+  const bool is_of_one_object = row.is_whole() && !row.names_block();
+  for (std::string least(is_of_one_object ? bundle_prefix(row.leaf) : std::string_view());; least.clear()) {
     const auto found = rows->step();
     if (!found) return tl::unexpected(found.error());
     if (!*found) return least;

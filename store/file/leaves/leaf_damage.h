@@ -41,9 +41,12 @@ class LeafDamage {
   struct Spot {
     enum class Kind { gap, own_row, damaged_row, bundle };
     Kind kind = Kind::gap;
-    std::optional<LeafRow> row;  // In a gap, the row after it.
+    std::optional<LeafRow> row;            // In a gap, the row after it.
+    std::shared_ptr<const Block> block{};  // If the bundle is a record of it.
   };
-  // Like seek_row(), but reads the leaf's bundle, and quarantines what is damaged.
+  // Like read_block(), but quarantines a damaged block or stub. Also returns null if it is in a lost range.
+  Result<std::shared_ptr<const Block>> sound_block(const LeafRow& stub);
+  // Like seek_row(), but reads the leaf's bundle or its record in a block, and quarantines what is damaged.
   Result<Spot> locate(std::int64_t keyspace, std::string_view leaf, std::string& buffer, Bundle& bundle);
 
   // ---- transactions ----
@@ -60,6 +63,7 @@ class LeafDamage {
 
  private:
   Result<void> judge(const CheckedFiles::Suspect& suspect);
+  Result<Spot> locate_in_block(const LeafRow& stub, std::string_view leaf, Bundle& bundle);
   Result<Quarantine::Gap> gap_around(const StoredPlace& place);
   Result<void> add_range(const StoredPlace& place);
   Result<std::string> range_begin(const LeafRow& row);

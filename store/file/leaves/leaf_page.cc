@@ -68,7 +68,7 @@ bool read_cell(std::string_view page, std::size_t usable, std::size_t at, Accoun
   return account.take(at, std::max<std::size_t>(all, 4)) && read_record(cell.take(local), whole, leaf);
 }
 
-// A bundle is small enough to lie on one page.
+// A bundle or a block is small enough to lie on one page.
 bool read_cell(std::string_view page, std::size_t usable, std::size_t at, Account& account, BundleRow& row) {
   if (at >= usable) return false;
   CellReader cell(page.substr(at, usable - at));

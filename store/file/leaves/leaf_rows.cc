@@ -46,12 +46,27 @@ Result<std::optional<LeafRow>> seek_row(SqliteDatabase& database, std::int64_t k
 }
 
 Result<bool> read_bundle(SqliteDatabase& database, const LeafRow& stub, Bundle& bundle) {
+  if (stub.names_block())
+    return read_block(database, stub).map([&](const auto& block) {
+      return block && bundle.unpack(block->records());
+    });
   const auto fits_stub = [&](const BundleRow& row) {
     return row.stub == stub.checksum && bundle.decode(bundle_prefix(stub.leaf), row.bytes) &&
            bundle.leaves().back().leaf == stub.leaf;
   };
   return visit_bundle_row(database, stub.bundle, fits_stub).map([](RowState state) {
     return state == RowState::whole;
+  });
+}
+
+Result<std::shared_ptr<const Block>> read_block(SqliteDatabase& database, const LeafRow& stub) {
+  std::shared_ptr<const Block> block;
+  const auto fits_stub = [&](const BundleRow& row) {
+    if (row.stub == stub.checksum) block = database.blocks().decode(row.bytes, database.compressor());
+    return block && block->last_leaf() == stub.leaf;
+  };
+  return visit_bundle_row(database, stub.bundle, fits_stub).map([&](RowState state) {
+    return state == RowState::whole ? std::move(block) : nullptr;
   });
 }
 
@@ -67,6 +82,19 @@ Result<void> put_row(SqliteDatabase& database, const LeafRow& row) {
 Result<void> put_or_erase_row(SqliteDatabase& database, std::int64_t keyspace, const LeafBytes& leaf) {
   if (leaf.value.empty()) return database[Sql::erase_leaf].bind(keyspace, leaf.leaf).run();
   return put_row(database, {keyspace, leaf.leaf, leaf.value});
+}
+
+Result<void> put_bundle(SqliteDatabase& database, const LeafRow& stub, std::size_t leaves,
+                        std::string_view bytes, Sql statement) {
+  const BundleRow row{stub.bundle, stub.keyspace, stub.right_checksum(), signed_of(leaves), 0, bytes};
+  return database[statement]
+      .bind(row.number, row.keyspace, row.stub, row.leaves, row.right_checksum(), bytes)
+      .run();
+}
+
+Result<void> erase_row(SqliteDatabase& database, const LeafRow& row) {
+  auto done = database[Sql::erase_leaf].bind(row.keyspace, row.leaf).run();
+  return done && row.bundle != 0 ? database[Sql::erase_bundle].bind(row.bundle).run() : done;
 }
 
 Result<void> erase_orphaned_bundles(SqliteDatabase& database) {

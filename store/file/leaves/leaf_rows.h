@@ -4,21 +4,25 @@
 // leaf, so the first row that isn't below a key is the only one that can have it. The bundles lie in the
 // order of their creation. New objects under random keys therefore change few pages.
 //
+// A block (block.h) is stored like a bundle, and has a negative number.
+//
 // Internal to store/.
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 
-#include "store/file/leaves/bundle.h"
+#include "store/file/leaves/block.h"
 #include "store/file/record_sums.h"
 
 namespace syncline {
 
 class SqliteDatabase;
 class Statement;
+enum class Sql : std::size_t;
 
 struct LeafRow {
   std::int64_t keyspace = 0;
@@ -31,6 +35,7 @@ struct LeafRow {
   static LeafRow in(const Statement& row, std::int64_t keyspace);
 
   bool is_stub() const { return value.empty(); }
+  bool names_block() const { return is_stub() && bundle < 0; }
   std::int64_t right_checksum() const {
     return is_stub() ? record_checksum(leaf, keyspace, bundle) : leaf_checksum(keyspace, leaf, value);
   }
@@ -55,8 +60,10 @@ enum class RowState { absent, whole, damaged };
 // its value.
 Result<std::optional<LeafRow>> seek_row(SqliteDatabase& database, std::int64_t keyspace,
                                         std::string_view leaf, std::string& buffer);
-// Reads the bundle of a whole stub. Returns false if the bundle is damaged or missing.
+// Reads all leaves of a whole stub. Returns false if its bundle or block is damaged or missing.
 Result<bool> read_bundle(SqliteDatabase& database, const LeafRow& stub, Bundle& bundle);
+// Reads the block of a whole stub. Returns null if the block is damaged or missing.
+Result<std::shared_ptr<const Block>> read_block(SqliteDatabase& database, const LeafRow& stub);
 Result<RowState> check_bundle(SqliteDatabase& database, std::int64_t number);
 
 // ---- in the running transaction ----
@@ -64,6 +71,11 @@ Result<RowState> check_bundle(SqliteDatabase& database, std::int64_t number);
 Result<void> put_row(SqliteDatabase& database, const LeafRow& row);
 // Writes a leaf as a row of its own. An empty value erases that row.
 Result<void> put_or_erase_row(SqliteDatabase& database, std::int64_t keyspace, const LeafBytes& leaf);
+// Writes a stub's bundle or block, with the statement that adds or updates it.
+Result<void> put_bundle(SqliteDatabase& database, const LeafRow& stub, std::size_t leaves,
+                        std::string_view bytes, Sql statement);
+// Deletes a row, and its bundle or block if it is a stub.
+Result<void> erase_row(SqliteDatabase& database, const LeafRow& row);
 // Deletes the bundles that no stub names. Reads both tables whole.
 Result<void> erase_orphaned_bundles(SqliteDatabase& database);
 

@@ -90,7 +90,7 @@ Result<RowState> StoredLeaves::look_up_bundled(std::int64_t keyspace, std::strin
     }
     bundle_keyspace_ = keyspace;
     bundle_number_ = spot->row->bundle;
-    cache_if_popular();
+    spot->block ? note_block(*spot->row, spot->block) : cache_if_popular();
   }
   const std::span<const LeafBytes> rest = bundle_->leaves_from(leaf);
   if (rest.empty() || rest.front().leaf != leaf) return RowState::absent;
@@ -113,12 +113,13 @@ Result<void> StoredLeaves::scan(const Keyspace& keyspace, std::string_view from,
                        [&](std::string_view rest, Visit each) { return scan_shown(keyspace, rest, each); });
 }
 
-// Counts a bundle as one leaf. Checks no row, because the scan that follows does.
+// Counts a bundle as one leaf, and a block as several. Checks no row, because the scan that follows does.
 std::string StoredLeaves::step_back(std::int64_t keyspace, std::string_view end, std::size_t count) {
   if (!database_.begin_reading()) return {};
   std::string leaf(step_back_in(former_.of(keyspace), end, count));
   Statement& back = database_[Sql::walk_back].bind(keyspace, std::string_view(""), end);
-  while (count > 0 && back.step() == true) --count;
+  constexpr std::size_t usual_records = 16;
+  while (count > 0 && back.step() == true) count -= back.integer(1) < 0 ? std::min(count, usual_records) : 1;
   if (count == 0 && back.bytes(0) > leaf) leaf = back.bytes(0);
   back.reset();
   return leaf;
@@ -157,6 +158,17 @@ Result<void> StoredLeaves::scan_rows(const Keyspace& keyspace, std::string_view 
     if (!visit_bundled(bundle->leaves_from(from), visit)) return {};
     from = after.assign(bundle->leaves().back().leaf) += '\0';
   }
+  if (is_in_last_block(keyspace.id, from)) {
+    const std::shared_ptr<const Block> block = block_;
+    const Visited visited = visit_block(keyspace.id, from, visit);
+    if (visited == Visited::enough) return {};
+    from = after.assign(block->last_leaf());
+    if (visited == Visited::malformed)
+      return damage_.examine({keyspace.id, after}).and_then([&](RowState) {
+        return check_reported(keyspace, from);
+      });
+    from = after += '\0';
+  }
   if (auto begun = database_.begin_reading(); !begun) return begun;
   auto rows = database_.statements().take_scan(database_.connection());
   if (!rows) return tl::unexpected(rows.error());
@@ -179,7 +191,14 @@ Result<void> StoredLeaves::scan_rows(const Keyspace& keyspace, std::string_view 
 // Returns whether the scan goes on.
 Result<bool> StoredLeaves::visit_row(const Keyspace& keyspace, const LeafRow& row, std::string_view from,
                                      Visit visit) {
-  if (row.is_whole() && quarantine().range_at(keyspace.id, row.leaf) == nullptr) {
+  const bool is_sound = row.is_whole() && quarantine().range_at(keyspace.id, row.leaf) == nullptr;
+  if (is_sound && row.names_block()) {
+    auto block = read_block(database_, row);
+    if (!block) return tl::unexpected(block.error());
+    note_block(row, std::move(*block));
+    const Visited visited = block_ ? visit_block(keyspace.id, from, visit) : Visited::malformed;
+    if (visited != Visited::malformed) return visited == Visited::all;
+  } else if (is_sound) {
     if (!row.is_stub()) return visit(row.leaf, row.value);
     auto is_read = read_bundle(database_, row, reuse_bundle());
     if (!is_read) return is_read;
@@ -193,6 +212,20 @@ Result<bool> StoredLeaves::visit_row(const Keyspace& keyspace, const LeafRow& ro
   return damage_.examine({keyspace.id, std::string(row.leaf)})
       .and_then([&](RowState) { return check_reported(keyspace, row.leaf); })
       .map([] { return true; });
+}
+
+// Unpacks one record of the last block at a time, because most scans end after the first.
+StoredLeaves::Visited StoredLeaves::visit_block(std::int64_t keyspace, std::string_view from, Visit visit) {
+  const std::shared_ptr<const Block> block = block_;
+  for (const BlockRecord& record : block->records_from(from)) {
+    if (!reuse_bundle().unpack({&record, 1})) return Visited::malformed;
+    bundle_keyspace_ = block_ == block ? keyspace : 0;
+    bundle_number_ = BlockRows::first_number;
+    const std::shared_ptr<const Bundle> bundle = bundle_;
+    if (!visit_bundled(from.empty() ? bundle->leaves() : bundle->leaves_from(std::exchange(from, {})), visit))
+      return Visited::enough;
+  }
+  return Visited::all;
 }
 
 // A scan may skip a lost leaf only if the engine knows of it.
@@ -219,6 +252,19 @@ bool StoredLeaves::is_in_last_bundle(std::int64_t keyspace, std::string_view key
   return bundle_keyspace_ == keyspace && bundle_->spans(key) && damage_.is_none();
 }
 
+// Earlier rows may have further leaves of the block's first document.
+bool StoredLeaves::is_in_last_block(std::int64_t keyspace, std::string_view key) const {
+  if (!block_ || block_keyspace_ != keyspace || key > block_->last_leaf() || !damage_.is_none()) return false;
+  const std::string_view first = block_->records().front().prefix;
+  return key.substr(0, first.size()) > first;
+}
+
+void StoredLeaves::note_block(const LeafRow& stub, std::shared_ptr<const Block> block) {
+  block_ = std::move(block);
+  block_keyspace_ = stub.keyspace;
+  block_number_ = stub.bundle;
+}
+
 Bundle& StoredLeaves::reuse_bundle() {
   bundle_keyspace_ = 0;
   if (bundle_.use_count() != 1) bundle_ = std::make_shared<Bundle>();
@@ -228,6 +274,7 @@ Bundle& StoredLeaves::reuse_bundle() {
 void StoredLeaves::forget_searches() {
   scanned_.clear();
   bundle_keyspace_ = 0;
+  block_.reset();
 }
 
 void StoredLeaves::trim_memory() {
@@ -241,25 +288,43 @@ void StoredLeaves::trim_memory() {
 
 Result<void> StoredLeaves::write(std::int64_t keyspace, const KeyspaceRecord& part) {
   if (auto begun = damage_.begin_repairs(keyspace, part); !begun) return begun;
-  writer_.begin(keyspace, hides_writes_ ? &former_ : nullptr);
-  BundleWriter::Edits rest = part.leaves;
-  if (!rest.empty() && is_in_last_bundle(keyspace, rest.front().first)) {  // An update has just read it.
-    const auto written = writer_.edit_bundle(rest, *bundle_, bundle_number_);
-    if (!written) return tl::unexpected(written.error());
-    rest = rest.subspan(*written);
-  }
+  FormerLeaves* const former = hides_writes_ ? &former_ : nullptr;
+  writer_.begin(keyspace, former);
+  // The records of a backup don't count the leaves.
+  const std::size_t leaves = std::max(clamped_size(part.leaf_count), part.leaves.size());
+  if (auto begun = block_writer_.begin(keyspace, leaves, former); !begun) return begun;
+  const auto first = write_where_read(keyspace, part.leaves);
   forget_searches();
-  while (!rest.empty()) {
+  if (!first) return tl::unexpected(first.error());
+  for (BundleWriter::Edits rest = std::span(part.leaves).subspan(*first); !rest.empty();) {
     if (hides_writes_) pause();
     if (!database_.is_writing()) return failure(Errc::storage, "the store: a failed read ended the commit");
-    const auto& [leaf, value] = rest.front();
-    const auto written = bundle_prefix(leaf).empty()
-                             ? write_unbundled(keyspace, leaf, value).map([] { return std::size_t{1}; })
-                             : writer_.write_some(rest);
+    const auto written = write_some(keyspace, rest);
     if (!written) return tl::unexpected(written.error());
     rest = rest.subspan(*written);
   }
+  forget_searches();  // Readers have come in during the pauses.
   return damage_.end_repairs(keyspace, part);
+}
+
+// An update has usually just read its bundle or block. Returns how many edits it has written there.
+Result<std::size_t> StoredLeaves::write_where_read(std::int64_t keyspace, BundleWriter::Edits edits) {
+  if (edits.empty()) return 0;
+  const std::string_view leaf = edits.front().first;
+  if (is_in_last_block(keyspace, leaf)) return block_writer_.edit_block(edits, block_, block_number_);
+  if (bundle_number_ < 0 || !is_in_last_bundle(keyspace, leaf)) return 0;
+  return writer_.edit_bundle(edits, *bundle_, bundle_number_);
+}
+
+// Returns how many edits it has written.
+Result<std::size_t> StoredLeaves::write_some(std::int64_t keyspace, BundleWriter::Edits edits) {
+  const auto& [leaf, value] = edits.front();
+  const bool has_bundles = !bundle_prefix(leaf).empty();
+  if (has_bundles ||
+      (!value.empty() && last_block() != 0 && cache_.find(keyspace, leaf).value_or("").empty()))
+    if (auto written = block_writer_.write_some(edits); written != 0U) return written;
+  if (has_bundles) return writer_.write_some(edits);
+  return write_unbundled(keyspace, leaf, value).map([] { return std::size_t{1}; });
 }
 
 // A leaf that an update replaces is in the cache, and a new one needs no search. So most take one statement.

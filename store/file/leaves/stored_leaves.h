@@ -15,7 +15,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/functional/function_ref.h"
 #include "store/access/fair_lock.h"
-#include "store/file/leaves/bundle_writer.h"
+#include "store/file/leaves/block_writer.h"
 #include "store/file/leaves/former_leaves.h"
 #include "store/file/leaves/leaf_cache.h"
 #include "store/file/leaves/leaf_damage.h"
@@ -52,6 +52,8 @@ class StoredLeaves {
   // Writes the leaves of a record in the running transaction. Call note() once it is committed.
   Result<void> write(std::int64_t keyspace, const KeyspaceRecord& part);
   void note(std::int64_t keyspace, const KeyspaceRecord& part);
+  // Returns the number of the newest block at the last write(), or 0.
+  std::int64_t last_block() const { return block_writer_.last_number(); }
   // While `on`, write() hides its leaves: find() and scan() answer as before, until show_written().
   void hide_writes(bool on) { hides_writes_ = on; }
   // While writes are hidden, makes the leaf read as this value, whatever its row has. Empty means absent.
@@ -78,17 +80,24 @@ class StoredLeaves {
   Result<void> scan_shown(const Keyspace& keyspace, std::string_view from, Visit visit);
   Result<void> scan_rows(const Keyspace& keyspace, std::string_view from, Visit visit);
   Result<bool> visit_row(const Keyspace& keyspace, const LeafRow& row, std::string_view from, Visit visit);
+  enum class Visited { all, enough, malformed };
+  Visited visit_block(std::int64_t keyspace, std::string_view from, Visit visit);
   Result<void> check_reported(const Keyspace& keyspace, std::string_view leaf) const;
+  Result<std::size_t> write_where_read(std::int64_t keyspace, BundleWriter::Edits edits);
+  Result<std::size_t> write_some(std::int64_t keyspace, BundleWriter::Edits edits);
   Result<void> write_unbundled(std::int64_t keyspace, std::string_view leaf, std::string_view value);
 
   // ---- what earlier searches have found ----
   void cache_if_popular();
   bool is_in_last_bundle(std::int64_t keyspace, std::string_view key) const;
+  bool is_in_last_block(std::int64_t keyspace, std::string_view key) const;
+  void note_block(const LeafRow& stub, std::shared_ptr<const Block> block);
   Bundle& reuse_bundle();
 
   SqliteDatabase& database_;
   LeafDamage damage_{database_};
   BundleWriter writer_{database_, damage_};
+  BlockWriter block_writer_{database_, damage_, writer_};
   LeafCache cache_;
   FormerLeaves former_;
   ScannedRanges scanned_;
@@ -97,7 +106,11 @@ class StoredLeaves {
   // The bundle that was read last, and its keyspace, or 0. A scan shares it while it calls its visitor.
   std::shared_ptr<Bundle> bundle_;
   std::int64_t bundle_keyspace_ = 0;
-  std::int64_t bundle_number_ = 0;
+  std::int64_t bundle_number_ = 0;  // Negative for a record of a block.
+  // The block that was read last, or null.
+  std::shared_ptr<const Block> block_;
+  std::int64_t block_keyspace_ = 0;
+  std::int64_t block_number_ = 0;
   bool hides_writes_ = false;
   FairLock* lock_ = nullptr;
   std::string found_;  // The storage of the value that find() returned.
