@@ -17,6 +17,7 @@ syncline_library(store UMBRELLA
     file_health.h
     file_storage.h
     finding.h
+    gathered_counter.h
     journal.h
     key_json.h
     key_range.h
@@ -71,6 +72,8 @@ syncline_library(store UMBRELLA
     agreed/voter_facts.h
     async/async_work.cc
     async/async_work.h
+    async/gathered_adds.cc
+    async/gathered_adds.h
     async/promise.h
     async/shared_replica.h
     attachments/attachment_json.cc
@@ -122,6 +125,7 @@ syncline_library(store UMBRELLA
     calls/native/damage_calls.cc
     calls/native/departure_calls.cc
     calls/native/format_calls.cc
+    calls/native/gathered_calls.cc
     calls/native/grant_hub_calls.cc
     calls/native/grant_request_calls.cc
     calls/native/health_calls.cc
@@ -265,6 +269,7 @@ syncline_library(store UMBRELLA
     file/file_room.h
     file/foreign_merge.cc
     file/foreign_merge.h
+    file/gathered_writes.h
     file/head_sum.h
     file/known_writes.h
     file/leaves/block.cc

@@ -497,6 +497,7 @@ class SYNCLINE_EXPORT Keyspace {
  private:
   const std::string& kept_name() const;
   friend class Agreeing;
+  friend class GatheredCounter;
   friend class JudgeAccess;
   friend class KeyspaceAdmin;
   friend class OpenUpdate;

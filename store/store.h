@@ -7,6 +7,7 @@
 #include "elected_job.h"
 #include "expiry.h"
 #include "finding.h"
+#include "gathered_counter.h"
 #include "grants.h"
 #include "journal.h"
 #include "key_json.h"

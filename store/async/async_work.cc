@@ -1,5 +1,6 @@
 #include "store/async/async_work.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "fmt/core.h"
@@ -40,7 +41,8 @@ void AsyncWork::add(Step step) {
 
 std::chrono::milliseconds AsyncWork::due() const {
   const std::lock_guard lock(mutex_);
-  return updates_.empty() && steps_.empty() ? waits_.due() : std::chrono::milliseconds(0);
+  return updates_.empty() && steps_.empty() ? std::min(waits_.due(), gathered_.due())
+                                            : std::chrono::milliseconds(0);
 }
 
 std::vector<BatchedUpdate> AsyncWork::take_batch() {
@@ -67,7 +69,9 @@ void AsyncWork::run(const std::shared_ptr<Turns>& turns) {
   for (const Step& step : steps) step();
   Turn turn(turns);
   if (turn.is_open()) waits_.run(turn.lock());
+  const bool ends_window = turn.is_open() && gathered_.take_due();
   for (const Step& sequel : turn.finish(waits_.take_sequels())) sequel();
+  if (ends_window) gathered_.write(turns);
 }
 
 void AsyncWork::close(const std::shared_ptr<Turns>& turns) {

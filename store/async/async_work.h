@@ -13,6 +13,7 @@
 #include <mutex>
 #include <vector>
 
+#include "store/async/gathered_adds.h"
 #include "store/callbacks/callback_queue.h"
 #include "store/keyspaces/updater.h"
 
@@ -22,11 +23,13 @@ class AsyncWork {
  public:
   using Step = std::function<void()>;
 
-  AsyncWork(std::size_t calls_max, Timekeeper& keeper, Notifier& notifier, Updater& updater, ReplicaLog& log)
+  AsyncWork(std::size_t calls_max, Timekeeper& keeper, Notifier& notifier, Updater& updater,
+            GatheredAdds& gathered, ReplicaLog& log)
       : calls_max_(calls_max),
         keeper_(keeper),
         waits_(notifier.waits()),
         updater_(updater),
+        gathered_(gathered),
         blocking_(log, {.thread_name = "sl-blocking"}) {}
 
   // ---- also under the replica's lock ----
@@ -58,6 +61,7 @@ class AsyncWork {
   Timekeeper& keeper_;
   OpenWaits& waits_;
   Updater& updater_;
+  GatheredAdds& gathered_;
   CallbackQueue blocking_;
   std::atomic<std::size_t> calls_ = 0;
 

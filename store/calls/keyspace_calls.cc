@@ -104,7 +104,7 @@ auto Keyspace::look(Fn&& fn) const {
 }
 
 bool Keyspace::try_without_lock(absl::FunctionRef<void(Reader&)> look_at) const {
-  if (!SharedRead::is_worth_trying(state_->gate) || state_->gate.is_barred()) return false;
+  if (state_->gate.is_barred()) return false;
   SharedRead shared(state_->gate);
   const KeyspaceState* const keyspace = shared.engine() != nullptr ? slot_->found(shared) : nullptr;
   if (keyspace == nullptr || !shared.engine()->can_share_reads(*keyspace)) return false;
@@ -116,7 +116,7 @@ bool Keyspace::try_without_lock(absl::FunctionRef<void(Reader&)> look_at) const 
 
 Result<void> detail::read_repeatable(const Keyspace& keyspace, absl::FunctionRef<void(Reader&)> look) {
   if (!os::has_threads) return keyspace.read(look);
-  if (keyspace.try_without_lock(look)) return {};
+  if (SharedRead::is_worth_trying(keyspace.state_->gate) && keyspace.try_without_lock(look)) return {};
   const auto under_lock = [look](const ReadAccess&, Reader& reader) { look(reader); };
   if (auto done = keyspace.try_look(FairLock::Rank::brief, under_lock)) return std::move(*done);
   return *keyspace.try_look(FairLock::Rank::of_library, under_lock);
@@ -267,6 +267,7 @@ PeerLag Keyspace::lag_of(const Version& version) const {
 
 Result<void> Keyspace::flush() {
   if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
+  write_gathered(state_);
   CallTurn turn(state_);
   auto access = slot_->enter(turn.lock());
   if (!access) return turn.fail(access.error());

@@ -26,7 +26,7 @@ ReplicaState::ReplicaState(ReplicaOptions& options, std::shared_ptr<SqliteStore>
       notifier(options, gate, keeper, committer, keyspaces, agreements, links, log),
       turns(gate, committer, notifier),
       updater(committer, keyspaces, links),
-      async(options.async_calls_max, keeper, notifier, updater, log),
+      async(options.async_calls_max, keeper, notifier, updater, gathered, log),
       rights(std::move(options.give_rights), committer, keyspaces, log),
       quorums(member_id_of(id), committer, links, log),
       chores(options.collect_leaves, committer, keyspaces, keeper, file, links, log, async),
@@ -101,6 +101,7 @@ ReplicaState::~ReplicaState() {
 void ReplicaState::close() {
   const std::shared_ptr<Turns> kept = turns_of(shared_from_this());
   if (os::has_threads) async.run_updates(kept);
+  if (os::has_threads) gathered.close(kept);
   {
     Turn turn(kept);
     if (os::has_threads) before_close.tell(turn.lock());

@@ -71,6 +71,7 @@ struct ReplicaState final : private CommitListener, public std::enable_shared_fr
   Notifier notifier;
   Turns turns;
   Updater updater;
+  GatheredAdds gathered{keeper, updater, committer, log};
   AsyncWork async;
   RightsGiver rights;
   Quorums quorums;
@@ -102,6 +103,11 @@ struct ReplicaState final : private CommitListener, public std::enable_shared_fr
 
 inline std::shared_ptr<Turns> turns_of(const std::shared_ptr<ReplicaState>& state) {
   return {state, &state->turns};
+}
+
+// Call it, without the lock, before a call that must cover all earlier writes.
+inline void write_gathered(const std::shared_ptr<ReplicaState>& state) {
+  if constexpr (os::has_threads) state->gathered.write(turns_of(state));
 }
 
 // Returns a watcher whose calls run where the user of this handle needs them.

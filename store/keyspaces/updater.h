@@ -44,6 +44,8 @@ class Updater {
   // that fails doesn't harm the others. Calls each `done` without the lock.
   void write_batch(const std::shared_ptr<Turns>& turns, absl::FunctionRef<std::vector<BatchedUpdate>()> take,
                    Notifier::Room room = Notifier::Room::ignored);
+  // Makes one update, and leaves the commit and `done` to the caller.
+  Result<Version> write_in_batch(ReplicaLock& lock, const BatchedUpdate& update);
 
   // ---- the steps; the slot's keyspace must exist ----
   // Returns a version for the caller if an update with this token was made before, and still counts.
@@ -70,7 +72,6 @@ class Updater {
   }
 
  private:
-  Result<Version> write_in_batch(ReplicaLock& lock, const BatchedUpdate& update);
   Result<Version> write_to(const WriteAccess& access, KeyspaceSlot& slot, const std::string_view* token,
                            Write write);
 

@@ -46,6 +46,7 @@ struct KeyspaceSlot {
   UpdateTokens::Life life() const { return life_; }
   // Returns why updates that had already returned were undone, but only once.
   std::optional<Error> take_undone() { return std::exchange(undone_, std::nullopt); }
+  void note_undone(const Error& why) { undone_ = why; }
 
   // ---- these never change, so they need no lock ----
   const std::string name;

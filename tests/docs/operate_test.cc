@@ -195,6 +195,13 @@ TEST_F(Operating, StoresOpenWithOtherOptions) {
   if (const auto flushed = pulses.flush(); !flushed) std::cerr << to_string(flushed.error()) << '\n';
   EXPECT_TRUE(pulses.durable(pulses.version()));
   EXPECT_EQ(pulses.counter("today").total(), 1000);
+
+  syncline::GatheredCounter today(pulses, "today");
+  for (int i = 0; i < 1000; ++i) {
+    if (const auto added = today.add(1); !added) std::cerr << to_string(added.error()) << '\n';
+  }
+  std::cout << today.total().value() << '\n';  // Prints: 2000
+  EXPECT_EQ(pulses.counter("today").total(), 2000);
 }
 
 }  // namespace

@@ -159,6 +159,7 @@ syncline_test(shared_commits_test
     fair_lock_test.cc
     faulty_disk.cc
     faulty_disk.h
+    gathered_counter_test.cc
     harness.h
     held_disk.h
     many_writers_test.cc
@@ -170,6 +171,7 @@ syncline_test(shared_commits_test
 syncline_test(store_parts_test
   SOURCES
     commit_schedule_test.cc
+    gathered_writes_test.cc
     harness.h
     leaf_cache_test.cc
     quarantine_test.cc

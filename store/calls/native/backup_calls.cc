@@ -133,6 +133,7 @@ void store_readiness(const detail::ReplicaHandle& state) {
 }
 
 Result<MadeBackup> make_backup(const detail::ReplicaHandle& state, const std::string& path) {
+  write_gathered(state);
   store_readiness(state);
   // A backup must rescue the data even if this fails.
   if (const auto swept = sweep_hidden_leaves(turns_of(state), state->committer, state->links, state->log);

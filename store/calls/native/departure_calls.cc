@@ -84,11 +84,13 @@ Result<void> HealthAdmin::check_majorities(bool ends_membership) const {
 }
 
 bool HealthAdmin::look(Departure& departure) const {
+  write_gathered(state_);
   CallTurn turn(state_);
   return turn.finish(turn.is_open() && departure.look(parts_for_departure(state_, turn.open_access())));
 }
 
 Result<void> HealthAdmin::decide(Departure& departure, std::chrono::milliseconds timeout) const {
+  write_gathered(state_);
   CallTurn turn(state_);
   if (!turn.is_open()) return turn.fail(turn.lock().refusal());
   const bool waits = departure.look(parts_for_departure(state_, turn.open_access())) && timeout.count() > 0;

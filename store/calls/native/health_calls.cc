@@ -223,6 +223,7 @@ void HealthAdmin::add_source(std::weak_ptr<FindingSource> source) const {
 
 Result<void> HealthAdmin::wait(SyncScope scope, std::chrono::milliseconds timeout,
                                const std::shared_ptr<UnsentWork>& unsent) const {
+  write_gathered(state_);
   SyncPoint::Probes earlier;
   if (const auto lock = state_->gate.lock(); lock.is_open()) earlier = state_->health->take_probes();
   if (timeout.count() <= 0) scope.asks = SyncScope::Asks::nobody;
@@ -243,6 +244,7 @@ PendingCall HealthAdmin::wait_async(SyncScope scope, std::chrono::milliseconds t
   if (timeout.count() <= 0) scope.asks = SyncScope::Asks::nobody;
   const Promise<void> promise(detail::ReplicaHandle(state_, detail::ReplicaHandle::User::app),
                               std::move(done));
+  promise->post([state = state_] { write_gathered(state); });
   const auto look = [point = std::make_shared<SyncPoint>(std::move(scope)), promise, unsent,
                      state = state_.get()](const WriteAccess& access) {
     std::optional<Error> why = why_not_delivered(*point, unsent.get(), access, *state->health, state->aside);
