@@ -42,6 +42,7 @@ enum class Op {
   open, close, link, cut, join, sync, save, load, start, stop, zero, memory, flush, change,
   count, add, remove, set, erase, put, edit, splice, insert, move,
   total, has, get, json, str, length, items, item, scan,
+  watch, gather, durable, parallel,
 };
 // clang-format on
 constexpr char end_of_field = '\x1f';
@@ -152,7 +153,17 @@ class InKeyspace {
     return size;
   }
 
+  void watch() {
+    watch_ = space_.watch("", [](const EventBatch&) {});
+  }
+  // The first add is an ordinary update, and starts the replica's thread.
+  void gather() { gathered_.emplace(space_, "c"); }
+
   void change(Steps steps) {
+    if (gathered_) {
+      for (std::size_t i = 0; i < steps.size(); ++i) must(gathered_->add(1));
+      return must(gathered_->flush());
+    }
     must(space_.update([steps](Update& tx) {
       for (const Step& step : steps) write(tx, step);
     }));
@@ -250,6 +261,8 @@ class InKeyspace {
   TextView text_ = space_.text("t");
   ListView list_ = space_.list("l");
   std::vector<std::shared_ptr<Connection>> links_;
+  Subscription watch_;
+  std::optional<GatheredCounter> gathered_;
 };
 
 using StringSet = OrSet<std::string>;
@@ -278,6 +291,8 @@ class Alone {
     other.state_.merge(received(ours));
     state_.merge(received(theirs));
   }
+  static void watch() { give_up("a type that is used alone has no watchers"); }
+  static void gather() {}
   void join(Alone& other) { state_ = received(other.state_.to_bytes()); }
 
   std::size_t save(const std::string& path) {
@@ -365,8 +380,9 @@ class Meter {
     used_ = nanoseconds(CLOCK_PROCESS_CPUTIME_ID);
   }
   // The last column is for `perf report --time`, after `perf record -k mono`.
-  void stop(std::string_view row) const {
-    const long long used = nanoseconds(CLOCK_PROCESS_CPUTIME_ID) - used_;
+  void stop(std::string_view row, bool is_elapsed) const {
+    const long long used =
+        is_elapsed ? nanoseconds(CLOCK_MONOTONIC) - moment_ : nanoseconds(CLOCK_PROCESS_CPUTIME_ID) - used_;
     std::printf("%.*s\t%lld\t%zu\t%.6f,%.6f\n", static_cast<int>(row.size()), row.data(), used, wire_bytes,
                 static_cast<double>(moment_) / 1e9, static_cast<double>(nanoseconds(CLOCK_MONOTONIC)) / 1e9);
   }
@@ -382,6 +398,21 @@ class Meter {
   long long used_ = 0;
   long long allocated_ = 0;
 };
+
+template <class Library>
+void read_in_two(const Library& replica, Steps steps, std::string& out) {
+  const auto read = [&replica](Steps some, std::string& to) {
+    for (const Step& step : some) {
+      replica.read(step, to);
+      to += end_of_step;
+    }
+  };
+  std::string more;
+  std::thread second([&] { read(steps.subspan(steps.size() / 2), more); });
+  read(steps.first(steps.size() / 2), out);
+  second.join();
+  out += more;
+}
 
 template <class Library>
 [[noreturn]] void play(Steps steps, const std::string& folder) {
@@ -418,13 +449,14 @@ template <class Library>
         Meter::print_size(step.key, static_cast<long long>(replica->save(saved)));
         break;
       case Op::load:
+      case Op::durable:
         replica.emplace(saved);
         break;
       case Op::start:
         meter.start();
         break;
       case Op::stop:
-        meter.stop(step.key);
+        meter.stop(step.key, step.b > 0);
         break;
       case Op::zero:
         meter.zero_memory();
@@ -435,6 +467,16 @@ template <class Library>
       case Op::flush:
         reads << out << std::flush;
         out.clear();
+        break;
+      case Op::watch:
+        replica->watch();
+        break;
+      case Op::gather:
+        replica->gather();
+        break;
+      case Op::parallel:
+        read_in_two(*replica, steps.subspan(at, step.b), out);
+        at += step.b;
         break;
       case Op::change:
         replica->change(steps.subspan(at, step.b));

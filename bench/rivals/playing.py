@@ -1,4 +1,4 @@
-"""Lets drivers play a script in turns, checks what they read, and takes the medians of their figures."""
+"""Lets drivers play a script in turns, checks what they read, and collects their figures."""
 
 import ctypes
 import os
@@ -82,8 +82,8 @@ def medians(rounds: list[Figures]) -> Figures:
     return {name: statistics.median(each[name] for each in rounds if name in each) for name in names}
 
 
-def measure(players: dict[str, Player], script: Script, path: Path, rounds: int) -> dict[str, Figures]:
-    """Returns the medians of each player. A player lacks the rows that it never reached."""
+def measure(players: dict[str, Player], script: Script, path: Path, rounds: int) -> dict[str, list[Figures]]:
+    """Returns the rounds of each player. A round lacks the rows that it never reached."""
     times = [name for name, row in script.rows.items() if row.unit in TIME_UNITS]
     played: dict[str, list[Figures]] = {name: [] for name in players}
     going = list(players)
@@ -100,4 +100,4 @@ def measure(players: dict[str, Player], script: Script, path: Path, rounds: int)
             if not has_ended:
                 going.remove(name)
         going = [name for name in going if not players[name].is_rival or is_close(name)]
-    return {name: medians(each) for name, each in played.items()}
+    return played

@@ -14,7 +14,8 @@ from typing import NamedTuple
 OPERATIONS = {name: number for number, name in enumerate((
     "open close link cut join sync save load start stop zero memory flush change "
     "count add remove set erase put edit splice insert move "
-    "total has get json str length items item scan"
+    "total has get json str length items item scan "
+    "watch gather durable parallel"
 ).split())}
 END_OF_FIELD, END_OF_STEP = "\x1f", "\x1e"
 TIME_UNITS = ("µs", "ms")
@@ -93,12 +94,14 @@ class Script:
         self.expected.append(unordered(model.values()))
 
     @contextlib.contextmanager
-    def timed(self, name: str, count: int = 0, wire: str | None = None) -> Iterator[None]:
+    def timed(
+        self, name: str, count: int = 0, wire: str | None = None, is_elapsed: bool = False
+    ) -> Iterator[None]:
         """Adds a row with the time of the whole block, or of each of its `count` operations."""
         self.do("flush")
-        self.do("start")
+        self.do("start", b=int(is_elapsed))
         yield
-        self.do("stop", key=name)
+        self.do("stop", b=int(is_elapsed), key=name)
         self.do("flush")
         self.rows[name] = Row("µs", count, wire) if count else Row("ms", 1000, wire)
 

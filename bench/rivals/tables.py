@@ -1,6 +1,9 @@
 """Turns figures into the Markdown of docs/performance.md."""
 
+import re
+import statistics
 import textwrap
+from collections import Counter
 from collections.abc import Iterator
 from typing import NamedTuple
 
@@ -20,27 +23,62 @@ HEADINGS = {
 }
 # The players of a second driver have this ending.
 OTHER = ", other"
+# Rows in which the libraries don't do the same work: whom that favours, and the letter of the reason in
+# docs/performance.md.
+UNEQUAL = {
+    r"load, read": "−a +f",
+    r"first sync, read all": "−b",
+    r"text: (replay|1000)": "−c",
+    r"to a peer|linked replicas": "−d",
+    r"in a file": "−e",
+    r"saved file": "+g",
+    r"set: merge": "+h",
+    r"gathered": "+i",
+}
 
 
 class Result(NamedTuple):
     name: str
     unit: str
-    figures: dict[str, float | None]  # By player. None if the player was stopped before the row's end.
+    rounds: dict[str, list[float]]  # By player. Empty if the player was stopped before the row's end.
     is_unsure: bool  # A rival was stopped before the row began.
 
+    @property
+    def figures(self) -> dict[str, float | None]:
+        return {player: statistics.median(each) if each else None for player, each in self.rounds.items()}
+
     def ratio(self, player: str) -> float | None:
-        """Returns the best rival's figure divided by that of `player`."""
+        """Returns the best rival's median divided by that of `player`."""
         rivals = [figure for name in RIVALS if (figure := self.figures.get(name))]
         own = self.figures.get(player)
         return min(rivals) / own if rivals and own else None
 
+    def ratio_range(self, player: str) -> tuple[float, float] | None:
+        """Returns the lowest and the highest ratio of a single round. A size has only its median."""
+        if (ratio := self.ratio(player)) is None:
+            return None
+        if self.unit not in TIME_UNITS:
+            return ratio, ratio
+        rivals = [each for name in RIVALS if (each := self.rounds.get(name))]
+        ratios = [ratio]
+        for at, own in enumerate(self.rounds[player]):
+            ratios.append(min(each[min(at, len(each) - 1)] for each in rivals) / own)
+        return min(ratios), max(ratios)
 
-def results_of(units: dict[str, str], figures: dict[str, dict[str, float]]) -> Iterator[Result]:
-    """Yields the rows of one job. `figures` has those of each player, by row."""
+    def verdict(self, player: str) -> str:
+        """Returns win, tie or loss. Returns an empty text without a ratio."""
+        if (ends := self.ratio_range(player)) is None:
+            return ""
+        return "win" if ends[0] > 1 else "loss" if ends[1] < 1 else "tie"
+
+
+def results_of(units: dict[str, str], played: dict[str, list[dict[str, float]]]) -> Iterator[Result]:
+    """Yields the rows of one job. `played` has the figures of each player's rounds, by row."""
     is_unsure = False
     for name, unit in units.items():
-        yield Result(name, unit, {player: rows.get(name) for player, rows in figures.items()}, is_unsure)
-        is_unsure = any(name not in rows for player, rows in figures.items() if player in RIVALS)
+        rounds = {player: [rows[name] for rows in each if name in rows] for player, each in played.items()}
+        yield Result(name, unit, rounds, is_unsure)
+        is_unsure = any(not each for player, each in rounds.items() if player in RIVALS)
 
 
 def figure_cell(result: Result, player: str) -> str:
@@ -52,12 +90,25 @@ def figure_cell(result: Result, player: str) -> str:
     return f"{figure:,.0f}" if figure >= 100 else f"{figure:.3g}"
 
 
+def ratio_text(ratio: float) -> str:
+    digits = 0 if ratio >= 10 else 2 if ratio >= 0.01 else 4
+    return f"{ratio:.{digits}f}"
+
+
 def ratio_cell(result: Result, player: str) -> str:
     ratio = result.ratio(player)
-    if ratio is None:
+    return "" if ratio is None else ratio_text(ratio) + "?" * result.is_unsure
+
+
+def range_cell(result: Result) -> str:
+    ends = result.ratio_range("syncline")
+    if ends is None or result.unit not in TIME_UNITS:
         return ""
-    digits = 0 if ratio >= 10 else 2 if ratio >= 0.01 else 4
-    return f"{ratio:.{digits}f}" + "?" * result.is_unsure
+    return "–".join(map(ratio_text, ends)) + ", tie" * (result.verdict("syncline") == "tie")
+
+
+def unequal_cell(result: Result) -> str:
+    return " ".join(marks for pattern, marks in UNEQUAL.items() if re.search(pattern, result.name))
 
 
 def table(results: list[Result], columns: dict[str, list[str]]) -> str:
@@ -73,6 +124,8 @@ def table(results: list[Result], columns: dict[str, list[str]]) -> str:
 def rivals_table(results: list[Result]) -> str:
     return table(results, {
         "ratio": [ratio_cell(each, "syncline") for each in results],
+        "range": [range_cell(each) for each in results],
+        "unequal": [unequal_cell(each) for each in results],
         "Syncline": [figure_cell(each, "syncline") for each in results],
         **{title: [figure_cell(each, name) for each in results] for name, title in RIVALS.items()},
         "alone": [figure_cell(each, "alone") for each in results],
@@ -80,18 +133,19 @@ def rivals_table(results: list[Result]) -> str:
     })
 
 
-def wins(results: list[Result], player: str) -> str:
-    ratios = [ratio for each in results if (ratio := each.ratio(player)) is not None]
-    return f"{sum(ratio > 1 for ratio in ratios)} of {len(ratios)}"
+def tally(results: list[Result], player: str) -> str:
+    count = Counter(verdict for each in results if (verdict := each.verdict(player)))
+    ties = f", {count['tie']} ties" if count["tie"] else ""
+    return f"{count['win']} wins{ties} and {count['loss']} losses in {count.total()}"
 
 
 def score(results: list[Result], ending: str = "") -> str:
     timed = [each for each in results if each.unit in TIME_UNITS]
     sizes = [each for each in results if each.unit not in TIME_UNITS]
     return textwrap.fill(
-        f"Against the best rival of each row, Syncline wins {wins(timed, 'syncline' + ending)} timed rows, "
-        f"and {wins(sizes, 'syncline' + ending)} rows of bytes and memory. "
-        f"The types used alone win {wins(timed, 'alone' + ending)} timed rows.",
+        f"Against the best rival of each row, Syncline has {tally(timed, 'syncline' + ending)} timed rows. "
+        f"It has {tally(sizes, 'syncline' + ending)} rows of bytes and memory. "
+        f"The types used alone have {tally(timed, 'alone' + ending)} timed rows.",
         100,
     )
 

@@ -74,6 +74,16 @@ def counter(s: Script, n: int) -> None:
             s.read(0, "total", done * n)
 
 
+@job("loro crdts")
+def counter_gathered(s: Script, n: int) -> None:
+    """Syncline uses a GatheredCounter, and flushes it after each thousand adds."""
+    s.do("gather")
+    s.write(0, [COUNT])
+    with s.timed("counter: add, 1000 gathered", n):
+        s.write(0, [COUNT] * n, 1000)
+        s.read(0, "total", n + 1)
+
+
 @job(COUNTERS)
 def counter_mesh(s: Script, n: int) -> None:
     s.link_peers(4)
@@ -150,6 +160,16 @@ def map_single_peer(s: Script, n: int) -> None:
 @job(MAPS)
 def map_batch_peer(s: Script, n: int) -> None:
     fill_map(s, n // 2, 1000, linked=True)
+
+
+@job("yrs loro crdts")
+def map_threads(s: Script, n: int) -> None:
+    model = s.entries(n)
+    s.write(0, keyed("set", model), 1000)
+    with s.timed("map: read, on two threads", 4 * n, is_elapsed=True):
+        s.do("parallel", 0, 4 * n)
+        for _ in range(4):
+            s.read_each(0, "get", model)
 
 
 @job(MAPS)
@@ -294,6 +314,20 @@ def records_peer(s: Script, n: int) -> None:
 
 
 @job(RECORDS)
+def records_file(s: Script, n: int) -> None:
+    """The rivals append each delta to a file, and wait for the disk."""
+    model = orders(s, n // 5)
+    s.do("durable")
+    with s.timed("records: put, 1000 a change, in a file", len(model), is_elapsed=True):
+        s.write(0, keyed("put", as_json(model)), 1000)
+    with s.timed("records: edit, in a file", n // 15, is_elapsed=True):
+        for items, key in enumerate(s.random.sample(list(model), n // 15), 10):
+            model[key]["items"] = items
+            s.write(0, [("edit", items, 0, key, "")])
+    s.read_each(0, "json", as_json(model), 2000)
+
+
+@job(RECORDS)
 def records_copies(s: Script, n: int) -> None:
     model = as_json(orders(s, n // 5))
     s.write(0, keyed("put", model), 1000)
@@ -331,6 +365,15 @@ def text_blog(s: Script, n: int) -> None:
 @job(TEXTS)
 def text_code(s: Script, n: int) -> None:
     replay(s, n, "rustcode")
+
+
+@job("yrs loro")
+def text_watched(s: Script, n: int) -> None:
+    edits = recorded(PAPER, n // 10)
+    s.do("watch")
+    with s.timed("text: keystroke, with a watcher", len(edits)):
+        s.write(0, splices(edits))
+        s.read(0, "str", typed(edits))
 
 
 @job(TEXTS)
