@@ -75,7 +75,11 @@ void Oracle::check_partition(Host& hub, bool is_healthy) {
 void Oracle::check_lasting_hubs(Host& hub) {
   for (const std::string& store : copy_of(hub).lasting) {
     const Host& other = *copies_.at(store).host;
-    if (other.is_on() || retired_.contains(store)) continue;
+    // A later store of that machine has taken this one's place, so its retirement counts for both.
+    const auto is_of_machine = [&](const std::string& each) {
+      return copies_.contains(each) && copies_.at(each).host == &other && (each == store || !exists(store));
+    };
+    if (other.is_on() || std::ranges::any_of(retired_, is_of_machine)) continue;
     report("healthy/lasting-hub-gone", fmt::format("{} is healthy, but {} is off", hub.name(), other.name()));
   }
 }

@@ -161,6 +161,20 @@ TEST(Stories, AnEarlierCheckOfAFileIsNoProofForADevice) {
   expect_to_pass(
       "start a ephemeral; start b ephemeral; start c memory-device; attach c; wait 1s; leave b; "
       "lose-files a; leave c");
+  expect_to_pass(
+      "set links certificates; start a ephemeral; start b ephemeral; start c memory-device; attach c; "
+      "wait 1s; leave b; lose-files a; leave c");
+}
+
+TEST(Stories, FailedWritesBesideADamagedValueHideNoStalePage) {
+  expect_to_pass(
+      "set writes steady; start a lasting; start b lasting; lose-write b; stop a; wait 6s; damage-value b; "
+      "wait 3s; calm");
+}
+
+TEST(Stories, NoHubMissesAStoreWhoseSuccessorHasLeft) {
+  expect_to_pass(
+      "start a lasting; start b lasting; settle; back-up a; restore b; wait 1s; leave b; wait 32s");
 }
 
 TEST(Stories, ADeviceKeepsTheLastCopyOfOtherWriters) {
