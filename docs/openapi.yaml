@@ -1893,6 +1893,12 @@ paths:
                 properties:
                   done: {type: boolean}
                   keys: {type: array, items: {type: string}}
+                  ranges:
+                    type: array
+                    description: Lost blocks, each with the documents after `key` and up to `last`.
+                    items:
+                      type: object
+                      properties: {key: {type: string}, last: {type: string}}
                   unsound: {type: boolean}
                   lost_commits: {type: boolean}
         4XX: {$ref: '#/components/responses/Refused'}
@@ -3162,6 +3168,7 @@ components:
                 properties:
                   keyspace: {type: string}
                   key: {type: string}
+                  last: {type: string, description: All documents after `key` are lost up to this one.}
         removed: {type: boolean, description: A file of the open store was removed or replaced.}
         migrated_percent: {type: integer}
         files: {type: integer}

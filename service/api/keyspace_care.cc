@@ -7,6 +7,7 @@
 #include "net/crypto/identity.h"
 #include "service/api/call.h"
 #include "service/restore/restore_report.h"
+#include "store/health/lost_keys.h"
 #include "store/keyspaces/keyspace_admin.h"
 #include "sync/transaction/erasing.h"
 
@@ -360,14 +361,20 @@ Response post_give_up(Call& call) {
   const std::string name =
       is_reserved(call.required("keyspace")) ? call.required("keyspace") : own_keyspace(call);
   Json keys = Json::array();
-  for (const QuarantinedLeaf& leaf : health.quarantined)
-    if (leaf.keyspace == name && (keys.empty() || keys.back() != leaf.key)) keys.push_back(leaf.key);
+  Json ranges = Json::array();
+  for (const QuarantinedLeaf& leaf : health.quarantined) {
+    if (leaf.keyspace != name) continue;
+    if (keys.empty() || keys.back() != leaf.key) keys.push_back(leaf.key);
+    if (const auto last = last_key_of_block(leaf)) ranges.push_back({{"key", leaf.key}, {"last", *last}});
+  }
   const bool is_unsound = std::binary_search(health.unsound.begin(), health.unsound.end(), name);
   if (is_real && (is_unsound || !keys.empty())) {
     or_refuse(replica.give_up_damage(name));
     log_removal(call, "gave up damaged data", {{"keyspace", name}, {"keys", std::to_string(keys.size())}});
   }
-  return json_response({{"done", is_real}, {"keys", keys}, {"unsound", is_unsound}});
+  Json answer{{"done", is_real}, {"keys", keys}, {"unsound", is_unsound}};
+  if (!ranges.empty()) answer["ranges"] = std::move(ranges);
+  return json_response(answer);
 }
 
 }  // namespace syncline::service

@@ -12,6 +12,7 @@
 #include "service/attachments/file_report.h"
 #include "service/data/key_form.h"
 #include "store/health/health_admin.h"
+#include "store/health/lost_keys.h"
 
 namespace syncline::service {
 namespace {
@@ -45,8 +46,11 @@ Json damage_to_json(const DamagedData& damage) {
     if (bytes <= bytes_max) first.push_back(std::move(place));
   };
   for (const std::string& keyspace : damage.unsound) add({{"keyspace", keyspace}});
-  for (const QuarantinedLeaf& leaf : damage.quarantined)
-    add({{"keyspace", leaf.keyspace}, {"key", leaf.key}});
+  for (const QuarantinedLeaf& leaf : damage.quarantined) {
+    Json place{{"keyspace", leaf.keyspace}, {"key", leaf.key}};
+    if (const auto last = last_key_of_block(leaf)) place["last"] = *last;
+    add(std::move(place));
+  }
   return {{"count", damage.unsound.size() + damage.quarantined.size()}, {"first", first}};
 }
 

@@ -145,6 +145,9 @@ int run_give_up(const CommandLine& line) {
   std::string text = answer.at("done") ? "Gave up" : "This would give up";
   text += " the damaged data at or after these keys. A peer that still has it brings it back.\n";
   for (const Json& key : answer.at("keys")) text += "  " + shown_json(key) + "\n";
+  for (const Json& range : answer.value("ranges", Json::array()))
+    text += fmt::format("  all documents after {}, up to {}\n", shown_json(range.at("key")),
+                        shown_json(range.at("last")));
   if (answer.at("unsound")) text += "  unknown keys, which are missing or outdated\n";
   return show_removal(line, answer, text, line.argument(0));
 }

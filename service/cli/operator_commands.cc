@@ -19,8 +19,9 @@ std::string damaged_keys_text(const Json& damage) {
   std::string text;
   for (const Json& place : damage.at("first"))
     text += fmt::format(
-        "  {} in {}\n",
+        "  {}{} in {}\n",
         place.contains("key") ? "at or after the key " + shown_json(place["key"]) : "unknown keys",
+        place.contains("last") ? ", all documents up to " + shown_json(place["last"]) : "",
         shown_json(place.at("keyspace")));
   const std::size_t more = damage.at("count").get<std::size_t>() - damage.at("first").size();
   return more == 0 ? text : text + fmt::format("  and {} more\n", more);

@@ -280,7 +280,7 @@ Result<void> Replica::check_writable() {
   if (!access) return turn.fail(access.error());
   if (const auto owned = turn->health->check_store(); !owned) return turn.fail(owned.error());
   if (const auto refused = turn->committer.refusal(*access)) return turn.fail(*refused);
-  return turn.finish(Result<void>());
+  return turn.finish(turn->file.store() ? turn->file.store()->check_running() : Result<void>());
 }
 
 }  // namespace syncline

@@ -84,6 +84,10 @@ class SqliteStore final : public RecordStore {
   Result<void> sync();
   // Ends the commit with the result of sync(). On error, the store stops, and the record stays hidden.
   Result<void> finish(const Record& record, Result<void> synced);
+  // Fails if the store has stopped. Upkeep, a purge or a conversion may stop it outside of any commit.
+  Result<void> check_running() const {
+    return state_ == State::stopped ? tl::unexpected(failure_) : Result<void>();
+  }
   // Returns whether the database has leaves of a commit that failed.
   bool hides_commit() const { return state_ == State::stopped && leaves_.has_hidden(); }
   // Begins to merge the write-ahead log into the file, if that is due. Returns whether it did. Then call

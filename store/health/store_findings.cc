@@ -5,6 +5,7 @@
 #include "crdt/deprecated.h"
 #include "fmt/core.h"
 #include "store/health/diagnosis.h"
+#include "store/health/lost_keys.h"
 #include "store/health/words.h"
 #include "store/system/files.h"
 #include "sync/delivery/delivery_tracker.h"
@@ -77,8 +78,11 @@ void Diagnosis::check_damage(const FileHealth& file) {
   const auto add_damage = [&](std::string what, const std::string& keyspace) {
     add(Code::values_damaged, Level::error, {}, std::move(what), repair_of(keyspace)).keyspace = keyspace;
   };
+  const bool has_block = std::ranges::any_of(
+      file.quarantined, [](const QuarantinedLeaf& each) { return last_key_of_block(each).has_value(); });
   if (!file.quarantined.empty())
-    add_damage(fmt::format("{} values are damaged and in quarantine", file.quarantined.size()),
+    add_damage(fmt::format("{} {} are damaged and in quarantine", file.quarantined.size(),
+                           has_block ? "values or blocks of many documents" : "values"),
                file.quarantined.front().keyspace);
   if (!facts_.withheld.empty()) {
     const std::string& first = facts_.withheld.front();

@@ -68,6 +68,20 @@ TEST_F(Blocks, AnOlderStoreGetsThemOnlyByAConversionAndCanGoBack) {
   EXPECT_EQ(code_of(open_replica(clock, 99).convert(7)), "unsupported");
 }
 
+TEST_F(Blocks, AConversionThatStopsTheStoreIsReportedBeforeTheNextWrite) {
+  FaultyDisk disk;
+  Replica replica =
+      open_replica(clock, 1,
+                   {.store = must(SqliteStore::open({.path = path, .vfs = disk.vfs(), .side_files = false})),
+                    .host_runs = true});
+  put_records(replica, 10);
+  disk.fail(disk.calls() + 1, Fault::io, true);
+
+  EXPECT_EQ(code_of(replica.convert(6)), "storage");
+
+  EXPECT_EQ(code_of(replica.check_writable()), "storage");
+}
+
 TEST_F(Blocks, UpkeepCompressesThoseOfScatteredWrites) {
   const std::shared_ptr<SqliteStore> store = must(
       SqliteStore::open({.path = path, .relaxed = true, .upkeep_pages = 16, .block_keyspace_leaves_min = 0}));
@@ -250,11 +264,14 @@ INSTANTIATE_TEST_SUITE_P(Rot, DamagedBlock,
 TEST_P(DamagedBlock, HidesNoRecordAndIsRepairedByAPeer_R_DUR_6) {
   must(open_records().scrub());
   Replica replica = open_records();
+  const std::vector<QuarantinedLeaf> reported = must(replica.scrub()).quarantined;
   int lost = 0;
   for (int i = 0; i < records; ++i) {
     const std::string json = read_record(replica, i);
     EXPECT_THAT(json, ::testing::AnyOf(record_json(i), "damaged"));
     lost += json == "damaged" ? 1 : 0;
+    if (json != "damaged" || GetParam() == BlockRot::sign_in_stub) continue;
+    EXPECT_GE(record_key(i), reported.at(0).key);
   }
   EXPECT_EQ(read_record(replica, inside), "damaged");
   EXPECT_LT(lost, GetParam() == BlockRot::whole_page ? records : records / 4);

@@ -9,6 +9,17 @@
 #include "store/reading/leaf_group.h"
 
 namespace syncline {
+namespace {
+
+// A block's stub has the block's last leaf. So the loss begins after the row before it.
+std::string start_of_loss(SqliteDatabase& database, std::int64_t keyspace, std::string_view leaf) {
+  auto before = database.connection().prepare(
+      "SELECT (SELECT leaf FROM leaves WHERE keyspace = ?1 AND leaf < ?2 ORDER BY leaf DESC LIMIT 1) "
+      "FROM leaves WHERE keyspace = ?1 AND leaf = ?2 AND bundle < 0");
+  return std::string(before && before->bind(keyspace, leaf).step() == true ? before->bytes(0) : leaf);
+}
+
+}  // namespace
 
 // ---- what outlasts a restart ----
 
@@ -143,7 +154,7 @@ std::vector<QuarantinedLeaf> SqliteStore::describe(const std::vector<StoredPlace
   for (const auto& [id, leaf] : places) {
     if (names[id].empty()) continue;  // The keyspace was dropped.
     LeafGroup group;
-    parse_group(leaf, group);
+    parse_group(database_->allows_blocks() ? start_of_loss(*database_, id, leaf) : leaf, group);
     leaves.push_back({std::string(names[id]), std::move(group.key), leaf});
   }
   std::stable_sort(leaves.begin(), leaves.end(), [](const QuarantinedLeaf& a, const QuarantinedLeaf& b) {
