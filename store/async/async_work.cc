@@ -45,20 +45,26 @@ std::chrono::milliseconds AsyncWork::due() const {
                                             : std::chrono::milliseconds(0);
 }
 
-std::vector<BatchedUpdate> AsyncWork::take_batch() {
+// Adds that were gathered before the first `checked` updates have been written.
+std::vector<BatchedUpdate> AsyncWork::take_batch(std::size_t checked) {
   const std::lock_guard lock(mutex_);
   std::vector<BatchedUpdate> batch;
-  for (; !updates_.empty() && batch.size() < batch_max; updates_.pop_front())
+  for (; !updates_.empty() && batch.size() < batch_max; updates_.pop_front()) {
+    if (batch.size() >= checked && gathered_.has_sum_in(*updates_.front().slot)) break;
     batch.push_back(std::move(updates_.front()));
+  }
   return batch;
 }
 
 void AsyncWork::run_updates(const std::shared_ptr<Turns>& turns) {
   std::unique_lock lock(mutex_);
   const std::size_t queued = updates_.size();
+  const bool follows_adds = std::ranges::any_of(
+      updates_, [this](const BatchedUpdate& each) { return gathered_.has_sum_in(*each.slot); });
   lock.unlock();
+  if (follows_adds) gathered_.write(turns);
   for (std::size_t made = 0; made < queued; made += batch_max)
-    updater_.write_batch(turns, [this] { return take_batch(); });
+    updater_.write_batch(turns, [&] { return take_batch(queued - made); });
 }
 
 void AsyncWork::run(const std::shared_ptr<Turns>& turns) {

@@ -55,7 +55,7 @@ class AsyncWork {
  private:
   static constexpr std::size_t batch_max = 128;  // A batch keeps the replica's lock from readers.
 
-  std::vector<BatchedUpdate> take_batch();
+  std::vector<BatchedUpdate> take_batch(std::size_t checked);
 
   const std::size_t calls_max_;
   Timekeeper& keeper_;

@@ -8,6 +8,7 @@ namespace syncline {
 Result<void> GatheredAdds::add(const std::shared_ptr<GatheredSum>& sum) {
   std::unique_lock lock(mutex_);
   if (is_closed_) return tl::unexpected(closed_error());
+  has_sums_ = true;
   if (!sum->note_listed()) return {};
   listed_.push_back(sum);
   if (timer_window_ <= sum->window()) return {};
@@ -31,8 +32,19 @@ bool GatheredAdds::take_due() {
   return true;
 }
 
+bool GatheredAdds::lists(const KeyspaceSlot& slot) {
+  const std::lock_guard lock(mutex_);
+  return std::ranges::any_of(listed_, [&](const auto& sum) { return &sum->slot() == &slot; });
+}
+
+Result<void> GatheredAdds::take_loss() {
+  const std::lock_guard lock(mutex_);
+  return std::exchange(loss_, {});
+}
+
 GatheredAdds::Sums GatheredAdds::take_all() {
   const std::lock_guard lock(mutex_);
+  has_sums_ = false;
   return std::exchange(listed_, {});
 }
 
@@ -69,12 +81,15 @@ void GatheredAdds::close(const std::shared_ptr<Turns>& turns) {
 
 void GatheredAdds::note_lost(GatheredSum& sum, std::int64_t amount, const Error& why) {
   sum.note_write(false);
+  sum.note_loss(why);
   sum.slot().note_undone(why);
   log_.add(LogLevel::error, "gathered adds to a counter were lost",
            {{"keyspace", sum.slot().name},
             {"key", sum.key()},
             {"amount", std::to_string(amount)},
             {"detail", why.detail}});
+  const std::lock_guard lock(mutex_);
+  loss_ = failure(why.code, "gathered adds in \"" + sum.slot().name + "\" were lost: " + why.detail);
 }
 
 }  // namespace syncline

@@ -8,8 +8,10 @@
 #include <cstdint>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "store/keyspaces/updater.h"
@@ -42,6 +44,10 @@ class GatheredSum {
     return amount_.exchange(0);
   }
 
+  // ---- under the replica's lock ----
+  void note_loss(const Error& why) { loss_ = why; }
+  std::optional<Error> take_loss() { return std::exchange(loss_, std::nullopt); }
+
  private:
   KeyspaceSlot& slot_;
   const std::string key_;
@@ -49,6 +55,7 @@ class GatheredSum {
   std::atomic<std::int64_t> amount_ = 0;
   std::atomic<bool> is_listed_ = false;
   std::atomic<bool> is_writable_ = false;
+  std::optional<Error> loss_;
 };
 
 class GatheredAdds {
@@ -61,6 +68,10 @@ class GatheredAdds {
   // Writes all sums. After a failure, the next flush of their keyspace fails. Call it without the replica's
   // lock.
   void write(const std::shared_ptr<Turns>& turns);
+  // Returns whether a sum of this keyspace waits. Without any sum, it takes no lock.
+  bool has_sum_in(const KeyspaceSlot& slot) { return has_sums_ && lists(slot); }
+  // Fails if a sum was lost since the last call.
+  Result<void> take_loss();
   // Like write(), for the last time.
   void close(const std::shared_ptr<Turns>& turns);
 
@@ -73,6 +84,7 @@ class GatheredAdds {
  private:
   using Sums = std::vector<std::shared_ptr<GatheredSum>>;
 
+  bool lists(const KeyspaceSlot& slot);
   Sums take_all();
   void note_lost(GatheredSum& sum, std::int64_t amount, const Error& why);
 
@@ -81,8 +93,10 @@ class GatheredAdds {
   Committer& committer_;
   ReplicaLog& log_;
 
+  std::atomic<bool> has_sums_ = false;
   std::mutex mutex_;  // Guards the fields below.
   Sums listed_;
+  Result<void> loss_;
   // The shortest window that has begun since due(). The app's clock may only be read under the replica's
   // lock.
   std::chrono::milliseconds new_window_ = Timekeeper::never;

@@ -21,6 +21,7 @@ namespace syncline {
 Result<void> Replica::drop_keyspace(std::string_view name) {
   if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
   if (name == members_keyspace) return tl::unexpected(system_error());
+  write_gathered(state_);
   CallTurn turn(state_);
   auto access = turn->committer.await_idle(turn.lock());
   if (!access) return turn.fail(access.error());
@@ -33,6 +34,7 @@ Result<void> Replica::drop_keyspace(std::string_view name) {
 
 Result<std::string> Replica::only_here(std::string_view name) {
   if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
+  write_gathered(state_);
   CallTurn turn(state_);
   const auto access = turn.access();
   if (!access) return turn.fail(access.error());
@@ -44,6 +46,7 @@ Result<std::string> Replica::start_over(std::string_view name) { return start_ov
 Result<std::string> Replica::start_over_with(std::string_view name, StartOverOptions options) {
   if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
   if (name == members_keyspace || has_votes(name)) return tl::unexpected(system_error());
+  write_gathered(state_);
   CallTurn turn(state_);
   auto access = turn->committer.await_idle(turn.lock());
   if (!access) return turn.fail(access.error());

@@ -13,6 +13,7 @@ namespace syncline {
 Result<std::size_t> Keyspace::erase_by(const ActorPrefix& writers) {
   if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
   if (name() == members_keyspace || has_votes(name())) return tl::unexpected(system_error());
+  write_gathered(state_, *slot_);
   Erasing erasing(writers);
   std::size_t erased = 0;
   // Others may use the replica between two parts.

@@ -138,6 +138,7 @@ KeyspaceAdmin::Copies KeyspaceAdmin::copies(std::string_view name, const Version
 
 Result<void> KeyspaceAdmin::drop_copies(std::span<const std::string> names,
                                         std::chrono::milliseconds timeout) const {
+  write_gathered(state_);
   CallTurn turn(state_);
   auto access = turn.access();
   if (!access) return turn.fail(access.error());

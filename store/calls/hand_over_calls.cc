@@ -168,6 +168,7 @@ std::vector<std::string> Replica::unheld() const {
 
 Result<std::size_t> Replica::hand_over(std::string_view prefix, std::chrono::milliseconds timeout) {
   if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
+  write_gathered(state_);
   CallTurn turn(state_);
   if (!turn.is_open()) return turn.fail(turn.lock().refusal());
   const WriteAccess access = turn.open_access();

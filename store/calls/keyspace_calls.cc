@@ -54,6 +54,7 @@ Result<Version> Keyspace::update(std::string_view token, absl::FunctionRef<void(
 Result<Version> Keyspace::write(const std::string_view* token, absl::FunctionRef<void(Update&)> write) {
   if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
   if (auto refused = why_no_update(*slot_, token)) return tl::unexpected(std::move(*refused));
+  write_gathered(state_, *slot_);
   state_->committer.announce_update();
   CallTurn turn(state_);
   if (token != nullptr || turn->committer.has_store() || !slot_->is_found())

@@ -100,6 +100,7 @@ Result<OpenUpdate> OpenUpdate::begin(Keyspace keyspace, std::optional<std::strin
     return tl::unexpected((token ? keyspace.update(*token, nothing) : keyspace.update(nothing)).error());
   }
   const auto& state = keyspace.state_;
+  write_gathered(state, *keyspace.slot_);
   auto writing =
       std::make_unique<Writing>(turns_of(state), state->committer, state->keyspaces, state->updater,
                                 *keyspace.slot_, token ? std::optional<std::string>(*token) : std::nullopt);

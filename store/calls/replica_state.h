@@ -109,6 +109,11 @@ inline std::shared_ptr<Turns> turns_of(const std::shared_ptr<ReplicaState>& stat
 inline void write_gathered(const std::shared_ptr<ReplicaState>& state) {
   if constexpr (os::has_threads) state->gathered.write(turns_of(state));
 }
+// Like that, before a change of one keyspace.
+inline void write_gathered(const std::shared_ptr<ReplicaState>& state, const KeyspaceSlot& slot) {
+  if constexpr (os::has_threads)
+    if (state->gathered.has_sum_in(slot)) write_gathered(state);
+}
 
 // Returns a watcher whose calls run where the user of this handle needs them.
 std::shared_ptr<Watcher> watcher_for(const detail::ReplicaHandle& state, std::function<void()> signal = {});

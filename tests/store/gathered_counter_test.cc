@@ -69,6 +69,28 @@ TEST_F(GatheredCounters, AreWrittenBeforeEachCallThatCoversAllWrites) {
   for (int i = 0; i < 2; ++i) EXPECT_EQ(code_of(hits.add(1)), "closed");
 }
 
+TEST_F(GatheredCounters, ComeBeforeALaterErasureOrDrop) {
+  Replica replica = open(path);
+  Keyspace stats = replica.keyspace("stats");
+  GatheredCounter hits(stats, "hits", 1h);
+  const auto erase = [](Update& tx) { tx.erase("hits"); };
+  for (int i = 0; i < 100; ++i) must(hits.add(1));
+  must(stats.update(erase));
+  EXPECT_EQ(must(hits.total()), 0);
+
+  must(hits.add(1));
+  std::promise<void> erased;
+  stats.update_async(erase, [&](const Result<Version>&) { erased.set_value(); });
+  erased.get_future().wait();
+  EXPECT_EQ(must(hits.total()), 0);
+
+  must(hits.add(4'711));
+  must(replica.drop_keyspace("stats"));
+  EXPECT_EQ(code_of(hits.add(1)), "closed");
+  static_cast<void>(replica.keyspace("stats"));
+  EXPECT_EQ(must(hits.total()), 0);
+}
+
 TEST_F(GatheredCounters, CountEachAddOfManyThreadsOnce) {
   Replica replica = open(path, {.durability = Durability::relaxed});
   GatheredCounter hits(replica.keyspace("stats"), "hits", 0ms);
@@ -92,8 +114,11 @@ TEST_F(GatheredCounters, ReportALostSumAndGatherNothingWhileWritesFail) {
                    {.store = must(SqliteStore::open({.path = path, .vfs = disk.vfs(), .side_files = false})),
                     .host_runs = true});
   GatheredCounter hits(replica.keyspace("stats"), "hits", 0ms);
-  must(hits.add(1));
-  must(hits.add(10));
+  GatheredCounter misses(replica.keyspace("stats"), "misses", 0ms);
+  for (const int amount : {1, 10}) {
+    must(hits.add(amount));
+    must(misses.add(amount));
+  }
   disk.fail(disk.calls() + 1, Fault::full, true);
   replica.run();
   EXPECT_EQ(code_of(hits.add(100)), "disk_full");
@@ -104,6 +129,8 @@ TEST_F(GatheredCounters, ReportALostSumAndGatherNothingWhileWritesFail) {
   must(hits.add(1'000));
   EXPECT_EQ(code_of(hits.flush()), "disk_full");
   must(hits.flush());
+  EXPECT_EQ(code_of(misses.flush()), "disk_full");
+  EXPECT_EQ(code_of(replica.wait_until_synced(0ms)), "disk_full");
   EXPECT_EQ(must(hits.total()), 1'001);
   EXPECT_FALSE(GatheredCounter(replica.keyspace("agreed/jobs"), "hits").add(1));
 }

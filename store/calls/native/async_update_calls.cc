@@ -53,6 +53,7 @@ std::vector<Result<Version>> UpdateBatch::run() const {
   std::vector<BatchedUpdate> batch;
   batch.reserve(entries_.size());
   for (const Entry& entry : entries_) batch.push_back({entry.keyspace.slot_, entry.token, entry.write, keep});
+  for (const BatchedUpdate& update : batch) write_gathered(state, *update.slot);
   state->updater.write_batch(
       turns_of(state), [&batch] { return std::move(batch); }, Notifier::Room::needed);
   return results;

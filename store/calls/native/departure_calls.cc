@@ -110,7 +110,9 @@ Result<void> HealthAdmin::decide(Departure& departure, std::chrono::milliseconds
 }
 
 Result<void> HealthAdmin::prove(Departure& departure, std::chrono::milliseconds timeout) const {
-  return decide(departure, timeout).and_then([&] { return departure.verdict(); });
+  return decide(departure, timeout).and_then([&] { return departure.verdict(); }).and_then([&] {
+    return state_->gathered.take_loss();
+  });
 }
 
 void HealthAdmin::end(Departure& departure, bool stays) const {

@@ -14,7 +14,7 @@ GatheredCounter::GatheredCounter(Keyspace keyspace, std::string_view key, std::c
 
 [[gnu::flatten]] Result<void> GatheredCounter::add(std::int64_t amount) {
   constexpr std::int64_t gathered_max = 1'000'000;  // No sum of such amounts overflows within a window.
-  if (!sum_->is_writable() || amount > gathered_max || amount < -gathered_max ||
+  if (!sum_->is_writable() || amount > gathered_max || amount < -gathered_max || !sum_->slot().is_found() ||
       keyspace_.state_->gate.is_barred())
     return add_at_once(amount);
   if (sum_->add(amount)) return {};
@@ -35,6 +35,14 @@ Result<std::int64_t> GatheredCounter::total() const {
   write_gathered(self.keyspace_.state_);
   static_cast<void>(self.keyspace_.state_->gate.lock());  // Another thread may be committing the sum.
   return self.keyspace_.counter(self.sum_->key()).total();
+}
+
+Result<void> GatheredCounter::flush() {
+  GatheredCounter self = *this;
+  const Result<void> flushed = self.keyspace_.flush();
+  const auto lock = self.keyspace_.state_->gate.lock();
+  const std::optional<Error> loss = lock.is_open() ? self.sum_->take_loss() : std::nullopt;
+  return loss ? tl::unexpected(*loss) : flushed;
 }
 
 }  // namespace syncline

@@ -232,7 +232,8 @@ Result<void> HealthAdmin::wait(SyncScope scope, std::chrono::milliseconds timeou
     return why_not_delivered(*point, unsent.get(), access, *state_->health, state_->aside);
   };
   Result<void> synced = state_->notifier.wait({nullptr, AwaitedState::Trigger::peers, look}, timeout);
-  if (synced || synced.error().code != Errc::timeout) return synced;
+  if (synced) return state_->gathered.take_loss();
+  if (synced.error().code != Errc::timeout) return synced;
   SyncPoint::Probes probes = point->probes();
   std::erase_if(probes, [](const auto& each) { return each.second == 0; });
   if (const auto lock = state_->gate.lock(); lock.is_open()) state_->health->keep_probes(std::move(probes));
@@ -248,6 +249,8 @@ PendingCall HealthAdmin::wait_async(SyncScope scope, std::chrono::milliseconds t
   const auto look = [point = std::make_shared<SyncPoint>(std::move(scope)), promise, unsent,
                      state = state_.get()](const WriteAccess& access) {
     std::optional<Error> why = why_not_delivered(*point, unsent.get(), access, *state->health, state->aside);
+    if (const Result<void> kept = why ? Result<void>() : state->gathered.take_loss(); !kept)
+      why = kept.error();
     // A host that sleeps until its deadline doesn't see what the thread of a transport has done.
     if (!why && state->keeper.host_runs()) {
       const auto inside = access.inside();
