@@ -141,9 +141,7 @@ std::optional<CopyProof::State> CopyProof::ask_version(const std::shared_ptr<Lin
 
 Reread CopyProof::ask_reread(const WriteAccess& access, const std::shared_ptr<LinkState>& link,
                              const std::string& keyspace) {
-  // Without this question, a device gets receipts for files that the hub has checked up to an hour ago.
-  const bool offers_files = !access.engine().is_hub() && has_files(keyspace);
-  if (asks_ == Asks::nothing || (access.engine().is_ephemeral() && !offers_files)) return Reread::unsupported;
+  if (asks_ == Asks::nothing || access.engine().is_ephemeral()) return Reread::unsupported;
   questions_.try_emplace({link->tag, keyspace}, 0);
   if (link->session->ask_reread(keyspace, rereads_since_, access.now())) links_.wake_later(link);
   return link->session->reread(keyspace);

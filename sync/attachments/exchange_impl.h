@@ -180,6 +180,8 @@ class FileExchange::Impl {
   void note_stored(Entry& entry);
   void restart_idle_time(Entry& entry);
   void begin_check(Entry& entry);
+  void begin_cheap_check(Entry& entry);
+  void handle_probed(Entry& entry, const FileJobResult& result);
   void handle_checked(Entry& entry, const FileJobResult& result);
   void forget_bytes(Entry& entry);
   void end_eviction(Entry& entry, bool is_on_hubs);

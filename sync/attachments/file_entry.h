@@ -51,7 +51,8 @@ struct Entry {
   // `stale` was found by the last search, and not yet by the one that is running.
   enum class Reference : std::uint8_t { none, stale, found };
   // due -> running -> recent -> due, within an hour. If the storage fails: running -> failed -> running.
-  enum class Check : std::uint8_t { due, running, recent, failed };
+  // probing: it was hashed recently, and a read finds out whether it is still there.
+  enum class Check : std::uint8_t { due, running, recent, probing, failed };
   // Whom this replica has asked for a file that it lacks: hubs -> hubs_in_vain -> writers_too.
   enum class Quest : std::uint8_t { hubs, hubs_in_vain, writers_too };
   // Which of its keyspace's two quotas includes it.
@@ -63,8 +64,9 @@ struct Entry {
   bool is_here() const { return takes_room() && !is_damaged(); }
   // Returns whether this replica may give a receipt.
   bool is_proven() const {
-    return record.bytes == FileRecord::Bytes::whole && check != Check::running && check != Check::failed;
+    return record.bytes == FileRecord::Bytes::whole && (check == Check::due || check == Check::recent);
   }
+  bool needs_proof() const { return !is_proven() && check != Check::probing; }
   bool is_unsent() const { return takes_room() && record.copies == 0 && !record.is_dropped && !is_erased; }
   bool is_referenced() const { return reference != Reference::none; }
   bool is_counted() const { return quota != Quota::none; }

@@ -138,13 +138,26 @@ bool FileExchange::was_checked(const FileId& file) const {
 void FileExchange::forget_checks(std::string_view keyspace) {
   using Check = Impl::Entry::Check;
   for (Impl::Entry* const entry : impl_->entries_of(keyspace))
-    if (entry->check == Check::recent) entry->check = Check::due;
+    if (entry->check == Check::recent || entry->check == Check::probing) entry->check = Check::due;
 }
 
 void FileExchange::Impl::begin_check(Entry& entry) {
   if (!entry.takes_room() || std::exchange(entry.check, Entry::Check::running) == Entry::Check::running)
     return;
   begin_job(FileJob::Kind::check, entry.file());
+}
+
+// Hashes a file at most once an hour. In between, it reads the last byte, which finds a lost volume.
+void FileExchange::Impl::begin_cheap_check(Entry& entry) {
+  if (entry.check == Entry::Check::due) return begin_check(entry);
+  if (entry.check != Entry::Check::recent || !entry.is_here() || entry.file().size == 0) return;
+  entry.check = Entry::Check::probing;
+  begin_job(FileJob{++last_job_, FileJob::Kind::read, entry.file(), {}, entry.file().size - 1, 1});
+}
+
+void FileExchange::Impl::handle_probed(Entry& entry, const FileJobResult& result) {
+  if (entry.check == Entry::Check::probing) entry.check = Entry::Check::recent;
+  if (result.bytes.empty()) begin_check(entry);
 }
 
 void FileExchange::Impl::handle_checked(Entry& entry, const FileJobResult& result) {

@@ -223,7 +223,7 @@ void FileExchange::Impl::handle_offer(Channel& channel, const FileId& file, File
   if (right != FileRight::write) {
     Entry* const known = find(file);
     if (known == nullptr || !channel.may_see(*known)) return channel.refuse(file, FileObstacle::no_access);
-    if (known->check == Entry::Check::due) begin_check(*known);
+    begin_cheap_check(*known);
     return handle_question(channel, file);
   }
   if (!channel.peer.is_hub && channel.talks.size() >= 2 * Channel::device_talks_max)
@@ -238,7 +238,7 @@ void FileExchange::Impl::handle_offer(Channel& channel, const FileId& file, File
   // The peer may delete its copy after the answer, so this one must be sound. A peer without a name could
   // also act as a hub, so the limit of one check an hour would protect nothing.
   const bool is_trusted = channel.peer.is_hub || channel.peer.name.empty();
-  if (!entry.is_proven() || is_trusted || entry.check == Entry::Check::due) begin_check(entry);
+  entry.needs_proof() || is_trusted ? begin_check(entry) : begin_cheap_check(entry);
 }
 
 void FileExchange::Impl::handle_question(Channel& channel, const FileId& file) {
@@ -246,7 +246,7 @@ void FileExchange::Impl::handle_question(Channel& channel, const FileId& file) {
   const bool has = known != nullptr && known->is_here();
   const bool serves = has && channel.may_pull(*known);
   if (has && channel.peer.is_hub) withdraw_receipt(*known, channel.id);
-  if (has && !known->is_proven()) begin_check(*known);
+  if (has && known->needs_proof()) begin_check(*known);
   serves ? channel.confirm(file, receipt_of(*known)) : channel.send({FileMessage::Kind::lacking, file});
   if (channel.peer.is_hub ? role_ != Role::hub : channel.talks.size() >= Channel::device_talks_max) return;
   Talk& with = talk(enter(file), channel);

@@ -50,7 +50,11 @@ void FileExchange::handle_result(FileJobResult result, Time now) {
       self.handle_landing(errand, result.obstacle);
       break;
     case FileJob::Kind::read:
-      self.handle_read(errand, std::move(result));
+      if (errand.link == 0) {
+        self.handle_probed(self.enter(errand.job.file), result);
+      } else {
+        self.handle_read(errand, std::move(result));
+      }
       break;
     case FileJob::Kind::check:
       self.handle_checked(self.enter(errand.job.file), result);

@@ -38,11 +38,8 @@ Result<std::vector<LeafRange>> gaps_with_loss(const KeyspaceState& keyspace) {
   });
   if (!scanned) return tl::unexpected(scanned.error());
   if (next != keys.end()) gaps.push_back({from, {}});
-  // A key in a gap counts as lost once it is read, even if it never had a leaf. So a number between these two
-  // may include leaves that a stale page hides.
-  const std::size_t count = keyspace.leaves().count();
-  const bool adds_up = readable + gaps.size() >= count || readable + keys.size() == count;
-  const bool lacks_others = lost.waiting() > keys.size() || (!lost.has_ranges() && !adds_up);
+  const bool lacks_others = lost.waiting() > keys.size() ||
+                            (!lost.has_ranges() && readable + keys.size() < keyspace.leaves().count());
   return lacks_others || bytes > marked_key_bytes_max ? all : gaps;
 }
 

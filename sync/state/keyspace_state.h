@@ -120,6 +120,8 @@ class KeyspaceState : public ChangeOrder::Item {
   bool lose(std::string_view leaf, const LeafRange& range) { return leaves_.lose(leaf, range); }
   // Keeps the leaves from all readers and writers, until a peer's whole state has replaced them.
   void withhold() { leaves_.withhold(); }
+  // Notes that the store lacks leaves, and doesn't know which.
+  void distrust() { leaf_digests_.distrust(); }
   // Continues a walk over all leaves, see Engine::scrub().
   Result<LeafDigests::Scrubbed> scrub(std::size_t leaves_max);
   void restart_scrub() { leaf_digests_.restart_scrub(); }

@@ -86,6 +86,10 @@ class LeafDigests {
   // Trusts the keyspace again if the sender of a repair had all that we had, or if exactly what was missing
   // has arrived. `before` is the sum before the repair.
   void handle_repaired(const Digest& before, bool sender_had_all);
+  void distrust() {
+    distrusted_ = true;
+    ranges_.reset();
+  }
   void trust() {
     missing_.reset();
     distrusted_ = false;

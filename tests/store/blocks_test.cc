@@ -1,5 +1,8 @@
 // Many small documents share compressed blocks, through damage, purges, failing disks and conversions.
+#include <sys/resource.h>
+
 #include <array>
+#include <csignal>
 
 #include "tests/store/bundle_fixture.h"
 #include "tests/store/faulty_disk.h"
@@ -69,16 +72,18 @@ TEST_F(Blocks, AnOlderStoreGetsThemOnlyByAConversionAndCanGoBack) {
 }
 
 TEST_F(Blocks, AConversionThatStopsTheStoreIsReportedBeforeTheNextWrite) {
-  FaultyDisk disk;
-  Replica replica =
-      open_replica(clock, 1,
-                   {.store = must(SqliteStore::open({.path = path, .vfs = disk.vfs(), .side_files = false})),
-                    .host_runs = true});
+  Replica replica = open(path);
   put_records(replica, 10);
-  disk.fail(disk.calls() + 1, Fault::io, true);
+  rlimit before{};
+  ASSERT_EQ(::getrlimit(RLIMIT_FSIZE, &before), 0);
+  const rlimit nothing{0, before.rlim_max};
+  const auto handler = std::signal(SIGXFSZ, SIG_IGN);
+  ::setrlimit(RLIMIT_FSIZE, &nothing);
+  const Result<void> converted = replica.convert(6);
+  ::setrlimit(RLIMIT_FSIZE, &before);
+  static_cast<void>(std::signal(SIGXFSZ, handler));
 
-  EXPECT_EQ(code_of(replica.convert(6)), "storage");
-
+  EXPECT_EQ(code_of(converted), "storage");
   EXPECT_EQ(code_of(replica.check_writable()), "storage");
 }
 

@@ -1,12 +1,28 @@
 // Gives up data that no peer repairs.
+#include <algorithm>
 #include <string>
 #include <utility>
 
 #include "store/calls/replica_state.h"
 #include "store/file/sqlite_store.h"
 #include "sync/names/names.h"
+#include "sync/state/keyspace_state.h"
 
 namespace syncline {
+namespace {
+
+// The engine also takes a missing key near the damage for lost, once it is read. Such keys can make up for
+// the leaves that a stale page hides, so only the store's number of damaged rows tells.
+bool lacks_unknown_leaves(const KeyspaceState& keyspace, const SqliteStore& store) {
+  const LeafStore& leaves = keyspace.leaves();
+  auto rows = static_cast<std::size_t>(
+      std::ranges::count(store.quarantined(), keyspace.name(), &QuarantinedLeaf::keyspace));
+  if (leaves.lost().has_ranges() || leaves.lost().waiting() <= rows) return false;
+  const auto count = [&](std::string_view, std::string_view) { return ++rows < leaves.count(); };
+  return leaves.scan_sound({}, count) && rows < leaves.count();
+}
+
+}  // namespace
 
 Result<void> Replica::give_up_damage(std::string_view name) {
   if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
@@ -25,6 +41,7 @@ Result<void> Replica::give_up_damage(std::string_view name) {
   turn->file.report_damage(engine, turn->log);
   if (engine.lost_leaves(*keyspace).empty() && !engine.is_unsound(*keyspace))
     return turn.finish(Result<void>());
+  if (turn->file.store() && lacks_unknown_leaves(*keyspace, *turn->file.store())) keyspace->distrust();
   if (const auto done = engine.give_up_lost_at(*keyspace, access->now()); !done)
     return turn.fail(done.error());
   turn->links.wake_later();
