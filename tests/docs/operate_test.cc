@@ -180,6 +180,7 @@ TEST_F(Operating, AStoreKeepsItsWritesAndIsRescued) {
 }
 
 TEST_F(Operating, StoresOpenWithOtherOptions) {
+  expect_printed("2000\n");
   auto readings = syncline::Replica::open({
       .path = "readings.db",
       .durability = syncline::Durability::relaxed,

@@ -130,7 +130,11 @@ TEST_F(GatheredCounters, ReportALostSumAndGatherNothingWhileWritesFail) {
   EXPECT_EQ(code_of(hits.flush()), "disk_full");
   must(hits.flush());
   EXPECT_EQ(code_of(misses.flush()), "disk_full");
+  Replica peer = open_replica(clock, 2, {.hold = {""}});
+  Wire wire(clock, replica, peer);
+  ASSERT_TRUE(wire.sync());
   EXPECT_EQ(code_of(replica.wait_until_synced(0ms)), "disk_full");
+  must(replica.wait_until_synced(0ms));
   EXPECT_EQ(must(hits.total()), 1'001);
   EXPECT_FALSE(GatheredCounter(replica.keyspace("agreed/jobs"), "hits").add(1));
 }
