@@ -4,6 +4,7 @@
 
 #include "crdt/bytes.h"
 #include "fmt/core.h"
+#include "store/file/leaves/value_coder.h"
 #include "store/file/record_sums.h"
 #include "sync/state/key_head.h"
 
@@ -17,11 +18,6 @@ constexpr const char* inserting_block =
 
 std::int64_t block_checksum(std::int64_t keyspace, std::string_view last, const Compressor::Stored& block) {
   return record_checksum(block.bytes, keyspace, hash_bytes(last, 1)) ^ block.size;
-}
-
-std::optional<std::string_view> take_sized(ByteReader& in) {
-  const auto size = in.varint();
-  return size ? in.take(*size) : std::nullopt;
 }
 
 void put_merged_leaf(std::string& block, std::string_view leaf, std::string_view value) {
