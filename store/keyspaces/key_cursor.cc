@@ -89,11 +89,15 @@ class BatchedKeyCursor final : public detail::KeyCursor {
     stride_ = std::min(2 * stride_, stride_max);
   }
 
+  std::string_view take_rendered() {
+    const std::string_view part = rendered_rest_.substr(0, rendered_rest_.find('\0'));
+    rendered_rest_.remove_prefix(part.size() + 1);
+    return part;
+  }
+
   std::string next_rendered() {
-    const std::string_view key = rendered_rest_.data();
-    const std::string_view json = key.data() + key.size() + 1;
-    rendered_rest_.remove_prefix(key.size() + json.size() + 2);
-    show_rendered(reader_, key, json);
+    const std::string_view key = take_rendered();
+    show_rendered(reader_, key, take_rendered());
     --keys_left_;
     return std::string(key);
   }

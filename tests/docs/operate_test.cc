@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "net/node.h"
+#include "store/gathered_counter.h"
 #include "store/replica.h"
 #include "tests/net/fixture.h"
 #include "tests/support/folder.h"

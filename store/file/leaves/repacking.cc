@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "crdt/bytes.h"
 #include "store/file/leaves/block_writer.h"
 
 namespace syncline {
