@@ -224,6 +224,9 @@ class Database internal constructor(
     /** Removes erased values from the files. Returns how many changes stay whole, since they wait. */
     suspend fun purge(): Long = replica.direct(Native::sl_purge)
 
+    /** Gives the store the compact [format] 7, or 6 for a rollback to 0.6. */
+    suspend fun convert(format: Int): Unit = replica.call("convert", "format" to format.toLong())
+
     /** Like [close], but doesn't block the thread. */
     suspend fun shutdown() = closeInBackground()
 
