@@ -91,4 +91,13 @@ std::size_t actors_of(const KeyspaceState& keyspace, const ActorPrefix& writers)
   return static_cast<std::size_t>(end - begin) - (is_creator ? 1 : 0);
 }
 
+Result<std::size_t> count_sound_leaves(const KeyspaceState& keyspace) {
+  std::size_t count = 0;
+  const auto scanned = keyspace.leaves().scan_sound({}, [&](std::string_view, std::string_view) {
+    ++count;
+    return true;
+  });
+  return scanned.map([&] { return count; });
+}
+
 }  // namespace syncline

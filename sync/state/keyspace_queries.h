@@ -1,4 +1,4 @@
-// Questions about the log and the actors of a keyspace. Internal to sync/ and store/.
+// Questions about the log, the actors and the leaves of a keyspace. Internal to sync/ and store/.
 #pragma once
 
 #include "crdt/export.h"
@@ -25,5 +25,7 @@ bool has_seeded(const KeyspaceState& keyspace, std::uint32_t actor);
 std::size_t seed_count(const KeyspaceState& keyspace);
 // Returns how many actors with this prefix the keyspace knows.
 SYNCLINE_EXPORT std::size_t actors_of(const KeyspaceState& keyspace, const ActorPrefix& writers);
+// Returns how many leaves can be read. It reads them all.
+SYNCLINE_EXPORT Result<std::size_t> count_sound_leaves(const KeyspaceState& keyspace);
 
 }  // namespace syncline

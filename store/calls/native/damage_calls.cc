@@ -6,6 +6,7 @@
 #include "store/calls/replica_state.h"
 #include "store/file/sqlite_store.h"
 #include "sync/names/names.h"
+#include "sync/state/keyspace_queries.h"
 #include "sync/state/keyspace_state.h"
 
 namespace syncline {
@@ -15,11 +16,11 @@ namespace {
 // the leaves that a stale page hides, so only the store's number of damaged rows tells.
 bool lacks_unknown_leaves(const KeyspaceState& keyspace, const SqliteStore& store) {
   const LeafStore& leaves = keyspace.leaves();
-  auto rows = static_cast<std::size_t>(
+  const auto rows = static_cast<std::size_t>(
       std::ranges::count(store.quarantined(), keyspace.name(), &QuarantinedLeaf::keyspace));
   if (leaves.lost().has_ranges() || leaves.lost().waiting() <= rows) return false;
-  const auto count = [&](std::string_view, std::string_view) { return ++rows < leaves.count(); };
-  return leaves.scan_sound({}, count) && rows < leaves.count();
+  const auto sound = count_sound_leaves(keyspace);
+  return sound && *sound + rows < leaves.count();
 }
 
 }  // namespace
