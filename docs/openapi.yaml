@@ -1123,7 +1123,7 @@ paths:
       operationId: listSetAside
       tags: [Sync]
       x-needs: name
-      summary: List the work that a device has set aside
+      summary: List the changes that a device has set aside
       parameters:
         - $ref: '#/components/parameters/onlyKeyspace'
       responses:
@@ -1142,7 +1142,7 @@ paths:
       operationId: restoreSetAside
       tags: [Sync]
       x-needs: operating
-      summary: Restore one item of the work that was set aside
+      summary: Restore one item of the changes that were set aside
       parameters:
         - name: id
           in: query
@@ -1168,7 +1168,7 @@ paths:
       operationId: dismissSetAside
       tags: [Sync]
       x-needs: operating
-      summary: Remove one item of the work that was set aside
+      summary: Remove one item of the changes that were set aside
       parameters:
         - name: id
           in: query
@@ -2993,16 +2993,16 @@ components:
         user: {"type": "string"}
         role: {"type": ["string", "null"], "description": "There is none after a removal."}
     SetAside:
-      description: "Work that rules forbid, or that waited when the device gave up a keyspace."
+      description: "Unsent changes that rules forbid, or that waited when the device gave up a keyspace."
       type: object
       required: [id, keyspace, time, cause, reason, values, restorable, uncertain, arrived]
       properties:
         id: {"type": "integer"}
         keyspace: {"type": "string"}
         time: {"$ref": "#/components/schemas/Time", "description": "When it was set aside."}
-        cause: {"type": ["string", "null"], "description": "There is none if no hub had refused the work."}
+        cause: {"type": ["string", "null"], "description": "There is none if no hub had refused the changes."}
         reason: {"type": "string"}
-        values: {"type": "object", "additionalProperties": true, "description": "The keys that the work touched, with their values. A removed key has none."}
+        values: {"type": "object", "additionalProperties": true, "description": "The keys that the changes touched, with their values. A removed key has none."}
         restorable: {"type": "boolean", "description": "Whether a restore can repeat the changes. Else there are only values."}
         uncertain: {"type": "boolean", "description": "Whether some changes were sent, and may still take effect."}
         arrived: {"type": "boolean", "description": "Whether the changes that were sent have taken effect."}
@@ -3022,7 +3022,7 @@ components:
       type: object
       required: [safe, current, current_at, problems]
       properties:
-        safe: {"type": "boolean", "description": "Whether hubs have all changes and files, and no work is set aside."}
+        safe: {"type": "boolean", "description": "Whether hubs have all changes and files, and nothing is set aside."}
         current: {"type": "boolean", "description": "Whether the device is connected, and has its hubs' data and its roles."}
         current_at: {"oneOf": [{"$ref": "#/components/schemas/Time"}, {"type": "null"}], "description": "When it was last current, if ever."}
         problems: {"type": "array", "items": {"$ref": "#/components/schemas/SyncProblem"}, "description": "It is empty if nobody must act."}
@@ -3031,7 +3031,7 @@ components:
       type: object
       required: [deleted, left, needs_owner]
       properties:
-        deleted: {"type": "array", "items": {"type": "string"}, "description": "No other user has a role or work in these."}
+        deleted: {"type": "array", "items": {"type": "string"}, "description": "No other user has a role or changes in these."}
         left: {"type": "array", "items": {"type": "string"}, "description": "The other users keep these."}
         needs_owner: {"type": "array", "items": {"type": "string"}, "description": "Other users have roles in these, but none may manage."}
     WaitingEdit:
@@ -3103,7 +3103,7 @@ components:
         passes_total: {type: integer}
         set_aside:
           type: integer
-          description: How many items of work are set aside. Callers with limits don't get it.
+          description: How many items of changes are set aside. Callers with limits don't get it.
         agreed:
           type: array
           description: The voters of up to 100 agreed keyspaces.

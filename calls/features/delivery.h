@@ -36,13 +36,13 @@ void add_delivery_calls(Table& table) {
                 {"reason", "string?", "The cause in words. For `forbidden`, it names the key and the rule."},
                 {"remedy", "string?", "What the user or the operator can do."}});
   table.record(
-      "SetAside", "Work that rules forbid, or that waited when the device gave up a keyspace.",
+      "SetAside", "Unsent changes that rules forbid, or that waited when the device gave up a keyspace.",
       {{"id", "integer"},
        {"keyspace", "string"},
        {"time", "time", "When it was set aside."},
-       {"cause", "Cause?", "There is none if no hub had refused the work."},
+       {"cause", "Cause?", "There is none if no hub had refused the changes."},
        {"reason", "string"},
-       {"values", "object", "The keys that the work touched, with their values. A removed key has none."},
+       {"values", "object", "The keys that the changes touched, with their values. A removed key has none."},
        {"restorable", "bool", "Whether a restore can repeat the changes. Else there are only values."},
        {"uncertain", "bool", "Whether some changes were sent, and may still take effect."},
        {"arrived", "bool", "Whether the changes that were sent have taken effect."},
@@ -63,7 +63,7 @@ void add_delivery_calls(Table& table) {
                 {"reason", "string", "What is wrong, for people. It may change."},
                 {"remedy", "string", "What to do, for people. It may change."}});
   table.record("SyncSummary", "What an app shows about all keyspaces of a device.",
-               {{"safe", "bool", "Whether hubs have all changes and files, and no work is set aside."},
+               {{"safe", "bool", "Whether hubs have all changes and files, and nothing is set aside."},
                 {"current", "bool", "Whether the device is connected, and has its hubs' data and its roles."},
                 {"current_at", "time?", "When it was last current, if ever."},
                 {"problems", "[SyncProblem]", "It is empty if nobody must act."}});
@@ -132,8 +132,9 @@ void add_delivery_calls(Table& table) {
                 {any_keyspace},
                 "object"},
                [](const auto& call) { return call.replica().rejoin(call.text("keyspace")); });
-  table.portable_answer({"set_aside", "Returns the work that was set aside, oldest first.", {}, "[SetAside]"},
-                        [](const auto& call) { return call.replica().set_aside().map(set_aside_json); });
+  table.portable_answer(
+      {"set_aside", "Returns the changes that were set aside, oldest first.", {}, "[SetAside]"},
+      [](const auto& call) { return call.replica().set_aside().map(set_aside_json); });
   table.answer({"count_set_aside", "Returns how many items `set_aside` has.", {}, "integer"},
                [](const auto& call) { return call.replica().count_set_aside(); });
   table.watch({"watch_set_aside", "Reports that `set_aside` may have changed.", {}, "object"},
@@ -151,7 +152,7 @@ void add_delivery_calls(Table& table) {
                         });
   table.portable_answer({"dismiss", "Removes an item that was set aside.", {{"id", Takes::count}}},
                         [](const auto& call) { return call.replica().dismiss(call.count("id")); });
-  table.answer({"refused_work", "Returns the work that this hub doesn't take.", {}, "[RefusedWork]"},
+  table.answer({"refused_work", "Returns the unsent changes that this hub refuses.", {}, "[RefusedWork]"},
                [](const auto& call) { return refused_work_json(call.replica().refused_work()); });
 }
 

@@ -33,7 +33,7 @@ void add_grant_calls(Table& table) {
   table.record("OpenInvitations", "The open invitations of a keyspace, sorted by their end.",
                {{"invitations", "[OpenInvitation]"}});
   table.record("UserDeletion", "What the deletion of a user does to the user's keyspaces.",
-               {{"deleted", "[string]", "No other user has a role or work in these."},
+               {{"deleted", "[string]", "No other user has a role or changes in these."},
                 {"left", "[string]", "The other users keep these."},
                 {"needs_owner", "[string]", "Other users have roles in these, but none may manage."}});
 

@@ -148,9 +148,10 @@ void diagnose_roles(Diagnosis& diagnosis) {
   for (const Grant& each : Grants(replica).entries()) {
     if (!each.evicts() || !replica.find_keyspace(each.keyspace)) continue;
     diagnosis
-        .add(Finding::Code::eviction_stuck, Finding::Level::warning, each.keyspace,
-             fmt::format("This device has lost \"{}\", but can't set its work there aside", each.keyspace),
-             "Make room on the disk, or dismiss other work that was set aside.")
+        .add(
+            Finding::Code::eviction_stuck, Finding::Level::warning, each.keyspace,
+            fmt::format("This device has lost \"{}\", but can't set its unsent changes aside", each.keyspace),
+            "Make room on the disk, or dismiss other changes that were set aside.")
         .keyspace = each.keyspace;
     break;
   }

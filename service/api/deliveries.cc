@@ -25,7 +25,7 @@ std::string summary_member(Call& call) {
 }
 
 Refusal missing_item(Call& call) {
-  return not_found(fmt::format("work with the id {} that was set aside", call.count_of("id")));
+  return not_found(fmt::format("item with the id {} that was set aside", call.count_of("id")));
 }
 
 // Makes a call about the item that the request names. Callers without limits needn't read the list, so they

@@ -40,7 +40,7 @@ int run_delivery(const CommandLine& line) {
   std::string text = own.size() > 1 ? table_text(own) : "";
   if (of_devices.size() > 1) text += table_text(of_devices);
   for (const std::string& cause : causes) text += printable(cause) + "\n";
-  show(line, answer, causes.empty() ? text + "No work is refused.\n" : text);
+  show(line, answer, causes.empty() ? text + "No changes are refused.\n" : text);
   return causes.empty() ? done : answer_is_no;
 }
 
@@ -62,7 +62,7 @@ int run_set_aside(const CommandLine& line) {
                         : item.value("uncertain", false) ? ", may still arrive"
                                                          : "",
                         shown_json(item.at("values")));
-  return show(line, answer, text.empty() ? "No work is set aside.\n" : text);
+  return show(line, answer, text.empty() ? "No changes are set aside.\n" : text);
 }
 
 int run_restore_work(const CommandLine& line) {

@@ -135,8 +135,8 @@ enum class Reading : std::uint8_t { on_hub, on_device };
 std::string advice_for_refusal(Obstacle obstacle, Reading reading) {
   const auto set_aside = [reading](const char* deed, const char* command) {
     return reading == Reading::on_device
-               ? fmt::format(" To set the work aside instead, run here: syncline {} KEYSPACE", command)
-               : fmt::format(" To set the work aside instead, the app on the device must {}.", deed);
+               ? fmt::format(" To set the changes aside instead, run here: syncline {} KEYSPACE", command)
+               : fmt::format(" To set the changes aside instead, the app on the device must {}.", deed);
   };
   const std::string start_over = set_aside("start over in the keyspace", "start-over");
   const std::string drop = set_aside("drop the keyspace", "drop");

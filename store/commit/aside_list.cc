@@ -70,7 +70,7 @@ void judge_aside_item(Engine& engine, AsideEntry& entry) {
 }
 
 Error no_item_error(std::uint64_t id) {
-  return {Errc::invalid_argument, fmt::format("no work with the id {} is set aside", id)};
+  return {Errc::invalid_argument, fmt::format("no item with the id {} is set aside", id)};
 }
 
 Result<AsideEntry> read_aside_item(Engine& engine, std::uint64_t id, bool with_work) {
@@ -102,7 +102,7 @@ Result<AsideEntry> read_aside_item(Engine& engine, std::uint64_t id, bool with_w
   if (reader.error()) return tl::unexpected(*reader.error());
   if (bytes == 0 || item.values.size() != bytes)
     return failure(Errc::damaged,
-                   fmt::format("item {} of the work that was set aside is incomplete: dismiss it", id));
+                   fmt::format("item {} of the changes that were set aside is incomplete: dismiss it", id));
   judge_aside_item(engine, entry);
   return entry;
 }
@@ -273,7 +273,7 @@ Result<std::uint64_t> AsideList::add(Engine& engine, Entry entry, OnFailure on_f
   if (const std::size_t limit = engine.options().log_unsent_bytes_max;
       total > limit && !index->bytes.empty()) {
     return failure(Errc::limit,
-                   fmt::format("the work that is set aside would take {} bytes, and the limit is "
+                   fmt::format("the changes that are set aside would take {} bytes, and the limit is "
                                "{}: dismiss some of it first",
                                total, limit));
   }

@@ -90,7 +90,7 @@ void WorkMover::tend(ReplicaLock& lock) {
   const std::string name = *overtaken.begin();  // The drop erases it.
   if (const auto done = start_over(std::move(*access), name); !done) {
     start_over_at_ = now + pause;
-    log_.add(LogLevel::warning, "this device keeps a keyspace until it can set its work there aside",
+    log_.add(LogLevel::warning, "this device keeps a keyspace until it can set its unsent changes aside",
              {{"keyspace", name}, {"detail", done.error().detail}});
   }
 }
@@ -178,7 +178,7 @@ Result<void> WorkMover::start_over(WriteAccess access, const std::string& name) 
   return aside_.drop(std::move(access), name, std::move(*values), [&](const WriteAccess& held) {
     keyspaces_.create(held, keyspaces_.slot(name));
     log_.add(
-        Notice{Notice::Kind::started_over, name, "a copy of this device has moved its waiting work first"});
+        Notice{Notice::Kind::started_over, name, "a copy of this device has moved its unsent changes first"});
   });
 }
 

@@ -41,7 +41,7 @@ void Evictions::tend(ReplicaLock& lock) {
     if (done) continue;
     failed_ = {desk.revision(), now + pause};
     if (!is_retry)
-      log_.add(LogLevel::warning, "this device keeps a keyspace until it can set its work there aside",
+      log_.add(LogLevel::warning, "this device keeps a keyspace until it can set its unsent changes aside",
                {{"keyspace", name}, {"detail", done.error().detail}});
   }
 }
@@ -68,7 +68,7 @@ Result<void> Evictions::carry_out(WriteAccess access, const std::string& name) {
     held.engine().grants().end_duty(name);
     if (!evicts) keyspaces_.create(held, keyspaces_.slot(name));
     log_.add(Notice{evicts ? Notice::Kind::evicted : Notice::Kind::started_over, name,
-                    has_work ? "its waiting work was set aside" : "no work waited there"});
+                    has_work ? "its unsent changes were set aside" : "it had no unsent changes"});
   };
   return aside_.drop(std::move(access), name, std::move(*values), when_gone,
                      evicts ? Obstacle::no_access : Obstacle::read_only);

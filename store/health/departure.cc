@@ -215,9 +215,9 @@ Result<void> Departure::decide(const Parts& parts) {
   for (const SetAside& item : *items) ++counts[item.keyspace];
   for (const auto& [name, count] : counts)
     add_last_copy({name, LastCopy::Cause::set_aside,
-                   fmt::format("no hub has the work in \"{}\" that was set aside ({} item{})", name, count,
-                               count == 1 ? "" : "s"),
-                   "restore that work, or save its values and dismiss it"},
+                   fmt::format("no hub has the changes in \"{}\" that were set aside ({} item{})", name,
+                               count, count == 1 ? "" : "s"),
+                   "restore those changes, or save their values and dismiss them"},
                   Errc::denied);
   if (!verdict_ && last_copies_.size() > 1)
     verdict_.error().detail += fmt::format(" (the first of {} last copies)", last_copies_.size());

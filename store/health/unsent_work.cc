@@ -23,7 +23,7 @@ std::optional<Error> UnsentWork::why_not(const WriteAccess& access, const Links&
         goals_->emplace(name, engine.version(*engine.find_keyspace(name)));
   }
   if (aside.count(engine).value_or(0) > set_aside_)
-    return Error{Errc::denied, "changes were set aside before a hub had them: restore or dismiss that work"};
+    return Error{Errc::denied, "changes were set aside before a hub had them: restore or dismiss them"};
   std::optional<Error> why;
   for (auto goal = goals_->begin(); goal != goals_->end();) {
     const std::string& name = goal->first;

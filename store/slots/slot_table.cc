@@ -15,8 +15,9 @@ Error system_error() {
 }
 
 Error aside_error() {
-  return Error{Errc::invalid_argument,
-               "only the replica changes this keyspace; Replica::dismiss() removes work that was set aside"};
+  return Error{
+      Errc::invalid_argument,
+      "only the replica changes this keyspace; Replica::dismiss() removes changes that were set aside"};
 }
 
 KeyspaceSlot& SlotTable::slot(std::string_view name) {

@@ -233,7 +233,7 @@ Result<void> FileExchange::evict(const FileId& file, Time now) {
     return failure(Errc::denied, "a hub evicts no file: remove its references, and purge the hub");
   if (entry == nullptr) return {};
   if (self.held_.contains(file) && entry->takes_room())
-    return failure(Errc::denied, "the file belongs to work that was set aside: dismiss that first");
+    return failure(Errc::denied, "the file belongs to changes that were set aside: dismiss them first");
   const bool is_unused = !entry->is_referenced() && self.shelf(file.keyspace).searched_at;
   const bool is_given_up = entry->is_erased || (is_unused && attaching::is_refusal(entry->obstacle));
   if (entry->is_here() && !is_unused && self.surroundings_.has_refused_work(file.keyspace))

@@ -50,14 +50,15 @@ bool has_write_access(const OpenKeyspace& keyspace) {
 
 Result<void> check_restorable(const OpenKeyspace& keyspace, const AsideWork& work) {
   if (!has_write_access(keyspace))
-    return failure(Errc::denied,
-                   fmt::format("this device may not write to keyspace \"{}\": restore the work when it may",
-                               keyspace.name()));
+    return failure(
+        Errc::denied,
+        fmt::format("this device may not write to keyspace \"{}\": restore the changes when it may",
+                    keyspace.name()));
   if (!keyspace.delivery.is_loaded() || !work.is_due(keyspace.version()))
     return failure(
         Errc::no_peer,
         fmt::format(
-            "keyspace \"{}\" lacks data on which the work builds: load it from a hub that has this data, or "
+            "keyspace \"{}\" lacks data on which the changes build: load it from a hub that has it, or "
             "write the item's values yourself if the hubs have lost it",
             keyspace.name()));
   return {};

@@ -269,7 +269,7 @@ class OneHub(Case):
         hub.stop()
         hub.http = door
         hub.start()
-        eventually(lambda: "can't set its work there aside" in findings(bob))
+        eventually(lambda: "can't set its unsent changes aside" in findings(bob))
         Path("bob.full").unlink()
         eventually(lambda: not has(bob))
         hub.stop()

@@ -195,7 +195,7 @@ class Keys(Following, SecuredCase):
 
 
 class RefusedWork(Following):
-    @follows("Give its user a role that may write", "To set the work aside instead, run here")
+    @follows("Give its user a role that may write", "To set the changes aside instead, run here")
     def test_give_access_or_set_the_work_aside(self) -> None:
         hub = Hub(self, "hub")
         bob = hub.device("bob")

@@ -439,14 +439,14 @@ class _SetAsideFields(NamedTuple):
     time: float
     """When it was set aside. In seconds since 1970."""
     cause: str | None
-    """There is none if no hub had refused the work."""
+    """There is none if no hub had refused the changes."""
     reason: str
     values: dict[str, Any]
-    """The keys that the work touched, with their values. A removed key has none."""
+    """The keys that the changes touched, with their values. A removed key has none."""
 
 
 class SetAside(_SetAsideFields):
-    """Work that rules forbid, or that waited when the device gave up a keyspace."""
+    """Unsent changes that rules forbid, or that waited when the device gave up a keyspace."""
 
     restorable: bool = False
     """Whether a restore can repeat the changes. Else there are only values."""
@@ -504,7 +504,7 @@ class SyncSummary:
     """What an app shows about all keyspaces of a device."""
 
     safe: bool
-    """Whether hubs have all changes and files, and no work is set aside."""
+    """Whether hubs have all changes and files, and nothing is set aside."""
     current: bool
     """Whether the device is connected, and has its hubs' data and its roles."""
     current_at: float | None
@@ -526,7 +526,7 @@ class UserDeletion(NamedTuple):
     """What the deletion of a user does to the user's keyspaces."""
 
     deleted: list[str]
-    """No other user has a role or work in these."""
+    """No other user has a role or changes in these."""
     left: list[str]
     """The other users keep these."""
     needs_owner: list[str]

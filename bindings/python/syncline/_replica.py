@@ -212,7 +212,7 @@ class Replica:
         return [last_copy_of(each) for each in found]
 
     def set_aside(self) -> list[SetAside]:
-        """Returns the work that was set aside, oldest first. It stays until restore() or dismiss()."""
+        """Returns the changes that were set aside, oldest first. They stay until restore() or dismiss()."""
         return [set_aside_of(each) for each in call(self._handle, "set_aside")]
 
     def restore(self, id: int, *, skip_forbidden: bool = False, even_if_uncertain: bool = False) -> None:

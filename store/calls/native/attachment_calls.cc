@@ -75,7 +75,7 @@ AwaitedState uploads_of(KeyspaceSlot& slot, FileConnector& connector,
       if (const AttachmentStatus now = files->status(each.file);
           now.is_readable && now.copies == 0 && !now.is_erased)
         return Error{Errc::denied,
-                     "a file was set aside with its work before a hub had it: restore that work"};
+                     "a file was set aside with its changes before a hub had it: restore those changes"};
     }
     return std::nullopt;
   };

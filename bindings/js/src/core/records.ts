@@ -244,16 +244,16 @@ export interface RoleChange {
   readonly role: string | null;
 }
 
-/** Work that rules forbid, or that waited when the device gave up a keyspace. */
+/** Unsent changes that rules forbid, or that waited when the device gave up a keyspace. */
 export interface SetAside {
   readonly id: number;
   readonly keyspace: string;
   /** When it was set aside. In milliseconds since 1970. */
   readonly time: number;
-  /** There is none if no hub had refused the work. */
+  /** There is none if no hub had refused the changes. */
   readonly cause: Cause | null;
   readonly reason: string;
-  /** The keys that the work touched, with their values. A removed key has none. */
+  /** The keys that the changes touched, with their values. A removed key has none. */
   readonly values: Readonly<Record<string, unknown>>;
   /** Whether a restore can repeat the changes. Else there are only values. */
   readonly restorable: boolean;
@@ -280,7 +280,7 @@ export interface SyncProblem {
 
 /** What an app shows about all keyspaces of a device. */
 export interface SyncSummary {
-  /** Whether hubs have all changes and files, and no work is set aside. */
+  /** Whether hubs have all changes and files, and nothing is set aside. */
   readonly safe: boolean;
   /** Whether the device is connected, and has its hubs' data and its roles. */
   readonly current: boolean;
@@ -292,7 +292,7 @@ export interface SyncSummary {
 
 /** What the deletion of a user does to the user's keyspaces. */
 export interface UserDeletion {
-  /** No other user has a role or work in these. */
+  /** No other user has a role or changes in these. */
   readonly deleted: readonly string[];
   /** The other users keep these. */
   readonly left: readonly string[];

@@ -252,7 +252,7 @@ export class SharedDoc {
   #reportGaps(stored: Y.Doc): void {
     this.#hasReportedGaps = stored.store.pendingStructs !== null;
     if (!this.#hasReportedGaps || this.#parts.hasMalformed) return; // That has its own error.
-    const advice = 'restore the work that was set aside, or merge() the removed members back';
+    const advice = 'restore the changes that were set aside, or merge() the removed members back';
     this.#report(
       new SynclineError(
         'aborted',

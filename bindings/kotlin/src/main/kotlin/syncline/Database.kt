@@ -177,7 +177,7 @@ class Database internal constructor(
     /** Gives up this copy of an agreed keyspace, and gets it from peers again. Returns the old data. */
     suspend fun rejoin(keyspace: String): JsonObject = replica.call("rejoin", "keyspace" to keyspace)
 
-    /** Returns the work that was set aside, oldest first. It stays until it is restored or dismissed. */
+    /** Returns the changes that were set aside, oldest first. They stay until restored or dismissed. */
     suspend fun setAside(): List<SetAside> = replica.call("set_aside")
 
     fun setAsideFlow(): Flow<List<SetAside>> = replica.values(replica.watch("watch_set_aside")) { setAside() }

@@ -346,17 +346,17 @@ data class RoleChange(
     val role: String?,
 )
 
-/** Work that rules forbid, or that waited when the device gave up a keyspace. */
+/** Unsent changes that rules forbid, or that waited when the device gave up a keyspace. */
 @Serializable
 data class SetAside(
     val id: Long,
     val keyspace: String,
     /** When it was set aside. In milliseconds since 1970. */
     val time: Long,
-    /** There is none if no hub had refused the work. */
+    /** There is none if no hub had refused the changes. */
     val cause: Cause?,
     val reason: String,
-    /** The keys that the work touched, with their values. A removed key has none. */
+    /** The keys that the changes touched, with their values. A removed key has none. */
     val values: JsonObject,
     /** Whether a restore can repeat the changes. Else there are only values. */
     val restorable: Boolean,
@@ -385,7 +385,7 @@ data class SyncProblem(
 /** What an app shows about all keyspaces of a device. */
 @Serializable
 data class SyncSummary(
-    /** Whether hubs have all changes and files, and no work is set aside. */
+    /** Whether hubs have all changes and files, and nothing is set aside. */
     val safe: Boolean,
     /** Whether the device is connected, and has its hubs' data and its roles. */
     val current: Boolean,
@@ -398,7 +398,7 @@ data class SyncSummary(
 /** What the deletion of a user does to the user's keyspaces. */
 @Serializable
 data class UserDeletion(
-    /** No other user has a role or work in these. */
+    /** No other user has a role or changes in these. */
     val deleted: List<String>,
     /** The other users keep these. */
     val left: List<String>,
