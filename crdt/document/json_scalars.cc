@@ -103,14 +103,18 @@ std::optional<Value> whole_number<double>(std::string_view json) {
 }
 #endif
 
+// Goes on where plain_ascii_size() has met a byte that isn't ASCII.
+[[gnu::noinline]] std::size_t plain_utf8_size(std::string_view text, std::size_t size) {
+  while (size < text.size() && !needs_escape(text[size])) ++size;
+  return sequence::measure(text.substr(0, size)).utf8;
+}
+
 }  // namespace
 
 [[gnu::flatten]] std::size_t plain_size(std::string_view text) {
-  std::size_t size = plain_ascii_size(text);
-  unsigned all_bits = 0;
-  for (; size < text.size() && !needs_escape(text[size]); ++size)
-    all_bits |= static_cast<unsigned char>(text[size]);
-  return all_bits < 0x80 ? size : sequence::measure(text.substr(0, size)).utf8;
+  const std::size_t size = plain_ascii_size(text);
+  const bool is_ascii = size == text.size() || static_cast<unsigned char>(text[size]) < 0x80;
+  return is_ascii ? size : plain_utf8_size(text, size);
 }
 
 bool take_escape(std::string_view& text, std::string& out) {
