@@ -192,9 +192,7 @@ int run_convert(const CommandLine& line) {
     fmt::print(stderr, "The daemon converts its store, and serves meanwhile...\n");
   const Json answer = Client(line).ask(
       {Client::Method::post, "/v1/convert", {{"format", line.argument(0)}}, {}, whole_store_patience});
-  return show(line, answer,
-              fmt::format("The store has format {}, and had {} before.\n", answer.value("format", 0),
-                          answer.value("before", 0)));
+  return show(line, answer, fmt::format("The store has format {} now.\n", answer.value("format", 0)));
 }
 
 int run_purge(const CommandLine& line) {

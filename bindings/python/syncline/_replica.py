@@ -114,6 +114,10 @@ class Replica:
         """Removes erased values from the files. Returns how many changes stay, to wait for a hub."""
         return _native.sl_purge(self._handle)
 
+    def convert(self, format: int) -> None:
+        """Gives the file the compact format 7, or 6 for a rollback to 0.6. Repeat it after a failure."""
+        call(self._handle, "convert", format=integer(format))
+
     def trim_memory(self) -> None:
         """Frees the caches, for a system that is low on memory."""
         call(self._handle, "trim_memory")
