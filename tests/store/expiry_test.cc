@@ -1,5 +1,7 @@
 // Rules, deadlines and sweeps on one replica.
+#include <ctime>
 #include <future>
+#include <iostream>
 #include <map>
 #include <set>
 
@@ -326,8 +328,47 @@ TEST(ExpiryThread, ErasesByItselfAndTheManualsExampleWorks) {
     if (expiry.renew(tx, "session/f3a9", 30min)) session = tx.doc("session/f3a9").json();
   });
 
-  EXPECT_TRUE(renewed && session);
+  const auto session_of = [&](const std::string& key) {
+    std::optional<std::string> json;
+    const auto read = edge.read([&](syncline::Reader& reader) {
+      if (!expiry.is_over(reader, key)) json = reader.doc(key).json();
+    });
+    return read.map([&] { return json; });
+  };
+  const auto edited = edge.update([&](syncline::Update& tx) {
+    if (expiry.renew(tx, "session/f3a9", 30min)) tx.doc("session/f3a9").merge(R"({"theme":"dark"})");
+  });
+  for (const syncline::ExpiryReport& report : expiry.reports()) {
+    if (report.horizon_age < 5min) continue;
+    std::cerr << report.expired << " keys of " << report.keyspace << " wait to be erased\n";
+    for (const std::string& member : report.waiting_for) std::cerr << "check the member " << member << '\n';
+  }
+
+  EXPECT_TRUE(renewed && session && edited);
+  EXPECT_THAT(session_of("session/f3a9").value(), testing::Optional(testing::HasSubstr("dark")));
+  EXPECT_EQ(session_of("session/old").value(), std::nullopt);
   EXPECT_EQ(erased.get_future().wait_for(1min), std::future_status::ready);
+}
+
+TEST(ExpiryThread, TheManualsRateLimitRefusesTheHundredAndFirstRequest) {
+  Replica replica = Replica::open().value();
+  Keyspace edge = replica.keyspace("edge");
+  const char* rules = R"({"edge": {"expire": {"rate/{time}/*": {"after": "2m"}}}})";
+  syncline::Expiry expiry = syncline::Expiry::start(replica, rules).value();
+  const auto is_allowed = [&](const std::string& user, std::time_t now) {
+    const std::string key = "rate/" + std::to_string(now / 60 * 60) + "/" + user;
+    bool is_within = false;
+    const auto counted = edge.update([&](syncline::Update& tx) {
+      expiry.write(tx, key, [&] { tx.counter(key).add(1); });
+      is_within = tx.counter(key).total() <= 100;
+    });
+    return counted && is_within;
+  };
+
+  const std::time_t now = std::time(nullptr);
+  for (int request = 1; request <= 101; ++request) EXPECT_EQ(is_allowed("ada", now), request <= 100);
+  EXPECT_TRUE(is_allowed("ada", now + 60));
+  EXPECT_FALSE(is_allowed("bob", now - 600));
 }
 
 }  // namespace
