@@ -280,6 +280,7 @@ class Rows(PostgresCase):
         hub = self.running_hub()
         unaware = Replica(self, "unaware", "--join", hub.address)
         self.assertMirrors(unaware)
+        self.pass_a_round(hub)  # The first scan of a keyspace undoes such writes, but can't count them.
         changes = [{"document": "invoice/1", "erase": True}, {"document": "invoice/x", "put": {"id": "x"}}]
         unaware.update(*changes, {"document": "line/1", "pointer": "/quantity", "add": 5}, keyspace=MINE)
         eventually(lambda: "has undone 3 writes without an edit record" in hub.doctor())
