@@ -86,7 +86,10 @@ class Names(InNamespaces):
         self.names.stop()
         self.switch.lost = set()
         self.assertEqual(eventually(new.data)["flags"], {"theme": "dark"})
-        eventually(lambda: old.is_healthy() and new.is_healthy())
+        try:
+            eventually(lambda: old.is_healthy() and new.is_healthy())
+        except AssertionError:
+            self.fail(f"{old.host} reports {old.ask('findings')}, and {new.host} {new.ask('findings')}")
 
 
 @unittest.skipIf(IS_SMALL, "the scale is small")
