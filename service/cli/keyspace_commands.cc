@@ -83,7 +83,8 @@ int run_keyspaces(const CommandLine& line) {
 
 int run_fetch(const CommandLine& line) {
   const Json answer = Client(line).ask({Client::Method::post, "/v1/fetch", {{"keyspace", line.argument(0)}}});
-  return show(line, answer, "The daemon holds this keyspace now; syncline status shows when it is equal.\n");
+  return show(line, answer,
+              "The daemon replicates this keyspace now; syncline status shows when it is equal.\n");
 }
 
 int run_drop(const CommandLine& line) {

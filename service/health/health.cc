@@ -211,7 +211,7 @@ Result<void> Health::check_mark() const {
   for (const std::string& name : diagnosis_.unheld()) {
     const auto keyspace = daemon_.replica.find_keyspace(name);
     if (keyspace && (call_.has("strict") || keyspace->delivery().obstacle != Obstacle::no_access))
-      return failure(Errc::timeout, fmt::format("no connected hub holds \"{}\"", name));
+      return failure(Errc::timeout, fmt::format("no connected hub replicates \"{}\"", name));
   }
   const std::string why = reservation();
   return why.empty() ? Result<void>() : failure(Errc::timeout, why);
@@ -223,7 +223,7 @@ std::string Health::summary() const {
                                ? summary_of(survey_, daemon_.replica.now().wall, reservation())
                                : refusal_text(undelivered.front());
   if (const std::size_t count = diagnosis_.unheld().size(); count > 0)
-    return fmt::format("{}; no connected hub holds {} keyspace{}", text, count, count == 1 ? "" : "s");
+    return fmt::format("{}; no connected hub replicates {} keyspace{}", text, count, count == 1 ? "" : "s");
   if (const std::size_t count = call_.caller.is_operator ? count_only_here(survey_) : 0; count > 0)
     return fmt::format("{}; no other hub has a copy of {} keyspace{}", text, count, count == 1 ? "" : "s");
   if (survey_.peers.empty() && diagnosis_.facts().around.value_or(Surroundings()).has_parted)

@@ -380,12 +380,12 @@ std::string advice_with_placeholders(const Finding& finding, bool is_device) {
                  : finding.remedy;
     case keyspace_unheld:
       return is_device
-                 ? "Changes wait on this device. Start a hub of the group that holds these names, or add a "
-                   "prefix of them to --keyspaces on two hubs. Check the spelling, and the policy of the "
-                   "hubs."
-                 : "Start a hub of the group that holds these names, or add a prefix of them to --keyspaces "
-                   "on "
-                   "two hubs. A browser gets only the keyspaces of the hub whose URL it opens.";
+                 ? "Changes wait on this device. Start a hub of the group that replicates these names, or "
+                   "add a prefix of them to --keyspaces on two hubs. Check the spelling, and the policy of "
+                   "the hubs."
+                 : "Start a hub of the group that replicates these names, or add a prefix of them to "
+                   "--keyspaces on two hubs. A browser gets only the keyspaces of the hub whose URL it "
+                   "opens.";
     case voters_missing:
     case voters_silent:
       return advice_for_missing_voters(finding, is_device);

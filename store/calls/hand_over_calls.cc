@@ -80,7 +80,7 @@ class HandOver {
     if (keyspace == nullptr) return {};
     const Version version = access.engine().version(*keyspace);
     bool has_heir = false;
-    std::string unfit = "no connected hub holds it";
+    std::string unfit = "no connected hub replicates it";
     std::string missing;
     for (const auto& link : links_.all()) {
       if (!link->session || !link->session->peer_holds(name)) continue;
@@ -98,7 +98,7 @@ class HandOver {
                link->session->peer_has(name, version);
       };
       if (std::none_of(links_.all().begin(), links_.all().end(), has_all))
-        return fmt::format("the member {} holds it, and isn't known to have all its changes", member.id);
+        return fmt::format("the member {} replicates it, and isn't known to have all its changes", member.id);
     }
     return {};
   }
@@ -176,8 +176,9 @@ Result<std::size_t> Replica::hand_over(std::string_view prefix, std::chrono::mil
   if (!holding.prefixes().is_narrow() || holding.prefixes().covers(prefix)) {
     return turn.fail(
         {Errc::invalid_argument,
-         fmt::format("this replica still holds \"{}\": first start it with prefixes that leave this one out",
-                     prefix)});
+         fmt::format(
+             "this replica still replicates \"{}\": first start it with prefixes that leave this one out",
+             prefix)});
   }
   holding.begin_leaving(prefix);
   CopyProof proof(access, turn->links, turn->files, turn->log, CopyProof::Asks::checks);

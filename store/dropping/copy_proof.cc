@@ -33,7 +33,7 @@ const char* words_about_heir(CopyProof::State state) {
     case State::fleeting:
       return "is ephemeral or in memory, so no disk would keep the data";
     case State::unguarded:
-      return "may give its copy up, since it is of an older release or doesn't hold the keyspace";
+      return "may give its copy up, since it is of an older release or doesn't replicate the keyspace";
     case State::leaving:
       return "is leaving, or has lost its store";
     case State::refuses:

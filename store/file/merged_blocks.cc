@@ -33,7 +33,7 @@ Result<bool> MergedBlocks::parse(std::string_view block, Visit visit) {
   for (ByteReader in(block); in.left() > 0;) {
     const auto leaf = take_sized(in);
     const auto value = leaf ? take_sized(in) : std::nullopt;
-    if (!leaf || !value) return damaged("merged leaves of a pass can't be read");
+    if (!leaf || !value) return damaged("merged values of a state transfer can't be read");
     if (!visit(*leaf, *value)) return false;
   }
   return true;
@@ -82,7 +82,7 @@ Result<std::string> MergedBlocks::block_in(const Statement& row) const {
   auto block = is_whole ? compressor_.expand(stored) : std::nullopt;
   if (block && stored.size != 0) block = restore_keys(*block);
   if (block) return std::move(*block);
-  return damaged("merged leaves of a pass fail their checksum");
+  return damaged("merged values of a state transfer fail their checksum");
 }
 
 Result<void> MergedBlocks::scan(std::string_view from, Visit visit) {

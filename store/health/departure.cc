@@ -23,8 +23,8 @@ bool says_it_leaves(const std::shared_ptr<LinkState>& link) {
 std::pair<LastCopy::Cause, std::string_view> trouble_with(Heir best) {
   using Cause = LastCopy::Cause;
   if (best == Heir::absent || best == Heir::leaving || best == Heir::unguarded)
-    return {Cause::unheld, "connect a hub that holds this keyspace and stays"};
-  if (best == Heir::fleeting) return {Cause::unheld, "connect a lasting hub that holds this keyspace"};
+    return {Cause::unheld, "connect a hub that replicates this keyspace and stays"};
+  if (best == Heir::fleeting) return {Cause::unheld, "connect a lasting hub that replicates this keyspace"};
   if (best == Heir::behind) return {Cause::unsent, "check the links, or allow more time"};
   if (best == Heir::differs || best == Heir::damaged)
     return {Cause::damaged, "scrub both replicas, and wait for the repair"};
@@ -203,7 +203,7 @@ Result<void> Departure::decide(const Parts& parts) {
       copy.reason += ", because " + CopyProof::objection(member_id_of(goal.hub), goal.best);
     } else if (hubs.empty() && engine.delivery_desk().is_device(*engine.find_keyspace(name))) {
       copy.cause = cause_while_offline(parts, name);
-      copy.remedy = "connect this device to a hub that holds this keyspace";
+      copy.remedy = "connect this device to a hub that replicates this keyspace";
     }
     add_last_copy(std::move(copy), goal.may_arrive ? Errc::timeout
                                    : is_refused    ? Errc::denied

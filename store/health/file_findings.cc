@@ -28,7 +28,7 @@ const char* remedy_for_files(FileObstacle obstacle) {
     case FileObstacle::no_access:
       return "Give the device the right to write in this keyspace.";
     case FileObstacle::no_hub:
-      return "Connect a hub that holds this keyspace.";
+      return "Connect a hub that replicates this keyspace.";
     case FileObstacle::older_hub:
       return "Upgrade the hub. The files stay here until then.";
     default:

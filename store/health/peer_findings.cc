@@ -225,7 +225,7 @@ void Diagnosis::check_passes() {
     if (!pass.problem) continue;
     const Errc problem = pass.problem->code;
     const char* remedy = "Check the disks of this machine and of its peers.";
-    if (problem == Errc::limit) remedy = "Split the keyspace, or don't hold it here.";
+    if (problem == Errc::limit) remedy = "Split the keyspace, or don't replicate it here.";
     if (problem == Errc::disk_full)
       remedy =
           "Make room on the disk. While it arrives, the state needs room for two more copies of its data.";
@@ -251,11 +251,11 @@ void Diagnosis::check_groups() {
   }
   if (unheld_.empty()) return;
   const std::span named = std::span(unheld_).first(std::min(unheld_.size(), unheld_named_max));
-  std::string what = fmt::format("No connected hub holds the keyspace{} \"{}\"",
+  std::string what = fmt::format("No connected hub replicates the keyspace{} \"{}\"",
                                  unheld_.size() == 1 ? "" : "s", absl::StrJoin(named, "\", \""));
   if (unheld_.size() > named.size()) what += fmt::format(" and {} more", unheld_.size() - named.size());
   add(Code::keyspace_unheld, Level::warning, unheld_.front(), std::move(what),
-      "Start a hub of the group that holds these names, or let two hubs hold a prefix of them.")
+      "Start a hub of the group that replicates these names, or let two hubs replicate a prefix of them.")
       .keyspace = unheld_.front();
 }
 

@@ -40,7 +40,7 @@ std::optional<Error> UnsentWork::why_not(const WriteAccess& access, const Links&
                                              reason_of(*delivery.obstacle), remedy_of(*delivery.obstacle))};
     if (!why)
       why = Error{Errc::timeout,
-                  fmt::format("no peer has the changes in \"{}\": connect a hub that holds it", name)};
+                  fmt::format("no peer has the changes in \"{}\": connect a hub that replicates it", name)};
     goal = std::next(goal);
   }
   return why;

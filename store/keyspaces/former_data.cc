@@ -157,11 +157,12 @@ bool begin_without_former_data(const WriteAccess& access, const Links& links, co
 }
 
 Error former_data_error(std::string_view name) {
-  return {Errc::no_peer,
-          fmt::format("keyspace \"{}\" was handed over or dropped here, and this request needs its data: use "
-                      "a hub that holds it, or fetch it and try again; if no hub has it any more, drop it "
-                      "here as the last copy",
-                      name)};
+  return {
+      Errc::no_peer,
+      fmt::format("keyspace \"{}\" was handed over or dropped here, and this request needs its data: use "
+                  "a hub that replicates it, or fetch it and try again; if no hub has it any more, drop it "
+                  "here as the last copy",
+                  name)};
 }
 
 Result<Version> commit_without_former_data(Engine& engine, std::string_view name, Transaction transaction) {

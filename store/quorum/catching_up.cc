@@ -44,7 +44,7 @@ class FreshRead {
       std::vector<Member> members = members_.of(subject_);
       if (members.empty())
         return Error{Errc::invalid_argument,
-                     fmt::format("no member holds the keyspace \"{}\": add one that does", subject_)};
+                     fmt::format("no member replicates the keyspace \"{}\": add one that does", subject_)};
       round_ = std::make_unique<MajorityRound>(access, links_, keyspace_, std::move(members),
                                                MajorityRound::Unlisted::no_answer, subject_);
     }
@@ -92,7 +92,7 @@ class FreshRead {
           fmt::format("hubs don't tell this device of the keyspace \"{}\": open it first", subject_)};
     }
     return Error{Errc::timeout, fmt::format("no connected hub knows whether there is a keyspace \"{}\": wait "
-                                            "longer, or connect a hub that holds it",
+                                            "longer, or connect a hub that replicates it",
                                             subject_)};
   }
   Version readable_version(const WriteAccess& access) const {

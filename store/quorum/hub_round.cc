@@ -102,7 +102,7 @@ std::optional<Error> HubRound::why_unserved(Engine& engine, const KeyspaceState&
   if (best == Word::differs || !keyspace.leaves().lost().empty() || engine.is_unsound(keyspace))
     return because("is damaged here or at the hub: wait for the repair");
   if (best == Word::lacks && !tracker.is_empty_at_hubs(keyspace))
-    return because("isn't served by a connected hub: wait longer, or connect a hub that holds it");
+    return because("isn't served by a connected hub: wait longer, or connect a hub that replicates it");
   if (!tracker.is_loaded(keyspace)) return because("hasn't finished its first sync: wait longer");
   return std::nullopt;
 }

@@ -37,7 +37,8 @@ Result<void> Intake::stage_chunk(OpenKeyspace& keyspace, StagedPass& pass, Stage
                        count_removals(keyspace, pass, chunk) > room.memory_bytes() / removed_leaf_bytes);
   if (spills) pass.spill();
   if ((spills ? pass.bytes : bytes) + pass.actors.memory_bytes() > options_.staged_bytes_max) {
-    const Error why{Errc::limit, "the pass is larger than EngineOptions::staged_bytes_max: raise it"};
+    const Error why{Errc::limit,
+                    "the state transfer is larger than EngineOptions::staged_bytes_max: raise it"};
     keyspace.passes.begin_pause(why, now.monotonic);
     return tl::unexpected(why);
   }

@@ -31,7 +31,7 @@ Result<StagedPass> IncomingPasses::read_spilled() {
 Result<void> IncomingPasses::restore(const KeyspaceHead& head) {
   const bool needs_staging = head.shows_merged || head.staged_later;
   if (needs_staging && keyspace_.pass_room().staging() == nullptr)
-    return failure(Errc::damaged, "a pass is staged in a store that can't read it");
+    return failure(Errc::damaged, "a state transfer is staged in a store that can't read it");
   if (head.shows_merged || (head.has_leftovers && keyspace_.pass_room().staging() != nullptr))
     keyspace_.open_staging(head.shows_merged ? StagingArea::State::shown : StagingArea::State::hidden);
   if (head.staged.empty() && !head.staged_later) return {};
@@ -132,7 +132,7 @@ void IncomingPasses::handle_failed(const Error& error) {
   // Whichever record found no room, the store deletes all staged rows.
   const bool lacks_room = error.code == Errc::disk_full && (is_staged || is_merged);
   if (lacks_room)
-    begin_pause({Errc::disk_full, "the disk has no room for the pass: " + error.detail},
+    begin_pause({Errc::disk_full, "the disk has no room for the state transfer: " + error.detail},
                 slot_.last_progress());
   // A large pass would keep the room that other writes need.
   if ((slot_.vacate(PassSlot::Chunks::drop) && stored_rows_ > PassStaging::rows_cleared_at_once) ||

@@ -426,7 +426,7 @@ Result<MergeOutcome> SlicedMerge::finish(Mender& mender) {
   if (!mending) return tl::unexpected(mending.error());
   const auto is_spoilt = has_merged_lost();
   if (!is_spoilt) return tl::unexpected(is_spoilt.error());
-  if (*is_spoilt) return failure(Errc::storage, "a leaf was found damaged while a pass was merged");
+  if (*is_spoilt) return failure(Errc::storage, "a value was found damaged during a state transfer");
   auto covered = keyspace.feed().is_watched() ? read_covered(*taken_back) : std::vector<ChangedLeaf>();
   if (!covered) return tl::unexpected(covered.error());
 

@@ -184,7 +184,7 @@ class Dashboard(Case):
         for keyspace in ("east/shop", "west/shop"):
             device.update({"reg": "k", "set": 1}, keyspace=keyspace)
         self.browser.get(device.url)
-        self.wait_for("#findings", 'No connected hub holds the keyspace "west/shop"')
+        self.wait_for("#findings", 'No connected hub replicates the keyspace "west/shop"')
         self.wait_for("#grid tbody", "^west/shop unheld .* east/shop none")
         self.browser.get(hub.url)
         self.wait_for("#links tbody", "device WebSocket" if self.by_websocket else "device (?!WebSocket)")

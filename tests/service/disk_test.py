@@ -314,7 +314,7 @@ class FullDisk(Case):
             self.assertEqual(write_part(large, part, "archive", 1000).status, 200)
         large.cli("purge")  # Without a log, only a pass can bring the data.
         self.daemon.cli("join", large.address)
-        eventually(lambda: "no room for the pass" in syncline("--data", "a", "doctor").stdout)
+        eventually(lambda: "no room for the state transfer" in syncline("--data", "a", "doctor").stdout)
         large.stop()
         self.assertGreater(self.fill_store(), 30)
 

@@ -105,7 +105,7 @@ class Groups(Case):
         device.cli("status", "--wait-equal", "50s")
         device.cli("put", "c/shop", "key", "1")
         self.assertIn("No connected hub holds c/shop.", device.cli("status", status=1))
-        self.assertIn('No connected hub holds the keyspace "c/shop"', device.cli("doctor", status=1))
+        self.assertIn('No connected hub replicates the keyspace "c/shop"', device.cli("doctor", status=1))
         eventually(lambda: status_of(hub)["unheld"] == ["c/shop"])
         self.assertIn("--keyspaces", hub.cli("doctor", status=1))
         hub.cli("status", "--wait-equal", "50s")  # No device can make a hub unequal in this way.

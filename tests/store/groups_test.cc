@@ -165,7 +165,7 @@ TEST_F(HubGroups, AHubHandsOverOnlyWhatItNoLongerHoldsAndAllHeirsHave) {
   EXPECT_EQ(code_of(at(a1).hand_over("a/", 0ms)), "invalid_argument");
   for (const Hub hub : {a1, a2}) restart(hub, {"c/"});
   link({a1, a2, b1, b2});
-  EXPECT_THAT(at(a1).hand_over("a/", 0ms).error().detail, HasSubstr("no connected hub holds it"));
+  EXPECT_THAT(at(a1).hand_over("a/", 0ms).error().detail, HasSubstr("no connected hub replicates it"));
 
   for (const Hub hub : {b1, b2}) restart(hub, {"a/", "b/"});
   link({a1, a2, b1, b2});

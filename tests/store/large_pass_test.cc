@@ -337,9 +337,9 @@ TEST_F(LargePass, ThatExceedTheLimitGiveOneFindingUntilNoPeerOffersThem) {
   const std::vector<Finding> found = failed_passes(replica);
   ASSERT_EQ(found.size(), 1U);
   EXPECT_EQ(found[0].what,
-            "The state of shop and 1 more can't be received: the pass is larger than "
+            "The state of shop and 1 more can't be received: the state transfer is larger than "
             "EngineOptions::staged_bytes_max: raise it");
-  EXPECT_EQ(found[0].remedy, "Split the keyspace, or don't hold it here.");
+  EXPECT_EQ(found[0].remedy, "Split the keyspace, or don't replicate it here.");
   EXPECT_EQ(found[0].cause, Finding::Cause(Errc::limit));
 
   clock.advance(60s);
@@ -469,8 +469,9 @@ TEST_F(LargePassOnFaultyDisk, ThatFillsTheDiskIsAFindingUntilALaterPassHasArrive
   EXPECT_EQ(found[0].subject, "shop");
   EXPECT_EQ(found[0].keyspace, "shop");
   EXPECT_EQ(found[0].cause, Finding::Cause(Errc::disk_full));
-  EXPECT_THAT(found[0].what, ::testing::StartsWith(
-                                 "The state of shop can't be received: the disk has no room for the pass: "));
+  EXPECT_THAT(found[0].what,
+              ::testing::StartsWith(
+                  "The state of shop can't be received: the disk has no room for the state transfer: "));
   EXPECT_THAT(found[0].remedy, ::testing::StartsWith("Make room on the disk."));
 
   Download again(clock, hub, replica);
