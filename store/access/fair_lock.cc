@@ -168,6 +168,7 @@ void FairLock::give_back(Turn turn) {
 
 void FairLock::take_back(std::unique_lock<std::mutex>& guard) {
   returned_.wait(guard, [this] { return !is_borrowed_; });
+  loans_left_ = 0;  // A reader that came in as a borrower's guest hasn't used its loan.
   // The racing waiter, which would have set this, may have become a borrower.
   if (!queue_.empty()) state_.fetch_or(must_wake, std::memory_order_relaxed);
 }

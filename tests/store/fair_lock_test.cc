@@ -96,5 +96,37 @@ TEST(FairLock, APauseLetsInReadersOnlyWhereTheHolderAllowsIt) {
   reader.join();
 }
 
+TEST(FairLock, AReaderThatCameInAsAGuestLeavesNoLoanOpen) {
+  using Rank = FairLock::Rank;
+  FairLock lock;
+  std::unique_lock held(lock);
+  std::thread host([&] {
+    const FairLock::Reading reading(lock, true, Rank::of_app);
+    lock.let_guests_in(Rank::of_app);
+  });
+  await_waiters(lock, 1);
+  std::thread guest([&] {
+    const FairLock::Reading reading(lock, true, Rank::brief);
+    EXPECT_EQ(reading.turn(), FairLock::Turn::as_guest);
+  });
+  await_waiters(lock, 2);
+  {
+    const FairLock::Pausing pausing(lock);
+    while (lock.waiting() > 0) lock.pause();
+  }
+  host.join();
+  guest.join();
+
+  std::atomic<bool> has_read = false;
+  std::thread later([&] {
+    const FairLock::Reading reading(lock);
+    has_read = true;
+  });
+  while (!has_read && lock.waiting() == 0) std::this_thread::yield();
+  EXPECT_FALSE(has_read) << "the writer doesn't pause now";
+  held.unlock();
+  later.join();
+}
+
 }  // namespace
 }  // namespace syncline::fair_lock_test
