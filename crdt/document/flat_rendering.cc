@@ -14,7 +14,7 @@ bool FlatRenderer::begin(std::string_view path, std::span<const LiveDotView> liv
   return live.size() == 1 && Held::from(live[0].bytes).form == Form::object;
 }
 
-[[gnu::flatten]] bool FlatRenderer::add(std::string_view leaf, std::span<const LiveDotView> live) {
+bool FlatRenderer::add(std::string_view leaf, std::span<const LiveDotView> live) {
   constexpr std::size_t step_bytes = 3;  // The type before a name, and the two bytes that end it.
   constexpr std::size_t punctuation_bytes = 8;
   while (!outer_.empty() && !leaf.starts_with(path_)) close_object();
