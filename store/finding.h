@@ -180,7 +180,8 @@ struct Finding {
     sync_hindered,
     // Error: A peer sends the whole state of a keyspace, and this replica can't store it.
     // Remedy: If the `cause` is `disk_full`, make room for two more copies of that data. If it is `limit`,
-    // split the keyspace, or don't hold it here. Otherwise check the disks at both ends. See docs/limits.md.
+    // split the keyspace, or don't replicate it here. Otherwise check the disks at both ends. See
+    // docs/limits.md.
     pass_failed,
     // Warning: No connected hub holds a keyspace, so changes to it reach no hub. A hub inside an app also
     // reports this if it keeps none of its peers' keyspaces.
