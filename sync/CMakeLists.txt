@@ -339,6 +339,7 @@ syncline_library(sync
     session/sending.cc
     session/session.cc
     session/session_impl.h
+    session/session_internals.h
     session/shared_keyspaces.cc
     session/shared_keyspaces.h
     session/tick_timer.h

@@ -36,7 +36,6 @@
 namespace syncline {
 
 class HealthExchange;
-class IdExchange;
 
 SYNCLINE_DEPRECATED_USE_BEGIN
 struct SessionOptions {
@@ -291,8 +290,6 @@ class SYNCLINE_EXPORT Session {
   bool ask_reread(std::string_view keyspace, std::chrono::milliseconds since, Time now);
   // Returns the peer's answer to ask_reread(). `damaged` stays until the next answer.
   Reread reread(std::string_view keyspace) const;
-  // Forgets the answer `sound`, so that the next ask_reread() sends a question.
-  void forget_reread(std::string_view keyspace);
   // Returns whether the peer answers ask_reread().
   bool peer_rereads() const;
   // Returns whether the peer waits for answer_reread().
@@ -300,17 +297,8 @@ class SYNCLINE_EXPORT Session {
   // Returns the peer's oldest open question, which the next answer_reread() ends.
   std::optional<OwedReread> next_reread();
   void answer_reread(bool is_sound);
-  // Returns once the keyspaces in which one side has rejected a pass, or equal versions had unequal data.
-  // Either side may be the damaged one, so call Engine::scrub() for them. Works also after the session's end.
-  std::vector<std::string> take_disputed();
   // Returns whether the peer has listed a keyspace of this name.
   bool peer_lists(std::string_view keyspace) const;
-  // Returns whether this link may share a keyspace of this name, as far as this side decides.
-  bool syncs(const std::string& keyspace) const;
-  // Like syncs(), and the peer lists such a keyspace even if this replica lacks it.
-  bool hears_of(const std::string& keyspace) const;
-  // Returns false if the peer, a hub, has said that it can't tell the roles of this device's user yet.
-  bool knows_roles() const;
   // Returns 0 until the peer's first list has arrived. Then it grows whenever this replica opens or drops a
   // keyspace, and whenever the peer's list changes.
   std::uint64_t lists_revision() const;
@@ -321,8 +309,6 @@ class SYNCLINE_EXPORT Session {
   bool is_attached() const;
   // Returns Hello::ephemeral of the peer.
   bool is_to_ephemeral() const;
-  // Returns whether the peer says that it is a hub without a store. Older releases don't say so.
-  bool is_to_memory() const;
   // Returns whether the peer is a hub that has sent its first list, and doesn't await its own first sync.
   bool peer_vouches() const;
   // Returns the peer's DeliveryTracker::joining().
@@ -331,10 +317,6 @@ class SYNCLINE_EXPORT Session {
   bool may_soon_share(std::string_view keyspace) const;
   // Returns null unless both ends may exchange what SessionOptions::tells_health names. Internal.
   HealthExchange* health() const;
-  // Returns null unless this replica reuses writers' ids. Internal.
-  IdExchange* spare_ids() const;
-  // Returns whether the peer hasn't greeted yet, or is a hub that may still give an id. Internal.
-  bool may_bring_ids() const;
   // Returns the prefixes that the peer announced with its first list, if it is a hub.
   HeldPrefixes peer_prefixes() const;
   // Returns whether one of peer_prefixes() covers this name.
@@ -343,8 +325,6 @@ class SYNCLINE_EXPORT Session {
   bool peer_excludes(std::string_view keyspace) const;
   // Returns Hello::guards_drops of the peer.
   bool peer_guards_drops() const;
-  // Returns whether the peer says that its drops count no hub that leaves. Older releases don't say so.
-  bool peer_heeds_leaving() const;
   // Returns whether the peer has asked what this replica has on disk, and wasn't answered yet.
   bool must_answer() const;
   // Returns by how much Engine::news() has grown since the last call, only because the peer, a hub, pushed an
@@ -398,9 +378,6 @@ class SYNCLINE_EXPORT Session {
   Version peer_version(std::string_view keyspace) const;
   // Returns whether the peer is known to have all of `version` on disk. O(entries of `version`).
   bool peer_has(std::string_view keyspace, const Version& version) const;
-  // Returns whether the peer's copy is damaged, or was unlike this one when both last had the same version.
-  // Known damage here doesn't count.
-  bool peer_differs(std::string_view keyspace) const;
   // Returns the id that the peer told in its greeting.
   const std::array<std::uint8_t, 16>& peer_node() const;
   // Returns how far the peer is behind, in keyspaces whose versions were compared. O(missing changes).
@@ -411,8 +388,6 @@ class SYNCLINE_EXPORT Session {
   std::vector<PeerGap> gaps() const;
   // Returns the name of name_peer().
   const std::string& peer_name() const;
-  // Returns what the peer may do; see limit_peer().
-  const AccessRules& peer_rules() const;
   // Returns where the peer says that it can be dialled, or an empty text.
   const std::string& peer_address() const;
   // Returns what is known about the peer's copy, or nothing unless both sides serve the keyspace.
@@ -421,6 +396,7 @@ class SYNCLINE_EXPORT Session {
 
  private:
   friend class LinkPoint;
+  friend class SessionInternals;
   friend struct SessionInspector;  // For tests. Looks at all keyspaces.
   struct Impl;
   std::unique_ptr<Impl> impl_;

@@ -7,6 +7,7 @@
 #include "store/replica.h"
 #include "sync/names/holding.h"
 #include "sync/session/health_exchange.h"
+#include "sync/session/session_internals.h"
 
 namespace syncline {
 namespace {
@@ -149,7 +150,8 @@ Result<bool> Replica::Link::Impl::receive(std::string_view bytes, bool may_put_o
   const Time now = access.now();
   const Result<void> handled = handle(access, bytes, now);
   if (link->session)
-    for (const std::string& name : link->session->take_disputed()) turn->chores.note_disputed(name);
+    for (const std::string& name : SessionInternals::take_disputed(*link->session))
+      turn->chores.note_disputed(name);
   turn->evictions.save(access);
   const bool has_tick = handled && link->session && link->session->metrics().ticks_equal != ticks_before;
   // The ticks of an idle link can't end a wait, unless they answer a probe.

@@ -48,7 +48,7 @@ class Chores {
   Result<FileHealth> scrub_all(const std::shared_ptr<Turns>& turns);
   // Makes a check of the file due if a read has found damage.
   void note_failed_read(const Error& error);
-  // Makes a check of this keyspace due; see Session::take_disputed().
+  // Makes a check of this keyspace due; see SessionInternals::take_disputed().
   void note_disputed(const std::string& keyspace);
   void note_untidy() { keeper_.reconsider(tidying_.due()); }
 

@@ -53,8 +53,8 @@ class ScrubbedFile {
   // Reads a slice of the keyspaces that the session's peer has asked about, and answers for those that end.
   void reread_slice(Session& session, Engine& engine, ReplicaLog& log);
 
-  // Plans a check of one keyspace; see Session::take_disputed(). Returns whether disputed_due() may have
-  // changed. Has no effect if the file isn't checked by itself.
+  // Plans a check of one keyspace; see SessionInternals::take_disputed(). Returns whether disputed_due() may
+  // have changed. Has no effect if the file isn't checked by itself.
   bool note_disputed(const std::string& keyspace, std::chrono::milliseconds now);
   std::optional<std::chrono::milliseconds> disputed_due() const { return disputed_.due(); }
   void check_disputed_slice(Engine& engine, ReplicaLog& log, std::chrono::milliseconds now);

@@ -8,6 +8,7 @@
 #include "sync/names/names.h"
 #include "sync/session/health_exchange.h"
 #include "sync/session/link_point.h"
+#include "sync/session/session_internals.h"
 
 namespace syncline {
 namespace {
@@ -77,7 +78,8 @@ CopyProof::CopyProof(const WriteAccess& access, Links& links, FileConnector& fil
 
 std::optional<CopyProof::State> CopyProof::unfitness(Engine& engine, const Session& hub,
                                                      const std::string& keyspace) {
-  if (is_lasting(engine) && (hub.is_to_ephemeral() || hub.is_to_memory())) return State::fleeting;
+  if (is_lasting(engine) && (hub.is_to_ephemeral() || SessionInternals::is_to_memory(hub)))
+    return State::fleeting;
   if (hub.health() != nullptr && hub.health()->is_peer_leaving()) return State::leaving;
   // No hub relies on a device, and no lasting hub on an ephemeral one.
   if (!engine.is_hub() || engine.is_ephemeral() || keyspace == members_keyspace) return std::nullopt;
@@ -114,7 +116,7 @@ CopyProof::State CopyProof::judge(const WriteAccess& access, const std::shared_p
   if (reached != State::heir) return reached;
   if (!is_lasting(access.engine()) && !hub.peer_vouches()) return State::unready;
   if (reread == Reread::awaited) return State::reading;
-  if (hub.peer_differs(keyspace)) return State::differs;
+  if (SessionInternals::peer_differs(hub, keyspace)) return State::differs;
   return needs_files ? State::lacks_files : State::heir;
 }
 
@@ -134,7 +136,7 @@ std::optional<CopyProof::State> CopyProof::ask_version(const std::shared_ptr<Lin
   }
   if (!hub.answer_even_in_doubt(keyspace, number)) return State::unanswered;
   // An older hub's drop may have got its answer from here before this hub said that it leaves.
-  const bool may_rely_on_us = withdrawn_.contains(keyspace) && !hub.peer_heeds_leaving();
+  const bool may_rely_on_us = withdrawn_.contains(keyspace) && !SessionInternals::peer_heeds_leaving(hub);
   if ((asks_ == Asks::promises || may_rely_on_us) && !hub.answer(keyspace, number)) return State::in_doubt;
   return std::nullopt;
 }
@@ -167,7 +169,7 @@ void CopyProof::end(const WriteAccess& access) {
   for (const auto& link : links_.all())
     for (auto at = questions_.lower_bound({link->tag, {}});
          link->session && at != questions_.end() && at->first.first == link->tag; ++at)
-      link->session->forget_reread(at->first.second);
+      SessionInternals::forget_reread(*link->session, at->first.second);
   for (const std::string& name : withdrawn_) {
     access.engine().holding().end_dropping(name);
     for (const auto& link : links_.all())

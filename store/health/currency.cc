@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "store/quorum/hub_round.h"
+#include "sync/session/session_internals.h"
 
 namespace syncline {
 
@@ -54,7 +55,7 @@ std::optional<Currency::Millis> Currency::look(Time now) {
     if (found == hubs_.end()) continue;
     Hub& hub = found->second;
     look_at(hub, *link->session, now.monotonic);
-    is_level = is_level && hub.level_at && link->session->knows_roles();
+    is_level = is_level && hub.level_at && SessionInternals::knows_roles(*link->session);
     if (is_level) oldest = std::min(oldest, *hub.level_at);
   }
   return is_level ? std::optional(oldest) : std::nullopt;

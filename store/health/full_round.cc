@@ -5,6 +5,7 @@
 
 #include "fmt/core.h"
 #include "store/health/peer_names.h"
+#include "sync/session/session_internals.h"
 
 namespace syncline {
 
@@ -22,7 +23,7 @@ std::optional<Error> FullRound::ask(const WriteAccess& access) {
       links.wake_later(link);
     }
     const bool is_silent = points_.at(link->tag).look(*hub, only_lists).has_value();
-    if (is_silent || !hub->knows_roles())
+    if (is_silent || !SessionInternals::knows_roles(*hub))
       reason =
           Error{Errc::timeout, fmt::format("hub {} {}: wait longer, or check it", peer_label(*hub),
                                            is_silent ? "hasn't answered" : "doesn't know the roles yet")};

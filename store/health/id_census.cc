@@ -3,16 +3,17 @@
 #include "sync/names/name_quotas.h"
 #include "sync/parts/spare_ids.h"
 #include "sync/session/id_exchange.h"
+#include "sync/session/session_internals.h"
 #include "sync/state/keyspace_queries.h"
 
 namespace syncline {
 
 void IdCensus::handle_work(const Session& session, Millis now) {
   has_met_instance_ = has_met_instance_ || session.is_to_ephemeral();
-  const AccessRules& rules = session.peer_rules();
+  const AccessRules& rules = SessionInternals::peer_rules(session);
   if (!rules.is_limited() || !session.established()) return;
   // The peer's own new id must count as growth, so this comes before the count.
-  IdExchange* const exchange = session.spare_ids();
+  IdExchange* const exchange = SessionInternals::spare_ids(session);
   const bool may_inherit = exchange != nullptr && exchange->take_begun();
   const auto for_each_use = [&](auto visit) {
     auto each = uses_.lower_bound({rules.writer(), std::string()});

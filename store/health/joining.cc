@@ -13,6 +13,7 @@
 #include "sync/names/names.h"
 #include "sync/parts/spare_ids.h"
 #include "sync/session/health_exchange.h"
+#include "sync/session/session_internals.h"
 
 namespace syncline {
 namespace {
@@ -110,7 +111,9 @@ bool Joining::waits_for_devices(Millis now) {
 
 // A write before the hubs have answered would cost a new id.
 bool Joining::waits_for_ids(Millis now) {
-  const auto may_answer = [](const auto& link) { return link->session && link->session->may_bring_ids(); };
+  const auto may_answer = [](const auto& link) {
+    return link->session && SessionInternals::may_bring_ids(*link->session);
+  };
   return engine_.spare_ids().is_worth_waiting(now) &&
          (any_transport(transports_, &Surroundings::is_searching) ||
           std::ranges::any_of(links_.all(), may_answer));

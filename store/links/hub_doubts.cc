@@ -9,6 +9,7 @@
 #include "sync/keyspace/open_keyspace.h"
 #include "sync/parts/known_grants.h"
 #include "sync/session/link_point.h"
+#include "sync/session/session_internals.h"
 
 namespace syncline {
 namespace {
@@ -30,7 +31,8 @@ bool is_equal_to_a_hub(const Links& links, std::string_view keyspace) {
 bool differs_from_hubs(Engine& engine, const Links& links, const KeyspaceState& keyspace) {
   const std::string& name = keyspace.name();
   const auto differs = [&](const auto& link) {
-    return link->session && link->session->is_to_hub() && link->session->peer_differs(name);
+    return link->session && link->session->is_to_hub() &&
+           SessionInternals::peer_differs(*link->session, name);
   };
   // Damage here explains an earlier difference.
   const bool has_differed = !engine.told().find(difference_fact(name)).empty() &&

@@ -13,6 +13,7 @@
 #include "store/quorum/quorums.h"
 #include "sync/delivery/delivery_tracker.h"
 #include "sync/names/names.h"
+#include "sync/session/session_internals.h"
 
 namespace syncline {
 
@@ -85,8 +86,8 @@ class FreshRead {
   std::optional<Error> why_unheard() const {
     for (const auto& link : links_.all()) {
       const Session* const hub = vouching_hub(*link);
-      if (hub == nullptr || hub->peer_excludes(subject_) || !hub->knows_roles()) continue;
-      if (hub->hears_of(subject_)) return std::nullopt;
+      if (hub == nullptr || hub->peer_excludes(subject_) || !SessionInternals::knows_roles(*hub)) continue;
+      if (SessionInternals::hears_of(*hub, subject_)) return std::nullopt;
       return Error{
           Errc::invalid_argument,
           fmt::format("hubs don't tell this device of the keyspace \"{}\": open it first", subject_)};

@@ -5,6 +5,7 @@
 #include "fmt/core.h"
 #include "store/reading/members.h"
 #include "sync/delivery/delivery_tracker.h"
+#include "sync/session/session_internals.h"
 #include "sync/state/keyspace_state.h"
 
 namespace syncline {
@@ -38,7 +39,7 @@ Error loading_error(std::string_view keyspace, Obstacle obstacle) {
 HubRound::Word HubRound::ask(const std::shared_ptr<LinkState>& link, Session& hub, bool is_here) {
   Questions& asked = asked_[link->tag];
   // The hub lists what it has, and says why it serves nothing else, before it answers a probe.
-  if (!is_here || !hub.syncs(keyspace_) || !hub.peer_lists(keyspace_)) {
+  if (!is_here || !SessionInternals::syncs(hub, keyspace_) || !hub.peer_lists(keyspace_)) {
     if (asked.probe == 0) {
       asked.probe = hub.begin_probe();
       links_.wake_later(link);
@@ -59,7 +60,7 @@ HubRound::Word HubRound::ask(const std::shared_ptr<LinkState>& link, Session& hu
     const auto [goal, is_new] = goals_.try_emplace(member_id_of(hub.peer_node()), *answer);
     if (!is_new && !answer->includes(goal->second)) goal->second = std::move(*answer);
   }
-  return hub.peer_differs(keyspace_) ? Word::differs : Word::has;
+  return SessionInternals::peer_differs(hub, keyspace_) ? Word::differs : Word::has;
 }
 
 std::optional<Error> HubRound::why_not(const WriteAccess& access) {

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "sync/session/session_impl.h"
+#include "sync/session/session_internals.h"
 
 namespace syncline {
 
@@ -126,13 +127,16 @@ bool Session::is_to_ephemeral() const { return impl_->link.peer.is_ephemeral(); 
 
 bool Session::peer_vouches() const { return lists_revision() != 0 && impl_->link.peer.vouches(); }
 
-bool Session::syncs(const std::string& keyspace) const { return impl_->announcer.is_served(keyspace); }
-
-bool Session::hears_of(const std::string& keyspace) const {
-  return syncs(keyspace) && (!impl_->announcer.scope().chooses() || !impl_->link.options.keyspaces.empty());
+bool SessionInternals::syncs(const Session& session, const std::string& keyspace) {
+  return session.impl_->announcer.is_served(keyspace);
 }
 
-bool Session::knows_roles() const { return !impl_->grants.is_hub_behind(); }
+bool SessionInternals::hears_of(const Session& session, const std::string& keyspace) {
+  return syncs(session, keyspace) &&
+         (!session.impl_->announcer.scope().chooses() || !session.impl_->link.options.keyspaces.empty());
+}
+
+bool SessionInternals::knows_roles(const Session& session) { return !session.impl_->grants.is_hub_behind(); }
 
 std::uint8_t Session::peer_joining() const { return impl_->link.peer.joining(); }
 

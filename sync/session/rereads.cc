@@ -5,6 +5,7 @@
 #include "sync/attachments/file_exchange.h"
 #include "sync/link/reread_questions.h"
 #include "sync/session/session_impl.h"
+#include "sync/session/session_internals.h"
 
 namespace syncline {
 namespace {
@@ -62,21 +63,24 @@ Reread Session::reread(std::string_view keyspace) const {
   return impl_->rereads ? impl_->rereads->result(impl_->shared.number_of(keyspace)) : Reread::awaited;
 }
 
-void Session::forget_reread(std::string_view keyspace) {
-  if (established() && impl_->rereads) impl_->rereads->forget_sound(impl_->shared.number_of(keyspace));
+void SessionInternals::forget_reread(Session& session, std::string_view keyspace) {
+  if (session.established() && session.impl_->rereads)
+    session.impl_->rereads->forget_sound(session.impl_->shared.number_of(keyspace));
 }
 
-bool Session::peer_heeds_leaving() const {
-  return impl_->link.peer.serves(Feature::heeds_leaving) || is_to_memory();
+bool SessionInternals::peer_heeds_leaving(const Session& session) {
+  return session.impl_->link.peer.serves(Feature::heeds_leaving) || is_to_memory(session);
 }
 
 bool Session::peer_rereads() const { return impl_->link.peer.serves(Feature::rereads); }
 
-bool Session::is_to_memory() const { return impl_->link.peer.serves(Feature::in_memory); }
+bool SessionInternals::is_to_memory(const Session& session) {
+  return session.impl_->link.peer.serves(Feature::in_memory);
+}
 
-bool Session::peer_differs(std::string_view keyspace) const {
-  if (!established()) return false;
-  SharedKeyspaces& shared = impl_->shared;
+bool SessionInternals::peer_differs(const Session& session, std::string_view keyspace) {
+  if (!session.established()) return false;
+  SharedKeyspaces& shared = session.impl_->shared;
   shared.look_for_changes();
   const std::uint32_t number = shared.number_of(keyspace);
   const KeyspaceSession* const each = number == KeyspaceLists::none ? nullptr : shared.find_unequal(number);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "sync/session/session_impl.h"
+#include "sync/session/session_internals.h"
 
 namespace syncline {
 
@@ -273,8 +274,8 @@ bool Session::send_proposal(const EarlyVote& proposal) {
 
 std::optional<EarlyVote> Session::take_proposal() { return impl_->link.outbox.take_proposal(); }
 
-std::vector<std::string> Session::take_disputed() {
-  const std::set<std::string> names = std::exchange(impl_->disputed, {});
+std::vector<std::string> SessionInternals::take_disputed(Session& session) {
+  const std::set<std::string> names = std::exchange(session.impl_->disputed, {});
   return {names.begin(), names.end()};
 }
 

@@ -10,6 +10,7 @@
 #include "sync/parts/spare_ids.h"
 #include "sync/session.h"
 #include "sync/session/health_exchange.h"
+#include "sync/session/session_internals.h"
 #include "tests/store/harness.h"
 #include "tests/support/source_path.h"
 
@@ -95,8 +96,8 @@ TEST_F(GoldenLink, AHubSaysThatItIsInMemory) {
   options.tells_health = true;
   Session teller(sending, options, now), hearer(hub, {.node = {2}}, now);
   EXPECT_EQ(carry(teller, hearer, FeatureMessage::list), golden("in-memory.bin"));
-  EXPECT_TRUE(hearer.is_to_memory());
-  EXPECT_FALSE(teller.is_to_memory());
+  EXPECT_TRUE(SessionInternals::is_to_memory(hearer));
+  EXPECT_FALSE(SessionInternals::is_to_memory(teller));
 }
 
 TEST_F(GoldenLink, AHubSaysThatItsDropsHeedLeaving) {
@@ -106,8 +107,8 @@ TEST_F(GoldenLink, AHubSaysThatItsDropsHeedLeaving) {
   options.tells_health = true;
   Session teller(sending, options, now), hearer(hub, {.node = {2}}, now);
   EXPECT_EQ(carry(teller, hearer, FeatureMessage::list), golden("heeds-leaving.bin"));
-  EXPECT_TRUE(hearer.peer_heeds_leaving());
-  EXPECT_FALSE(teller.peer_heeds_leaving());
+  EXPECT_TRUE(SessionInternals::peer_heeds_leaving(hearer));
+  EXPECT_FALSE(SessionInternals::peer_heeds_leaving(teller));
 }
 
 TEST_F(GoldenLink, AHubOffersItsDeviceToCountHubs) {
@@ -124,7 +125,7 @@ TEST_F(GoldenLink, AWriterAsksForAnIdAndGetsOne) {
   for (Engine* const each : {&sending, &hub}) each->spare_ids().begin(now.wall);
   Session up(sending, {.node = {1}, .attached = true}, now), down(hub, {.node = {2}}, now);
   EXPECT_EQ(carry(up, down, FeatureMessage::spare_ids), golden("want-id.bin"));
-  EXPECT_FALSE(up.may_bring_ids());
+  EXPECT_FALSE(SessionInternals::may_bring_ids(up));
 
   const std::string gift = golden("give-id.bin");
   const IdMessage answer{.kind = IdMessage::Kind::give, .is_answer = true, .ids = {spare}};

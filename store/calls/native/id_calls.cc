@@ -10,6 +10,7 @@
 #include "sync/parts/spare_ids.h"
 #include "sync/session/health_exchange.h"
 #include "sync/session/id_exchange.h"
+#include "sync/session/session_internals.h"
 
 namespace syncline {
 namespace {
@@ -22,13 +23,14 @@ std::vector<std::shared_ptr<LinkState>> heirs_of_ids(const Links& links) {
     if (!link->session || link->error || !link->session->is_to_hub()) return true;
     const Session& hub = *link->session;
     const bool leaves = hub.health() != nullptr && hub.health()->is_peer_leaving();
-    return leaves || hub.spare_ids() == nullptr || !hub.spare_ids()->is_mutual();
+    const IdExchange* const ids = SessionInternals::spare_ids(hub);
+    return leaves || ids == nullptr || !ids->is_mutual();
   });
   std::ranges::sort(heirs, {}, [](const auto& link) {
     const Session& hub = *link->session;
     NodeName distance{};
     std::ranges::transform(link->own_node, hub.peer_node(), distance.begin(), std::bit_xor<std::uint8_t>());
-    return std::pair(hub.is_to_ephemeral() || hub.is_to_memory(), distance);
+    return std::pair(hub.is_to_ephemeral() || SessionInternals::is_to_memory(hub), distance);
   });
   return heirs;
 }
@@ -56,7 +58,8 @@ void HealthAdmin::hand_on_ids() const {
   if (turn.is_open() && !heirs_of_ids(turn->links).empty()) retire_own_ids(turn.lock(), turn->committer);
   if (!turn.is_open()) return turn.finish();
   for (const auto& link : heirs_of_ids(turn->links))
-    if (link->session->spare_ids()->give_all(turn->keeper.now())) turn->links.wake_later(link);
+    if (SessionInternals::spare_ids(*link->session)->give_all(turn->keeper.now()))
+      turn->links.wake_later(link);
   turn.open_access().engine().spare_ids().end();
   turn.finish();
 }

@@ -1,0 +1,53 @@
+// The calls of a Session that only sync/ and store/ need.
+//
+// This header isn't installed, so they may change. Each function in sync/session.h is promised for ever.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "crdt/export.h"
+#include "sync/session.h"
+
+namespace syncline {
+
+class IdExchange;
+
+class SYNCLINE_EXPORT SessionInternals {
+ public:
+  // ---- what the link shares ----
+
+  // Returns whether this link may share a keyspace of this name, as far as this side decides.
+  static bool syncs(const Session& session, const std::string& keyspace);
+  // Like syncs(), and the peer lists such a keyspace even if this replica lacks it.
+  static bool hears_of(const Session& session, const std::string& keyspace);
+  // Returns false if the peer, a hub, has said that it can't tell the roles of this device's user yet.
+  static bool knows_roles(const Session& session);
+  // Returns what the peer may do; see limit_peer().
+  static const AccessRules& peer_rules(const Session& session);
+
+  // ---- the peer's copy ----
+
+  // Returns whether the peer says that it is a hub without a store. Older releases don't say so.
+  static bool is_to_memory(const Session& session);
+  // Returns whether the peer says that its drops count no hub that leaves. Older releases don't say so.
+  static bool peer_heeds_leaving(const Session& session);
+  // Returns whether the peer's copy is damaged, or was unlike this one when both last had the same version.
+  // Known damage here doesn't count.
+  static bool peer_differs(const Session& session, std::string_view keyspace);
+  // Returns once the keyspaces in which one side has rejected a pass, or equal versions had unequal data.
+  // Either side may be the damaged one, so call Engine::scrub() for them. Works also after the session's end.
+  static std::vector<std::string> take_disputed(Session& session);
+  // Forgets the answer `sound`, so that the next ask_reread() sends a question.
+  static void forget_reread(Session& session, std::string_view keyspace);
+
+  // ---- writers' ids ----
+
+  // Returns null unless this replica reuses writers' ids.
+  static IdExchange* spare_ids(const Session& session);
+  // Returns whether the peer hasn't greeted yet, or is a hub that may still give an id.
+  static bool may_bring_ids(const Session& session);
+};
+
+}  // namespace syncline
