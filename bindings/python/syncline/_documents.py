@@ -68,7 +68,10 @@ class Doc(Bound):
         return bool(self._read())
 
     def conflicts(self) -> list[dict[str, Any]]:
-        """Returns the values here and below that lost against a concurrent write."""
+        """Returns the values here and below that lost against a concurrent write.
+
+        Each has the keys `pointer`, `value`, `writer` and `time_ms`.
+        """
         lost = decode_json(_native.sl_doc_conflicts(self._keyspace("conflicts"), self._key))
         return [each for each in lost if (each["pointer"] + "/").startswith(self._pointer + "/")]
 
