@@ -55,6 +55,10 @@ struct Entry {
   enum class Check : std::uint8_t { due, running, recent, probing, failed };
   // Whom this replica has asked for a file that it lacks: hubs -> hubs_in_vain -> writers_too.
   enum class Quest : std::uint8_t { hubs, hubs_in_vain, writers_too };
+  // How a device makes sure that its hub still has a file: asking -> offering -> waiting -> none.
+  // The question finds a lost record at once. The offer makes the hub check its disk, and a receipt then ends
+  // the doubt. While it is waiting for that, the device repeats the question.
+  enum class Doubt : std::uint8_t { none, asking, offering, waiting };
   // Which of its keyspace's two quotas includes it.
   enum class Quota : std::uint8_t { none, in_use, garbage };
 
@@ -91,11 +95,11 @@ struct Entry {
   Reference reference = Reference::none;
   Check check = Check::due;
   Quest quest = Quest::hubs;
+  Doubt doubt = Doubt::none;
   FileObstacle obstacle = FileObstacle::none;
   Quota quota = Quota::none;
   bool is_erased = false;      // See AttachmentStatus. Only settle() sets it.
   bool is_leaving = false;     // The cache evicts it as soon as a hub confirms it anew.
-  bool is_doubted = false;     // This device asks its hubs whether they still have it.
   std::uint32_t landings = 0;  // Jobs that will turn a draft or a partial file into this file.
   FileLinkId pulled_from = 0;
   std::uint64_t bytes_done = 0;

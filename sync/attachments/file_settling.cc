@@ -155,12 +155,14 @@ void FileExchange::Impl::settle(Entry& entry) {
   }
   settle_talks(entry, wants && entry.pulled_from == 0 && entry.landings == 0);
   const bool is_served = entry.is_here() && !record.is_dropped;
+  if (!is_served || !entry.is_referenced()) entry.doubt = Entry::Doubt::none;
   // An offer makes the hub check its copy. A question doesn't, but brings no erased file back.
-  const bool needs_proof = home.leavers > 0 || (entry.is_leaving && entry.is_referenced());
+  const bool needs_proof = home.leavers > 0 || entry.doubt == Entry::Doubt::offering ||
+                           (entry.is_leaving && entry.is_referenced());
   const bool offers = is_served && (!record.is_safe || needs_proof) && (record.is_on_hub || !entry.is_erased);
   to_offer_.set(entry, offers);
-  entry.is_doubted = entry.is_doubted && is_served && entry.is_referenced();
-  to_ask_hubs_.set(entry, wants || entry.is_doubted || (entry.is_leaving && !offers));
+  const bool doubts = entry.doubt == Entry::Doubt::asking || entry.doubt == Entry::Doubt::waiting;
+  to_ask_hubs_.set(entry, wants || doubts || (entry.is_leaving && !offers));
   // A reader's question alone must not reach the writers.
   const bool seeks = entry.quest == Entry::Quest::writers_too && role_ == Role::hub &&
                      (entry.is_referenced() || entry.is_damaged());
@@ -170,7 +172,7 @@ void FileExchange::Impl::settle(Entry& entry) {
   home.refused.set(entry, entry.is_unsent() && (entry.is_damaged() || attaching::is_refusal(entry.obstacle)));
   plan_retry(entry, wants ? !entry.is_coming()
                           : entry.obstacle != FileObstacle::none || entry.check == Entry::Check::failed ||
-                                entry.is_leaving);
+                                entry.is_leaving || entry.doubt == Entry::Doubt::waiting);
 
   if (is_served && !std::exchange(home.is_announced, true)) {
     for (const FileLinkId hub : hubs_)
@@ -248,7 +250,7 @@ void FileExchange::Impl::retry(Entry& entry) {
   stir(entry);
   if (entry.check == Entry::Check::failed) begin_check(entry);
   to_offer_.renew(entry);
-  if (entry.is_leaving) to_ask_hubs_.renew(entry);
+  if (entry.is_leaving || entry.doubt == Entry::Doubt::waiting) to_ask_hubs_.renew(entry);
   if (entry.is_here() || is_asking_hubs(entry)) return;
   if (role_ == Role::hub) entry.quest = Entry::Quest::writers_too;
   if (role_ == Role::hub) requested_.set(entry, false);  // Its callers can ask for any hash.

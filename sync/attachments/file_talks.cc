@@ -189,7 +189,8 @@ std::optional<FileMessage> FileExchange::Impl::next_question(Channel& channel) {
   }
   while (channel.peer.is_hub && channel.peer.takes_uploads && channel.offers.has_next()) {
     const Entry& entry = channel.offers.next();
-    if ((entry.is_confirmed_by(channel.id) && !entry.is_leaving) ||
+    const bool needs_new_receipt = entry.is_leaving || entry.doubt == Entry::Doubt::offering;
+    if ((entry.is_confirmed_by(channel.id) && !needs_new_receipt) ||
         surroundings_.right_of(channel.id, entry.file().keyspace) == FileRight::none)
       continue;
     channel.offers.note_asked(entry.file());
@@ -262,7 +263,12 @@ void FileExchange::Impl::handle_stored(Channel& channel, const FileMessage& mess
   if (entry == nullptr) return;
   Talk& with = talk(*entry, channel);
   with.is_source = true;
-  if (channel.peer.is_hub) entry->is_doubted = false;
+  if (channel.peer.is_hub && entry->doubt == Entry::Doubt::asking) {
+    entry->doubt = Entry::Doubt::offering;
+    to_offer_.renew(*entry);
+  } else if (channel.peer.is_hub && entry->doubt != Entry::Doubt::none) {
+    entry->doubt = message.copies > 0 ? Entry::Doubt::none : Entry::Doubt::waiting;
+  }
   if (!channel.peer.is_hub || message.copies == 0) return;
   with.heard = {message.copies, message.is_safe};
   if (!entry->is_here()) return;
@@ -288,11 +294,12 @@ void FileExchange::Impl::handle_denial(Channel& channel, const FileMessage& mess
     channel.supply.cancel(message.file);
     stirred_channels_.insert(channel.id);
     if (channel.peer.is_hub) entry->obstacle = message.obstacle;
+    if (entry->doubt == Entry::Doubt::offering) entry->doubt = Entry::Doubt::waiting;
     // A device can make this replica hash a file only once an hour.
     const bool may_check = channel.peer.is_hub || entry->check == Entry::Check::due;
     if (message.obstacle == FileObstacle::wrong_hash && may_check) begin_check(*entry);
-  } else if (entry->is_doubted && channel.peer.takes_uploads) {
-    entry->is_doubted = false;
+  } else if (entry->doubt != Entry::Doubt::none && channel.peer.takes_uploads) {
+    entry->doubt = Entry::Doubt::none;
     withdraw_receipt(*entry, channel.id);
   } else if (entry->is_leaving && channel.peer.takes_uploads) {
     end_eviction(*entry, false);
@@ -375,7 +382,8 @@ void FileExchange::Impl::refuse_offers(Entry& entry, FileObstacle why) {
 void FileExchange::doubt_receipts(std::string_view keyspace, Time now) {
   Impl& self = impl_->at(now);
   for (Impl::Entry* const entry : self.entries_of(keyspace)) {
-    entry->is_doubted = entry->record.copies > 0;
+    entry->doubt = entry->record.copies > 0 ? Impl::Entry::Doubt::asking : Impl::Entry::Doubt::none;
+    entry->retry_pause = {};
     self.to_ask_hubs_.renew(*entry);
     self.stir(*entry);
   }
@@ -383,9 +391,15 @@ void FileExchange::doubt_receipts(std::string_view keyspace, Time now) {
 }
 
 bool FileExchange::awaits_answers() const {
-  return std::ranges::any_of(impl_->to_ask_hubs_.all(), [this](const auto& each) {
-    return each.second->is_doubted && impl_->is_asking_hubs(*each.second);
-  });
+  const auto is_awaited = [&self = *impl_](const auto& each) {
+    const Impl::Entry& entry = *each.second;
+    if (entry.doubt == Impl::Entry::Doubt::asking) return self.is_asking_hubs(entry);
+    return entry.doubt != Impl::Entry::Doubt::none && std::ranges::any_of(self.hubs_, [&](FileLinkId hub) {
+             return self.surroundings_.right_of(hub, entry.file().keyspace) == FileRight::write;
+           });
+  };
+  return std::ranges::any_of(impl_->to_ask_hubs_.all(), is_awaited) ||
+         std::ranges::any_of(impl_->to_offer_.all(), is_awaited);
 }
 
 bool FileExchange::Impl::is_asking_hubs(const Entry& entry) const {

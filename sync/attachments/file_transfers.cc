@@ -267,6 +267,9 @@ void FileExchange::Impl::handle_want(Channel& channel, const FileMessage& want) 
     return channel.send({FileMessage::Kind::lacking, want.file});
   if (!channel.supply.add(want)) return channel.refuse(want.file, FileObstacle::busy);
   stirred_channels_.insert(channel.id);
+  // The hub's check has found no sound copy, and the upload may take longer than the caller waits.
+  if (channel.peer.is_hub && entry->doubt != Entry::Doubt::none && !entry->is_unsent())
+    withdraw_receipt(*entry, channel.id);
   if (!channel.peer.is_hub || !entry->is_unsent() || entry->obstacle == FileObstacle::none) return;
   // The hub tries again by itself. Only an open offer makes it report the outcome.
   forget_obstacle(*entry);

@@ -108,6 +108,46 @@ class FileStorm {
   std::set<FileId> lost_;  // A hub has lost them, so they may be gone for good.
 };
 
+enum class HubLoss : std::uint8_t { none, bytes, bytes_and_records, bytes_of_full_disk };
+
+void log_out_after(HubLoss loss, FileRight right, std::uint64_t seed) {
+  FileWorld world(seed);
+  FileWorld::Site &hub = world.hub(), &ada = world.device("ada");
+  world.link(ada, hub);
+  const std::uint64_t files = seed % 4 == 0 ? 70 : 2;  // A link has at most 64 open offers.
+  for (std::uint64_t i = 0; i < files; ++i) world.refer_to(world.attach(ada, file_bytes(100, i)));
+  world.run(std::chrono::minutes(seed % 3 == 0 ? 90 : 1));  // A hub hashes a file once an hour.
+  ada.right = right;
+  if (loss != HubLoss::none) hub.disk.files.clear();
+  hub.disk.is_full = loss == HubLoss::bytes_of_full_disk;
+  if (loss == HubLoss::bytes_and_records) {
+    hub.disk.records.clear();
+    world.restart(hub);
+    world.link(ada, hub);
+  }
+
+  ada->doubt_receipts("k", world.now());
+  for (int step = 0; step < 400 && ada->awaits_answers(); ++step) {
+    world.run(FileWorld::Millis(10));
+    ASSERT_TRUE(loss != HubLoss::none || ada->unsent("k").empty()) << "a false alarm";
+  }
+  ASSERT_FALSE(ada->awaits_answers());
+  for (const FileId& file : world.references)
+    ASSERT_TRUE(hub.disk.files.contains(file) || ada->record(file).value_or(FileRecord()).copies == 0)
+        << "the last copy would go";
+}
+
+TEST(FileFaults, BeforeALogoutEachFileIsOnTheHubsDiskOrUnsent) {
+  using enum HubLoss;
+  for (const HubLoss loss : {none, bytes, bytes_and_records, bytes_of_full_disk})
+    for (const FileRight right : {FileRight::read, FileRight::write})
+      for (std::uint64_t seed = 1; seed <= 12; ++seed) {
+        SCOPED_TRACE(testing::Message() << "loss " << static_cast<int>(loss) << ", right "
+                                        << static_cast<int>(right) << ", seed " << seed);
+        log_out_after(loss, right, seed);
+      }
+}
+
 TEST(FileFaults, EachFileReachesEachHubAndEachReader) {
   for (std::uint64_t seed = 1; seed <= scaled(1'000) && !HasFailure(); ++seed) {
     SCOPED_TRACE(testing::Message() << "seed " << seed);

@@ -199,6 +199,18 @@ test('a file that the hub has lost with its record is there again before logout(
   assert.equal(read.file(photo).status().state, 'here');
 });
 
+test('a file whose loss the hub has not noticed is there again before logout() agrees', async (t) => {
+  const [db, shop] = await connect(t, 'ada', 'scans');
+  const scan = await shop.attach(new Uint8Array(randomBytes(5_000)), 'image/jpeg');
+  await shop.register('scan').set(scan).synced();
+  await db.uploaded();
+  site.hub.loseFiles();
+  assert.equal(await db.logout(), true);
+  const [, read] = await connect(t, 'bob', 'scans');
+  await read.file(scan).fetch({ timeout: 30_000 });
+  assert.equal(read.file(scan).status().state, 'here');
+});
+
 test('logout() asks a hub that has only just connected what it has', async (t) => {
   const [other, written] = await connect(t, 'bob', 'early');
   await written.register('r').set(1).synced();

@@ -1,7 +1,7 @@
 // The real daemon on loopback, with a login that signs JWTs.
 import { execFileSync, spawn } from 'node:child_process';
 import { generateKeyPairSync, sign } from 'node:crypto';
-import { copyFileSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { daemonProgram, endProcess, scratchFolder } from './programs.mjs';
@@ -76,6 +76,13 @@ export async function startHub({ policy = 'user:* * write', origins = [], rules,
         copyFileSync(backup, join(folder, 'data/replica.db'));
       }
       await hub.start();
+    },
+
+    /** Deletes the attached files behind the back of the running daemon. */
+    loseFiles() {
+      const files = join(folder, 'data/replica.db-files');
+      for (const name of readdirSync(files, { recursive: true }))
+        if (name.split('/').length === 3) rmSync(join(files, name));
     },
 
     async stop() {
