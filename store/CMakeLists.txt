@@ -193,6 +193,8 @@ syncline_library(store UMBRELLA
     delivery/only_here.h
     delivery/setting_aside.cc
     delivery/setting_aside.h
+    delivery/store_user.cc
+    delivery/store_user.h
     delivery/work_mover.cc
     delivery/work_mover.h
     delivery/work_returns.cc

@@ -5,29 +5,14 @@
 #include "fmt/core.h"
 #include "store/async/promise.h"
 #include "store/calls/replica_state.h"
+#include "store/delivery/store_user.h"
 #include "store/edits/edit_reading.h"
 #include "store/edits/judge_access.h"
 #include "store/reading/leaf_group.h"
-#include "sync/delivery/delivery_tracker.h"
 #include "sync/parts/judged_keyspaces.h"
 
 namespace syncline {
 namespace {
-
-// Waiting work moves to each new name, so one user's work would be published as another's.
-Result<void> note_user(Engine& engine, std::string_view name) {
-  constexpr std::string_view user_fact = "user";
-  const std::string_view former = engine.told().find(user_fact);
-  const bool is_user = name.starts_with("user:");
-  if (is_user && !former.empty() && former != name && engine.delivery_desk().has_waiting())
-    return failure(
-        Errc::denied,
-        fmt::format("this store has changes of {} that no hub has, so it can't write as {}: give each "
-                    "user a store, or first deliver or drop these changes",
-                    former, name));
-  engine.told().set(user_fact, is_user ? name : std::string_view());
-  return {};
-}
 
 tl::unexpected<Error> not_judged(std::string_view keyspace) {
   return failure(

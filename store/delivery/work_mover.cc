@@ -11,6 +11,7 @@
 #include "store/commit/aside_heads.h"
 #include "store/commit/told_store.h"
 #include "store/delivery/only_here.h"
+#include "store/delivery/store_user.h"
 #include "store/json/json.h"
 #include "store/reader.h"
 #include "sync/attachments/references.h"
@@ -119,6 +120,7 @@ void WorkMover::tend_returns(ReplicaLock& lock) {
 void WorkMover::bring_back(WriteAccess access, std::uint64_t id) {
   Engine& engine = access.engine();
   returns_.note_tried(engine, id);
+  if (!check_item_user(engine, id)) return;
   const auto entry = list_.find(engine, id);
   if (!entry || !check_item(entry->item, {}) || engine.records_edits(entry->item.keyspace)) return;
   KeyspaceState& keyspace = *engine.find_keyspace(entry->item.keyspace);
@@ -188,6 +190,7 @@ Result<void> WorkMover::restore(WriteAccess access, std::uint64_t id, RestoreOpt
   if (AsideList::has_returned(engine, id)) return {};
   auto entry = list_.find(engine, id);
   if (!entry) return tl::unexpected(entry.error());
+  if (auto own = check_item_user(engine, id); !own) return own;
   SetAside& item = entry->item;
   if (auto possible = check_item(item, options); !possible && !has_only_files(item)) return possible;
   KeyspaceState* const keyspace = engine.find_keyspace(item.keyspace);
