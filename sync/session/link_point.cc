@@ -68,7 +68,7 @@ std::optional<Dot> LinkPoint::rival_of_hub(Session& session, const std::string& 
   if (each == nullptr || !each->keyspace().believes()) return std::nullopt;
   const Version there = each->peer().version_with_ids();
   if (there.entries().size() != 1) return std::nullopt;
-  const auto& [order, counter] = there.entries().front();
+  const auto [order, counter] = there.entries().front();
   return Dot{order, counter};
 }
 
