@@ -1708,6 +1708,10 @@ paths:
                         connected: {type: boolean}
                         only_reads: {type: boolean}
                   devices_total: {type: integer}
+                  hubs_to_ask:
+                    type: array
+                    description: The addresses of the other hubs, whose devices `devices` leaves out. Absent without any.
+                    items: {type: string}
                   other_hubs:
                     type: array
                     description: The stores of other hubs that hold deletions back. Absent if none does.

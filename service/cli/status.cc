@@ -2,7 +2,6 @@
 #include <fmt/format.h>
 
 #include <random>
-#include <set>
 #include <thread>
 
 #include "service/attachments/file_words.h"
@@ -135,12 +134,14 @@ std::string mark_text(const Json& status, bool has_succeeded) {
   return text;
 }
 
-// Returns a line that says where to look the findings up. Older daemons give them no codes.
+// Returns a line that says where to look the findings up, in their order. Older daemons give them no codes.
 std::string pointer_to_manual(const Json& findings) {
-  std::set<std::string> codes;
-  for (const Json& finding : findings)
-    if (const Json code = finding.value("code", Json()); code.is_string())
-      codes.insert(printable(code.get<std::string>()));
+  std::vector<std::string> codes;
+  for (const Json& finding : findings) {
+    if (!finding.value("code", Json()).is_string()) continue;
+    std::string code = printable(finding.value("code", ""));
+    if (std::ranges::count(codes, code) == 0) codes.push_back(std::move(code));
+  }
   if (codes.empty()) return {};
   return fmt::format("The manual's page docs/operate/findings.md explains: {}\n", fmt::join(codes, ", "));
 }

@@ -34,6 +34,14 @@ std::string devices_with_more_text(const Json& answer) {
          "Take them from the writers that you trust, with a star for many: syncline adopt NAMES KEYSPACE\n";
 }
 
+std::string hubs_to_ask_text(const Json& answer) {
+  std::string hubs;
+  for (const Json& address : answer.value("hubs_to_ask", Json::array()))
+    hubs += (hubs.empty() ? "" : ", ") + printable(address.get<std::string>());
+  if (hubs.empty()) return "";
+  return "Each hub knows only its own devices. Run syncline restored on these hubs, too: " + hubs + "\n";
+}
+
 std::string undone_grants_text(const Json& grants) {
   const Json& last = grants.at("last_change");
   std::string text = fmt::format(
@@ -81,6 +89,8 @@ int finish_restore(const CommandLine& line) {
   if (!before.at("devices").empty())
     fmt::print(stderr, "warning: {}From now on, the hub names them only after they connect.\n",
                devices_with_more_text(before));
+  if (before.at("restored") && before.contains("hubs_to_ask"))
+    fmt::print(stderr, "note: {}", hubs_to_ask_text(before));
   const std::string others = other_holds_text(ask_about_restore(line));
   const std::size_t dismissed = ended.value("dismissed_users", std::size_t{0});
   if (dismissed > 0)
@@ -117,7 +127,7 @@ int run_restored(const CommandLine& line) {
   text += origin_text(answer) + (is_open ? "\n" : "");
   if (answer.contains("grants"))
     text += undone_grants_text(answer["grants"]) + old_invitations_text(answer["grants"]) + "\n";
-  text += other_holds_text(answer) + devices_with_more_text(answer);
+  text += other_holds_text(answer) + devices_with_more_text(answer) + hubs_to_ask_text(answer);
   show(line, answer,
        is_open ? text + "\nThen check syncline doctor, and finish with: syncline restored --done\n" : text);
   return is_open || !answer.at("devices").empty() ? answer_is_no : done;

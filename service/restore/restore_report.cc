@@ -212,6 +212,15 @@ std::vector<std::string> other_hubs_with_holds(Replica& replica) {
   return stores;
 }
 
+std::set<std::string> addresses_of_other_hubs(const Daemon& daemon) {
+  std::set<std::string> addresses;
+  if (!daemon.node) return addresses;
+  for (const NodeInfo& node : daemon.node->nodes())
+    if (node.is_hub() && node.store != daemon.replica.member_id() && !node.address.empty())
+      addresses.insert(node.address);
+  return addresses;
+}
+
 // Makes this hub's copy the grants of all hubs, if `is_real`.
 Response recover_grants(Call& call, GrantService& hub, bool is_real) {
   const milliseconds timeout = call.wait_of("timeout");
@@ -339,6 +348,8 @@ Response get_restored(Call& call) {
                                  {"only_reads", each.only_reads}});
   if (const auto others = other_hubs_with_holds(call.daemon.replica); !others.empty())
     answer["other_hubs"] = others;
+  if (const auto others = addresses_of_other_hubs(call.daemon); !others.empty())
+    answer["hubs_to_ask"] = others;
   const auto of_grants = note.time_of(Restored::grants);
   if (const auto time = of_grants ? of_grants : note.time_of(Restored::data))
     answer.update({{"restored", true}, {"time", time->count()}});

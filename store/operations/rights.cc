@@ -68,7 +68,7 @@ Result<BoundedView> request_rights(const Keyspace& keyspace, const Path& path, s
 Error too_few_rights(const BoundedView& counter, std::int64_t amount) {
   return {Errc::timeout,
           fmt::format("this replica holds {} of the {} rights that it asked for, and {} exist: "
-                      "ask again, or let a holder give some",
+                      "ask again, or let a holder give some, because only linked peers are asked",
                       counter.available().value_or(0), amount, counter.total().value_or(0))};
 }
 

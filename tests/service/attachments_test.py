@@ -279,6 +279,7 @@ class Backups(Case):
         os.mkdir("b")
         shutil.copy("1.db", "b/replica.db")
         self.assertEqual(json.loads(Daemon(self, "b").cli("scrub", "--json", status=1))["files_missing"], 3)
+        self.assertIn("omits 3 files", syncline("--data", "b", "backup", "2.db").stderr)
 
     def test_a_hub_that_starts_without_its_folder_misses_its_files(self) -> None:
         hub = Daemon(self, "a")

@@ -82,6 +82,16 @@ class Restores(SecuredCase):
         self.assertEqual(ended.returncode, 0)
         self.assertRegex(ended.stderr, "(?s)warning: These devices.*ada .* news")
 
+    def test_a_restored_hub_names_the_hubs_whose_devices_it_does_not_know(self) -> None:
+        hub = Daemon(self, "hub")
+        hub.cli("backup", "backup.db")
+        restore(hub)
+        self.assertNotIn("hubs_to_ask", answer_of(hub, "restored"))
+        other = Daemon(self, "other", "--join", hub.address)
+        hint = f"Run syncline restored on these hubs, too: {other.address}\n"
+        eventually(lambda: hint in hub.cli("restored", status=1))
+        self.assertIn(hint, syncline("--data", "hub", "restored", "--done").stderr)
+
     def test_a_device_brings_back_a_lost_change_of_the_members(self) -> None:
         hub = self.hub("hub")
         store = answer_of(hub, "members")["self"]

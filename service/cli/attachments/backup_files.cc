@@ -162,7 +162,11 @@ BackedUpFiles back_up_with_files(const CommandLine& line, absl::FunctionRef<void
 std::uint64_t count_files_of_daemon(const CommandLine& line) {
   try {
     const Json status = Client(line).ask({Client::Method::get, "/v1/status", {{"brief", ""}}});
-    return status.value("files", Json::object()).value("files", std::uint64_t{0});
+    const Json counts = status.value("files", Json::object());
+    std::uint64_t sum = 0;
+    for (const char* const state : {"files", "fetching", "missing"})
+      sum += counts.value(state, std::uint64_t{0});
+    return sum;
   } catch (const std::exception&) {
     return 0;  // The backup is complete, even if the daemon is older or has stopped since.
   }
