@@ -118,8 +118,11 @@ Result<S3Client::Reply> S3Client::send_over(Line& line, const Ask& ask) const {
       .signer = {absl::StrCat("aws:amz:", options_.region, ":s3"), keys->at(0), keys->at(1)}};
   if (keys->size() == 3) request.more_headers.push_back("x-amz-security-token: " + keys->back());
   if (ask.body.read && sends_checksums_) {
-    request.more_headers.push_back("x-amz-checksum-sha256: " +
-                                   absl::Base64Escape(absl::HexStringToBytes(ask.body_hash)));
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wdeprecated-declarations"  // Older Abseils lack the successor.
+    const std::string hash = absl::HexStringToBytes(ask.body_hash);
+#pragma GCC diagnostic pop
+    request.more_headers.push_back("x-amz-checksum-sha256: " + absl::Base64Escape(hash));
   }
   if (!ask.range.empty()) request.more_headers.push_back("Range: bytes=" + ask.range);
   const auto give_body = [&](std::uint64_t offset, std::span<char> out) {

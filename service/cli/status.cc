@@ -1,6 +1,8 @@
 // The commands that say how a daemon is.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
+#include <algorithm>
 #include <random>
 #include <thread>
 
