@@ -67,7 +67,7 @@ class LinkedHosts {
     Host::Plan plan{.node = {.cluster = "test", .insecure_plaintext = true}};
     plan.node.rebalance_interval = {};  // Switches make links, too.
     if (n < hubs_) plan.node.listen = "0.0.0.0:7946";
-    (n < hubs_ ? plan.node.join : plan.node.attach) = {seeds_[n]};
+    (n < hubs_ ? plan.node.join : plan.node.attach).push_back(seeds_[n]);
     ASSERT_TRUE(hosts_[n].start(plan));
   }
   void start_all() {
