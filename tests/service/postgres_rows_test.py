@@ -280,7 +280,10 @@ class Rows(PostgresCase):
         hub = self.running_hub()
         unaware = Replica(self, "unaware", "--join", hub.address)
         self.assertMirrors(unaware)
-        self.pass_a_round(hub)  # The first scan of a keyspace undoes such writes, but can't count them.
+        # The first scan of a keyspace undoes such writes, but can't count them. One round finds the keys,
+        # the next one compares them, and the third shows that this has ended.
+        for _ in range(3):
+            self.pass_a_round(hub)
         changes = [{"document": "invoice/1", "erase": True}, {"document": "invoice/x", "put": {"id": "x"}}]
         unaware.update(*changes, {"document": "line/1", "pointer": "/quantity", "add": 5}, keyspace=MINE)
         eventually(lambda: "has undone 3 writes without an edit record" in hub.doctor())
