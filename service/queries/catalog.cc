@@ -78,8 +78,11 @@ void TableCatalog::tick() {
 void TableCatalog::stop() {
   const std::lock_guard lock(mutex_);
   for (const auto& [name, tables] : declared_) tables->reset();
-  for (Slot& slot : slots_)
-    if (slot.tables) close(slot);
+  for (Slot& slot : slots_) {
+    if (!slot.tables) continue;
+    slot.tables->reset();
+    close(slot);
+  }
 }
 
 // Keeps so many idle tables: those that were used last.
@@ -92,7 +95,7 @@ void TableCatalog::close_idle(std::size_t kept) {
 }
 
 void TableCatalog::close(Slot& slot) {
-  std::exchange(slot.tables, nullptr)->reset();
+  slot.tables = nullptr;  // Unlike use_count(), this synchronises with the thread that had the last query.
   delete_files([name = name_of(slot)](std::string_view tables) { return tables == name; });
 }
 
