@@ -70,12 +70,6 @@ std::vector<Remark> postgres_remarks(const std::string& name, const PostgresStat
     remark(LogLevel::warning, fmt::format("has no table for \"{}\", so edits there wait for ever", keyspace),
            "Give that keyspace a name that doesn't begin like those of the bridge's tables.");
   }
-  if (status.writes_undone > 0) {
-    remark(
-        LogLevel::warning,
-        "has undone " + counted_things(status.writes_undone, "write", "writes") + " without an edit record",
-        "Give each hub this bridge or --judged, and upgrade older hubs. After a takeover, a few are normal.");
-  }
   if (status.rejections > 0) {
     remark(
         LogLevel::info,

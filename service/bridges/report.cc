@@ -57,6 +57,14 @@ void BridgeReport::diagnose(std::vector<Remark>& findings) const {
                         fmt::format("{}has left out {}: {}", subject, loss.what, count->second),
                         loss.advice});
   }
+  // Unlike remarks, counts outlast a restart of the bridge.
+  if (const auto undone = counts.find("undone"); undone != counts.end() && undone->second > 0) {
+    findings.push_back({LogLevel::warning,
+                        fmt::format("{}has undone {} write{} without an edit record", subject, undone->second,
+                                    undone->second == 1 ? "" : "s"),
+                        "Give each hub this bridge or --judged, and upgrade older hubs. After a takeover, a "
+                        "few are normal."});
+  }
   findings.insert(findings.end(), remarks.begin(), remarks.end());
 }
 

@@ -5,6 +5,7 @@ import random
 import signal
 import threading
 import unittest
+from pathlib import Path
 
 from harness import Daemon, eventually, syncline
 from postgres_rig import ALL, BY_CUSTOMER, MINE, TABLES, THEIRS, PostgresCase, Replica, table
@@ -280,6 +281,8 @@ class Rows(PostgresCase):
         hub = self.running_hub()
         unaware = Replica(self, "unaware", "--join", hub.address)
         self.assertMirrors(unaware)
+        # With a second hub, the bridge stops until it has won an election.
+        eventually(lambda: Path("hub.log").read_text().count("this daemon runs a bridge") == 2)
         # The first scan of a keyspace undoes such writes, but can't count them. One round finds the keys,
         # the next one compares them, and the third shows that this has ended.
         for _ in range(3):
@@ -292,6 +295,10 @@ class Rows(PostgresCase):
         eventually(lambda: 'has no table for "customer/1/notes"' in hub.doctor())
         self.assertEqual(hub.documents("customer/1/notes"), {"mine": {"a": 1}})
         self.assertIn("a bridge uses", syncline("--data", "hub", "drop", MINE).stderr)
+        Path("pg.password").write_text("wrong")  # This restarts the bridge.
+        hub.process.send_signal(signal.SIGHUP)
+        hub.reaches("failing")
+        self.assertIn("has undone 3 writes", hub.doctor())
 
     def test_groups_of_hubs_each_mirror_their_own_keyspaces(self):
         self.prepare()
