@@ -12,6 +12,7 @@
 
 #include "tests/net/fixture.h"
 #include "tests/net/raw_peer.h"
+#include "tests/support/noise.h"
 
 namespace syncline {
 namespace {
@@ -151,7 +152,8 @@ TEST(Node, StoppingDeliversWhatTheNodesThreadWroteLast) {
     ASSERT_TRUE(a.node->wait_until_synced(patience));
     Version last;
     a.node->post([&] {
-      for (int i = 0; i < 10; ++i) last = a.put(std::to_string(i), std::string(60'000, 'x'));
+      Random random(1);
+      for (int i = 0; i < 10; ++i) last = a.put(std::to_string(i), noisy_text(random, 60'000));
     });
     a.node->stop();
     ASSERT_FALSE(last.empty());

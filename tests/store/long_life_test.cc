@@ -4,6 +4,7 @@
 #include "store/file/sqlite_store.h"
 #include "tests/store/harness.h"
 #include "tests/support/folder.h"
+#include "tests/support/noise.h"
 
 namespace syncline {
 namespace {
@@ -32,6 +33,7 @@ class LongLifeTest : public ::testing::Test {
   const Folder folder;
   const std::string path = folder / "shop.db";
   std::size_t tokens = 0;
+  Random random{1};
 };
 
 TEST_F(LongLifeTest, OldTokensMakeRoomForNewOnes) {
@@ -76,7 +78,7 @@ TEST_F(LongLifeTest, DroppedKeyspacesTakeNoRoom) {
   Replica replica = open_replica(clock, 1, {.path = path});
   for (int i = 0; i < 100; ++i) {
     const std::string name = "document-" + std::to_string(i);
-    must(replica.keyspace(name).update([](Update& tx) { tx.reg("r").set(std::string(60'000, 'x')); }));
+    must(replica.keyspace(name).update([&](Update& tx) { tx.reg("r").set(noisy_text(random, 60'000)); }));
     must(replica.drop_keyspace(name));
   }
   must(replica.scrub());  // Moves the log into the database file.
@@ -92,7 +94,7 @@ TEST_F(LongLifeTest, ChangesThatTheLogForgotTakeNoRoom) {
                                     .engine = {.log_bytes_max = 50'000, .log_unsent_bytes_max = 50'000}});
     Keyspace shop = replica.keyspace("shop");
     for (int i = 0; i < 5'000; ++i) {
-      must(shop.update([&](Update& tx) { tx.reg("r").set(std::string(1'000, 'x')); }));
+      must(shop.update([&](Update& tx) { tx.reg("r").set(noisy_text(random, 1'000)); }));
       if (i % 50 == 0) must(shop.flush());
     }
   }

@@ -37,8 +37,9 @@ TEST_F(ScanCost, NestedScansOfAFileCompileTheirQueriesOnce) {
   compiled = 0;
   int pairs = 0;
   for (int i = 0; i < 10; ++i) {
-    must(store->scan("shop", "", [&](std::string_view, std::string_view) {
-      return store->scan("shop", "", [&](std::string_view, std::string_view) { return ++pairs > 0; })
+    const std::string from(1, static_cast<char>(10 - i));  // No earlier scan has cached this range.
+    must(store->scan("shop", from, [&](std::string_view, std::string_view) {
+      return store->scan("shop", from, [&](std::string_view, std::string_view) { return ++pairs > 0; })
           .has_value();
     }));
   }

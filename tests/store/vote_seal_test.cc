@@ -38,6 +38,13 @@ class Restart : public FileTest {
   }
 };
 
+TEST(VoteSeal, HoldsOnlyAfterTheMachineHasRestarted_R_ORD_1) {
+  const VoteSeal seal{1, 0, VoteSeal::margin, true};
+  const SealedFiles files{0, VoteSeal::margin, false};
+  EXPECT_FALSE(seal.holds(files, seal.start));
+  EXPECT_TRUE(seal.holds(files, seal.start + 1));
+}
+
 TEST_F(Restart, AVoterKeepsItsVote_R_ORD_2) {
   EXPECT_TRUE(decides(boot(path)));
   cut_power();

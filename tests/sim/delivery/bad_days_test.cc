@@ -22,7 +22,7 @@ TEST(BadDays, WorkArrivesOrBothSidesNameAReasonWhoseRemedyWorks) {
   for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
     BadDays days(seed);
     const std::string finding = days.play();
-    EXPECT_TRUE(finding.empty()) << "seed " << seed << ": " << finding;
+    ASSERT_TRUE(finding.empty()) << "seed " << seed << ": " << finding;
     remedied.insert(days.remedied().begin(), days.remedied().end());
   }
   EXPECT_THAT(remedied, ::testing::IsSupersetOf({Obstacle::read_only, Obstacle::no_access,
