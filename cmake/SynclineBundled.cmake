@@ -16,6 +16,13 @@ set(SYNCLINE_BRIDGES)
 
 # The linker then leaves out each function that nothing calls.
 add_compile_options(-ffunction-sections -fdata-sections)
+# Optimising across sources makes the library smaller. Only g++ is tested in this way.
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_BUILD_TYPE STREQUAL "MinSizeRel"
+   AND CMAKE_EXECUTABLE_FORMAT STREQUAL "ELF" AND NOT DEFINED CMAKE_INTERPROCEDURAL_OPTIMIZATION)
+  set(CMAKE_POLICY_DEFAULT_CMP0069 NEW)  # For libuv.
+  include(CheckIPOSupported)
+  check_ipo_supported(RESULT CMAKE_INTERPROCEDURAL_OPTIMIZATION)
+endif()
 
 # OpenSSL and SQLite read bytes from outside, too.
 if(SYNCLINE_HARDENING)
@@ -34,6 +41,11 @@ function(syncline_finish_bundle target)
     # Newer phones have pages of 16 kB, and refuse a library that is aligned for smaller ones.
     target_link_options(${target} PRIVATE
       LINKER:-z,max-page-size=16384,-z,common-page-size=16384 LINKER:--gc-sections LINKER:--no-undefined)
+  endif()
+  if(CMAKE_INTERPROCEDURAL_OPTIMIZATION AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+    # Their flattened functions would take in copies of most of the engine.
+    set_property(SOURCE "${PROJECT_SOURCE_DIR}/sync/engine/engine_commit.cc" "${PROJECT_SOURCE_DIR}/sync/state/keyspace_state.cc"
+      TARGET_DIRECTORY syncline_sync APPEND PROPERTY COMPILE_OPTIONS -fno-lto)
   endif()
   install(TARGETS ${target} FILE_SET HEADERS)
   install(DIRECTORY "${PROJECT_BINARY_DIR}/licenses" TYPE DOC)
