@@ -125,6 +125,9 @@ class ZooKeeper : public ::testing::Test {
 };
 
 TEST_F(ZooKeeper, CopiesNodesThatComeChangeAndGo) {
+  ZooKeeperOptions only_watching = options();
+  only_watching.check_period = 1h;
+  start(only_watching);
   ASSERT_TRUE(test::eventually([&] { return mirror->status().age.has_value(); }, soon)) << "there is no /app yet";
   Writer writer(server.address());
   ASSERT_EQ(writer.create("/app", "root"), ZOK);

@@ -144,6 +144,17 @@ TEST_F(DeviceAccess, AHubReadsSlowlyFromADeviceThatChangesOften_R_SEC_3) {
   EXPECT_GE(a.replica.now().monotonic - begin, milliseconds(900));
 }
 
+TEST_F(DeviceAccess, ADeviceThatMayOnlyReadAtBothHubsFindsAThird_R_SEC_3) {
+  Peer a(hub("hub-1", "ada shop read"));
+  Peer b(hub("hub-2", "ada shop read", {a.address()}));
+  Peer ada;
+  ada.put("order", "tea");
+  ada.start(device("ada", {a.address()}));
+  ASSERT_TRUE(eventually([&] { return ada.log.count(LogLevel::warning, "neither hub accepts") > 0; }));
+  Peer c(hub("hub-3", "ada shop write", {a.address()}));
+  EXPECT_TRUE(eventually([&] { return a.get("order").has_value(); }));
+}
+
 TEST_F(DeviceAccess, ADeviceThatBothHubsRefuseFindsAThird_R_SEC_3) {
   Peer a(hub("hub-1", "ada shop read"));
   Peer b(hub("hub-2", "ada menu read", {a.address()}));

@@ -155,6 +155,23 @@ TEST(Nodes, ThatWereAwayHearOfGoodbyes) {
   EXPECT_TRUE(eventually([&] { return c.connected() == 1 && c.replica.addresses().size() == 1; }));
 }
 
+TEST(Nodes, ADeviceMovesToItsReserveHubIfTheActiveOneIsCutOff) {
+  Peer a(quick());
+  Peer b(quick());
+  Peer x(attached({a.address(), b.address()}));
+  ASSERT_TRUE(eventually([&] { return x.connected() == 2; }));
+  ASSERT_TRUE(x.node->wait_until_synced(patience));
+  const auto is_active = [&](Peer& hub) {
+    return std::ranges::any_of(x.node->peers(), [&](const PeerState& each) {
+      return each.address == hub.address() && each.role == PeerState::Role::hub;
+    });
+  };
+  Peer& reserve = is_active(a) ? b : a;
+  EXPECT_TRUE(eventually([&] {
+    return x.shop.wait_for(reserve.put("tea", "2.50"), patience).has_value() && is_active(reserve);
+  }));
+}
+
 TEST(Nodes, ADeviceMovesToItsReserveHubIfTheActiveOneBringsNothing) {
   // The hubs list a device for four of their ticks after it chose another one.
   Events events;
