@@ -165,8 +165,15 @@ Result<bool> has_damaged_row(SqliteDatabase& database, std::int64_t keyspace) {
 
 // A keyspace that was created after the heads were read would leave its rows to the next new one.
 Result<bool> has_whole_tree(Connection& connection) {
+  // The table-valued function of this pragma takes no limit: newer releases of SQLite look for a table "1".
+  auto check = connection.prepare("PRAGMA integrity_check(1)");
+  const auto is_intact = check.and_then([](Statement& report) {
+    return report.step().map([&](bool has_row) { return has_row && report.bytes(0) == "ok"; });
+  });
+  if (!is_intact && is_intact.error().code != Errc::damaged) return is_intact;
+  if (is_intact != true) return false;
   const auto faults = connection.integer(fmt::format(R"sql(
-      SELECT (SELECT integrity_check FROM pragma_integrity_check(1)) != 'ok' OR EXISTS (SELECT 1 {})
+      SELECT EXISTS (SELECT 1 {})
         OR (EXISTS (SELECT 1 FROM leaves WHERE keyspace > (SELECT ifnull(max(id), 0) FROM keyspaces))
             AND NOT EXISTS (SELECT 1 FROM meta WHERE name GLOB 'dropped *')))sql",
                                                      later_log_rows));
