@@ -303,7 +303,8 @@ CheckedFiles::CheckedFiles(const std::string& base, bool syncs_commits)
 std::optional<CheckedFiles::Suspect> CheckedFiles::Suspect::of(std::string_view page) {
   Suspect suspect;
   if (const auto rows = leaves_on_page(page, page.size() - checksum_bytes)) {
-    for (const StoredLeaf& row : *rows) suspect.leaves.emplace_back(row.keyspace, row.leaf);
+    for (const StoredLeaf& row : *rows)
+      suspect.leaves.push_back({{row.keyspace, std::string(row.leaf)}, !row.is_on_page});
     return suspect;
   }
   const auto rows = bundles_on_page(page, page.size() - checksum_bytes);

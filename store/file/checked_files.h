@@ -37,7 +37,11 @@ class CheckedFiles {
   // A damaged page whose list of leaves is known (leaf_page.h). The leaves' own checksums show which of them
   // are whole.
   struct Suspect {
-    std::vector<std::pair<std::int64_t, std::string>> leaves;  // Keyspace and leaf.
+    struct Leaf {
+      std::pair<std::int64_t, std::string> place;  // Keyspace and leaf.
+      bool has_link = false;                       // The row goes on in another page.
+    };
+    std::vector<Leaf> leaves;
     std::vector<std::int64_t> bundles;
 
     // Returns nothing if the rows of the page are unknown.
@@ -74,7 +78,7 @@ class CheckedFiles {
   }
   // Returns the pages that failed since the last call and whose leaves are known.
   std::vector<Suspect> take_suspects() { return std::exchange(suspects_, {}); }
-  // Counts a suspect as damaged, because SQLite doesn't find all of its leaves.
+  // Counts a suspect as damaged, because SQLite can't be trusted with all of its leaves.
   void give_up() { ++damaged_pages_; }
   // Call it after all pages were written anew.
   void forget_damage();

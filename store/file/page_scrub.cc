@@ -80,7 +80,8 @@ Result<void> PageScrub::write_again(const CheckedFiles::Suspect& suspect) {
     return database_.connection().execute(flip + flip);
   }
   std::string buffer;
-  for (const auto& [keyspace, leaf] : suspect.leaves) {
+  for (const auto& each : suspect.leaves) {
+    const auto& [keyspace, leaf] = each.place;
     const auto row = seek_row(database_, keyspace, leaf, buffer);
     if (!row) return tl::unexpected(row.error());
     if (!*row || !(*row)->is_whole()) continue;

@@ -148,8 +148,11 @@ Result<std::unique_ptr<SqliteDatabase>> SqliteDatabase::open(const SqliteStoreOp
   const auto format = check_format(database->connection_, *database->files_, options);
   if (!format) return tl::unexpected(format.error());
   database->format_ = *format;
-  if (auto done = database->statements_.prepare(database->connection_); !done)
+  if (auto done = database->statements_.prepare(database->connection_); !done) {
+    // The format is known, so only damage explains a missing table or column.
+    if (sqlite3_errcode(database->connection_.get()) == SQLITE_ERROR) done.error().code = Errc::damaged;
     return tl::unexpected(done.error());
+  }
   sqlite3_wal_hook(database->connection_.get(), &SqliteDatabase::count_log_pages, database.get());
   return database;
 }

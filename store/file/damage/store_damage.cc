@@ -96,6 +96,7 @@ Result<std::vector<QuarantinedLeaf>> SqliteStore::salvage_into(const Draft& draf
 }
 
 bool SqliteStore::rebuild(Passes passes) {
+  static_cast<void>(leaves_.check_pages());  // A statement that failed on a damaged page hasn't judged it.
   if (!needs_rebuild()) return false;
   has_tried_rebuild_ = true;
   if (!check_files() || !await_disk()) return false;

@@ -13,9 +13,14 @@ namespace syncline {
 
 Result<void> LeafDamage::check_pages() {
   CheckedFiles& files = database_.files();
-  for (auto suspects = files.take_suspects(); !suspects.empty(); suspects = files.take_suspects())
-    for (const auto& suspect : suspects)
-      if (auto judged = judge(suspect); !judged) return judged;
+  for (auto suspects = files.take_suspects(); !suspects.empty(); suspects = files.take_suspects()) {
+    for (const auto& suspect : suspects) {
+      auto judged = judge(suspect);
+      if (judged) continue;
+      if (judged.error().code != Errc::damaged) return judged;
+      files.give_up();  // SQLite can't search this page.
+    }
+  }
   if (files.damaged_pages() == 0) return {};
   return damaged("a page of the store fails its checksum: what is missing there can't be told");
 }
@@ -23,10 +28,13 @@ Result<void> LeafDamage::check_pages() {
 // Checks the rows of a damaged page whose list of rows is known. Undamaged ones stay usable. For a damaged
 // one, not even the key is certain. If SQLite doesn't find a row, it may not find others, either.
 Result<void> LeafDamage::judge(const CheckedFiles::Suspect& suspect) {
-  for (const StoredPlace& place : suspect.leaves) {
+  for (const auto& [place, has_link] : suspect.leaves) {
     const auto found = examine(place);
     if (!found) return tl::unexpected(found.error());
-    if (*found == RowState::absent) database_.files().give_up();
+    // Only a whole row proves its link. SQLite frees the pages behind the link when it replaces the row, and
+    // a running transaction may have done that already.
+    const bool may_have_wrong_link = has_link && (*found != RowState::whole || database_.is_writing());
+    if (*found == RowState::absent || may_have_wrong_link) database_.files().give_up();
     if (*found != RowState::damaged) continue;
     auto gap = gap_around(place);
     if (!gap) return tl::unexpected(gap.error());

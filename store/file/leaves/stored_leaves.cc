@@ -57,13 +57,13 @@ Result<std::optional<std::string_view>> StoredLeaves::find(const Keyspace& keysp
   if (auto begun = database_.begin_reading(); !begun) return tl::unexpected(begun.error());
   const auto found =
       bundle_prefix(leaf).empty() ? look_up(keyspace.id, leaf, found_) : look_up_bundled(keyspace.id, leaf);
-  // The code isn't `damaged`, because peers can't repair a page.
-  if (!found) return failure(Errc::storage, found.error().detail);
-  if (*found == RowState::whole) {
+  if (found == RowState::whole) {
     cache_.put(keyspace.id, leaf, found_);
     return found_;
   }
+  // The code isn't `damaged`, because peers can't repair a page.
   if (auto checked = check_pages(); !checked) return failure(Errc::storage, checked.error().detail);
+  if (!found) return failure(Errc::storage, found.error().detail);
   if (*found == RowState::absent && quarantine().empty()) {
     if (damage_.is_none()) cache_.note_absent(keyspace.id, leaf);
     return std::nullopt;
