@@ -18,6 +18,10 @@ Micros micros_of(std::int64_t seconds, std::int64_t nanoseconds) {
   return std::chrono::seconds(seconds) + std::chrono::ceil<Micros>(std::chrono::nanoseconds(nanoseconds));
 }
 
+Micros from_wall_clock(std::int64_t seconds, std::int64_t nanoseconds) {
+  return micros_of(seconds, nanoseconds) - Scheduler::get().wall() + Scheduler::get().now();
+}
+
 // NOLINTNEXTLINE(performance-no-int-to-ptr): the id of a thread is the address of its fiber.
 Fiber* fiber_of(pthread_t id) { return reinterpret_cast<Fiber*>(id); }
 
@@ -76,6 +80,11 @@ int __wrap_pthread_cond_clockwait(pthread_cond_t* condition, pthread_mutex_t* mu
   return wait_unlocked(condition, mutex, micros_of(until->tv_sec, until->tv_nsec)) ? 0 : ETIMEDOUT;
 }
 
+// A standard library that was built for an old C library waits by the wall clock instead.
+int __wrap_pthread_cond_timedwait(pthread_cond_t* condition, pthread_mutex_t* mutex, const timespec* until) {
+  return wait_unlocked(condition, mutex, from_wall_clock(until->tv_sec, until->tv_nsec)) ? 0 : ETIMEDOUT;
+}
+
 int __wrap_nanosleep(const timespec* length, timespec* /*left*/) {
   Scheduler::get().pass_time(micros_of(length->tv_sec, length->tv_nsec));
   return 0;
@@ -96,9 +105,8 @@ bool __wrap__ZNSt28__atomic_futex_unsigned_base26_M_futex_wait_until_steadyEPjjb
 }
 bool __wrap__ZNSt28__atomic_futex_unsigned_base19_M_futex_wait_untilEPjjbNSt6chrono8durationIlSt5ratioILl1ELl1EEEENS2_IlS3_ILl1ELl1000000000EEEE(
     void* /*futex*/, const unsigned* word, unsigned value, bool is_timed, long seconds, long nanoseconds) {
-  Scheduler& all = Scheduler::get();
   return *word != value ||
-         all.wait_on(word, is_timed ? micros_of(seconds, nanoseconds) - all.wall() + all.now() : never);
+         Scheduler::get().wait_on(word, is_timed ? from_wall_clock(seconds, nanoseconds) : never);
 }
 void __wrap__ZNSt28__atomic_futex_unsigned_base19_M_futex_notify_allEPj(unsigned* word) {
   Scheduler::get().notify(word);
