@@ -4,6 +4,7 @@
 #include "store/journal.h"
 #include "sync/grants/peer_roles.h"
 #include "tests/store/delivery_fixture.h"
+#include "tests/support/sanitizer.h"
 
 namespace syncline {
 namespace {
@@ -133,7 +134,7 @@ TEST_F(CheckedCopy, AfterAnyShortHistoryARemovalSetsAsideWhatTheHubLacks) {
   for (std::size_t next = 0; next < traces.size(); ++next) {
     const std::string trace = traces[next];
     for (const char step : std::string_view("DHSBRK"))
-      if (trace.size() < 6 && step != trace.back()) traces.push_back(trace + step);
+      if (trace.size() < (is_sanitized ? 4U : 6U) && step != trace.back()) traces.push_back(trace + step);
     if (trace.find('S') == std::string::npos) continue;
     play(trace);
     std::set<char> only_here = keys_of(*device);

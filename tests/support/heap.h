@@ -4,15 +4,9 @@
 #include <cstddef>
 #include <fstream>
 
-#if defined(__has_feature)
-#if __has_feature(address_sanitizer) || __has_feature(thread_sanitizer)
-#define SYNCLINE_SANITIZED_HEAP
-#endif
-#elif defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
-#define SYNCLINE_SANITIZED_HEAP
-#endif
+#include "tests/support/sanitizer.h"
 
-#ifdef SYNCLINE_SANITIZED_HEAP
+#ifdef SYNCLINE_SANITIZED
 extern "C" std::size_t __sanitizer_get_current_allocated_bytes();  // g++ has no header for it.
 #else
 #include <malloc.h>
@@ -22,7 +16,7 @@ extern "C" std::size_t __sanitizer_get_current_allocated_bytes();  // g++ has no
 namespace syncline {
 
 inline std::size_t heap_bytes() {
-#ifdef SYNCLINE_SANITIZED_HEAP
+#ifdef SYNCLINE_SANITIZED
   return __sanitizer_get_current_allocated_bytes();
 #elif defined(__GLIBC__)
   const struct mallinfo2 heap = ::mallinfo2();

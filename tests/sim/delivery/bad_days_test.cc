@@ -4,6 +4,7 @@
 
 #include <cstdlib>
 
+#include "tests/support/sanitizer.h"
 #include "tests/support/scale.h"
 
 namespace syncline::sim {
@@ -15,7 +16,7 @@ TEST(BadDays, WorkArrivesOrBothSidesNameAReasonWhoseRemedyWorks) {
     EXPECT_EQ(BadDays(std::stoull(chosen)).play(), "");
     return;
   }
-  const std::uint64_t seeds = test_scale() == Scale::small  ? 200
+  const std::uint64_t seeds = test_scale() == Scale::small  ? (is_sanitized ? 20 : 200)
                               : test_scale() == Scale::full ? 2'000
                                                             : 50'000;
   std::set<Obstacle> remedied;
