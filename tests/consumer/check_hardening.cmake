@@ -34,7 +34,7 @@ foreach(file IN LISTS linked)
   expect("${file}" "it can't be loaded at any address" "${head}" "Type: +DYN")
   expect("${file}" "its tables of functions can be written" "${segments}" "GNU_RELRO")
   expect("${file}" "functions are looked up late, so their table stays writable" "${dynamic}" "BIND_NOW|Flags:[^\n]* NOW")
-  expect("${file}" "its stack can be executed" "${segments}" "GNU_STACK[^\n]* RW +0x")
+  expect("${file}" "its stack can be executed" "${segments}" "GNU_STACK[^\n]* RW +0")
   expect("${file}" "its stack isn't protected" "${symbols}" "__stack_chk_fail")
 endforeach()
 
