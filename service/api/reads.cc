@@ -126,7 +126,11 @@ Response get_page_of(const Call& call, const Keyspace& keyspace, PageOf content)
   if (call.has("limit")) query.keys_max = call.count_of("limit");
   const auto read = [&] {
     KeyPage page;
-    or_refuse(keyspace.read([&](Reader& reader) { page = read_page(reader, query); }));
+    Result<void> done = keyspace.read([&](Reader& reader) { page = read_page(reader, query); });
+    // A row then fails its checksum because its pages come from two files, and no peer can repair that.
+    if (!done && is_overwritten(call.daemon.replica))
+      done.error().detail = "the store was overwritten, so reads may mix two states: run syncline doctor";
+    or_refuse(std::move(done));
     const bool ends_export = query.has_formats && !page.next;
     return fmt::format(R"({{"{}":{{{}}},"next":{}{}}})", content == PageOf::keys ? "keys" : "documents",
                        page.members, page.next ? json_text(member_name(*page.next)) : "null",
