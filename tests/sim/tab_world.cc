@@ -152,16 +152,21 @@ std::string TabWorld::verdict() {
   std::vector<Who> all{y};
   if (browsers_.size() > 1) all = {x, y, x};
   for (const Who who : all) settle(who), meet(who);
-  // A keeper removes its share of an erased counter by a change of its own.
-  const auto has_collected = [&](Who who) {
+  // A keeper removes its share of an erased counter by a change of its own, even during the last meeting.
+  // That changes no value, and takes one more round.
+  const Keyspace at_hub = hub_->keyspace("shop");
+  const auto is_ahead_or_behind = [&](Who who) {
     settle(who);
-    return browser(who).keeper().keyspace("shop").pending() > 0;
+    const Keyspace kept = browser(who).keeper().keyspace("shop");
+    if (kept.version() == at_hub.version()) return false;
+    if (*kept.to_json() != *at_hub.to_json()) web_.found("a browser has other values than the hub");
+    return true;
   };
-  if (std::ranges::any_of(all, has_collected))
+  if (std::ranges::count_if(all, is_ahead_or_behind) > 0)
     for (const Who who : all) settle(who), meet(who);
   for (const Who who : all) {
     settle(who);
-    if (browser(who).keeper().keyspace("shop").digests() != hub_->keyspace("shop").digests())
+    if (browser(who).keeper().keyspace("shop").digests() != at_hub.digests())
       web_.found("a browser has other data than the hub");
   }
   if (hub_->metrics().dots_reused > 0) web_.found("a dot was used twice");

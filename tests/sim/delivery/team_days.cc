@@ -209,7 +209,17 @@ std::string TeamDays::recover() {
       return found.empty();
     });
   };
-  if (!fleet_.run_until(is_settled, 900 * second)) return complaint;
+  if (!fleet_.run_until(is_settled, 900 * second)) {
+    // A demoted device keeps its copy if it meets a restored hub that still lacks part of it. Its status then
+    // advises starting over.
+    if (story_.find(" is restored]") == std::string::npos) return complaint;
+    for (const Host device : devices_) {
+      if (board(device).delivery().obstacle != Obstacle::read_only) continue;
+      if (!fleet_.replica(device).start_over("board")) return complaint;
+      note(device, "starts over as a reader");
+    }
+    if (!fleet_.run_until(is_settled, 900 * second)) return complaint;
+  }
   const auto taken =
       std::find_if(usurped_.begin(), usurped_.end(), [&](auto& key) { return hubs_have(key); });
   return taken == usurped_.end() ? "" : "the hubs took " + *taken;
