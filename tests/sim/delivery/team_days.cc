@@ -23,6 +23,19 @@ std::shared_ptr<const RulesFile> board_rules(int title_max) {
       .value();
 }
 
+// Returns whether the hub lacks a change that both the device and the other hub have.
+bool lags_behind(Fleet& fleet, Fleet::Host hub, Fleet::Host device) {
+  if (fleet.hubs() == 1) return false;
+  const auto version_at = [&](Fleet::Host host) {
+    const auto board = fleet.replica(host).find_keyspace("board");
+    return board ? board->version() : Version();
+  };
+  const Version here = version_at(hub), other = version_at(1 - hub), kept = version_at(device);
+  return std::ranges::any_of(kept.entries(), [&](const Version::Entry& last) {
+    return here.counter(last.first) < std::min(last.second, other.counter(last.first));
+  });
+}
+
 }  // namespace
 
 TeamDays::TeamDays(std::uint64_t seed) : rng_(seed), fleet_(draw_options()) {
@@ -87,6 +100,17 @@ void TeamDays::add_terms(Host hub, Host device, AccessRules& rules) {
   rules.set_roles(std::make_shared<PeerRoles>(Fleet::name_of(device), std::vector{grant}));
   rules.write_terms() = WriteTerms(terms.has_short_titles ? strict : lenient, Fleet::name_of(device));
   rules.write_terms().set_role(grant.keyspace, grant.role.empty() ? "none" : grant.role);
+  if (grant.access != Access::read || !lags_behind(fleet_, hub, device)) return;
+
+  // A demoted device keeps its copy for such a hub, and advises starting over. Its user does so much later.
+  // Every other reader must start over by itself.
+  note(device, "meets a lagging hub as a reader");
+  fleet_.schedule().after(600 * second, [this, device] {
+    const auto kept = fleet_.replica(device).find_keyspace("board");
+    if (!kept || kept->delivery().obstacle != Obstacle::read_only) return;
+    note(device, fleet_.replica(device).start_over("board") ? "starts over" : "fails to start over");
+    fleet_.settle(device);
+  });
 }
 
 // ---- the bad days ----
@@ -209,17 +233,7 @@ std::string TeamDays::recover() {
       return found.empty();
     });
   };
-  if (!fleet_.run_until(is_settled, 900 * second)) {
-    // A demoted device keeps its copy if it meets a restored hub that still lacks part of it. Its status then
-    // advises starting over.
-    if (story_.find(" is restored]") == std::string::npos) return complaint;
-    for (const Host device : devices_) {
-      if (board(device).delivery().obstacle != Obstacle::read_only) continue;
-      if (!fleet_.replica(device).start_over("board")) return complaint;
-      note(device, "starts over as a reader");
-    }
-    if (!fleet_.run_until(is_settled, 900 * second)) return complaint;
-  }
+  if (!fleet_.run_until(is_settled, 900 * second)) return complaint;
   const auto taken =
       std::find_if(usurped_.begin(), usurped_.end(), [&](auto& key) { return hubs_have(key); });
   return taken == usurped_.end() ? "" : "the hubs took " + *taken;
