@@ -1,7 +1,7 @@
 // Tabs of one origin may run different releases of this package. The newest of them runs the keeper.
 
 /** `make web` writes the version of version.txt here, and into package.json. */
-export const RELEASE = 'syncline@0.7.0';
+export const RELEASE = 'syncline@0.8.0';
 
 /** The number of the messages in messages.ts. Raise it when older tabs can't use a newer keeper. */
 export const PROTOCOL = 1;
