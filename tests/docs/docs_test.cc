@@ -84,7 +84,8 @@ TEST(Docs, EveryBlockHasAKnownLanguage) {
     for (const Block& block : blocks_of(text)) {
       EXPECT_THAT(
           (std::set<std::string>{"", "c", "cpp", "sh", "cmake", "text", "json", "js", "ts", "tsx", "nginx",
-                                 "toml", "python", "html", "sql", "kotlin", "java", "xml", "css", "yaml"}),
+                                 "toml", "python", "html", "sql", "kotlin", "java", "xml", "css", "yaml",
+                                 "go", "rust"}),
           Contains(block.language))
           << place(page, block.line);
     }
