@@ -1,6 +1,7 @@
 """What one user does changes nothing for another outside the keyspaces that both chose to share."""
 
 import concurrent.futures
+import itertools
 import json
 import random
 import re
@@ -91,16 +92,28 @@ class Bystander(Case):
         Path("app.json").write_text(json.dumps(rules))
         hub.cli("reload")
         hub.write("ada"), hub.write("bob", NOTES)
-        bob = hub.device("bob", NOTES)
+        bob, values = hub.device("bob", NOTES), itertools.count()
+
+        # The terms arrive just after the role, so Bob may still store a write. Writing that value again would
+        # change nothing, and succeed.
+        def write(key):
+            return bob.ask("PUT", "/v1/data", {"value": next(values)}, keyspace=PLANS, key=key).status
+
+        def is_sending():
+            return any(each["state"] == "sending" for each in answer_of(bob, "delivery")["keyspaces"])
+
         for turn, role in enumerate(["editor", "guest", "editor", "none", "editor"]):
             hub.grant("ada", "bob", role)
             eventually(lambda: mine(bob).get(PLANS, "none") == role)
-            status = 200 if role == "editor" else 403
-            eventually(
-                lambda: bob.ask("PUT", "/v1/data", {"value": 1}, keyspace=PLANS, key=turn).status == status
-            )
             if role == "editor":
-                eventually(lambda: hub.value(turn, keyspace=PLANS) == 1)
+                eventually(lambda: write(turn) == 200)
+                written = bob.value(turn, keyspace=PLANS)
+                self.assertIsNotNone(written)
+                eventually(lambda: hub.value(turn, keyspace=PLANS) == written)
+            else:
+                eventually(lambda: write(turn) == 403)
+                eventually(lambda: not is_sending())
+                self.assertIsNone(hub.value(turn, keyspace=PLANS))
         self.assertEqual(links_lost(bob), 0)
 
     def test_edits_and_transfers_count_once_while_the_role_keeps_changing(self):
