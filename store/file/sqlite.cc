@@ -83,6 +83,13 @@ void Statement::bind_one(int place, SqlText value) {
 }
 
 Result<Connection> Connection::open(const std::string& path, const std::string& vfs) {
+  // The program may load an older library than the one that it was built with.
+  constexpr int first_with_strict_tables = 3'037'000;
+  if (const int version = sqlite3_libversion_number(); version < first_with_strict_tables) {
+    return failure(Errc::storage, "the store needs SQLite 3.37 or later, but this program has loaded " +
+                                      std::to_string(version / 1'000'000) + "." +
+                                      std::to_string(version / 1'000 % 1'000) + ": install a newer one");
+  }
   sqlite3* db = nullptr;
   // SQLite needs no lock of its own, because the replica's lock guards the connection.
   const int flags = SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_EXRESCODE;

@@ -55,6 +55,18 @@ TEST_F(DeferredSyncs, ACheckpointThatWritesFromAnotherBufferEndsThem) {
   EXPECT_TRUE(syncs_at_once(io));
 }
 
+TEST_F(FileTest, AnOldSqliteIsNamed) {
+  pretended_sqlite = 3'036'000;
+  const bool can_pretend = sqlite3_libversion_number() == pretended_sqlite;
+  const auto refused = Replica::open({.path = path});
+  pretended_sqlite = SQLITE_VERSION_NUMBER;
+  if (!can_pretend) GTEST_SKIP() << "SQLite is linked statically";
+  ASSERT_FALSE(refused);
+  EXPECT_THAT(to_string(refused.error()),
+              testing::HasSubstr("needs SQLite 3.37 or later, but this program has loaded 3.36"));
+  EXPECT_TRUE(Replica::open({.path = path}));
+}
+
 TEST_F(FileTest, WithPlainSyncsAllSurvivesCheckpoints) {
   const std::string value(60'000, 'x');
   {
