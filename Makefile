@@ -17,7 +17,7 @@ PRESET ?= $(if $(wildcard build/release/net/libsyncline_net.a)$(filter --peers% 
 
 help:
 	@echo "make demo       eight peers sync through a partition and a crash (ARGS=--help)"
-	@echo "make test       builds and runs the tests"
+	@echo "make test       checks in a few minutes that Syncline works here (PRESET=release runs far more)"
 	@echo "make check      builds, tests and lints what the changed files concern"
 	@echo "make try-daemon builds the daemon quickly, on top of the demo, with little optimisation"
 	@echo "                try-cpp, try-python, try-kotlin and try-web add what a tutorial needs"
@@ -43,8 +43,11 @@ test: deps-test build/$(PRESET)/build.ninja
 syncline: deps build/release/build.ninja
 	@$(BUILD) --preset release -j $(JOBS) --target syncline_program syncline-keys gossip
 
+# If a package can't be installed, apt and sudo aren't asked again until CMake misses something.
 deps:
-	@cmake/install-packages build bridges
+	@[ build/packages-tried -nt cmake/packages.txt ] || cmake/install-packages --all build bridges $(MORE_PACKAGES) || \
+	  { mkdir -p build && touch build/packages-tried; }
+demo test try-daemon: MORE_PACKAGES = $(filter first-run,$(PRESET))
 deps-test: deps
 	@cmake/install-servers build/servers
 deps-clang:
@@ -53,22 +56,11 @@ deps-lint:
 	@.ci/install-linters
 
 # A build directory is configured once; afterwards Ninja runs CMake when it must.
+CONFIGURE = cmake/configure $(notdir $(@D)) && touch $@ || { rm -f build/packages-tried; exit 1; }
 build/%/build.ninja: CMakePresets.json | deps
-	@cmake --preset $*
-	@touch $@
-# With little optimisation, clang needs half the time of g++.
-build/first-run/build.ninja: CMakePresets.json | deps
-	@cmake/install-packages package=clang-14 || true
-	@if printf '#include <chrono>\nint main() {}' | clang++-14 -std=c++20 -xc++ - -o /dev/null 2>/dev/null; then \
-	  cmake --preset first-run; \
-	else \
-	  echo "syncline: clang 14 doesn't work here, so g++ compiles, which takes twice as long"; \
-	  cmake --preset first-run -DCMAKE_C_COMPILER=gcc -DCMAKE_CXX_COMPILER=g++ -DCMAKE_CXX_FLAGS_DEBUG=-O0; \
-	fi
-	@touch $@
+	@$(CONFIGURE)
 build/%-clang/build.ninja: CMakePresets.json | deps-clang
-	@cmake --preset $*-clang
-	@touch $@
+	@$(CONFIGURE)
 
 clean:
 	rm -rf build

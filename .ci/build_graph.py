@@ -96,7 +96,10 @@ class BuildGraph:
 
     def outdated_units(self, targets: Iterable[str]) -> Counter[str]:
         """Counts for each target how often a build of `targets` would call the compiler."""
-        steps = self._output("ninja", "-n", *sorted(targets))
+        # Each build may run CMake first, and a dry run would end there. Under this name, Ninja leaves that out.
+        if not (alias := self._build / "dry-run.ninja").is_symlink():
+            alias.symlink_to("build.ninja")
+        steps = self._output("ninja", "-f", alias.name, "-n", *sorted(targets))
         return Counter(re.findall(r"Building \w+ object (?:\S*/)?CMakeFiles/([^/]+)\.dir/", steps))
 
     def _output(self, *command: str) -> str:

@@ -1,5 +1,5 @@
 # Connects keyspaces with systems that people already run. Each bridge is a library of its own, and is built only
-# if it finds what it needs: see cmake/SynclineBridges.cmake.
+# if it finds what it needs: see cmake/SynclineBuildDependencies.cmake.
 
 # syncline_http_bridge(<name> <more sources...>): a bridge to a system that speaks JSON over HTTP. It has a mirror, an
 # order, and the client of both.

@@ -11,6 +11,7 @@ install(FILES
     "${PROJECT_BINARY_DIR}/synclineConfig.cmake"
     "${PROJECT_BINARY_DIR}/synclineConfigVersion.cmake"
     cmake/SynclineDependencies.cmake
+    cmake/dependencies.txt
   DESTINATION ${package_dir})
 
 # Users one step up first: a static link resolves from left to right. Rooms

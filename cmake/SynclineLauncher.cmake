@@ -1,6 +1,6 @@
 # Starts each compiler through cmake/compile, and gives it faster memory. None of this changes an object.
 set(preloaded)
-find_library(SYNCLINE_MIMALLOC libmimalloc.so.2)
+find_library(SYNCLINE_MIMALLOC NAMES libmimalloc.so.2 libmimalloc.so.3)
 mark_as_advanced(SYNCLINE_MIMALLOC)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_HOST_LINUX AND CMAKE_GENERATOR STREQUAL "Ninja" AND NOT CMAKE_CROSSCOMPILING)
   set(huge_pages "${PROJECT_BINARY_DIR}/huge_pages.so")

@@ -42,7 +42,7 @@ function(syncline_library room)
       VERSION ${PROJECT_VERSION}
       SOVERSION ${PROJECT_VERSION_MAJOR}
       # Installed, a library finds the ones it builds upon beside it.
-      INSTALL_RPATH "$ORIGIN")
+      INSTALL_RPATH "$<IF:$<PLATFORM_ID:Darwin,iOS>,@loader_path,$ORIGIN>")
     # An app that contains Syncline builds only the libraries that it links. Installing needs them all.
     if(SYNCLINE_BUNDLED OR (NOT PROJECT_IS_TOP_LEVEL AND NOT SYNCLINE_INSTALL))
       set_target_properties(${target} PROPERTIES EXCLUDE_FROM_ALL ON)
@@ -94,10 +94,16 @@ endfunction()
 # "<room>/<file.capnp>.h". Generated code is not held to our warnings.
 function(syncline_schema room schema)
   find_program(SYNCLINE_CAPNP capnp)
-  find_program(SYNCLINE_CAPNPC_CXX capnpc-c++)
+  cmake_path(GET SYNCLINE_CAPNP PARENT_PATH programs)
+  find_program(SYNCLINE_CAPNPC_CXX capnpc-c++ HINTS "${programs}")
   mark_as_advanced(SYNCLINE_CAPNP SYNCLINE_CAPNPC_CXX)
   if(NOT SYNCLINE_CAPNP OR NOT SYNCLINE_CAPNPC_CXX)
     message(FATAL_ERROR "syncline needs the capnp compiler (Debian: apt-get install capnproto)")
+  endif()
+  # A capnp that was moved, such as conda-forge's, doesn't find its own capnp/c++.capnp.
+  set(imports)
+  if(EXISTS "${programs}/../include/capnp/c++.capnp")
+    set(imports "-I${programs}/../include")
   endif()
   set(generated "${PROJECT_BINARY_DIR}/generated")
   set(source "${generated}/${room}/${schema}.c++")
@@ -105,7 +111,7 @@ function(syncline_schema room schema)
   file(MAKE_DIRECTORY "${generated}/${room}")
   add_custom_command(
     OUTPUT "${source}" "${header}"
-    COMMAND "${SYNCLINE_CAPNP}" compile "-o${SYNCLINE_CAPNPC_CXX}:${generated}"
+    COMMAND "${SYNCLINE_CAPNP}" compile "-o${SYNCLINE_CAPNPC_CXX}:${generated}" ${imports}
             "--src-prefix=${PROJECT_SOURCE_DIR}" "${CMAKE_CURRENT_SOURCE_DIR}/${schema}"
     DEPENDS "${schema}"
     COMMENT "Generating ${room}/${schema}.h"

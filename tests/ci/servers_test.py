@@ -37,9 +37,8 @@ class Servers(unittest.TestCase):
     def test_an_unknown_package_is_named_and_stops_no_other(self):
         for unknown in ("chromium", "etcd-server"):
             printed, commands = self.install(unknown)
-            self.assertIn(f"{unknown} can't be installed", printed)
-            self.assertEqual(printed.count("will be skipped"), 1)
-            self.assertTrue(any("zookeeper" in words for words in commands))
+            self.assertEqual(printed, f"syncline: going on without what apt can't install here: {unknown}\n")
+            self.assertTrue(any("zookeeper" in words for words in commands if "--simulate" not in words))
 
 
 if __name__ == "__main__":

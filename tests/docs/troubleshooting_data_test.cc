@@ -154,7 +154,8 @@ TEST(BareMachine, WithoutSudo) {
 }
 
 TEST(BareMachine, WithoutANetwork) {
-  expect_begins_as_shown(install({{"apt-get", "exit 100"}, {"id", "echo 0"}}));
+  expect_begins_as_shown(
+      install({{"apt-get", "case $* in *--simulate*) ;; *) exit 100 ;; esac"}, {"id", "echo 0"}}));
 }
 
 }  // namespace
