@@ -34,11 +34,13 @@ demo: deps build/$(PRESET)/build.ninja
 	@$(BUILD) build/$(PRESET) -j $(JOBS) --target gossip $(if $(filter --web,$(ARGS)),gossip_web)
 	@build/$(PRESET)/demos/gossip $(ARGS)
 
-test: deps-test build/$(PRESET)/build.ninja
-	@$(BUILD) build/$(PRESET) -j $(JOBS) --target syncline_small_tests
-	@[ $(PRESET) != first-run ] || echo "This quick build leaves out the longest tests. For all: make test PRESET=release"
-	@SYNCLINE_TEST_SCALE=$${SYNCLINE_TEST_SCALE:-small} \
-	  cmake/run-tests --test-dir build/$(PRESET) -j $(TEST_JOBS) -LE '^full$$'
+# The first run shows whether Syncline works on this machine. tests/first_run.cmake lists its tests.
+IS_FIRST_RUN = $(filter first-run,$(PRESET))
+test: $(if $(IS_FIRST_RUN),deps,deps-test) build/$(PRESET)/build.ninja
+	@$(BUILD) build/$(PRESET) -j $(JOBS) --target syncline_$(if $(IS_FIRST_RUN),first,small)_tests
+	@SYNCLINE_TEST_SCALE=$${SYNCLINE_TEST_SCALE:-small} cmake/run-tests --test-dir build/$(PRESET) -j $(TEST_JOBS) \
+	  $(if $(IS_FIRST_RUN),-L '^first$$',-LE '^full$$'); \
+	status=$$?; cat build/$(PRESET)/left-out.txt $(if $(IS_FIRST_RUN),tests/first_run.txt); exit $$status
 
 syncline: deps build/release/build.ninja
 	@$(BUILD) --preset release -j $(JOBS) --target syncline_program syncline-keys gossip

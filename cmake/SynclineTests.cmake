@@ -3,9 +3,9 @@
 #   scaled   `make test` runs it at the small scale, and `make test-full` again at the full one
 #   full     only `make test-full` and `make test-searches` build and run it
 #   slow     builds with sanitizers leave it out
+#   first    SYNCLINE_FIRST_TESTS lists it, and the target syncline_first_tests builds it
 #
-# `make test` runs each test that isn't `full`. With SYNCLINE_LIGHT_TESTS, which the preset `first-run`
-# sets, each test that computes much is `full`, too.
+# `make test` runs each test that isn't `full`. In the preset `first-run`, it runs only those that are `first`.
 
 # A program that runs under this script counts as skipped only if it ended with status 0. CTest's own
 # SKIP_REGULAR_EXPRESSION ignores the status, so one skipped case would hide the failure of another.
@@ -161,9 +161,11 @@ function(syncline_test name)
   set(options)
   if(NOT arg_DEEP AND NOT arg_OPTIMISED)
     set(options ${SYNCLINE_TEST_OPTIONS})
+  endif()
+  if(name IN_LIST SYNCLINE_FIRST_TESTS)
+    list(APPEND arg_LABELS first)
   elseif(SYNCLINE_LIGHT_TESTS)
-    list(APPEND arg_LABELS full)
-    set(program_of_${name} "")  # `make test` may build the shared program for its other parts.
+    set(program_of_${name} "")  # The short run may build the shared program for its other parts.
   endif()
   set(program ${name})
   set(command ${CMAKE_CROSSCOMPILING_EMULATOR} $<TARGET_FILE:${name}>)
@@ -196,6 +198,10 @@ function(syncline_test name)
   set(environment)
   if(arg_DEEP)
     set(environment GLIBC_TUNABLES=glibc.malloc.tcache_count=4000)
+  endif()
+  if("first" IN_LIST arg_LABELS AND SYNCLINE_LIGHT_TESTS)
+    list(JOIN SYNCLINE_LONG_CASES ":" long_cases)
+    list(APPEND environment GTEST_FILTER=-${long_cases})
   endif()
   syncline_reads_scale(reads_scale ${arg_SOURCES})
   if(reads_scale)
@@ -245,6 +251,9 @@ function(syncline_python_test name script)
   endif()
   cmake_path(ABSOLUTE_PATH script)
   set(labels ${ARGN})
+  if(name IN_LIST SYNCLINE_FIRST_TESTS)
+    list(APPEND labels first)
+  endif()
   file(STRINGS "${script}" reads_scale REGEX "IS_SMALL|SYNCLINE_TEST_SCALE")
   if(reads_scale)
     list(APPEND labels scaled)

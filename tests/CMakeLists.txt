@@ -1,10 +1,11 @@
 # Mirrors the folders. A folder's file lists its tests by syncline_test().
 
 include(SynclineTests)
+include(first_run.cmake)
 
 # For another platform, there are only the library's own tests; see cmake/ports/run. They often narrow small
 # numbers to 32 bits.
-if(SYNCLINE_PORT)
+if(SYNCLINE_PORT AND NOT APPLE)
   add_compile_options(-w -Wno-c++11-narrowing)
   foreach(folder IN ITEMS crdt wire sync store net cluster)
     add_subdirectory(${folder})

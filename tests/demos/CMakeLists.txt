@@ -56,6 +56,8 @@ endif()
 
 # These programs check their own results and end with status 1 if something is wrong.
 add_test(NAME readme_example COMMAND readme_example)
+add_test(NAME gossip_demo COMMAND gossip --peers 4 --speed 0 --commits 300 WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
+set_tests_properties(gossip_demo PROPERTIES TIMEOUT 300 LABELS first)
 add_test(NAME transport_example COMMAND transport_example)
 set_tests_properties(readme_example transport_example PROPERTIES TIMEOUT 60)
 add_test(NAME cart_story COMMAND cart)
