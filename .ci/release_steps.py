@@ -58,6 +58,7 @@ def tests_except(*folders: str) -> tuple[str, ...]:
     return ("tests/earlier_commit", *(f"tests/{each}/*" for each in TEST_FOLDERS if each not in folders))
 
 
+FIRST_RUN = Step((*BESIDE_CPP, "!README.md", "tests/mutants/*"), not_run=(*TREE_TESTS, "bindings/*"))
 STEPS = {
     # Its docs_test and tidy_test read almost every file.
     "test-newest": Step((*LINT, "SECURITY.md")),
@@ -82,6 +83,8 @@ STEPS = {
         + ("!tests/consumer/types_only", "!tests/packaging/types_in_root", "!tests/packaging/make_root"),
         not_run=("*",),
     ),
+    "test-first-run-sudo": FIRST_RUN,
+    "test-first-run-conda": FIRST_RUN,
     "python-test-git": Step(
         (*NEVER_BUILT, *JAVASCRIPT, *KOTLIN, "bench/*", "demos/*", *tests_except("releases")),
         not_run=("tests/releases/*",),

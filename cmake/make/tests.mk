@@ -102,6 +102,9 @@ test-newest: deps-test
 	@JOBS=$(JOBS) cmake/test-newest $(NEWEST_TOOLS)
 test-earlier: deps-clang syncline web-build
 	@JOBS=$(JOBS) WEB_TOOLS=$(WEB_TOOLS) tests/releases/earlier_daemons
+test-first-run-sudo test-first-run-conda:
+	@cmake/install-packages package=mmdebstrap
+	@tests/packaging/first_run $(@:test-first-run-%=%)
 damage: syncline
 	@python3 -B tests/service/damage_campaign.py
 lives: syncline
@@ -150,4 +153,4 @@ same-trace: deps deps-clang build/release/build.ninja build/release-clang/build.
 .PHONY: partners-build tests-build warnings \
   test-java-servers test-searches test-full asan tsan tsan-quick shared clang asan-clang asan-quick asan-core-build \
   tsan-quick-build asan-core asan-wide tsan-wide test-all release-check test-newest test-earlier upgrade-from-0.1 deep \
-  damage lives soak fuzz mutants cluster upgrade same-trace
+  test-first-run-sudo test-first-run-conda damage lives soak fuzz mutants cluster upgrade same-trace
