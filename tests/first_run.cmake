@@ -4,8 +4,8 @@
 set(programs
   crdt_foundation_test crdt_types_test document_test
   wire_test
-  sync_parts_test engine_test
-  keyspace_test watch_test link_test file_test system_files_test
+  sync_parts_test engine_test seed_test regress_sync_test
+  keyspace_test journal_test watch_test link_test file_test system_files_test
   net_node_test net_security_test net_topology_test)
 set(subjects_of_daemon backups cli delivery dev documents events http)
 list(TRANSFORM subjects_of_daemon REPLACE ".+" "service_\\0_test")
@@ -16,7 +16,7 @@ set(SYNCLINE_LONG_CASES
   Hostile.BitFlipsWithCorrectChecksums* Codec.DecodesWhatWasCompressed
   ManyKeyspaces.ALink* ManyKeyspaces.ASessionMissesNothing*
   Offers.AMillion* WatchTest.OnlyAnErasureOrARestore* FileTest.TheOldestTokensGoFirst*
-  On/*/tmpfs On/*/ext4 On/*/overlay On/*/btrfs On/*/xfs)
+  On/*/tmpfs On/*/ext4 On/*/overlay On/*/btrfs On/*/xfs KilledStoreInASnapshot.*)
 
 if(NOT BUILD_SHARED_LIBS)
   add_custom_target(syncline_first_tests)
