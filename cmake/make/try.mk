@@ -32,9 +32,14 @@ try-kotlin: try-library
 	@$(MAKE) --no-print-directory kotlin SYNCLINE_LIBRARY=$(TRY_LIBRARY)
 	@mv build/kotlin/syncline-$(VERSION).jar "$(TRY)/syncline.jar"
 
+# build/try/npm gets the same npm packages as build/dist.
 try-web: try-daemon
+	@cmake/install-packages package=patchelf
 	@$(MAKE) --no-print-directory web-build QUICK=1
 	@$(WEB_NODE) npm pack --silent --pack-destination "$(TRY)" > /dev/null
+	@rm -rf "$(TRY)/npm"
+	@python3 -B packaging/make-dist "$(TRY)/npm" --only-npm \
+	  --programs "$(TRY)/bin/syncline" "$(TRY)/bin/syncline-keys" --packages "$(TRY)/syncline-$(VERSION).tgz"
 	@mv "$(TRY)/syncline-$(VERSION).tgz" "$(TRY)/syncline.tgz"
 
 .PHONY: try-daemon try-cpp try-library try-python try-kotlin try-web

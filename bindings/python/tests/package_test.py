@@ -60,6 +60,11 @@ class Package(Case):
         features = (ROOT / "tests/releases/22c77f3c/docs/features.py").read_text()
         self.assertEqual(self.program(features).splitlines(), re.findall(r"# Prints: (.*)", features))
 
+    def test_the_example_of_the_readme_syncs_with_a_daemon(self):
+        (block,) = re.findall(r"```python\n(.*?)```", (ROOT / "bindings/python/README.md").read_text(), re.S)
+        self.program(block.replace("127.0.0.1:7946", self.daemon().split()[-1]))
+        self.assertEqual(json.loads(self.command("get", "shop", "stock/tea")), -1)
+
     def test_the_tutorial_works_as_written(self):
         follow = runpy.run_path(str(ROOT / "tests/docs/tutorial.py"))["follow"]
         path = f"{sys.prefix}/bin:{BUILD}/service:{os.environ['PATH']}"

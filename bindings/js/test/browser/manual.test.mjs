@@ -8,16 +8,20 @@ import { test } from 'node:test';
 import ts from 'typescript';
 import { build } from 'vite';
 
+import { startDaemon } from '../support/daemon.mjs';
 import { policy, rules } from '../support/sharing.mjs';
 import { launch } from './harness/chromium.mjs';
 import { checkout, scratchFolder } from './harness/programs.mjs';
 import { startSite } from './harness/site.mjs';
+
+process.setMaxListeners(30); // Each hub ends with the process.
 
 const library = join(checkout, 'bindings/js');
 
 // What the page runs after the blocks of a file.
 const endings = {
   'README.md': '',
+  'bindings/js/README.md': `order.get()?.lines; // → ['tea', 'jam']`,
   'docs/web.md': `
     import { renderToStaticMarkup } from 'react-dom/server';
     await db.synced();
@@ -73,14 +77,15 @@ function programOf(file) {
     export {};`;
 }
 
-function newProject() {
+/** `hub` is the address of a hub for development. */
+function newProject(hub) {
   const root = scratchFolder();
   mkdirSync(join(root, 'node_modules'));
   symlinkSync(library, join(root, 'node_modules/syncline'));
   for (const name of 'react react-dom @types @codemirror @tiptap yjs vue svelte kysely'.split(' '))
     symlinkSync(join(library, 'node_modules', name), join(root, 'node_modules', name));
   const pages = Object.keys(endings).map((file, number) => {
-    writeFileSync(join(root, `${number}.tsx`), programOf(file));
+    writeFileSync(join(root, `${number}.tsx`), programOf(file).replace('127.0.0.1:7947', hub));
     writeFileSync(
       join(root, `${number}.html`),
       `<!doctype html><script type="module" src="/${number}.tsx"></script>`,
@@ -91,7 +96,9 @@ function newProject() {
 }
 
 test('the examples of the manual have the right types, and do what they say', async (t) => {
-  const { root, pages } = newProject();
+  const daemon = await startDaemon('--dev');
+  t.after(daemon.stop);
+  const { root, pages } = newProject(daemon.address);
   const settings = {
     strict: true,
     target: 'es2022',

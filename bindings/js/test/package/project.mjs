@@ -2,9 +2,9 @@
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, writeFileSync } from 'node:fs';
-import { delimiter, dirname, join } from 'node:path';
+import { dirname, join } from 'node:path';
 
-import { checkout, daemonProgram, scratchFolder } from '../browser/harness/programs.mjs';
+import { checkout, scratchFolder } from '../browser/harness/programs.mjs';
 import { until } from '../browser/harness/until.mjs';
 
 let tarball;
@@ -18,19 +18,29 @@ export function packedTarball() {
   return (tarball = join(folder, String(name).trim()));
 }
 
-export function newProject(t) {
+/** Returns a new folder with the npm packages that `make dist` would make of these programs. */
+export function npmPackages(...programs) {
+  const folder = join(scratchFolder(), 'packages');
+  const words = [folder, '--only-npm', '--programs', ...programs, '--packages', packedTarball()];
+  execFileSync('python3', ['-B', join(checkout, 'packaging/make-dist'), ...words]);
+  return folder;
+}
+
+/** `variables` are added to the environment of its commands. */
+export function newProject(t, variables = {}) {
   const folder = scratchFolder();
   const env = {
     ...process.env,
-    PATH: dirname(daemonProgram()) + delimiter + process.env.PATH,
     NEXT_TELEMETRY_DISABLED: '1',
     NO_COLOR: '1',
     npm_config_prefer_offline: 'true',
     npm_config_audit: 'false',
     npm_config_update_notifier: 'false',
+    ...variables,
   };
   return {
     folder,
+    env,
     write(name, content) {
       mkdirSync(dirname(join(folder, name)), { recursive: true });
       writeFileSync(join(folder, name), content);

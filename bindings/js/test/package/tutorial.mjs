@@ -1,4 +1,4 @@
-// Follows the tutorial in an empty folder, with two browsers. Only the ports and the tarball's place differ.
+// Follows the tutorial in an empty folder, with two browsers. Only the ports and the packages' place differ.
 // `make web-test-bundlers` runs it.
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
@@ -6,9 +6,9 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 
 import { launch } from '../browser/harness/chromium.mjs';
-import { checkout, freePort } from '../browser/harness/programs.mjs';
+import { checkout, daemonProgram, freePort } from '../browser/harness/programs.mjs';
 import { until } from '../browser/harness/until.mjs';
-import { newProject, packedTarball } from './project.mjs';
+import { newProject, npmPackages } from './project.mjs';
 
 const started = (page) => page.getByText('to sync').waitFor();
 const actions = {
@@ -29,9 +29,9 @@ const shownIn = (page) =>
 
 test('the tutorial leads to two browsers that sync, go offline and converge', async (t) => {
   const [project, hub, port] = [newProject(t), `127.0.0.1:${await freePort()}`, await freePort()];
-  const replacements = { '127.0.0.1:7947': hub, 5173: port, '~/syncline.tgz': packedTarball() };
+  const replacements = { '127.0.0.1:7947': hub, 5173: port, '~/syncline': npmPackages(daemonProgram()) };
   const text = readFileSync(join(checkout, 'docs/tutorials/web.md'), 'utf8')
-    .split('## Write the program')[1]
+    .split(/## Write the program|## Next steps/)[1]
     .replace(new RegExp(Object.keys(replacements).join('|'), 'g'), (shown) => replacements[shown]);
   const browsers = [await launch(), await launch()];
   t.after(() => Promise.all(browsers.map((browser) => browser.close())));
@@ -46,7 +46,7 @@ test('the tutorial leads to two browsers that sync, go offline and converge', as
     const file = /this as `(.+)`:\s*$/.exec(prose)?.[1];
     if (file) project.write(file, block);
     else if (block.startsWith('npx vite')) await project.serve(block, `http://localhost:${port}`);
-    else if (block.startsWith('syncline serve'))
+    else if (block.startsWith('npx --offline syncline serve'))
       stopHub = await project.serve(
         `${block.trim()} --http ${hub} --listen 127.0.0.1:0`,
         `http://${hub}/readyz`,

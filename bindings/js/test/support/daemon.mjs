@@ -11,9 +11,10 @@ import { daemonProgram, endProcess, scratchFolder } from '../browser/harness/pro
 import { until } from '../browser/harness/until.mjs';
 import { newCore } from './module.mjs';
 
-export async function startDaemon() {
+/** `more` are further flags. */
+export async function startDaemon(...more) {
   const flags = 'serve --data data --listen 127.0.0.1:0 --http 127.0.0.1:0'.split(' ');
-  const child = spawn(daemonProgram(), flags, { cwd: scratchFolder() });
+  const child = spawn(daemonProgram(), [...flags, ...more], { cwd: scratchFolder() });
   process.on('exit', () => child.kill('SIGKILL'));
   let output = '';
   for (const stream of [child.stdout, child.stderr]) stream.on('data', (text) => (output += text));
