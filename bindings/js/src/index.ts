@@ -1,10 +1,10 @@
-// The package's entry for browsers. docs/internals/tabs.md explains how tabs share one journal.
+// The package's entry for browsers and edge workers. docs/internals/tabs.md explains how tabs share one journal.
 import { dialFromBrowser } from './browser/dial.js';
 import { eraseStorage } from './browser/erase.js';
 import { NO_STORAGE_ADVICE } from './browser/indexed-journal.js';
 import { openTab } from './browser/open-tab.js';
 import { SynclineError } from './core/errors.js';
-import { compile, instantiate } from './core/load.js';
+import { checkedModule, compile, instantiate, pageUrl } from './core/load.js';
 import { Keeper } from './core/replication.js';
 import { KeeperFiles } from './files/keeper-files.js';
 import { filesInMemory } from './files/memory-store.js';
@@ -17,11 +17,17 @@ export * from './link/public.js';
 
 let compiled: WebAssembly.Module | undefined;
 
-async function loadModule(url: string | URL | undefined): Promise<WebAssembly.Module> {
-  return url === undefined ? (compiled ??= await compile()) : compile(url);
+async function loadModule({ wasmModule, wasmUrl }: OpenOptions): Promise<WebAssembly.Module> {
+  if (wasmModule !== undefined) return checkedModule(wasmModule);
+  return wasmUrl === undefined ? (compiled ??= await compile()) : compile(wasmUrl);
 }
 
 function checkBrowser(): void {
+  if (pageUrl() === undefined)
+    throw new SynclineError(
+      'unsupported',
+      "this host has no storage for a database: use `storage: 'memory'`",
+    );
   if (!isSecureContext)
     throw new SynclineError(
       'unsupported',
@@ -43,9 +49,9 @@ function checkBrowser(): void {
 export async function open(name: string, options: OpenOptions = {}): Promise<Database> {
   checkOptions(options);
   const key = storageKey(name, options.user);
-  const identity = identityOf(options, location.href);
+  const identity = identityOf(options, pageUrl());
   if (options.storage !== 'memory') checkBrowser();
-  const module = await loadModule(options.wasmUrl);
+  const module = await loadModule(options);
   const core = await instantiate(module);
   const workspace = new Workspace();
   const access = { identity, fetchToken: tokenFetcher(options), dial: dialFromBrowser };

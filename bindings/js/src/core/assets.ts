@@ -4,7 +4,8 @@ import { SynclineError } from './errors.js';
 
 export function assetAdvice(option: 'wasmUrl' | 'workerUrl'): string {
   const file = option === 'wasmUrl' ? 'syncline.wasm' : 'worker.js';
-  return `serve syncline/${file}, and set the option \`${option}\` to its address`;
+  const other = option === 'wasmUrl' ? ', or import it and pass it as `wasmModule`' : '';
+  return `serve syncline/${file}, and set the option \`${option}\` to its address${other}`;
 }
 
 function locate(option: 'wasmUrl' | 'workerUrl', find: () => URL): string {

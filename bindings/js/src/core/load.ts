@@ -2,7 +2,7 @@
 import { assetAdvice, packagedModule } from './assets.js';
 import { Core } from './core.js';
 import { textAt } from './decoder.js';
-import { reportUncaught, SynclineError } from './errors.js';
+import { invalidArgument, reportUncaught, SynclineError } from './errors.js';
 import { Heap } from './items.js';
 
 const logLevels = ['debug', 'info', 'warning', 'error'] as const;
@@ -17,9 +17,20 @@ export interface CoreOptions {
   monotonicClock?: () => number;
 }
 
+/** Returns the address of the page, or undefined on a server. */
+export function pageUrl(): string | undefined {
+  return (globalThis as { location?: { href: string } }).location?.href;
+}
+
 /** Returns the address of the packaged module. */
 export function moduleUrl(): URL {
-  return new URL(packagedModule(), typeof location === 'undefined' ? undefined : location.href);
+  return new URL(packagedModule(), pageUrl());
+}
+
+/** Returns the option `wasmModule`. Throws `invalid_argument` unless it is a compiled module. */
+export function checkedModule(given: unknown): WebAssembly.Module {
+  if (given instanceof WebAssembly.Module) return given;
+  throw invalidArgument('a WebAssembly.Module as the option `wasmModule`', given);
 }
 
 /** Compiles the module from its bytes or its address. Fails with `network` or `unsupported`. */

@@ -30,6 +30,8 @@ export interface OpenOptions {
   directory?: string | undefined;
   /** The address of `syncline.wasm`, if your bundler doesn't find it. */
   wasmUrl?: string | URL | undefined;
+  /** `syncline.wasm` as a `WebAssembly.Module`, for hosts that forbid compiling it. Replaces `wasmUrl`. */
+  wasmModule?: object | undefined;
   /** The address of `syncline/worker.js`, if your bundler doesn't find it. */
   workerUrl?: string | URL | undefined;
   /** In browsers: whether the browser asks before it leaves a page with unsaved changes. Default true. */
@@ -53,6 +55,7 @@ const OPTION_NAMES: readonly string[] = [
   'persist',
   'directory',
   'wasmUrl',
+  'wasmModule',
   'workerUrl',
   'askBeforeLeaving',
   'idleInterval',

@@ -1,7 +1,7 @@
 // The package's entry for Node: one replica, with its journal in a file.
 import { readFile } from 'node:fs/promises';
 
-import { compile, instantiate, moduleUrl } from '../core/load.js';
+import { checkedModule, compile, instantiate, moduleUrl } from '../core/load.js';
 import { Keeper } from '../core/replication.js';
 import { FolderFiles } from '../files/folder-store.js';
 import { KeeperFiles } from '../files/keeper-files.js';
@@ -19,8 +19,9 @@ export * from '../link/public.js';
 
 let compiled: WebAssembly.Module | undefined;
 
-async function loadModule(url: string | URL | undefined): Promise<WebAssembly.Module> {
-  if (url !== undefined) return compile(await readFile(url));
+async function loadModule({ wasmModule, wasmUrl }: OpenOptions): Promise<WebAssembly.Module> {
+  if (wasmModule !== undefined) return checkedModule(wasmModule);
+  if (wasmUrl !== undefined) return compile(await readFile(wasmUrl));
   return (compiled ??= await compile(await readFile(moduleUrl())));
 }
 
@@ -40,7 +41,7 @@ export async function open(name: string, options: OpenOptions = {}): Promise<Dat
     fetchToken: tokenFetcher(options),
     dial: dial.bind(undefined, new Connector()),
   };
-  const core = await instantiate(await loadModule(options.wasmUrl));
+  const core = await instantiate(await loadModule(options));
   const journal = options.storage === 'memory' ? undefined : await FileJournal.open(folder);
   try {
     const file = await journal?.read();
