@@ -9,12 +9,14 @@ fail() {
 # open_archive FOLDER KINDS ARCHITECTURE: prepares own_apt, with its state in FOLDER. KINDS are deb, deb-src or both.
 # Reads the release and its updates from the mirrors that this machine uses. Other tools of apt take FOLDER/apt.conf.
 open_archive() {
-  command -v apt-get >/dev/null 2>&1 || fail 'apt-get is missing. This step needs Debian 12.'
+  command -v apt-get >/dev/null 2>&1 || fail 'apt-get is missing. This step needs Debian 12 or 13.'
   apt_state=$1
   rm -rf "$apt_state"
   mkdir -p "$apt_state/lists/partial" "$apt_state/parts" "$apt_state/archives/partial"
   : >"$apt_state/status"
   apt_mirrors=$(apt-get indextargets --format "\$(CODENAME) \$(REPO_URI)" 'Origin: Debian')
+  # The mirrors of a later release have Debian 12 too. Those that apt names for Debian 12 come first.
+  apt_mirrors=$(echo "$apt_mirrors" && echo "$apt_mirrors" | sed 's/^[a-z][a-z]*/bookworm/')
   for apt_suite in bookworm bookworm-updates bookworm-security; do
     apt_mirror=$(echo "$apt_mirrors" | sed -n "s/^$apt_suite //p" | head -n 1)
     if [ -n "$apt_mirror" ]; then
@@ -22,7 +24,7 @@ open_archive() {
         echo "$apt_kind [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $apt_mirror $apt_suite main"
       done
     elif [ $apt_suite = bookworm ]; then
-      fail 'apt-get knows no mirror of Debian 12. Run "apt-get update", and then this again.'
+      fail 'apt-get knows no mirror of Debian. Run "apt-get update", and then this again.'
     elif [ $apt_suite = bookworm-security ]; then
       printf 'syncline: %s\n' "warning: apt-get knows no mirror of $apt_suite, so the latest security fixes are missing." \
         'Add that suite to the sources of apt, and run "apt-get update".' >&2

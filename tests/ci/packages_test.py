@@ -14,7 +14,8 @@ offered() {
   while read -r suite rest; do ! grep -q " $suite " "$list" || echo "$rest"; done <"$root/offered"
 }
 case " $* " in
-  *" indextargets "*) sed 's| .*| file:/mirror|' "$root/offered" ;;
+  *" indextargets "*) sed "s/^bookworm/$(cat "$root/release")/; s| .*| file:/mirror|" "$root/offered" ;;
+  *" download "*) offered | grep ^libzstd= | tail -n 1 >libzstd-dev.deb ;;
   *" update "*) [ ! -e "$root/offline" ] ;;
   *" showsrc "*) offered | sed 's/^/Package: /; s/=/\\nVersion: /' ;;
   *" source "*) for word; do
@@ -24,6 +25,9 @@ esac
 """
 UNPACK = """#!/bin/sh
 mkdir -p "$4/debian" && sed 's/=\\(.*\\)/ (\\1) bookworm/' "$3" >"$4/debian/changelog"
+"""
+UNPACK_BINARY = """#!/bin/sh
+if [ "$1" = --extract ]; then cp "$2" "$3/headers"; else cat "$4"; fi
 """
 CONSULT = """import pathlib, runpy, sys
 sys.path.append("packaging")
@@ -39,6 +43,8 @@ class Packages(ScratchCase):
         self.write("bin/apt-get", APT)
         self.write("bin/apt-cache", APT)
         self.write("bin/dpkg-source", UNPACK)
+        self.write("bin/dpkg-deb", UNPACK_BINARY)
+        self.write("release", "bookworm")
         self.write("bin/dpkg-query", f'#!/bin/sh\ncat "{self.root}/installed"\n')
         self.write("installed", "1\n")
         script = (self.root / "bindings/js/toolchain/install").read_text()
@@ -52,7 +58,10 @@ class Packages(ScratchCase):
     def install(self):
         """Returns the version of Zstandard that the module would get, and what the script printed."""
         printed = self.must("bindings/js/toolchain/install", "tools")
-        return (self.root / "tools/sources/libzstd/debian/changelog").read_text().split()[1], printed
+        version = (self.root / "tools/sources/libzstd/debian/changelog").read_text().split()[1]
+        headers = (self.root / "tools/sources/packages/headers").read_text()
+        self.assertEqual(headers, f"libzstd={version[1:-1]}\n")
+        return version, printed
 
     def consult(self, *bundled):
         """Returns the warnings for a wheel with these libraries, and the files among the packed sources."""
@@ -78,6 +87,13 @@ class Packages(ScratchCase):
         self.assertEqual(self.install(), ("(1)", ""))
         self.write("installed", "1+deb12u1\n")
         self.assertEqual(self.install()[0], "(1+deb12u1)")
+
+    def test_on_debian_13_the_module_gets_the_libraries_of_debian_12_once(self):
+        self.write("release", "trixie")
+        self.write("installed", "2+deb13u1\n")
+        self.offer("libzstd=1+deb12u1")
+        self.assertEqual(self.install()[0], "(1+deb12u1)")
+        self.assertEqual(self.install(), ("(1+deb12u1)", ""))
 
     def test_only_a_library_whose_licence_may_demand_sources_gets_them(self):
         self.offer("libzstd=2")

@@ -7,6 +7,7 @@
 root    := $(abspath ../../..)
 TOOLS   ?= $(root)/build/web-tools
 tools   := $(abspath $(TOOLS))
+debian  := $(tools)/sources/packages
 out     := $(root)/build/web
 package := $(root)/bindings/js
 
@@ -85,7 +86,7 @@ common := -fwasm-exceptions -fno-sized-deallocation -DNDEBUG -DCAPNP_LITE=1 -DFM
           -ffile-prefix-map=$(root)/= -ffile-prefix-map=$(tools)/=
 # Only the code for files asks for the type of an object, and the module never exits.
 ours   := -std=c++20 $(common) -fno-rtti -fno-c++-static-destructors -DSYNCLINE_WITHOUT_FILES \
-          -I$(root) -I$(out) -isystem $(tools)/include
+          -I$(root) -I$(out) -isystem $(debian)/usr/include
 
 # Only Cap'n Proto throws, and wire/ catches that. Elsewhere, code that cleans up after an exception is dead.
 sort_header := bindings/js/module/compact/sort.h
@@ -115,9 +116,10 @@ $(objects): $(out)/%.o: $(out)/%.cc
 	@$(bin)/em++ $(ours) $(call options,$*) -MD -MP -c $< -o $@
 
 $(out)/wire.o: $(out)/wire/schema.capnp.h
-$(out)/wire/schema.capnp.h: $(root)/wire/schema.capnp
+$(out)/wire/schema.capnp.h: $(root)/wire/schema.capnp $(tools)/sources
 	@mkdir -p $(@D)
-	@env -u PWD capnp compile -oc++:$(out) --src-prefix=$(root) $<
+	@env -u PWD LD_LIBRARY_PATH="$$(dirname $(debian)/usr/lib/*/libkj.so)" $(debian)/usr/bin/capnp compile \
+	  --no-standard-import -I$(debian)/usr/include -o$(debian)/usr/bin/capnpc-c++:$(out) --src-prefix=$(root) $<
 
 check:
 	@$(bin)/em++ $(ours) -Wall -Wextra -Wshadow -Wconversion -fsyntax-only $(package)/module/$(FILE)
@@ -159,18 +161,19 @@ include unicode.mk
 # ---- licences ----
 
 emscripten := $(wildcard $(tools)/emscripten/lib/emscripten-*)
+notes    := $(debian)/usr/share/doc
 licences := Abseil:$(tools)/sources/abseil/LICENSE Capnproto:$(tools)/sources/capnproto/LICENSE.txt \
             libmd:$(tools)/sources/libmd/COPYING Zstandard:$(tools)/sources/libzstd/LICENSE \
-            utf8proc:$(tools)/sources/utf8proc/LICENSE.md fmt:/usr/share/doc/libfmt-dev/copyright \
-            xxHash:/usr/share/doc/libxxhash-dev/copyright expected:/usr/share/doc/libexpected-dev/copyright \
-            nlohmann-json:/usr/share/doc/nlohmann-json3-dev/copyright Emscripten:$(emscripten)/LICENSE \
+            utf8proc:$(tools)/sources/utf8proc/LICENSE.md fmt:$(notes)/libfmt-dev/copyright \
+            xxHash:$(notes)/libxxhash-dev/copyright expected:$(notes)/libexpected-dev/copyright \
+            nlohmann-json:$(notes)/nlohmann-json3-dev/copyright Emscripten:$(emscripten)/LICENSE \
             musl:$(emscripten)/system/lib/libc/musl/COPYRIGHT libc++:$(emscripten)/system/lib/libcxx/LICENSE.TXT
 # `make dist` compares these versions with Debian's newest. Sources that were unpacked by hand have none.
-versions = sed -sn '1s/^\([^ ]*\) (\([^)]*\)).*/\1=\2/p' /dev/null $(wildcard $(tools)/sources/*/debian/changelog); \
-           dpkg-query --show --showformat '$${source:Package}=$${source:Version}\n' libfmt-dev libxxhash-dev \
-             libexpected-dev nlohmann-json3-dev
+# The module has no code of SQLite.
+versions = sed -sn '1s/^\([^ ]*\) (\([^)]*\)).*/\1=\2/p' /dev/null $(wildcard $(tools)/sources/*/debian/changelog) | \
+           sort -u - $(debian)/versions | grep -v ^sqlite3=
 notices:
 	@cp $(root)/LICENSE $(package)/LICENSE
 	@{ echo 'syncline.wasm and sql/unicode-module.js contain parts of these libraries.'; for each in $(licences); do \
 	  printf '\n======== %s ========\n\n' "$${each%%:*}" && cat "$${each#*:}" || exit 1; done; \
-	  printf '\n======== Source packages of Debian ========\n\n'; $(versions) || true; } > $(package)/THIRD-PARTY.txt
+	  printf '\n======== Source packages of Debian ========\n\n'; $(versions); } > $(package)/THIRD-PARTY.txt

@@ -52,7 +52,7 @@ library_units := $(addprefix $(out)/libraries/,string.cc kj.cc capnp.cc absl.cc 
                  zstd.c)
 libraries     := $(library_units:=.o)
 theirs        := -w $(addprefix -I$(tools)/sources/,. capnproto/src abseil libmd/include) -I$(out)/libraries \
-                 -isystem $(tools)/include
+                 -isystem $(debian)/usr/include
 
 $(library_units): $(out)/libraries/%: always
 	@$(call write_unit,$(library_$*))
