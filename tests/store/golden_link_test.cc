@@ -10,6 +10,7 @@
 #include "sync/parts/spare_ids.h"
 #include "sync/session.h"
 #include "sync/session/health_exchange.h"
+#include "sync/session/id_exchange.h"
 #include "sync/session/session_internals.h"
 #include "tests/store/harness.h"
 #include "tests/support/source_path.h"
@@ -140,6 +141,33 @@ TEST_F(GoldenLink, AWriterAsksForAnIdAndGetsOne) {
   must(asking.handle_frame(now, gift));
   EXPECT_THAT(heir.spare_ids().take_all([](const SpareId&) { return true; }, now.wall),
               ::testing::ElementsAre(spare));
+}
+
+TEST_F(GoldenLink, APeerSaysThatItHandsIdsOn) {
+  for (Engine* const each : {&sending, &hub}) each->spare_ids().begin(now.wall);
+  Session up(sending, {.node = {1}, .attached = true}, now), down(hub, {.node = {2}}, now);
+  EXPECT_EQ(carry(up, down, FeatureMessage::list), golden("spare-ids.bin"));
+  ASSERT_NE(SessionInternals::spare_ids(down), nullptr);
+  EXPECT_TRUE(SessionInternals::spare_ids(down)->is_mutual());
+}
+
+TEST_F(GoldenLink, AWriterWithoutANameAsksForAnId) {
+  for (Engine* const each : {&sending, &hub}) {
+    must(each->open_keyspace("shop"));
+    each->spare_ids().begin(now.wall);
+  }
+  Session up(sending, {.node = {1}, .attached = true}, now), down(hub, {.node = {2}}, now);
+  EXPECT_EQ(carry(up, down, FeatureMessage::spare_ids), golden("want-any-id.bin"));
+  EXPECT_FALSE(SessionInternals::may_bring_ids(up));
+}
+
+// The suite of reuse_ids_test.cc checks what a hub does with such a gift.
+TEST_F(GoldenLink, AWriterThatStopsGivesItsIdUnasked) {
+  const SpareId spare{"shop", {{{1, 2, 3, 0, 0, 0, 0, 0, 0, 0, 4, 5, 6, 7, 8, 9}}, 300}, false};
+  const IdMessage gift{.kind = IdMessage::Kind::give, .ids = {spare}};
+  const std::string frame = golden("give-id-unasked.bin");
+  EXPECT_EQ(Encoder().encode_feature({FeatureMessage::spare_ids, gift.body()}).front(), frame);
+  EXPECT_EQ(must(IdMessage::parse(gift.body())), gift);
 }
 
 TEST_F(GoldenLink, AHubTellsItsDoubts) {

@@ -270,6 +270,8 @@ std::vector<Golden> goldens(MessageBox& box) {
                                      .kind = AskCount::Kind::hubs_have_version,
                                      .needed = 2,
                                      .version = {{actor(0xaa), 4}}}},
+      {"ask_count_of_hubs_with_all",
+       AskCount{.keyspace = 1, .number = 7, .kind = AskCount::Kind::hubs_have_all, .needed = 2}},
       {"count", Counted{7, 2}},
       {"proposal", Proposal{1, "a vote"}},
       {"beacon", Beacon{.keyspace = 1,
