@@ -4,6 +4,7 @@ tests/releases/earlier_daemons builds those, and names the folder of one in SYNC
 """
 
 import contextlib
+import functools
 import json
 import os
 import shutil
@@ -38,8 +39,18 @@ def earlier():
     return mock.patch.dict(os.environ, PATH=f"{EARLIER}:{os.environ['PATH']}")
 
 
+def release() -> tuple[int, ...]:
+    """Returns the first two numbers of the program's version. Releases before 0.4 all say 0.1."""
+    return tuple(map(int, syncline("--version").stdout.split()[1].split(".")[:2]))
+
+
 def export(daemon):
     return json.loads(daemon.cli("export", "shop"))
+
+
+def tags(daemon: Daemon) -> dict[str, str]:
+    nodes = daemon.ask("GET", "/v1/nodes").body["nodes"]
+    return {name: value for node in nodes for name, value in node["tags"].items()}
 
 
 class Files(Case):
@@ -82,8 +93,8 @@ class RealDaemons(Case):
 
     def test_release_0_6_opens_a_store_before_a_conversion_and_after_the_way_back(self):
         with earlier():
-            if "0.6.0" not in syncline("--version").stdout.split():
-                self.skipTest("only release 0.6 has a way back")
+            if release() != (0, 6):
+                self.skipTest("only release 0.6 needs a conversion")
         daemon = self.old("a")
         for formats in ("", "76"):
             daemon.stop()
@@ -98,6 +109,25 @@ class RealDaemons(Case):
                 daemon.start()
             self.assertEqual(export(daemon), before)
             daemon.cli("scrub")
+
+    def test_tags_and_reused_ids_pass_between_both_releases(self) -> None:
+        with earlier():
+            if release() < (0, 7):
+                self.skipTest("this release has neither tags nor reused ids")
+        for folder, start in (("old", self.old), ("new", functools.partial(Daemon, self))):
+            hub = start(folder, "--reuse-ids", "--tags", "role=hub")
+            hub.update({"counter": "n", "add": 1})
+            for number, program in enumerate((earlier, contextlib.nullcontext) * 2):
+                options = "--ephemeral", "--reuse-ids", "--join", hub.address, "--tags", f"run={number}"
+                with program():
+                    instance = Daemon(self, f"{folder}{number}", *options)
+                for each in hub, instance:
+                    eventually(lambda each=each: tags(each) == {"role": "hub", "run": str(number)})
+                eventually(lambda: instance.ask("GET", "/readyz").status == 200)
+                instance.update({"counter": "n", "add": 1}, confirm="hubs:1", timeout="50s")
+                instance.stop()
+            writers = hub.ask("GET", "/v1/data", key="n", writes="").body["writes_total"]
+            self.assertEqual((hub.value("n"), writers), (5, 2))
 
     def test_each_command_line_moves_data_between_both_daemons(self):
         old = self.old("old")
@@ -142,7 +172,7 @@ class RealDaemons(Case):
 
     def test_empty_defaults_merge_beside_a_peer_of_0_4(self):
         with earlier():
-            if "0.4.0" not in syncline("--version").stdout.split():
+            if release() != (0, 4):
                 self.skipTest("only release 0.4 merges first edits")
         hub = self.old("hub")
         hub.keep_ports()
@@ -185,7 +215,7 @@ class RealDaemons(Case):
         merged = {"stock": 6, "title": "*figs*", "votes": [1, 1]}
         eventually(lambda: a.value("both") == b.value("both") == merged)
         with earlier():
-            merges_first_edits = {"0.4.0", "0.5.0", "0.6.0"} & set(syncline("--version").stdout.split())
+            merges_first_edits = release() >= (0, 4)
         if merges_first_edits:
             eventually(lambda: hub.value("both") == merged)
         elif has_documents:  # docs/types/document.md says what release 0.3 shows.

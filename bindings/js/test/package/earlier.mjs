@@ -1,4 +1,4 @@
-// Today's package together with the real one of release 0.5 or 0.6, at the daemons of both.
+// Today's package together with the real one of release 0.5, 0.6 or 0.7, at the daemons of both.
 // tests/releases/earlier_daemons builds those, and runs this.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
