@@ -70,6 +70,7 @@
                 <dir>${project.build.directory}/manual</dir>
                 <dir>../../tests/releases/8b2dff44/bindings/kotlin</dir>
                 <dir>../../tests/releases/22c77f3c/bindings/kotlin</dir>
+                <dir>../../tests/releases/dfa49882/bindings/kotlin</dir>
               </sourceDirs>
             </configuration>
           </execution>

@@ -1,8 +1,8 @@
 # Checks that what was written for earlier releases keeps working.
 #
-# The folders 3e036c1/, 8abbbd8/, f8f9ec6/, dd37bd61/, 8b2dff44/ and 22c77f3c/ hold programs, examples and files of the
-# releases 0.1 to 0.6. The last four have only what differs from those before. Never edit them: if one fails, repair
-# the library.
+# The folders 3e036c1/, 8abbbd8/, f8f9ec6/, dd37bd61/, 8b2dff44/, 22c77f3c/ and dfa49882/ hold programs, examples and
+# files of the releases 0.1 to 0.7. The last five have only what differs from those before. Never edit them: if one
+# fails, repair the library.
 syncline_test(deprecated_test SOURCES deprecated_test.cc LINKS syncline::net syncline::sim)
 target_compile_options(deprecated_test PRIVATE -Wno-deprecated-declarations)
 
@@ -86,8 +86,10 @@ foreach(name IN ITEMS todo records)
   target_link_libraries(release_8b2dff44_${name} PRIVATE nlohmann_json::nlohmann_json)
 endforeach()
 release_program(8b2dff44 calls syncline::c bindings/examples/calls.c)
-release_program(22c77f3c features syncline::net docs/features.cc)
-release_program(22c77f3c c_features syncline::c bindings/features.c)
+foreach(release IN ITEMS 22c77f3c dfa49882)
+  release_program(${release} features syncline::net docs/features.cc)
+  release_program(${release} c_features syncline::c bindings/features.c)
+endforeach()
 release_program(8abbbd8 lines syncline::store ../lines_of_0_2.cc)
 release_program(8abbbd8 exact_lines syncline::store ../lines_of_0_2.cc)
 target_compile_definitions(release_8abbbd8_exact_lines PRIVATE SYNCLINE_API_0_2)

@@ -1,4 +1,4 @@
-"""Today's daemon with the data folders and the configuration of the releases 0.4 to 0.6.
+"""Today's daemon with the data folders and the configuration of the releases 0.4 to 0.7.
 
 The daemon of each made its folders.tar.gz, and gave the answers in answers.json. The hub was stopped. Bob's
 device was killed while it had work that was set aside, and an unsent issue with a file.
@@ -142,6 +142,62 @@ class FoldersOf06(Folders):
         eventually(lambda: [each["keyspace"] for each in answer_of(bob, "set-aside")["items"]] == [PLANS])
 
 
+class FoldersOf07(Folders):
+    """These stores have format 7. Three instances have counted visits at this hub, under one id."""
+
+    release = RELEASES / "dfa49882"
+
+    def check_orders(self, paid: set[int]) -> None:
+        orders = json.loads(self.hub.cli("export", "orders"))
+        self.assertEqual(len(orders), 2_000)
+        for number in range(2_000):
+            key, status = f"order/{number:04}", "paid" if number in paid else "open"
+            self.assertEqual(orders[key]["value"], {"id": key, "status": status, "total": number})
+
+    def test_the_blocks_have_all_documents_and_take_changes(self) -> None:
+        self.check_orders(paid=set())
+        self.hub.update({"document": "order/0700", "merge": {"status": "paid"}}, keyspace="orders")
+        self.hub.cli("convert", "6")
+        self.check_orders(paid={700})
+        self.hub.cli("scrub")
+
+    def test_a_new_instance_adds_to_the_visits_of_the_reused_id(self) -> None:
+        instance = Daemon(self, "instance", "--ephemeral", "--reuse-ids", "--join", self.hub.address)
+        eventually(lambda: instance.ask("GET", "/readyz").status == 200)
+        instance.update({"counter": "visits", "add": 1}, keyspace="edge")
+        eventually(lambda: self.hub.value("visits", keyspace="edge") == 4)
+
+
+class MarksOf07(Case):
+    """Each folder in marks.tar.gz has one of the marks that release 0.7 added."""
+
+    def setUp(self) -> None:
+        super().setUp()
+        subprocess.run(["tar", "-xzf", RELEASES / "dfa49882/marks.tar.gz"], check=True)
+
+    def test_only_the_hub_that_has_begun_a_cluster_is_ready(self) -> None:
+        # The first hub has no data. The second has a write of its own, and the third is its forced backup.
+        for folder, status in (("begun", 200), ("joining", 503), ("forced", 503)):
+            hub = Daemon(self, folder, "--bootstrap-after", "never")
+            if status == 200:
+                eventually(lambda hub=hub: hub.ask("GET", "/readyz").status == 200)
+            else:
+                eventually(lambda hub=hub: "never begins a cluster by itself" in findings(hub))
+                self.assertEqual((hub.ask("GET", "/readyz").status, hub.value("own")), (status, 1))
+
+    def test_a_hub_is_still_cut_off(self) -> None:
+        hub = Daemon(self, "cut-off")
+        eventually(lambda: "reaches 0 of the 1 other hubs" in findings(hub))
+
+    def test_a_loss_mark_spares_the_value_of_a_device_that_is_behind(self) -> None:
+        # While the device was away, the hub erased card/1, and gave up the damaged card/5.
+        hub = Daemon(self, "given-up")
+        self.assertIsNone(hub.value("card/5"))
+        device = Daemon(self, "behind", "--attach", hub.address, "--keyspaces", "shop")
+        eventually(lambda: device.value("card/1") is None)
+        self.assertEqual(device.value("card/5"), "title 5.")
+
+
 class Configuration(Case):
     def test_each_file_is_accepted(self) -> None:
         for name, text in (("pg.password", "example\n"), ("s3.keys", "id\nexample\n")):
@@ -153,6 +209,8 @@ class Configuration(Case):
             ["8b2dff44/docs/apps.toml"],
             ["22c77f3c/docs/apps.toml"],
             ["22c77f3c/docs/instance.toml"],
+            ["dfa49882/docs/instance.toml"],
+            ["dfa49882/docs/device.toml"],
             ["dd37bd61/docs/bucket.toml"],
             ["dd37bd61/docs/login.toml", "--policy", "policy.txt", "--behind-proxy"],
         ):

@@ -73,10 +73,16 @@ class Programs(Case):
             self.output_of(todo, device, "sync", hub.address)
         self.assertEqual(self.output_of(todo, "tablet.db", "list"), "[x] milk, votes: 1\n")
 
-    def test_the_examples_of_0_6_print_what_they_did(self) -> None:
+    def check_features(self, release: str) -> None:
         for name, source in (("features", "docs/features.cc"), ("c_features", "bindings/features.c")):
-            promised = re.findall(r"// Prints: (.*)", (FIXTURES / "22c77f3c" / source).read_text())
-            self.assertEqual(self.output_of(PROGRAMS / "22c77f3c" / name).splitlines(), promised)
+            promised = re.findall(r"// Prints: (.*)", (FIXTURES / release / source).read_text())
+            self.assertEqual(self.output_of(PROGRAMS / release / name).splitlines(), promised)
+
+    def test_the_examples_of_0_6_print_what_they_did(self) -> None:
+        self.check_features("22c77f3c")
+
+    def test_the_examples_of_0_7_print_what_they_did(self) -> None:
+        self.check_features("dfa49882")
 
     def test_the_first_notebook_passes_its_tour(self):
         self.assertIn("at once", self.output_of(PROGRAMS / "3e036c1/notes", "--tour"))

@@ -60,6 +60,10 @@ class Package(Case):
         features = (ROOT / "tests/releases/22c77f3c/docs/features.py").read_text()
         self.assertEqual(self.program(features).splitlines(), re.findall(r"# Prints: (.*)", features))
 
+    def test_the_example_of_release_0_7_still_works(self) -> None:
+        features = (ROOT / "tests/releases/dfa49882/docs/features.py").read_text()
+        self.assertEqual(self.program(features).splitlines(), re.findall(r"# Prints: (.*)", features))
+
     def test_the_example_of_the_readme_syncs_with_a_daemon(self):
         (block,) = re.findall(r"```python\n(.*?)```", (ROOT / "bindings/python/README.md").read_text(), re.S)
         self.program(block.replace("127.0.0.1:7946", self.daemon().split()[-1]))

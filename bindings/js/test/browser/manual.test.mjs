@@ -67,6 +67,7 @@ endings['tests/releases/8b2dff44/docs/rich_text.txt'] = endings['docs/apps/rich-
 endings['tests/releases/8b2dff44/docs/frameworks.txt'] = endings['docs/apps/frameworks.md'];
 endings['tests/releases/22c77f3c/docs/web.txt'] = endings['docs/web.md'];
 endings['tests/releases/22c77f3c/docs/rich_text.txt'] = endings['docs/apps/rich-text.md'];
+endings['tests/releases/dfa49882/docs/summary.txt'] = '';
 
 function programOf(file) {
   const blocks = readFileSync(join(checkout, file), 'utf8').matchAll(/^```tsx?\n(.*?)^```$/gms);

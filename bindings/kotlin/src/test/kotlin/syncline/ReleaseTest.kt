@@ -38,4 +38,8 @@ class ReleaseTest : Case() {
     @Test fun `the example of release 0_6 passes its own checks`() = test {
         release06.features(hub().url)
     }
+
+    @Test fun `the example of release 0_7 passes its own checks`() = test {
+        release07.features(folder.root)
+    }
 }
