@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import shutil
 import unittest
 from pathlib import Path
@@ -76,8 +77,12 @@ class Libraries(ScratchCase):
         lines = (ROOT / "cmake/packages.txt").read_text().splitlines()
         groups = ("build ", "bridges ", "first-run ")
         installed = {line.split()[1].split("|")[0] for line in lines if line.startswith(groups)}
-        self.assertEqual({len(row) for row in table()}, {7})
+        self.assertEqual({len(row) for row in table()}, {8})
         self.assertEqual({row[3] for row in table()} - installed, set())
+
+    def test_the_environment_has_each_dependency_but_those_of_two_bridges_and_the_benchmarks(self):
+        listed = set(re.findall(r"^  - ([\w-]+)", (ROOT / "environment.yml").read_text(), re.MULTILINE))
+        self.assertEqual({row[7] for row in table()} - listed, {"-", "libpq", "librdkafka", "benchmark"})
 
 
 class Compilers(ScratchCase):
