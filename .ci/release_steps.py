@@ -97,7 +97,13 @@ STEPS = {
     "port-macos": Step((*BESIDE_CPP, *tests_except())),
     "bundled-arm64": Step((*BESIDE_CPP, "demos/*", *tests_except("ports"))),
     "web-test-webkit": Step((*BESIDE_WEB, "bindings/js/test/package/*", *tests_except())),
-    "web-test-bundlers": Step((*BESIDE_WEB, *tests_except())),
+    "web-test-bundlers": Step(
+        (*BESIDE_WEB, "!packaging/*", "!bindings/python/backend/bundling.py", *tests_except())
+    ),
+    "web-test-runtimes": Step((*BESIDE_WEB, *tests_except())),
+    "web-test-debian13": Step(
+        (*BESIDE_WEB, *tests_except(), "!tests/packaging/web_in_root", "!tests/packaging/make_root")
+    ),
     "test-java-servers": Step(
         (*BESIDE_CPP, *tests_except("bridges", "service"), *DAEMON_TESTS)
         + ("!tests/service/kafka_test.py", "!tests/service/keycloak_test.py")
