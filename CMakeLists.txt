@@ -83,9 +83,9 @@ elseif(SYNCLINE_BUNDLED)
 else()
   include(SynclineDependencies)
   include(SynclineBuildDependencies)
-  if(COMMAND syncline_watch_system)
-    syncline_watch_system()
-  endif()
+endif()
+if(COMMAND syncline_watch_system)
+  syncline_watch_system()
 endif()
 
 # In the order in which they may know each other.

@@ -2,7 +2,7 @@
 #
 # A package manager gives a new file the time at which its package was made. Ninja and make then take the file for
 # older than the objects, and keep them. So cmake/notice-updates runs before each build, and deletes them.
-set(SYNCLINE_NOTICE_UPDATES "${CMAKE_CURRENT_LIST_DIR}/notice-updates" "${CMAKE_BINARY_DIR}")
+set(SYNCLINE_NOTICE_UPDATES sh "${CMAKE_CURRENT_LIST_DIR}/notice-updates" "${CMAKE_BINARY_DIR}")
 set(SYNCLINE_SYSTEM_STATE "${CMAKE_BINARY_DIR}/system")
 
 # Makes CMake examine the compiler again, and look again for what it had found. The user's options stay.
@@ -41,10 +41,14 @@ function(syncline_watch_system)
   foreach(name IN LISTS names)
     list(APPEND paths ${${name}})
   endforeach()
-  list(FILTER paths INCLUDE REGEX "^/")
   list(REMOVE_DUPLICATES paths)
-  list(JOIN paths "\n" paths)
-  file(WRITE "${SYNCLINE_SYSTEM_STATE}/watched" "${paths}\n")
+  file(WRITE "${SYNCLINE_SYSTEM_STATE}/watched" "")
+  foreach(path IN LISTS paths)
+    cmake_path(IS_PREFIX CMAKE_BINARY_DIR "${path}" is_built_here)
+    if(IS_ABSOLUTE "${path}" AND NOT is_built_here)
+      file(APPEND "${SYNCLINE_SYSTEM_STATE}/watched" "${path}\n")
+    endif()
+  endforeach()
   file(REMOVE "${SYNCLINE_SYSTEM_STATE}/files")
   execute_process(COMMAND ${SYNCLINE_NOTICE_UPDATES})
   add_custom_target(notice_updates COMMAND ${SYNCLINE_NOTICE_UPDATES} BYPRODUCTS "${SYNCLINE_SYSTEM_STATE}/changed"
