@@ -97,6 +97,8 @@ Result<Connection> Connection::open(const std::string& path, const std::string& 
   Connection opened(db);
   if (db == nullptr) return failure(Errc::storage, "the store: out of memory");
   if (code != SQLITE_OK) return tl::unexpected(sqlite_error(db, "opening " + path));
+  // SQLite 3.54 would compile a statement again whenever its keyspace's number changes to or from 1.
+  sqlite3_db_config(db, SQLITE_DBCONFIG_ENABLE_QPSG, 1, static_cast<int*>(nullptr));
   return opened;
 }
 
