@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <fmt/core.h>
 #include <stdlib.h>
+#include <unistd.h>
 #include <string.h>
 
 #include <filesystem>

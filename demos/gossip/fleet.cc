@@ -13,7 +13,7 @@
 #include <algorithm>
 #include <array>
 
-#include "demos/gossip/system.h"
+#include "demos/system/system.h"
 
 extern char** environ;
 
@@ -71,11 +71,11 @@ syncline::Result<Peer*> Fleet::spawn(std::size_t number) {
   if (::socketpair(AF_UNIX, SOCK_STREAM, 0, ends.data()) != 0) {
     return failure(Errc::invalid_argument, fmt::format("socketpair: {}", ::strerror(errno)));
   }
-  close_on_exec(ends);
+  demo::close_on_exec(ends);
   auto peer = std::make_unique<Peer>(ends[0]);
   peer->number = number;
   // Starts this program again. So the peer shares no memory with us, and no thread is copied.
-  std::string program = own_program();
+  std::string program = demo::own_program();
   std::string role = "peer-worker";
   std::array<char*, 3> argv{program.data(), role.data(), nullptr};
   posix_spawn_file_actions_t actions;

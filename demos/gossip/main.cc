@@ -22,9 +22,9 @@
 #include "demos/gossip/git_history.h"
 #include "demos/gossip/options.h"
 #include "demos/gossip/orchestrator.h"
-#include "demos/gossip/system.h"
 #include "demos/gossip/trace.h"
 #include "demos/gossip/worker.h"
+#include "demos/system/system.h"
 
 namespace gossip {
 namespace {
@@ -170,7 +170,8 @@ int replay(const Options& options, const Plan& plan, std::uint64_t seed, const s
 // Returns only if there is no gossip_web beside this program.
 int hand_over_to_web(std::string program, std::vector<std::string> arguments) {
   std::error_code ignored;
-  const std::string other = std::filesystem::canonical(own_program(), ignored).replace_filename("gossip_web");
+  const std::string other =
+      std::filesystem::canonical(demo::own_program(), ignored).replace_filename("gossip_web");
   std::vector<char*> words{program.data()};
   for (std::string& argument : arguments) words.push_back(argument.data());
   words.push_back(nullptr);

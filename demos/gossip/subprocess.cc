@@ -13,7 +13,7 @@
 #include <array>
 #include <optional>
 
-#include "demos/gossip/system.h"
+#include "demos/system/system.h"
 
 extern char** environ;
 
@@ -50,7 +50,7 @@ struct Pipe {
 std::optional<Pipe> make_pipe() {
   std::array<int, 2> ends{};
   if (::pipe(ends.data()) != 0) return std::nullopt;
-  close_on_exec(ends);
+  demo::close_on_exec(ends);
   return Pipe{Fd(ends[0]), Fd(ends[1])};
 }
 

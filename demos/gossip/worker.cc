@@ -3,9 +3,6 @@
 #include <fmt/core.h>
 #include <poll.h>
 #include <signal.h>
-#ifdef __linux__
-#include <sys/prctl.h>
-#endif
 
 #include <chrono>
 #include <fstream>
@@ -19,6 +16,7 @@
 
 #include "demos/gossip/dashboard.h"
 #include "demos/gossip/messages.h"
+#include "demos/system/system.h"
 
 namespace gossip {
 namespace {
@@ -377,9 +375,7 @@ class Worker {
 }  // namespace
 
 int run_worker(int fd) {
-#ifdef __linux__
-  ::prctl(PR_SET_PDEATHSIG, SIGKILL);  // However the orchestrator ends, no peer keeps running.
-#endif
+  demo::end_with_parent();
   ::signal(SIGINT, SIG_IGN);  // Ctrl-C reaches the whole group, but the orchestrator ends this process.
   return Worker(fd).run();
 }

@@ -1,7 +1,6 @@
 #include "demos/pad/terminal.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
 #include <sys/ioctl.h>
@@ -9,6 +8,8 @@
 
 #include <array>
 #include <atomic>
+
+#include "demos/system/system.h"
 
 namespace pad {
 namespace {
@@ -19,10 +20,7 @@ constexpr std::string_view leave_modes = "\033[?7h\033[?2004l\033[?1049l";
 constexpr int silence_ms = 1'000;
 
 // Never closed, because signals and other threads can come at any time.
-const std::array<int, 2> wake_pipe = [] {
-  std::array<int, 2> ends{};
-  return ::pipe2(ends.data(), O_CLOEXEC | O_NONBLOCK) == 0 ? ends : std::array{-1, -1};
-}();
+const std::array<int, 2> wake_pipe = demo::open_signal_pipe();
 std::atomic<bool> must_end = false;
 
 void handle_signal(int signal) {

@@ -2,19 +2,32 @@
 
 #include <fmt/core.h>
 
+#include <cerrno>
 #include <charconv>
+#include <cstdlib>
 
 namespace peer {
 namespace {
 
 constexpr std::string_view blanks = " \t\r\n";
 
-template <typename T>
-std::optional<T> number(const std::string& text) {
-  T value{};
+std::optional<std::int64_t> parse_integer(const std::string& text) {
+  std::int64_t value = 0;
   const char* end = text.data() + text.size();
   const auto [stop, error] = std::from_chars(text.data(), end, value);
   if (error != std::errc() || stop != end || text.empty()) return std::nullopt;
+  return value;
+}
+
+// Apple's libc++ reads only integers with from_chars(). strtod() also reads "inf", "0x1" and "+1", which are
+// texts here.
+std::optional<double> parse_real(const std::string& text) {
+  if (text.empty() || text[0] == '+' || text.find_first_not_of("0123456789.eE+-") != std::string::npos)
+    return std::nullopt;
+  char* stop = nullptr;
+  errno = 0;
+  const double value = std::strtod(text.c_str(), &stop);
+  if (*stop != '\0' || errno == ERANGE) return std::nullopt;
   return value;
 }
 
@@ -63,13 +76,12 @@ syncline::Value value_of(const Word& word) {
   if (word.quoted) return word.text;
   if (word.text == "null") return nullptr;
   if (word.text == "true" || word.text == "false") return word.text == "true";
-  if (const auto integer = number<std::int64_t>(word.text)) return *integer;
-  const bool digits = word.text.find_first_of("0123456789") != std::string::npos;  // "inf" is a text.
-  if (const auto real = number<double>(word.text); real && digits) return *real;
+  if (const auto integer = parse_integer(word.text)) return *integer;
+  if (const auto real = parse_real(word.text)) return *real;
   return word.text;
 }
 
-std::optional<std::int64_t> integer_of(const Word& word) { return number<std::int64_t>(word.text); }
+std::optional<std::int64_t> integer_of(const Word& word) { return parse_integer(word.text); }
 
 std::string shown(const syncline::Value& value) {
   if (const auto* text = value.text()) return shown_text(*text);

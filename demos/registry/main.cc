@@ -7,7 +7,6 @@
 #include <fmt/core.h>
 #include <signal.h>
 #include <syncline/net.h>
-#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -23,6 +22,7 @@
 #include <thread>
 
 #include "demos/registry/voter.h"
+#include "demos/system/system.h"
 
 namespace registry {
 namespace {
@@ -53,8 +53,7 @@ class Voters {
   void start(std::size_t number) {
     processes_[number] = ::fork();
     if (processes_[number] != 0) return;
-    ::prctl(PR_SET_PDEATHSIG, SIGKILL);
-    ::execl("/proc/self/exe", "registry", "--voter", std::to_string(number).c_str(), folder_.c_str(),
+    ::execl(program_.c_str(), "registry", "--voter", std::to_string(number).c_str(), folder_.c_str(),
             address_.c_str(), nullptr);
     std::_Exit(1);
   }
@@ -68,6 +67,7 @@ class Voters {
   }
 
  private:
+  std::string program_ = demo::own_program();
   std::string folder_;
   std::string address_;
   std::array<pid_t, voters> processes_{};
@@ -220,8 +220,10 @@ int run(const Options& options) {
 int main(int argc, char** argv) {
   std::setvbuf(stdout, nullptr, _IOLBF, 0);
   const std::string first = argc > 1 ? argv[1] : "";
-  if (first == "--voter" && argc == 5)
+  if (first == "--voter" && argc == 5) {
+    demo::end_with_parent();
     return registry::run_voter(std::strtoul(argv[2], nullptr, 10), argv[3], argv[4]);
+  }
   registry::Options options;
   for (int i = 1; i < argc; ++i) {
     const std::string argument = argv[i];

@@ -1,7 +1,6 @@
 #include "demos/terminal/terminal.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <fmt/core.h>
 #include <poll.h>
 #include <signal.h>
@@ -9,6 +8,8 @@
 #include <unistd.h>
 
 #include <array>
+
+#include "demos/system/system.h"
 
 namespace terminal {
 namespace {
@@ -19,7 +20,8 @@ std::array<int, 2> signal_pipe{-1, -1};
 }  // namespace
 
 bool catch_signals() {
-  if (::pipe2(signal_pipe.data(), O_CLOEXEC | O_NONBLOCK) != 0) return false;
+  signal_pipe = demo::open_signal_pipe();
+  if (signal_pipe[0] < 0) return false;
   struct sigaction action {};
   action.sa_handler = [](int) {
     const int saved = errno;

@@ -39,7 +39,8 @@ TEST(Words, BecomeTheValuesTheyLookLike) {
   EXPECT_EQ(value_of({.text = "1.5"}), syncline::Value(1.5));
   EXPECT_EQ(value_of({.text = "true"}), syncline::Value(true));
   EXPECT_EQ(value_of({.text = "null"}), syncline::Value());
-  EXPECT_EQ(value_of({.text = "inf"}), syncline::Value("inf"));
+  for (const char* text : {"inf", "0x10", "+1.5", "1e999", "1-2", "-"})
+    EXPECT_EQ(value_of({.text = text}), syncline::Value(text));
   EXPECT_EQ(value_of({.text = "36 apples"}), syncline::Value("36 apples"));
   EXPECT_EQ(value_of({.text = "36", .quoted = true}), syncline::Value("36"));
   EXPECT_EQ(value_of({.text = "99999999999999999999"}), syncline::Value(1e20));
