@@ -19,6 +19,8 @@
 #include <thread>
 #include <utility>
 
+#include "tests/support/descriptors.h"
+
 static std::atomic<int> slow_lookups = 0;
 static std::promise<void> may_answer;
 
@@ -42,7 +44,7 @@ namespace {
 // Answers the first request. Reads the second one and then disappears, like a server that crashes.
 class ShortLivedServer {
  public:
-  ShortLivedServer() : listener_(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
+  ShortLivedServer() : listener_(open_socket(AF_INET)) {
     sockaddr_in address{};
     address.sin_family = AF_INET;
     address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
@@ -105,7 +107,7 @@ TEST(Http, ARequestThatLeftIsNeverCalledUnsent) {
 }
 
 TEST(Http, ALookupThatOutlastsItsRequestServesTheNextOne) {
-  const int closed_port = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  const int closed_port = open_socket(AF_INET);
   sockaddr_in address{};
   address.sin_family = AF_INET;
   address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
@@ -152,9 +154,11 @@ TEST(Http, ARequestForThisMachineBypassesTheProxy) {
 }
 
 TEST(Http, OnlyUnencryptedLoopbackBypassesTheProxy) {
-  for (const char* const url : {"http://127.0.0.1:7947/v1", "LOCALHOST:7947", "http://a:b@[::1]/", "http://127.1"})
+  for (const char* const url :
+       {"http://127.0.0.1:7947/v1", "LOCALHOST:7947", "http://a:b@[::1]/", "http://127.1"})
     EXPECT_TRUE(is_plain_loopback(url)) << url;
-  for (const char* const url : {"https://localhost", "http://127.0.0.1.test", "http://localhost@hub.test", ""})
+  for (const char* const url :
+       {"https://localhost", "http://127.0.0.1.test", "http://localhost@hub.test", ""})
     EXPECT_FALSE(is_plain_loopback(url)) << url;
 }
 

@@ -15,6 +15,7 @@
 #include <utility>
 
 #include "bridges/http.h"
+#include "tests/support/descriptors.h"
 
 namespace syncline {
 
@@ -38,7 +39,7 @@ inline WebAnswer web_call(bridges::Http::Method method, const std::string& url, 
 // A port on loopback that no other program can take. It refuses connections unless its owner listens.
 class OwnPort {
  public:
-  OwnPort() : socket_(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
+  OwnPort() : socket_(open_socket(AF_INET)) {
     sockaddr_in address{};
     address.sin_family = AF_INET;
     address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
@@ -72,7 +73,7 @@ class FakeServer {
   explicit FakeServer(std::function<Reply(const std::string& request)> reply) : reply_(std::move(reply)) {
     EXPECT_EQ(::listen(port_.socket(), 16), 0);
     thread_ = std::thread([this] {
-      for (int client = 0; (client = ::accept4(port_.socket(), nullptr, nullptr, SOCK_CLOEXEC)) >= 0;) {
+      for (int client = 0; (client = accept_socket(port_.socket())) >= 0;) {
         serve(client);
         ::close(client);
       }

@@ -18,6 +18,7 @@
 #include "tests/bridges/mirror_checks.h"
 #include "tests/bridges/servers.h"
 #include "tests/store/harness.h"
+#include "tests/support/descriptors.h"
 #include "tests/support/eventually.h"
 
 namespace syncline {
@@ -128,7 +129,8 @@ TEST_F(ZooKeeper, CopiesNodesThatComeChangeAndGo) {
   ZooKeeperOptions only_watching = options();
   only_watching.check_period = 1h;
   start(only_watching);
-  ASSERT_TRUE(test::eventually([&] { return mirror->status().age.has_value(); }, soon)) << "there is no /app yet";
+  ASSERT_TRUE(test::eventually([&] { return mirror->status().age.has_value(); }, soon))
+      << "there is no /app yet";
   Writer writer(server.address());
   ASSERT_EQ(writer.create("/app", "root"), ZOK);
   ASSERT_EQ(writer.create("/app/a", "1"), ZOK);
@@ -207,7 +209,7 @@ TEST_F(ZooKeeper, BeginsANewSessionAfterTheServerStoodStill) {
 
 // Returns how many watches the server keeps.
 int watches_of(const std::string& address) {
-  const int socket = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  const int socket = open_socket(AF_INET);
   sockaddr_in to{};
   to.sin_family = AF_INET;
   to.sin_addr.s_addr = htonl(INADDR_LOOPBACK);

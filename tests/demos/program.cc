@@ -14,6 +14,8 @@
 #include <fstream>
 #include <iterator>
 
+#include "tests/support/descriptors.h"
+
 namespace gossip {
 namespace {
 
@@ -24,8 +26,8 @@ struct Ends {
 Ends open_pipes() {
   std::array<int, 2> in{};
   std::array<int, 2> out{};
-  EXPECT_EQ(::pipe2(in.data(), O_CLOEXEC), 0);
-  EXPECT_EQ(::pipe2(out.data(), O_CLOEXEC), 0);
+  EXPECT_TRUE(syncline::open_pipe(in));
+  EXPECT_TRUE(syncline::open_pipe(out));
   return {in[1], out[0], in[0], out[1]};
 }
 

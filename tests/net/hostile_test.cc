@@ -103,6 +103,7 @@ TEST(Hostile, OnlySoManyStrangersAtOnce_R_RES_1_R_SEC_7) {
 
 // All strangers come from one address. Half of the places for handshakes stay free for other addresses.
 TEST(Hostile, AThousandSilentStrangersCostLittleAndKeepNoDeviceOut_R_RES_1_R_SEC_7) {
+  if (!has_loopback_host(2)) GTEST_SKIP() << "this machine has no 127.0.0.2";
   const Folder folder;
   std::ofstream(folder / "secret") << std::string(64, '5');
   auto options = quick();
@@ -216,6 +217,8 @@ TEST(Hostile, ALoopThatStoodStillBlamesNobody_R_TIME_3) {
 }
 
 TEST(Hostile, AHostWhoseHandshakesFailMustWait_R_SEC_7) {
+  if (!has_loopback_host(2) || !has_loopback_host(3))
+    GTEST_SKIP() << "this machine lacks 127.0.0.2 or 127.0.0.3";
   Peer hub(quick());
   const auto is_greeted = [&](std::uint8_t host) {
     return !RawPeer(hub.node->port(), 0, host).receive().empty();

@@ -12,6 +12,7 @@
 
 #include "tests/net/fixture.h"
 #include "tests/net/raw_peer.h"
+#include "tests/support/descriptors.h"
 #include "tests/support/noise.h"
 
 namespace syncline {
@@ -75,7 +76,7 @@ TEST(Node, MetricsCanBePassedOn) {
 }
 
 TEST(Node, MeetsOverIpv6) {
-  const int probe = ::socket(AF_INET6, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  const int probe = open_socket(AF_INET6);
   sockaddr_in6 loopback{};
   loopback.sin6_family = AF_INET6;
   loopback.sin6_addr = in6addr_loopback;

@@ -7,6 +7,9 @@
 
 #include <array>
 #include <cerrno>
+#include <utility>
+
+#include "tests/support/descriptors.h"
 
 namespace syncline::test {
 namespace {
@@ -39,8 +42,15 @@ auto uninterrupted(const Call& call) {
 
 }  // namespace
 
-RawPeer::RawPeer(std::uint16_t port, int receive_bytes, std::uint8_t host)
-    : socket_(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
+bool has_loopback_host(std::uint8_t host) {
+  const int probe = open_socket(AF_INET);
+  const sockaddr_in address = loopback(0, host);
+  const bool is_bound = ::bind(probe, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0;
+  ::close(probe);
+  return is_bound;
+}
+
+RawPeer::RawPeer(std::uint16_t port, int receive_bytes, std::uint8_t host) : socket_(open_socket(AF_INET)) {
   const timeval patience{.tv_sec = 30, .tv_usec = 0};
   ::setsockopt(socket_, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
   ::setsockopt(socket_, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience);
@@ -107,15 +117,22 @@ void RawPeer::flush() {
   while (const auto frame = link_->send()) send(*frame);
 }
 
-BoundPort::BoundPort()
-    : socket_(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)), port_(bind_any(socket_)) {}
+BoundPort::BoundPort() : socket_(open_socket(AF_INET)), port_(bind_any(socket_)) {}
 
 BoundPort::~BoundPort() { ::close(socket_); }
+
+#ifdef __APPLE__
+// macOS doesn't answer for a port that is only bound. It refuses connections once the port is free.
+DeadPort::DeadPort() { ::close(std::exchange(socket_, -1)); }
+SilentPort::SilentPort() = default;
+#else
+DeadPort::DeadPort() = default;
 
 SilentPort::SilentPort() {
   EXPECT_EQ(::listen(socket_, 0), 0);
   // Fills the queue, which has one place. The test never accepts this connection.
   first_ = std::make_unique<RawPeer>(port());
 }
+#endif
 
 }  // namespace syncline::test

@@ -11,6 +11,9 @@
 
 namespace syncline::test {
 
+// Returns whether this machine has the address 127.0.0.`host`. macOS has only 127.0.0.1.
+bool has_loopback_host(std::uint8_t host);
+
 class RawPeer {
  public:
   // Connects to 127.0.0.1, from 127.0.0.`host`. `receive_bytes` sets the size of the receive buffer, unless
@@ -62,7 +65,10 @@ class BoundPort {
 };
 
 // It refuses connections, because no program listens there.
-class DeadPort : public BoundPort {};
+class DeadPort : public BoundPort {
+ public:
+  DeadPort();
+};
 
 // It never answers. Its queue of connections is full, so the kernel drops new ones.
 class SilentPort : public BoundPort {

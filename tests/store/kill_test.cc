@@ -2,7 +2,6 @@
 // no dot stands for two changes, and peers agree.
 #include <fcntl.h>
 #include <signal.h>
-#include <sys/mount.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -12,6 +11,7 @@
 #include <thread>
 
 #include "tests/store/child.h"
+#include "tests/store/file_systems.h"
 #include "tests/store/harness.h"
 #include "tests/support/folder.h"
 #include "tests/support/random.h"
@@ -211,9 +211,7 @@ TEST_F(KillTest, AStoppedProcessKeepsItsStoreAndGoesOn_R_DUR_7) {
 // Fills a disk of two MiB and then makes room again. Returns 0 on success, 77 if nothing can be mounted here,
 // and otherwise the step that failed.
 int fill_a_small_disk(const std::string& place) {
-  if (::unshare(CLONE_NEWNS) != 0 || ::mount("none", "/", nullptr, MS_REC | MS_PRIVATE, nullptr) != 0 ||
-      ::mount("small", place.c_str(), "tmpfs", 0, "size=2m") != 0)
-    return 77;
+  if (!keep_mounts_private() || !mount_memory(place, "size=2m")) return 77;
   TestClock clock;
   const std::string ballast = place + "/ballast";
   std::ofstream(ballast) << std::string(512 * 1024, 'x');

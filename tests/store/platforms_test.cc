@@ -1,8 +1,10 @@
 // What differs between platforms: sizes of 32 bits, and systems that hide their boot id or forbid statx().
+#ifdef __linux__
 #include <linux/filter.h>
 #include <linux/seccomp.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
+#endif
 
 #include <cerrno>
 #include <cstddef>
@@ -25,13 +27,28 @@ namespace {
 
 constexpr std::uint64_t beyond_32_bits = std::uint64_t{1} << 32;
 
+// Makes statx() fail in this process. Returns false if the system has no filters for calls.
+bool forbid_statx() {
+#ifdef __linux__
+  sock_filter rules[] = {{BPF_LD | BPF_W | BPF_ABS, 0, 0, offsetof(seccomp_data, nr)},
+                         {BPF_JMP | BPF_JEQ | BPF_K, 0, 1, SYS_statx},
+                         {BPF_RET | BPF_K, 0, 0, SECCOMP_RET_ERRNO | EPERM},
+                         {BPF_RET | BPF_K, 0, 0, SECCOMP_RET_ALLOW}};
+  const sock_fprog filter{std::size(rules), rules};
+  return ::prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 &&
+         ::prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &filter) == 0;
+#else
+  return false;
+#endif
+}
+
 class Platforms : public FileTest {
  protected:
   // Runs `check` in a process that finds no boot id, as on iOS.
   template <class Check>
   void without_boot_id(const Check& check) {
     const int status = on_file_system("tmpfs", folder / "hidden", [&](const std::string&) {
-      if (::mount("/dev/null", "/proc/sys/kernel/random/boot_id", nullptr, MS_BIND, nullptr) != 0) return 77;
+      if (!hide_file("/proc/sys/kernel/random/boot_id")) return 77;
       EXPECT_EQ(os::boot_id(), "");
       check();
       return HasFailure() ? 1 : 0;
@@ -70,13 +87,7 @@ TEST_F(Platforms, WithoutABootIdAVoterVotesOnlyUntilItCloses_R_ORD_1) {
 TEST_F(Platforms, ABackupOpensWhereStatxIsForbidden) {
   write(path, 1);
   Child child([&](int) {
-    sock_filter rules[] = {{BPF_LD | BPF_W | BPF_ABS, 0, 0, offsetof(seccomp_data, nr)},
-                           {BPF_JMP | BPF_JEQ | BPF_K, 0, 1, SYS_statx},
-                           {BPF_RET | BPF_K, 0, 0, SECCOMP_RET_ERRNO | EPERM},
-                           {BPF_RET | BPF_K, 0, 0, SECCOMP_RET_ALLOW}};
-    const sock_fprog filter{std::size(rules), rules};
-    if (::prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0) return 77;
-    if (::prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &filter) != 0) return 77;
+    if (!forbid_statx()) return 77;
     auto backup = open_backup(path);
     return backup && elements(*backup).size() == 1 ? 0 : 1;
   });

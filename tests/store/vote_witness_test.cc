@@ -78,10 +78,14 @@ class TouchedVoter {
 class Witness : public testing::Test {
  protected:
   void SetUp() override {
+#ifdef __linux__
     struct statx facts {};
     if (::statx(AT_FDCWD, voter.data().c_str(), 0, STATX_BTIME, &facts) != 0 ||
         (facts.stx_mask & STATX_BTIME) == 0)
       GTEST_SKIP() << "the file system of the temporary folder has no times of birth";
+#else
+    GTEST_SKIP() << "a store reads the times of birth only on Linux";
+#endif
   }
   TouchedVoter voter;
 };

@@ -8,6 +8,8 @@
 
 #ifdef SYNCLINE_SANITIZED
 extern "C" std::size_t __sanitizer_get_current_allocated_bytes();  // g++ has no header for it.
+#elif defined(__APPLE__)
+#include <malloc/malloc.h>
 #else
 #include <malloc.h>
 #include <unistd.h>
@@ -18,6 +20,10 @@ namespace syncline {
 inline std::size_t heap_bytes() {
 #ifdef SYNCLINE_SANITIZED
   return __sanitizer_get_current_allocated_bytes();
+#elif defined(__APPLE__)
+  malloc_statistics_t heap{};
+  ::malloc_zone_statistics(nullptr, &heap);  // Adds up all zones.
+  return heap.size_in_use;
 #elif defined(__GLIBC__)
   const struct mallinfo2 heap = ::mallinfo2();
   return heap.uordblks + heap.hblkhd;  // Large blocks are mapped one by one.

@@ -1,7 +1,6 @@
 // A set that is far larger than a frame, a chunk, or the limit for staged data reaches a fresh peer. The link
 // breaks now and then, and memory stays bounded.
 #include <gtest/gtest.h>
-#include <malloc.h>
 
 #include <algorithm>
 #include <chrono>
@@ -9,6 +8,7 @@
 #include <string>
 
 #include "sync/parts/engine_parts.h"
+#include "tests/support/heap.h"
 #include "tests/support/scale.h"
 #include "tests/sync/peers.h"
 
@@ -19,10 +19,7 @@ constexpr std::size_t mebibyte = std::size_t{1} << 20;
 constexpr std::size_t frame_bytes_max = 256 * 1024;
 
 // Returns the bytes that malloc has handed out. Sanitizers have their own heap, so it returns 0 there.
-std::size_t allocated_bytes() {
-  const struct mallinfo2 info = mallinfo2();
-  return info.uordblks + info.hblkhd;
-}
+std::size_t allocated_bytes() { return is_sanitized ? 0 : heap_bytes(); }
 
 std::string element(std::size_t i) {
   return leaf("element-" + std::to_string(i * 2'654'435'761 % 4'294'967'296));

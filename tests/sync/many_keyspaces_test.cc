@@ -1,6 +1,5 @@
 // What idle keyspaces cost: engines and sessions look only at keyspaces where something happened.
 #include <gtest/gtest.h>
-#include <malloc.h>
 
 #include <deque>
 #include <map>
@@ -16,6 +15,7 @@
 #include "sync/state/change_order.h"
 #include "sync/state/recent_pairs.h"
 #include "sync/state/short_queue.h"
+#include "tests/support/heap.h"
 #include "tests/sync/peers.h"
 #include "tests/sync/session_inspector.h"
 
@@ -404,10 +404,7 @@ TEST(ManyKeyspaces, AnIdleKeyspaceSyncsChangesAtOnce) {
 // the test measures 0 there.
 TEST(ManyKeyspaces, ALinkKeepsAtMost256BytesOfAnIdleOne) {
   constexpr std::size_t count = 5'000;
-  const auto allocated = [] {
-    const struct mallinfo2 info = mallinfo2();
-    return info.uordblks + info.hblkhd;
-  };
+  const auto allocated = [] { return is_sanitized ? 0 : heap_bytes(); };
   Many many(count);
   auto link = std::make_unique<Link>(many.clock, many.a, many.b);
   link->run(milliseconds(5'000));

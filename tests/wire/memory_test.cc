@@ -1,7 +1,11 @@
 // How much memory a connection keeps after it transferred a lot. Links live for weeks, so a limit for each
 // message isn't enough.
 #include <gtest/gtest.h>
+#ifdef __APPLE__
+#include <malloc/malloc.h>
+#else
 #include <malloc.h>
+#endif
 
 #include <cstdlib>
 #include <new>
@@ -16,17 +20,25 @@ namespace {
 // Memory that this program has allocated. It has only one thread.
 std::size_t held_bytes = 0;
 
+std::size_t block_bytes(void* memory) {
+#ifdef __APPLE__
+  return ::malloc_size(memory);
+#else
+  return ::malloc_usable_size(memory);
+#endif
+}
+
 }  // namespace
 
 void* operator new(std::size_t bytes) {
   void* const memory = std::malloc(bytes);
   if (memory == nullptr) std::abort();
-  held_bytes += malloc_usable_size(memory);
+  held_bytes += block_bytes(memory);
   return memory;
 }
 // Not inline, because g++ would then only see free() and report a mismatch.
 [[gnu::noinline]] void operator delete(void* memory) noexcept {
-  if (memory != nullptr) held_bytes -= malloc_usable_size(memory);
+  if (memory != nullptr) held_bytes -= block_bytes(memory);
   std::free(memory);
 }
 [[gnu::noinline]] void operator delete(void* memory, std::size_t) noexcept { operator delete(memory); }
