@@ -1,9 +1,11 @@
+C_LIBRARY = libsyncline.$(if $(filter Darwin,$(shell uname -s)),dylib,so)
+
 # The Python package. Its tests install the wheel into a fresh environment. ARGS names tests.
 wheel: deps build/release/build.ninja
 	@cmake/install-packages python
 	@$(BUILD) --preset release -j $(JOBS) --target syncline_c
 	@rm -rf build/wheel
-	@SYNCLINE_LIBRARY=build/release/bindings/libsyncline.so python3 -B bindings/python/backend/syncline_build.py build/wheel
+	@SYNCLINE_LIBRARY=build/release/bindings/$(C_LIBRARY) python3 -B bindings/python/backend/syncline_build.py build/wheel
 python-test: wheel syncline
 	@python3 -B bindings/python/tests/run.py build/wheel/*.whl $(ARGS)
 python-test-git: syncline

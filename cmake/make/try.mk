@@ -1,7 +1,7 @@
 # What each tutorial needs, in build/try. These targets go on in the build of `make demo`, which is only partly optimised.
 # `. build/try/activate` makes a shell find the results.
 TRY = $(CURDIR)/build/try
-TRY_LIBRARY = build/$(PRESET)/bindings/libsyncline.so
+TRY_LIBRARY = build/$(PRESET)/bindings/$(C_LIBRARY)
 
 try-daemon: deps build/$(PRESET)/build.ninja
 	@[ $(PRESET) != first-run ] || echo "This build is only partly optimised. For real speed, see docs/start/install.md"

@@ -1,7 +1,8 @@
 """Builds the wheel (PEP 517). As a program, it writes the wheel to the folder that its argument names.
 
-SYNCLINE_LIBRARY names a finished libsyncline.so. Without it, CMake builds one, with the further options in
-SYNCLINE_CMAKE_OPTIONS.
+SYNCLINE_LIBRARY names a finished libsyncline.so or libsyncline.dylib. Without it, CMake builds one, with the
+further options in SYNCLINE_CMAKE_OPTIONS. The wheel is for the system of that library. CXX and CXXFLAGS name
+the compiler of the extension, and its further options.
 """
 
 import base64
@@ -20,11 +21,14 @@ import zipfile
 from pathlib import Path
 
 import bundling
+import mach_o
 
 HERE = Path(__file__).resolve().parents[1]
 ROOT = HERE.parents[1]
 VERSION = (ROOT / "version.txt").read_text().strip()
 NAME = f"syncline-{VERSION}"
+LIBRARIES = "syncline.libs"
+EXTENSION = "syncline/_native.abi3.so"  # Also on macOS.
 
 
 def metadata(licences: list[str]) -> str:
@@ -43,9 +47,16 @@ def metadata(licences: list[str]) -> str:
     return "\n".join(lines) + "\n\n" + (HERE / "README.md").read_text()
 
 
+def compiler() -> list[str]:
+    return shlex.split(os.environ.get("CXX") or "c++")
+
+
 def check_tools() -> None:
-    missing = [tool for tool in ("c++", "ldd", "readelf", "strip", "patchelf") if not shutil.which(tool)]
-    if "SYNCLINE_LIBRARY" not in os.environ and not shutil.which("cmake"):
+    given = os.environ.get("SYNCLINE_LIBRARY")
+    is_for_macos = mach_o.is_mach_o(Path(given)) if given else sys.platform == "darwin"
+    tools = () if is_for_macos else ("ldd", "readelf", "strip", "patchelf")
+    missing = [tool for tool in (compiler()[0], *tools) if not shutil.which(tool)]
+    if not given and not shutil.which("cmake"):
         missing.append("cmake")
     if not Path(sysconfig.get_path("include"), "Python.h").exists():
         missing.append("Python.h")
@@ -67,26 +78,49 @@ def build_library(folder: Path) -> Path:
     subprocess.run(["cmake", "-S", str(ROOT), "-B", str(folder), *options], check=True)
     jobs = os.environ.get("CMAKE_BUILD_PARALLEL_LEVEL") or str(os.cpu_count() or 1)
     subprocess.run(["cmake", "--build", str(folder), "--target", "syncline_c", "-j", jobs], check=True)
-    return folder / "bindings" / "libsyncline.so"
+    return folder / "bindings" / ("libsyncline.dylib" if sys.platform == "darwin" else "libsyncline.so")
+
+
+def options_for_macos(library: Path) -> list[str]:
+    """The interpreter provides Python's functions when it loads the extension."""
+    major, minor = mach_o.oldest_macos(library)
+    options = ["-arch", mach_o.processor(library), f"-mmacosx-version-min={major}.{minor}"]
+    return [*options, "-bundle", "-Wl,-undefined,dynamic_lookup", f"-Wl,-rpath,@loader_path/../{LIBRARIES}"]
 
 
 def build_extension(library: Path, extension: Path) -> None:
-    command = ["c++", "-std=c++20", "-O2", "-shared", "-fPIC", "-fvisibility=hidden", "-fno-plt"]
+    command = [*compiler(), "-std=c++20", "-O2", "-fPIC", "-fvisibility=hidden"]
     command += ["-Wall", "-Wextra", "-Wno-missing-field-initializers", "-fstack-protector-strong"]
+    command += shlex.split(os.environ.get("CXXFLAGS", ""))
     command += [f"-I{ROOT}", f"-I{ROOT / 'bindings'}", "-isystem", sysconfig.get_path("include")]
-    command += ["-Wl,-z,relro,-z,now", str(HERE / "native" / "module.cc"), str(library), "-o", str(extension)]
+    if mach_o.is_mach_o(library):
+        command += options_for_macos(library)
+    else:
+        command += ["-shared", "-fno-plt", "-Wl,-z,relro,-z,now"]
+    command += [str(HERE / "native" / "module.cc"), str(library), "-o", str(extension)]
     subprocess.run(command, check=True)
+
+
+def add_library_for_macos(library: Path, tree: Path) -> str:
+    """Returns the platform tag. The copy loads its dependencies from where the build has found them."""
+    (tree / LIBRARIES).mkdir()
+    # It stays unchanged, because macOS refuses a library whose signature doesn't match.
+    shutil.copyfile(library, tree / LIBRARIES / Path(mach_o.install_name(library)).name)
+    major, _ = mach_o.oldest_macos(library)  # From macOS 11 on, pip knows only the minor version 0.
+    return f"macosx_{major}_0_{mach_o.processor(library)}"
 
 
 def add_libraries(library: Path, tree: Path, licences: Path) -> str:
     """Returns the platform tag. Only a system with Debian's packages knows the licences of its libraries."""
+    if mach_o.is_mach_o(library):
+        return add_library_for_macos(library, tree)
     others = bundling.dependencies(library)
     packages = [bundling.package_of(path) for path in others.values()]
     libc, libc_version = platform.libc_ver()
     machine = sysconfig.get_platform().removeprefix("linux-")
     is_portable = libc == "glibc" and all(packages)
     bundled = {"libsyncline.so.0": library} | (others if is_portable else {})
-    bundling.bundle(bundled, tree / "syncline.libs", tree / "syncline" / "_native.abi3.so")
+    bundling.bundle(bundled, tree / LIBRARIES, tree / EXTENSION)
     if not is_portable:
         return f"linux_{machine}"
     bundling.copy_licences({*filter(None, packages), *bundling.HEADER_PACKAGES}, licences)
@@ -114,7 +148,7 @@ def build_wheel(
         library = build_library(Path(scratch, "build"))
         tree = Path(scratch, "tree")
         shutil.copytree(HERE / "syncline", tree / "syncline", ignore=shutil.ignore_patterns("__pycache__"))
-        build_extension(library, tree / "syncline" / "_native.abi3.so")
+        build_extension(library, tree / EXTENSION)
         info = tree / f"{NAME}.dist-info"
         (licences := info / "licenses").mkdir(parents=True)
         shutil.copyfile(ROOT / "LICENSE", licences / "LICENSE")
