@@ -41,6 +41,8 @@ function(syncline_finish_bundle target)
     # Newer phones have pages of 16 kB, and refuse a library that is aligned for smaller ones.
     target_link_options(${target} PRIVATE
       LINKER:-z,max-page-size=16384,-z,common-page-size=16384 LINKER:--gc-sections LINKER:--no-undefined)
+  elseif(APPLE)
+    target_link_options(${target} PRIVATE LINKER:-dead_strip)
   endif()
   if(CMAKE_INTERPROCEDURAL_OPTIMIZATION AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
     # Their flattened functions would take in copies of most of the engine.

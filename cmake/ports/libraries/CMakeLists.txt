@@ -87,6 +87,10 @@ if(WIN32)
   # The release of Cap'n Proto includes this header, but lacks it.
   file(CONFIGURE OUTPUT win32-api-version.h CONTENT "#define WIN32_LEAN_AND_MEAN\n")
   target_compile_options(syncline_libraries PRIVATE -Wa,-mbig-obj)
+elseif(APPLE)
+  # Apple's systems have no aliases for functions. Without this macro, libmd defines functions instead.
+  file(CONFIGURE OUTPUT without_aliases.h CONTENT "#undef libmd_alias\n")
+  add_unit(md.c @ machine/endian.h libmd/src/local-link.h without_aliases.h libmd/src/sha2.c)
 else()
   add_unit(md.c @ endian.h libmd/src/sha2.c)
 endif()
