@@ -15,13 +15,17 @@ copy_headers() {
   cp -RLp /usr/share/cmake/nlohmann_json "$root/share/cmake/"
 }
 
-# describe_libraries LINKING [COMPILING]: tells pkg-config these options for each library.
-describe_libraries() {
+# describe_library MODULE LINKING [COMPILING]: tells pkg-config these options.
+describe_library() {
   mkdir -p "$root/lib/pkgconfig"
-  for module in absl_btree absl_flat_hash_map capnp fmt kj libmd libutf8proc libuv libxxhash libzstd openssl sqlite3 \
-    ${more_modules:-}; do
-    printf '%s\n' "Name: $module" "Description: $module for $port" "Version: $(pkg-config --modversion "$module")" \
-      "Cflags: -I$root/include -DCAPNP_LITE=1 ${2:-}" "Libs: $1" >"$root/lib/pkgconfig/$module.pc"
+  printf '%s\n' "Name: $1" "Description: $1 for $port" "Version: $(pkg-config --modversion "$1")" \
+    "Cflags: -I$root/include -DCAPNP_LITE=1 ${3:-}" "Libs: $2" >"$root/lib/pkgconfig/$1.pc"
+}
+
+# describe_libraries LINKING [COMPILING]: like describe_library, for each library that crdt/ to net/ link.
+describe_libraries() {
+  for module in absl_btree absl_flat_hash_map capnp fmt kj libmd libutf8proc libuv libxxhash libzstd openssl sqlite3; do
+    describe_library "$module" "$@"
   done
 }
 
@@ -33,7 +37,7 @@ compile_libraries() {
     CMAKE_BUILD_PARALLEL_LEVEL=${JOBS:-2} cmake -G Ninja -S "$here/libraries" -B "$root/work" \
       --toolchain "$here/toolchain.cmake" -DSYNCLINE_PORT="$port" -DSYNCLINE_PORT_TOOLS="$tools" \
       -DCMAKE_C_FLAGS=-O0 -DCMAKE_CXX_FLAGS=-O0 -DCMAKE_INSTALL_PREFIX="$root" -DCMAKE_INSTALL_LIBDIR=lib &&
-      cmake --build "$root/work" -j "${JOBS:-2}" --target install
+      cmake --build "$root/work" -j "${JOBS:-2}" --target install -- -k 0
   } >"$root/work/log" || fail "a library didn't compile: see $root/work/log"
   rm -rf "$root/work"
 }

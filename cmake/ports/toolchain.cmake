@@ -41,12 +41,13 @@ else()
       set(CMAKE_${probe}_SUPPORTED OFF CACHE INTERNAL "")  # For each, zig would compile libc++ again.
     endforeach()
   else()
-    # Nothing is linked for macOS. Under its real name, CMake would look for Apple's development kit.
-    set(CMAKE_SYSTEM_NAME Linux)
+    set(CMAKE_SYSTEM_NAME Darwin)
+    set(CMAKE_SYSTEM_VERSION 23.0.0)  # macOS 14.
     set(CMAKE_SYSTEM_PROCESSOR arm64)
-    set(CMAKE_TRY_COMPILE_TARGET_TYPE STATIC_LIBRARY)
-    set(CMAKE_CXX_LINK_EXECUTABLE "<CMAKE_COMMAND> -E touch <TARGET>")
-    set(CMAKE_CXX_CREATE_SHARED_LIBRARY "<CMAKE_COMMAND> -E touch <TARGET>")
+    set(ENV{PATH} "$ENV{PATH}:${root}/sdk/usr/bin")
+    set(CMAKE_OSX_SYSROOT "${root}/sdk" CACHE PATH "")
+    set(CMAKE_INSTALL_NAME_TOOL "${root}/bin/install_name_tool" CACHE FILEPATH "")
+    set(CMAKE_STRIP "${root}/bin/strip" CACHE FILEPATH "")
   endif()
   set(CMAKE_C_COMPILER "${root}/bin/cc")
   set(CMAKE_CXX_COMPILER "${root}/bin/c++")

@@ -81,6 +81,7 @@ add_unit(absl.cc absl/@.cc container/internal/raw_hash_set hash/internal/hash ha
   strings/internal/escaping strings/internal/utf8 strings/ascii strings/internal/memutil strings/numbers
   strings/str_cat strings/string_view)
 add_unit(absl_more.cc absl/strings/@.cc match charconv internal/charconv_bigint internal/charconv_parse)
+add_unit(absl_for_daemon.cc absl/strings/@.cc str_replace str_split)
 if(WIN32)
   add_unit(md.c @ sys/param.h libmd/src/sha2.c)
   add_unit(kj_encoding.cc kj/@.c++ encoding)
