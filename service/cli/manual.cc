@@ -58,6 +58,7 @@ void print_summary(const Command& command) {
   fmt::print("  {:32} {}\n", fmt::format("{} {}", command.name, command.arguments), command.help);
 }
 
+// The script must work in bash 3.2, which macOS has.
 void print_bash_completion() {
   std::string names, cases, with_values;
   for (const auto& [group, commands] : command_groups()) {
@@ -81,7 +82,7 @@ _syncline() {{
     case $group$word in
 {}    esac
   done
-  mapfile -t COMPREPLY < <(compgen -W "$words" -- "$2")
+  COMPREPLY=($(compgen -W "$words" -- "$2"))
 }}
 complete -o default -F _syncline syncline
 )",

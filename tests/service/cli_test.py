@@ -257,7 +257,8 @@ class Surroundings(Case):
             script = (
                 f"COMP_WORDS=(syncline {words}) COMP_CWORD={len(words.split())}; _syncline syncline {last} {previous}"
             )
-            script = f"source <(syncline completion bash); {script}; echo ${{COMPREPLY[@]}}"
+            script = f'eval "$(syncline completion bash)"; {script}; echo ${{COMPREPLY[@]}}'
+            script = f"enable -n mapfile readarray compopt 2>/dev/null; {script}"  # The bash of macOS lacks these.
             self.assertEqual(subprocess.check_output(["bash", "-c", script], text=True), completed + "\n")
 
     @needs("zsh")
