@@ -94,7 +94,11 @@ STEPS = {
     "asan-wide": Step(BESIDE_CPP, not_run=NEVER_SANITIZED),
     "tsan-wide": Step((*BESIDE_CPP, "tests/mutants/*"), not_run=NEVER_SANITIZED),
     "mutants": Step(BESIDE_CPP, not_run=NEVER_SANITIZED),
-    "port-macos": Step((*BESIDE_CPP, *tests_except())),
+    "port-macos": Step(
+        (*NEVER_BUILT, *JAVASCRIPT, *KOTLIN, "bench/*", "packaging/*", "bindings/python/tests/*")
+        + tests_except("crdt", "net", "ports", "regress", "sim", "store", "support", "sync", "wire"),
+        not_run=("tests/*", "!tests/ports/*"),
+    ),
     "bundled-arm64": Step((*BESIDE_CPP, "demos/*", *tests_except("ports"))),
     "web-test-webkit": Step((*BESIDE_WEB, "bindings/js/test/package/*", *tests_except())),
     "web-test-bundlers": Step(
