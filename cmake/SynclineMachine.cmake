@@ -20,10 +20,10 @@ if(SYNCLINE_CONDA)
   set(ENV{PKG_CONFIG_LIBDIR} "${SYNCLINE_CONDA}/lib/pkgconfig:${SYNCLINE_CONDA}/share/pkgconfig")
   set(ENV{PKG_CONFIG_PATH} "")
 elseif(CMAKE_HOST_APPLE AND NOT CMAKE_TOOLCHAIN_FILE)
-  # Homebrew keeps these out of the usual folders.
+  # Homebrew keeps these out of the usual folders, or has an older version there.
   execute_process(COMMAND brew --prefix OUTPUT_VARIABLE brew OUTPUT_STRIP_TRAILING_WHITESPACE ERROR_QUIET)
   if(brew)
-    list(APPEND CMAKE_PREFIX_PATH "${brew}/opt/sqlite" "${brew}/opt/libpq" "${brew}")
+    list(APPEND CMAKE_PREFIX_PATH "${brew}/opt/openssl@3" "${brew}/opt/sqlite" "${brew}/opt/libpq" "${brew}")
   endif()
 endif()
 
