@@ -96,7 +96,7 @@ class BuildGraph:
 
     def outdated_units(self, targets: Iterable[str]) -> Counter[str]:
         """Counts for each target how often a build of `targets` would call the compiler."""
-        # Each build may run CMake first, and a dry run would end there. Under this name, Ninja leaves that out.
+        # Each build may run CMake first, and a dry run would end there. Under another name, it goes on.
         if not (alias := self._build / "dry-run.ninja").is_symlink():
             alias.symlink_to("build.ninja")
         steps = self._output("ninja", "-f", alias.name, "-n", *sorted(targets))

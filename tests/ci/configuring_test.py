@@ -113,7 +113,8 @@ class Compilers(ScratchCase):
 
     def test_no_preset_names_a_compiler(self):
         presets = json.loads((ROOT / "CMakePresets.json").read_text())["configurePresets"]
-        self.assertEqual([each for each in presets if "CMAKE_CXX_COMPILER" in each.get("cacheVariables", {})], [])
+        variables = {name for each in presets for name in each.get("cacheVariables", {})}
+        self.assertEqual(variables & {"CMAKE_CXX_COMPILER", "SYNCLINE_COMPILERS"}, {"SYNCLINE_COMPILERS"})
 
     def test_cxx_wins_unless_the_preset_needs_clang(self):
         self.assertIn("chose [] []", self.choose("first-run", ["usr/clang++"], "CXX=other"))

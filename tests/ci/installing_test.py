@@ -16,7 +16,11 @@ case " $* " in *" --simulate "*) exit 0 ;; esac
 echo "$*" >>installed
 """
 DPKG = '#!/bin/sh\ncase " $(tr "\\n" " " <installed) " in *" $4 "*) echo install ok installed ;; esac\n'
-CMAKE = '#!/bin/sh\n[ "$1" != --version ] || { echo "cmake version $(cat version)"; exit; }\necho CMake judges\nexit 1\n'
+CMAKE = """#!/bin/sh
+[ "$1" != --version ] || { echo "cmake version $(cat version)"; exit; }
+echo CMake judges
+exit 1
+"""
 
 
 class Installing(ScratchCase):

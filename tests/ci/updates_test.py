@@ -47,8 +47,8 @@ class Updates(ScratchCase):
         self.write("main.cc", "int main() { return OPTION + COMPILER + library; }\n")
         self.install("system/library.h", "constexpr int library = 1;\n")
         self.install_compiler(FAMILIES[family], 10)
-        options = [f"-DSYNCLINE_COMPILERS={family}", f"-DCMAKE_PROGRAM_PATH={self.root}/compilers", "-DOPTION=100"]
-        self.must("cmake", "-G", generator, "-B", "build", *options)
+        options = [f"-DSYNCLINE_COMPILERS={family}", f"-DCMAKE_PROGRAM_PATH={self.root}/compilers"]
+        self.must("cmake", "-G", generator, "-B", "build", "-DOPTION=100", *options)
         self.assertEqual(self.build_and_run(), 111)
 
     def build_and_run(self):
