@@ -41,6 +41,10 @@ add_test(NAME c_calls_example_test COMMAND ${telling_status} $<TARGET_FILE:c_cal
 set_tests_properties(c_calls_example_test PROPERTIES
   TIMEOUT 60 PASS_REGULAR_EXPRESSION [[^{"id":1,"error":"aborted","code":16,"detail":"the call was cancelled"}.$]])
 
+if(SYNCLINE_SERVICE)
+  syncline_python_test(c_languages_test languages_test.py slow)
+endif()
+
 find_package(Python3 3.10 COMPONENTS Interpreter)
 if(Python3_FOUND)
   add_test(NAME c_interface_test
