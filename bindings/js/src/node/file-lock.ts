@@ -67,11 +67,19 @@ async function contend(folder: string, alias: string): Promise<Unlock | undefine
   }
 }
 
+function hasDescriptors(): boolean {
+  try {
+    return existsSync(DESCRIPTORS);
+  } catch {
+    return false; // Deno refuses that path unless it has all permissions.
+  }
+}
+
 // The path of a socket has about 100 bytes at most. A link in the temporary folder is the last choice, because a
 // container may have no such folder to write to.
 async function withShortPath<T>(folder: string, use: (alias: string) => Promise<T>): Promise<T> {
   if (Buffer.byteLength(folder) <= FOLDER_BYTES_MAX) return use(folder);
-  if (existsSync(DESCRIPTORS)) {
+  if (hasDescriptors()) {
     const handle = await open(folder, 'r');
     return use(`${DESCRIPTORS}/${handle.fd}`).finally(() => handle.close());
   }

@@ -35,7 +35,7 @@ const SCRIPT = `import { open } from 'syncline';
   import { devLogin } from 'syncline/login';
 
   const { HUB, NAME } = process.env;
-  const options = { ...devLogin('ada', HUB), directory: NAME };
+  const options = { ...devLogin('ada', HUB), directory: NAME.repeat(40) }; // Too long for a socket.
   const db = await open('shop', options);
   const shop = await db.keyspace(NAME);
   await shop.loaded({ timeout: 60_000 });
