@@ -1,6 +1,6 @@
 // Reads and writes the journal's file. Each database and user has a folder.
 import { createHash } from 'node:crypto';
-import { existsSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { type FileHandle, mkdir, open, readdir, rename, rm, rmdir } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 
@@ -148,16 +148,30 @@ export class FileJournal implements OwnJournal {
     return file;
   }
 
+  // Writes to a removed file succeed, but nobody reads them again. A folder that took its place isn't locked.
+  #checkInPlace(): void {
+    const found = statSync(join(this.#folder, JOURNAL), { bigint: true, throwIfNoEntry: false });
+    if (this.#file ? found?.ino === this.#inode && found.size >= this.#size : !found) return;
+    throw new SynclineError(
+      'storage',
+      `the journal in ${this.#folder} was removed or replaced while the database was open: ` +
+        'open it again, and close it before you move its folder',
+    );
+  }
+
   // A failed write leaves a torn entry. The next attempt writes the same bytes over it.
   async #append(file: FileHandle, bytes: Uint8Array): Promise<void> {
+    this.#checkInPlace();
     await writeAt(file, bytes, this.#size);
     await file.datasync();
+    this.#checkInPlace();
     // The header only ever names bytes that are on disk, so it needs no sync of its own.
     await writeAt(file, headerOf(this.#size + bytes.length, this.#inode), 0);
     this.#size += bytes.length;
   }
 
   async #replace(bytes: Uint8Array): Promise<void> {
+    this.#checkInPlace();
     const path = join(this.#folder, DRAFT);
     const draft = await open(path, 'w', 0o600);
     try {

@@ -225,6 +225,43 @@ test('a failed sync ends the database, which then opens again', async (t) => {
   assert.equal((await visit(directory)).n, 1);
 });
 
+// Each takes the directory of an open database, and a copy from before its last change.
+const ACCIDENTS = {
+  removed: (directory) => fs.rmSync(directory, { recursive: true }),
+  'replaced by a copy': (directory) => {
+    fs.copyFileSync(journalIn(directory), join(directory, 'copy'));
+    fs.renameSync(join(directory, 'copy'), journalIn(directory));
+  },
+  'overwritten by an older copy': (directory, older) => fs.writeFileSync(journalIn(directory), older),
+};
+for (const [what, accident] of Object.entries(ACCIDENTS)) {
+  test(`no change counts as saved in a journal that was ${what}`, async () => {
+    const directory = scratchFolder();
+    const db = await open('shop', { directory });
+    const shop = await db.keyspace('shop');
+    await shop.counter('n').add(1).saved();
+    const older = fs.readFileSync(journalIn(directory));
+    await shop.counter('n').add(10).saved();
+    accident(directory, older);
+    const refusal = { code: 'storage', message: /was removed or replaced while the database was open/ };
+    await assert.rejects(shop.counter('n').add(100).saved(), refusal);
+    assert.equal(db.status.storage, 'failed');
+    await db.close();
+    const left = { removed: undefined, 'replaced by a copy': 11, 'overwritten by an older copy': 1 };
+    assert.equal((await visit(directory)).n, left[what]);
+  });
+}
+
+test('a journal that is removed during its sync saves nothing', async (t) => {
+  const directory = scratchFolder();
+  const db = await open('shop', { directory });
+  const shop = await db.keyspace('shop');
+  await shop.counter('n').add(1).saved();
+  t.mock.method(await fileHandles(), 'datasync', async () => fs.rmSync(journalIn(directory)));
+  await assert.rejects(shop.counter('n').add(10).saved(), { code: 'storage' });
+  await db.close();
+});
+
 test('the release that tabs compare is the version of the package', () => {
   const { version } = JSON.parse(fs.readFileSync(new URL('../../package.json', import.meta.url), 'utf8'));
   assert.equal(RELEASE, `syncline@${version}`);
