@@ -18,7 +18,8 @@ set(SYNCLINE_LONG_CASES
   Offers.AMillion* WatchTest.OnlyAnErasureOrARestore* FileTest.TheOldestTokensGoFirst*
   On/*/tmpfs On/*/ext4 On/*/overlay On/*/btrfs On/*/xfs KilledStoreInASnapshot.*)
 
-if(NOT BUILD_SHARED_LIBS)
+# Shared builds and most other platforms lack some of these programs.
+if(NOT BUILD_SHARED_LIBS AND (APPLE OR NOT SYNCLINE_PORT))
   add_custom_target(syncline_first_tests)
   add_dependencies(syncline_first_tests ${programs})
   if(SYNCLINE_DEMOS)
