@@ -89,8 +89,8 @@ endfunction()
 # copies would otherwise replace those of the engine, which would then be slower than the one that ships.
 function(syncline_link_engine_first program)
   if(CMAKE_SYSTEM_NAME STREQUAL "Linux" AND NOT BUILD_SHARED_LIBS)
-    target_link_options(${program} PRIVATE LINKER:--whole-archive
-      $<TARGET_FILE:syncline_sync> $<TARGET_FILE:syncline_wire> $<TARGET_FILE:syncline_crdt> LINKER:--no-whole-archive)
+    target_link_options(${program} PRIVATE -Wl,--whole-archive
+      $<TARGET_FILE:syncline_sync> $<TARGET_FILE:syncline_wire> $<TARGET_FILE:syncline_crdt> -Wl,--no-whole-archive)
   endif()
 endfunction()
 
