@@ -1,7 +1,9 @@
 // Runs the packed package in Deno, Bun and workerd with a real hub, as the manual says.
 // `make web-test-runtimes` runs it.
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { copyFileSync, readFileSync } from 'node:fs';
+import { createServer } from 'node:http';
 import { delimiter, join } from 'node:path';
 import { after, before, test } from 'node:test';
 
@@ -46,17 +48,18 @@ const SCRIPT = `import { open } from 'syncline';
   console.log(second + ' ' + (await offline.keyspace(NAME)).get('likes'));
   await offline.close();`;
 
-// The worker can reach only the hub.
-const configuration = (hub, port) => `using Workerd = import "/workerd/workerd.capnp";
+// The worker can reach only the hub, and the test's own server through the binding TEST.
+const configuration = (hub, port, testPort) => `using Workerd = import "/workerd/workerd.capnp";
   const config :Workerd.Config = (
     services = [
       (name = "main", worker = (
         modules = [
           (name = "worker.js", esModule = embed "worker.js"),
           (name = "syncline/syncline.wasm", wasm = embed "syncline.wasm")],
-        bindings = [(name = "HUB", text = "http://${hub}")],
+        bindings = [(name = "HUB", text = "http://${hub}"), (name = "TEST", service = "test")],
         compatibilityDate = "2026-12-01",
         globalOutbound = "hub")),
+      (name = "test", external = (address = "127.0.0.1:${testPort}", http = ())),
       (name = "hub", external = (address = "${hub}", http = ()))],
     sockets = [(name = "http", address = "127.0.0.1:${port}", http = (), service = "main")]);`;
 
@@ -86,9 +89,12 @@ for (const runtime of ['deno', 'bun']) {
   });
 }
 
-test("the manual's worker reads and writes at a hub, also in requests that overlap", async (t) => {
+/** Returns the worker's address. `onCall` runs when the worker calls `env.TEST.fetch()`. */
+async function startWorker(t, source, onCall) {
+  const server = createServer((request, answer) => (onCall(), answer.end())).unref();
+  await once(server.listen(0, '127.0.0.1'), 'listening');
   const [project, port] = [await install(t, 'workerd'), await freePort()];
-  project.write('main.js', blockOf('js'));
+  project.write('main.js', source);
   await build({
     root: project.folder,
     logLevel: 'error',
@@ -103,10 +109,14 @@ test("the manual's worker reads and writes at a hub, also in requests that overl
   });
   const wasm = join(project.folder, 'node_modules/syncline/dist/syncline.wasm');
   copyFileSync(wasm, join(project.folder, 'dist/syncline.wasm'));
-  project.write('dist/workerd.capnp', configuration(hub.address, port));
+  project.write('dist/workerd.capnp', configuration(hub.address, port, server.address().port));
   const url = `http://127.0.0.1:${port}`;
   await project.serve('workerd serve dist/workerd.capnp', url);
+  return url;
+}
 
+test("the manual's worker reads and writes at a hub, also in requests that overlap", async (t) => {
+  const url = await startWorker(t, blockOf('js'));
   const ask = async (method) => (await fetch(url, { method })).text();
   assert.equal(await ask('GET'), '{"likes":0}');
   await hub.update('shop', [{ counter: 'likes', add: 10 }]);
@@ -114,4 +124,16 @@ test("the manual's worker reads and writes at a hub, also in requests that overl
   await Promise.all([ask('POST'), ask('POST'), ask('POST')]);
   assert.equal(await ask('GET'), '{"likes":14}');
   assert.equal(await hub.value('shop', 'likes'), 14);
+});
+
+test("the manual's worker answers that the outcome is unknown if the hub stalls before a write", async (t) => {
+  const hook = "$& if (request.method === 'POST') await env.TEST.fetch('http://test/');";
+  const source = blockOf('js').replace(/await shop.loaded.*/, hook);
+  const url = await startWorker(t, source, () => hub.signal('SIGSTOP'));
+  try {
+    const answer = await fetch(url, { method: 'POST', signal: AbortSignal.timeout(30_000) });
+    assert.deepEqual([answer.status, await answer.json()], [504, { outcome: 'unknown' }]);
+  } finally {
+    hub.signal('SIGCONT');
+  }
 });

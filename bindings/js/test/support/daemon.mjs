@@ -40,6 +40,7 @@ export async function startDaemon(...more) {
     value: async (keyspace, key) => (await request(`/v1/data?keyspace=${keyspace}&key=${key}`)).value,
     stateDigest: async (keyspace) =>
       (await request('/v1/status')).keyspaces.find(({ name }) => name === keyspace)?.digest,
+    signal: (name) => child.kill(name),
     stop: () => endProcess(child, 'SIGKILL'),
   };
 }
