@@ -110,11 +110,16 @@ class Pages:
             copy.write_text(text if name in self._manual else NOT_SEARCHED + text, "utf-8")
 
     def sidebar(self) -> Sidebar:
-        """Returns a section for each one of the index, with the pages that it is the first to link to."""
-        sidebar: Sidebar = [{"Contents": place_of(INDEX)}]
+        """Returns a section for each one of the index, with the pages that it is the first to link to.
+
+        A numbered list is a path through pages of several sections, so its links don't count.
+        """
+        sidebar: Sidebar = [{"Start here": place_of(INDEX)}]
         unlisted = set(self._manual) - {INDEX}
         section: list[dict[str, str]] | None = None
         for block in blocks_of(self._read(INDEX)):
+            if block[0].tag == "ol":
+                continue
             if block[0].tag == "h2":
                 section = []
                 sidebar.append({plain_text(block): section})

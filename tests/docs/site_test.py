@@ -20,7 +20,8 @@ SITE = ROOT / "build/site"
 SAMPLE = {
     "../version.txt": "1.2.3\n",
     "../store/shop.h": "std::vector<int> stock;\n",
-    "README.md": "# Index\n\n## Begin\n\n- [Two](b/two.md), and [one](one.md#save--load).\n",
+    "README.md": "# Index\n\n## A path\n\n1. [One](one.md)\n\n"
+    "## Begin\n\n- [Two](b/two.md), and [one](one.md#save--load).\n",
     "unlisted.md": "# Unlisted\n\n[a](gone.md) [b](one.md#gone) [c](../gone.h)\n"
     "![d](https://d.example/d.png)\n",
     "b/two.md": "# Second\n\n```cpp\nfirst();\n```\n```python\nsecond()\n```\n",
