@@ -20,6 +20,7 @@
 namespace syncline::docs {
 namespace {
 
+using ::testing::ContainerEq;
 using ::testing::Contains;
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
@@ -184,6 +185,16 @@ TEST(Docs, EveryNamedCaseExists) {
   EXPECT_GT(named, 0U);
 }
 
+TEST(Docs, RequirementsAreListedAndTested) {
+  const auto listed = requirements_of(read(root() / "docs/internals/requirements.md"));
+  ASSERT_FALSE(listed.empty());
+  std::set<std::string> tested;
+  for (const std::string& text : sources({"tests"})) tested.merge(requirements_of(text));
+  EXPECT_THAT(tested, ContainerEq(listed));
+  for (const std::string& text : sources({"crdt", "wire", "sync", "store", "net", "sim", "query", "service"}))
+    for (const std::string& id : requirements_of(text)) EXPECT_THAT(listed, Contains(id));
+}
+
 // The functions that the checks above use must find what is there, and nothing else.
 
 constexpr const char* sample =
@@ -207,6 +218,14 @@ TEST(Document, PartsAreFound) {
   EXPECT_THAT(ctest_names_of(sample), ElementsAre("some_test", "other_test"));
   EXPECT_THAT(cases_of(sample), ElementsAre("Suite.CaseOne"));
   EXPECT_THAT(blocks_of("no block"), IsEmpty());
+}
+
+TEST(Document, RequirementsAreFoundInBothSpellings) {
+  // The ids get their R only here, so that this file cites none.
+  const std::string r = "R";
+  EXPECT_THAT(requirements_of("Name_" + r + "_A_1_" + r + "_BC_23 (" + r + "-D-4)"),
+              ElementsAre(r + "-A-1", r + "-BC-23", r + "-D-4"));
+  EXPECT_THAT(requirements_of("ERROR_CODE_1 R_OK R__1 R_A-1 R_A_ R"), IsEmpty());
 }
 
 TEST(Document, LinesAreFoundWhateverTheirIndentation) {

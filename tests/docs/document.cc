@@ -113,6 +113,27 @@ std::vector<std::string> cases_of(std::string_view markdown) {
   return matches(markdown, R"(`([A-Z][A-Za-z0-9_]*\.[A-Z][A-Za-z0-9_]*)`)");
 }
 
+// A regular expression would need many seconds for all sources.
+std::set<std::string> requirements_of(std::string_view text) {
+  constexpr std::string_view capitals = "ABCDEFGHIJKLMNOPQRSTUVWXYZ";
+  std::set<std::string> ids;
+  for (auto at = text.find('R'); at != std::string_view::npos; at = text.find('R', at + 1)) {
+    if (at > 0 && capitals.find(text[at - 1]) != std::string_view::npos) continue;
+    std::string_view rest = text.substr(at + 1);
+    const std::string_view joint = rest.starts_with('-') ? "-" : "_";
+    const auto take_part = [&](std::string_view characters) {
+      if (!rest.starts_with(joint)) return std::string_view();
+      const std::string_view part = rest.substr(1, rest.find_first_not_of(characters, 1) - 1);
+      rest.remove_prefix(1 + part.size());
+      return part;
+    };
+    const std::string_view group = take_part(capitals);
+    const std::string_view number = take_part("0123456789");
+    if (!group.empty() && !number.empty()) ids.insert("R-" + std::string(group) + "-" + std::string(number));
+  }
+  return ids;
+}
+
 bool contains_lines(std::string_view source, std::string_view text) {
   const auto wanted = outdented(lines_of(text));
   const auto is_in_source = [&](std::string_view line) { return source.find(line) != source.npos; };

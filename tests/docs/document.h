@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -32,6 +33,9 @@ std::vector<std::string> anchors_of(std::string_view markdown);
 std::vector<std::string> ctest_names_of(std::string_view markdown);
 // Returns the test cases that the page names as `Suite.Case` in backticks.
 std::vector<std::string> cases_of(std::string_view markdown);
+// Returns the ids of requirements in a page or a source. An id is an R, a group in capitals and a number.
+// The text may join these with hyphens or underscores, and the result has hyphens.
+std::set<std::string> requirements_of(std::string_view text);
 
 // Returns whether `source` has the lines of `text` one after the other. The text as a whole may be indented
 // differently.
