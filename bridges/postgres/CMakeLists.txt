@@ -7,7 +7,6 @@ syncline_library(postgres UMBRELLA
     ../binding.h
     binding/claims.cc binding/claims.h
     binding/foreign_documents.cc binding/foreign_documents.h
-    failure.h
     postgres.cc
     progress.h
     session.cc session.h
@@ -15,7 +14,9 @@ syncline_library(postgres UMBRELLA
     database/catalog.cc database/catalog.h
     database/checks.cc database/checks.h
     database/connection.cc database/connection.h
+    database/failure.h
     database/layout.cc database/layout.h
+    database/pgoutput.cc database/pgoutput.h
     database/quoting.h
     database/references.cc database/references.h
     database/row_keys.cc database/row_keys.h
@@ -34,7 +35,6 @@ syncline_library(postgres UMBRELLA
     rows/document_changes.cc rows/document_changes.h
     rows/keyspace_update.cc rows/keyspace_update.h
     rows/marks.cc rows/marks.h
-    rows/pgoutput.cc rows/pgoutput.h
     rows/row_source.cc rows/row_source.h
     rows/row_writer.cc rows/row_writer.h
     rows/scratch.cc rows/scratch.h

@@ -3,9 +3,9 @@
 #include <utility>
 
 #include "bridges/postgres/database/checks.h"
+#include "bridges/postgres/database/failure.h"
 #include "bridges/postgres/database/references.h"
 #include "bridges/postgres/database/setup.h"
-#include "bridges/postgres/failure.h"
 #include "bridges/postgres/session.h"
 #include "bridges/retries.h"
 #include "bridges/running_bridge.h"

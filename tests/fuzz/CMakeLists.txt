@@ -60,7 +60,7 @@ syncline_fuzz(health SOURCES health_fuzz.cc LINKS syncline::sync)
 syncline_fuzz(bridge SOURCES bridge_fuzz.cc LINKS syncline::store syncline_dep::xxhash)
 # These two sources need no libpq.
 syncline_fuzz(postgres LINKS syncline::crdt SOURCES postgres_fuzz.cc
-  "${PROJECT_SOURCE_DIR}/bridges/postgres/database/row_keys.cc" "${PROJECT_SOURCE_DIR}/bridges/postgres/rows/pgoutput.cc")
+  "${PROJECT_SOURCE_DIR}/bridges/postgres/database/row_keys.cc" "${PROJECT_SOURCE_DIR}/bridges/postgres/database/pgoutput.cc")
 syncline_fuzz(saved SOURCES saved_fuzz.cc LINKS syncline::net)
 if(TARGET syncline_service)
   syncline_fuzz(import SOURCES config_fuzz.cc import_fuzz.cc LINKS syncline_import syncline_service)

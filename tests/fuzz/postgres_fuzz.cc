@@ -7,8 +7,8 @@
 #include <variant>
 #include <vector>
 
+#include "bridges/postgres/database/pgoutput.h"
 #include "bridges/postgres/database/row_keys.h"
-#include "bridges/postgres/rows/pgoutput.h"
 #include "bridges/postgres/rows/snapshot.h"
 #include "tests/fuzz/target.h"
 

@@ -6,8 +6,8 @@
 #include <iterator>
 #include <utility>
 
+#include "bridges/postgres/database/failure.h"
 #include "bridges/postgres/database/quoting.h"
-#include "bridges/postgres/failure.h"
 
 namespace syncline::postgres {
 namespace {

@@ -5,9 +5,9 @@
 #include <limits>
 #include <set>
 
+#include "bridges/postgres/database/failure.h"
 #include "bridges/postgres/database/setup.h"
 #include "bridges/postgres/edits/verdict.h"
-#include "bridges/postgres/failure.h"
 #include "crdt/document/json_tree.h"
 #include "store/edits/judge_access.h"
 

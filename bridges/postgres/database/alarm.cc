@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <vector>
 
-#include "bridges/postgres/failure.h"
+#include "bridges/postgres/database/failure.h"
 
 namespace syncline::postgres {
 

@@ -5,9 +5,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "bridges/postgres/database/failure.h"
 #include "bridges/postgres/database/quoting.h"
 #include "bridges/postgres/database/references.h"
-#include "bridges/postgres/failure.h"
 #include "sync/edits/edit_record.h"
 
 namespace syncline::postgres {

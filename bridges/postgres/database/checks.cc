@@ -7,9 +7,9 @@
 #include <set>
 #include <utility>
 
+#include "bridges/postgres/database/failure.h"
 #include "bridges/postgres/database/quoting.h"
 #include "bridges/postgres/database/references.h"
-#include "bridges/postgres/failure.h"
 
 namespace syncline::postgres {
 namespace {

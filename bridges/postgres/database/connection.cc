@@ -12,7 +12,7 @@
 #include <cstring>
 #include <utility>
 
-#include "bridges/postgres/failure.h"
+#include "bridges/postgres/database/failure.h"
 #include "net/tcp/dial_order.h"
 
 namespace syncline::postgres {

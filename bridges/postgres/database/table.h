@@ -14,8 +14,8 @@
 #include <vector>
 
 #include "bridges/postgres/database/layout.h"
+#include "bridges/postgres/database/pgoutput.h"
 #include "bridges/postgres/database/row_keys.h"
-#include "bridges/postgres/rows/pgoutput.h"
 
 namespace syncline::postgres {
 

@@ -9,8 +9,8 @@
 #include <utility>
 
 #include "bridges/binding.h"
+#include "bridges/postgres/database/failure.h"
 #include "bridges/postgres/edits/step_order.h"
-#include "bridges/postgres/failure.h"
 #include "net/crypto/identity.h"
 
 namespace syncline::postgres {

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "bridges/postgres/database/checks.h"
-#include "bridges/postgres/failure.h"
+#include "bridges/postgres/database/failure.h"
 
 namespace syncline::postgres {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "bridges/postgres/failure.h"
+#include "bridges/postgres/database/failure.h"
 #include "store/edits/judge_access.h"
 
 namespace syncline::postgres {

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "bridges/postgres/failure.h"
+#include "bridges/postgres/database/failure.h"
 #include "store/keyspaces/update_batch.h"
 
 namespace syncline::postgres {

@@ -8,7 +8,7 @@
 #include <cstdlib>
 #include <system_error>
 
-#include "bridges/postgres/failure.h"
+#include "bridges/postgres/database/failure.h"
 
 namespace syncline::postgres {
 

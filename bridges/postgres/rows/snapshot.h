@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-#include "bridges/postgres/rows/pgoutput.h"
+#include "bridges/postgres/database/pgoutput.h"
 
 namespace syncline::postgres {
 

@@ -1,4 +1,4 @@
-#include "bridges/postgres/rows/pgoutput.h"
+#include "bridges/postgres/database/pgoutput.h"
 
 #include <cstddef>
 
