@@ -9,7 +9,8 @@ add_library(syncline_http STATIC
   http/room.cc http/room.h
   http/server.cc http/server.h
   http/streams.cc
-  http/tag_list.cc http/tag_list.h)
+  http/tag_list.cc http/tag_list.h
+  http/workers.cc http/workers.h)
 target_include_directories(syncline_http SYSTEM PRIVATE "${SYNCLINE_BOOST_INCLUDE_DIR}")
 # Older Boosts otherwise use std::result_of, which libc++ lacks in C++20.
 target_compile_definitions(syncline_http PRIVATE BOOST_ASIO_HAS_STD_INVOKE_RESULT)
@@ -36,45 +37,41 @@ add_subdirectory(bridges)
 add_subdirectory(import)
 
 add_library(syncline_service STATIC
-  api/backup_api.cc api/backup_api.h
+  access/dev_login.cc access/dev_login.h
+  access/file_findings.h
+  access/gate.cc access/gate.h
+  access/login_findings.h
+  access/user_view.h
+  access/write_quotas.h
   api/backup_file.h
-  api/call.h
-  api/daemon.cc api/daemon.h
+  api/call.cc api/call.h
   api/deliveries.cc
-  api/forwarding.cc api/forwarding.h
-  grants/grant_routes.cc
-  grants/grant_routes.h
-  grants/grant_status.cc
-  grants/grant_status.h
   api/documents.cc
+  api/forwarding.cc api/forwarding.h
+  api/grant_requests.cc api/grant_requests.h
   api/keyspace_care.cc
-  api/lent_leases.cc api/lent_leases.h
-  api/listings.cc
-  api/metrics.cc
   api/operating.cc
   api/queries.cc
   api/reads.cc api/reads.h
-  api/reports.cc
   api/rights.cc
-  api/router.cc api/router.h
+  api/rules_api.cc
   api/seeding.cc api/seeding.h
-  api/small_writes.cc api/small_writes.h
   api/web_peer.cc
-  api/workers.cc api/workers.h
-  api/write_gate.cc api/write_gate.h
   api/writes.cc api/writes.h
-  service.cc service.h
-  access/dev_login.cc access/dev_login.h
-  access/file_findings.h
-  access/login_findings.h
-  access/gate.cc access/gate.h
-  access/user_view.h
-  access/write_quotas.h
   attachments/download.cc
   attachments/file_report.cc attachments/file_report.h
   attachments/file_routes.cc attachments/file_routes.h
   attachments/file_words.h
   attachments/media_types.h
+  daemon/daemon.cc daemon/daemon.h
+  daemon/evidence.h
+  daemon/lent_leases.cc daemon/lent_leases.h
+  daemon/prober.cc daemon/prober.h
+  daemon/restore_note.h
+  daemon/restore_steps.cc daemon/restore_steps.h
+  daemon/rules_in_use.cc daemon/rules_in_use.h
+  daemon/small_writes.cc daemon/small_writes.h
+  daemon/write_gate.cc daemon/write_gate.h
   dashboard/files.h "${CMAKE_CURRENT_BINARY_DIR}/dashboard_files.cc"
   data/action.h
   data/document_operations.cc data/document_operations.h
@@ -90,6 +87,7 @@ add_library(syncline_service STATIC
   data/restoring.cc data/restoring.h
   data/sequence_actions.cc data/sequence_actions.h
   data/typed_path.h
+  edits/edit_routes.cc edits/edit_routes.h
   events/bookmarks.cc events/bookmarks.h
   events/cursor.h
   events/event_stream.cc events/event_stream.h
@@ -97,30 +95,32 @@ add_library(syncline_service STATIC
   events/journal_entry.cc events/journal_entry.h
   events/journals.cc events/journals.h
   events/listeners.cc events/listeners.h
+  grants/grant_routes.cc grants/grant_routes.h
+  grants/grant_status.cc grants/grant_status.h
   health/check.cc health/check.h
-  health/evidence.h
   health/health.cc health/health.h
   health/own_codes.h
-  health/prober.cc health/prober.h
   health/shown_findings.cc health/shown_findings.h
+  options/service_options.h
   queries/allowances.cc queries/allowances.h
   queries/catalog.cc queries/catalog.h
   queries/result_streams.cc queries/result_streams.h
   queries/spooled_rows.cc queries/spooled_rows.h
   queries/turns.cc queries/turns.h
-  restore/restore_note.h
+  reports/listings.cc
+  reports/metrics.cc
+  reports/reports.cc reports/reports.h
   restore/restore_report.cc restore/restore_report.h
-  rules/rules_api.cc
-  rules/rules_in_use.cc rules/rules_in_use.h
-  edits/edit_routes.cc
-  edits/edit_routes.h
+  router/backup_api.cc router/backup_api.h
+  router/router.cc router/router.h
   status/advice.cc status/advice.h
   status/census.cc status/census.h
+  status/findings.cc status/findings.h
   status/marks.cc status/marks.h
   status/passes.cc status/passes.h
   status/trends.h
   status/wording.cc status/wording.h
-  status/findings.cc status/findings.h)
+  service.cc service.h)
 target_link_libraries(syncline_service
   PUBLIC syncline_calls syncline_config syncline_http
   PRIVATE syncline_service_bridges syncline_dep::xxhash)
@@ -136,9 +136,10 @@ add_executable(syncline_program
   cli/daemon_log.cc cli/daemon_log.h
   cli/data_commands.cc
   cli/delivery_commands.cc
-  grants/grant_commands.cc
   cli/document_commands.cc
+  cli/edit_commands.cc
   cli/event_parser.h
+  cli/grant_commands.cc
   cli/hold.cc
   cli/import.cc
   cli/import_file.h
@@ -148,6 +149,7 @@ add_executable(syncline_program
   cli/key_pieces.cc cli/key_pieces.h
   cli/keyspace_commands.cc
   cli/login_options.cc cli/login_options.h
+  cli/main.cc
   cli/manual.cc
   cli/new_file.h
   cli/operator_commands.cc
@@ -155,17 +157,15 @@ add_executable(syncline_program
   cli/pages.h
   cli/postgres_commands.cc
   cli/query.cc
+  cli/restore_commands.cc
   cli/result_text.cc cli/result_text.h
   cli/rules_command.cc
-  edits/edit_commands.cc
   cli/serve.cc
   cli/serve_options.cc cli/serve_options.h
   cli/status.cc
   cli/test_timers.cc cli/test_timers.h
   cli/updates.cc cli/updates.h
-  cli/watch.cc
-  restore/restore_commands.cc
-  main.cc)
+  cli/watch.cc)
 set_target_properties(syncline_program PROPERTIES OUTPUT_NAME syncline)
 target_compile_definitions(syncline_program PRIVATE SYNCLINE_VERSION="${PROJECT_VERSION}")
 target_link_libraries(syncline_program PRIVATE syncline_import syncline_service syncline_service_bridges syncline_dep::curl syncline_dep::utf8proc)

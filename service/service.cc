@@ -12,9 +12,9 @@
 #include "net/tls/tls_context.h"
 #include "service/access/dev_login.h"
 #include "service/api/backup_file.h"
-#include "service/api/daemon.h"
-#include "service/api/router.h"
-#include "service/restore/restore_report.h"
+#include "service/daemon/daemon.h"
+#include "service/daemon/restore_steps.h"
+#include "service/router/router.h"
 
 namespace syncline::service {
 namespace {

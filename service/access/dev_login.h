@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "service/service.h"
+#include "service/options/service_options.h"
 
 namespace syncline::service {
 

@@ -1,22 +1,16 @@
 // One request on its way through a handler. Each function throws a Refusal if the request doesn't fit.
 #pragma once
 
-#include "service/api/daemon.h"
+#include "service/daemon/daemon.h"
 #include "service/data/duration.h"
 #include "service/data/key_form.h"
 #include "service/data/operations.h"
 #include "service/data/refusal.h"
-#include "sync/names/names.h"
 
 namespace syncline::service {
 
 inline constexpr std::string_view merge_patch_type = "application/merge-patch+json";
 inline constexpr std::string_view json_patch_type = "application/json-patch+json";
-
-// Returns whether a keyspace belongs to Syncline itself.
-inline bool is_reserved(std::string_view keyspace) {
-  return keyspace.starts_with("syncline.") || has_votes(keyspace);
-}
 
 struct Call {
   static constexpr milliseconds wait_max = std::chrono::minutes(10);
@@ -84,16 +78,14 @@ inline Response json_response(const Json& json) { return {.body = json_text(json
 inline Response event_response(std::shared_ptr<Stream> events) {
   return {.type = "text/event-stream", .headers = {{"X-Accel-Buffering", "no"}}, .stream = std::move(events)};
 }
-Json health_to_json(const FileHealth& health);
-Json peer_to_json(const Survey::Peer& peer, const Time& now);
-// Takes the long lists out of a status, and adds the trends.
-Json briefly(const Call& call, const Survey& survey, Json status);
+// Names only the first keys, because proxies limit the size of a header.
+Json damage_to_json(const DamagedData& damage);
 inline std::string digest_text(const Digest& digest) {
   return fmt::format("{:016x}{:016x}", digest.high, digest.low);
 }
 
-// The handlers, by the files that have them. router.cc says which request each one gets. Those of writes
-// only return what to write.
+// The handlers, by the files that have them. service/router/ says which request each one gets. Those of
+// writes only return what to write.
 
 // documents.cc
 Response get_documents(Call& call);
@@ -114,12 +106,6 @@ Response post_actor(Call& call);
 Response get_rights(Call& call);
 Response post_rights(Call& call);
 Response post_take_over(Call& call);
-// reports.cc
-Response get_status(Call& call);
-Response get_notices(Call& call);
-// listings.cc
-Response get_keyspaces(Call& call);
-Response get_peers(Call& call);
 // keyspace_care.cc
 // Returns true if the request shall take effect, and false for a dry run.
 bool is_meant(const Call& call, const std::string& subject);
@@ -140,11 +126,9 @@ Response post_load(Call& call);
 Response get_set_aside(Call& call);
 Response post_set_aside(Call& call);
 Response delete_set_aside(Call& call);
-// service/rules/rules_api.cc
+// rules_api.cc
 Response get_may_write(Call& call);
 Response post_rules_check(Call& call);
-// metrics.cc
-Response get_metrics(Call& call);
 // operating.cc
 Response get_members(Call& call);
 Response post_members(Call& call);
@@ -159,7 +143,6 @@ Response post_hand_over(Call& call);
 Response post_leave(Call& call);
 Response get_last_copies(Call& call);
 Response post_reload(Call& call);
-Response post_scrub(Call& call);
 Response post_backup(Call& call);
 Response post_purge(Call& call);
 Response post_convert(Call& call);

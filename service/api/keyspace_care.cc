@@ -6,7 +6,7 @@
 
 #include "net/crypto/identity.h"
 #include "service/api/call.h"
-#include "service/restore/restore_report.h"
+#include "service/daemon/restore_steps.h"
 #include "store/health/lost_keys.h"
 #include "store/keyspaces/keyspace_admin.h"
 #include "sync/transaction/erasing.h"

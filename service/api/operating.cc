@@ -9,7 +9,6 @@
 #include "service/api/backup_file.h"
 #include "service/api/call.h"
 #include "service/api/forwarding.h"
-#include "service/attachments/file_report.h"
 #include "service/data/key_form.h"
 #include "store/health/health_admin.h"
 #include "store/health/lost_keys.h"
@@ -35,24 +34,6 @@ class FileStream final : public Stream {
 };
 
 std::string ascii_text(const Json& json) { return json.dump(-1, ' ', true, Json::error_handler_t::replace); }
-
-// Names only the first keys, because proxies limit the size of a header.
-Json damage_to_json(const DamagedData& damage) {
-  constexpr std::size_t bytes_max = 3'000;
-  Json first = Json::array();
-  std::size_t bytes = 0;
-  const auto add = [&](Json place) {
-    bytes += ascii_text(place).size();
-    if (bytes <= bytes_max) first.push_back(std::move(place));
-  };
-  for (const std::string& keyspace : damage.unsound) add({{"keyspace", keyspace}});
-  for (const QuarantinedLeaf& leaf : damage.quarantined) {
-    Json place{{"keyspace", leaf.keyspace}, {"key", leaf.key}};
-    if (const auto last = last_key_of_block(leaf)) place["last"] = *last;
-    add(std::move(place));
-  }
-  return {{"count", damage.unsound.size() + damage.quarantined.size()}, {"first", first}};
-}
 
 std::mutex backup_mutex;  // Guards the file of backup_file_in().
 
@@ -91,6 +72,23 @@ Response last_copies_response(const Call& call, std::vector<LastCopy> copies) {
 }
 
 }  // namespace
+
+Json damage_to_json(const DamagedData& damage) {
+  constexpr std::size_t bytes_max = 3'000;
+  Json first = Json::array();
+  std::size_t bytes = 0;
+  const auto add = [&](Json place) {
+    bytes += ascii_text(place).size();
+    if (bytes <= bytes_max) first.push_back(std::move(place));
+  };
+  for (const std::string& keyspace : damage.unsound) add({{"keyspace", keyspace}});
+  for (const QuarantinedLeaf& leaf : damage.quarantined) {
+    Json place{{"keyspace", leaf.keyspace}, {"key", leaf.key}};
+    if (const auto last = last_key_of_block(leaf)) place["last"] = *last;
+    add(std::move(place));
+  }
+  return {{"count", damage.unsound.size() + damage.quarantined.size()}, {"first", first}};
+}
 
 Response get_members(Call& call) {
   const std::vector<Member> listed = or_refuse(call.daemon.replica.members());
@@ -211,19 +209,6 @@ Response post_reload(Call& call) {
   const auto lost = call.daemon.lost_roles();
   if (!call.has("dry_run")) or_refuse(call.daemon.reload());
   return json_response(or_refuse(lost).empty() ? Json::object() : Json{{"warnings", *lost}});
-}
-
-Response post_scrub(Call& call) {
-  const FileHealth found = or_refuse(call.daemon.replica.scrub());
-  Json health = health_to_json(found);
-  if (const DamagedData damage{found.quarantined, found.unsound}; !damage.empty())
-    health["damage"] = damage_to_json(damage);
-  if (const FilesReport files(call); !files.is_empty())
-    health.update({{"files", files.total().files},
-                   {"files_damaged", files.total().damaged},
-                   {"files_missing", files.total().missing},
-                   {"files_awaited", files.total().awaited}});
-  return json_response(health);
 }
 
 // The caller gets the bytes and names no path, because a daemon often may write only to its own folder.

@@ -5,10 +5,10 @@
 
 #include "crdt/reading.h"
 #include "net/crypto/identity.h"
+#include "service/api/grant_requests.h"
 #include "service/data/formats.h"
 #include "service/data/sequence_actions.h"
 #include "service/events/event_stream.h"
-#include "service/grants/grant_routes.h"
 #include "store/operations/json.h"
 
 namespace syncline::service {

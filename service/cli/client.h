@@ -2,11 +2,11 @@
 #pragma once
 
 #include "bridges/http.h"
-#include "service/api/backup_api.h"
 #include "service/cli/commands.h"
 #include "service/data/duration.h"
 #include "service/data/key_form.h"
 #include "service/http/message.h"
+#include "service/router/backup_api.h"
 
 namespace syncline::service {
 

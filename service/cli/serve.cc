@@ -18,7 +18,7 @@
 #include "service/cli/login_options.h"
 #include "service/cli/output.h"
 #include "service/cli/serve_options.h"
-#include "service/restore/restore_note.h"
+#include "service/daemon/restore_note.h"
 #include "store/file/damage/copy_check.h"
 #include "store/file/restore_mark.h"
 

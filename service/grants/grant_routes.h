@@ -1,9 +1,5 @@
-// The requests under /v1/grants, and what other answers say about grants.
+// Handles the requests under /v1/grants.
 #pragma once
-
-#include <map>
-#include <string>
-#include <vector>
 
 #include "service/api/call.h"
 
@@ -17,8 +13,5 @@ Response get_invitations(Call& call);
 Response delete_invitation(Call& call);
 Response delete_granted_keyspace(Call& call);
 Response delete_user(Call& call);
-
-// Returns the users who have or had a role in the request's keyspace, by how their actors begin.
-std::map<ActorPrefix, std::string> users_by_prefix(const Call& call);
 
 }  // namespace syncline::service

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "service/health/evidence.h"
+#include "service/daemon/evidence.h"
 #include "service/status/findings.h"
 
 namespace syncline::service {

@@ -5,7 +5,7 @@
 
 #include "net/grants/grant_service.h"
 #include "service/access/user_view.h"
-#include "service/restore/restore_report.h"
+#include "service/daemon/restore_steps.h"
 #include "service/status/advice.h"
 
 namespace syncline::service {

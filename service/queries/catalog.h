@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "query/tables.h"
-#include "service/service.h"
+#include "service/options/service_options.h"
 
 namespace syncline::service {
 

@@ -12,7 +12,7 @@
 #include <set>
 #include <string>
 
-#include "service/api/workers.h"
+#include "service/http/workers.h"
 
 namespace syncline::service {
 

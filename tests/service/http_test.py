@@ -31,7 +31,7 @@ class Http(Case):
     def test_each_example_of_the_docs_prints_what_the_page_says(self):
         page = (ROOT / "docs/http.md").read_text()
         script = "".join(re.findall(r"```sh\n(.*?)```", page, re.DOTALL))
-        for path in re.findall(r'\{"[A-Z]+", "(/\w+(?:/\w+)?)"', (ROOT / "service/api/router.cc").read_text()):
+        for path in re.findall(r'\{"[A-Z]+", "(/\w+(?:/\w+)?)"', (ROOT / "service/router/router.cc").read_text()):
             self.assertIn(path, script)
         script = script.replace("localhost:7947", f"localhost:{self.daemon.port}").replace(
             "127.0.0.1:8946", self.daemon.address

@@ -9,7 +9,7 @@
 #include <future>
 
 #include "net/keys.h"
-#include "service/api/daemon.h"
+#include "service/daemon/daemon.h"
 #include "service/http/room.h"
 #include "tests/store/harness.h"
 

@@ -54,7 +54,7 @@ def described_operations():
 
 def routes():
     """Returns the right and the parameters of each route by its method and path."""
-    source = (ROOT / "service/api/router.cc").read_text()
+    source = (ROOT / "service/router/router.cc").read_text()
     table = re.search(r"constexpr Route routes\[\] = \{(.*?)\n\};", source, re.DOTALL)[1]
     for name, text in re.findall(r'constexpr const char\* (\w+) =\s*(".*?");', source):
         table = table.replace(name, text)

@@ -25,7 +25,7 @@ from source_texts import texts_in
 # The sources of the doctor's advice. A part of a text stands for all of it.
 SOURCES_OF_ADVICE = [
     *("access/*_findings.h", "bridges/*.cc", "health/*.cc"),
-    *("restore/restore_report.cc", "rules/rules_in_use.cc", "status/advice.cc"),
+    *("restore/restore_report.cc", "daemon/rules_in_use.cc", "status/advice.cc"),
 ]
 FOLLOWED_ELSEWHERE = {
     "If most are lost for good": "agreed_test.py test_the_remedy_of_doctor_recovers_a_keyspace",

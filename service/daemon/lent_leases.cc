@@ -1,4 +1,4 @@
-#include "service/api/lent_leases.h"
+#include "service/daemon/lent_leases.h"
 
 #include <fmt/core.h>
 

@@ -1,11 +1,11 @@
-#include "service/api/daemon.h"
+#include "service/daemon/daemon.h"
 
 #include <algorithm>
 #include <cstdio>
 #include <fstream>
 
 #include "net/admission/entrance.h"
-#include "service/restore/restore_report.h"
+#include "service/daemon/restore_steps.h"
 #include "store/access/interruption.h"
 #include "store/health/departure.h"
 #include "sync/delivery/delivery_tracker.h"
@@ -19,7 +19,7 @@ Result<void> leave_at_stop(Replica& replica, Node& node, bool force) {
   const bool had_hub = std::ranges::any_of(node.peers(), [](const PeerState& peer) {
     return peer.state == PeerState::State::connected && peer.role != PeerState::Role::device;
   });
-  Result<void> left = node.leave_with(Service::leaving_time, {.force = force});
+  Result<void> left = node.leave_with(ServiceOptions::leaving_time, {.force = force});
   const auto has_unsent = [&](const std::string& name) {
     return has_delivery(name) && replica.keyspace(name).pending() > 0;
   };

@@ -1,10 +1,10 @@
-// Handles the requests that say how the daemon and its peers are.
+#include "service/reports/reports.h"
+
 #include <absl/strings/escaping.h>
 
 #include <filesystem>
 
 #include "service/access/user_view.h"
-#include "service/api/call.h"
 #include "service/attachments/file_report.h"
 #include "service/grants/grant_status.h"
 #include "service/health/health.h"
@@ -142,6 +142,19 @@ Json caller_to_json(const Caller& caller) {
           {"writes_as", absl::BytesToHexString(std::string(prefix.begin(), prefix.end()))}};
 }
 
+Json health_to_json(const FileHealth& health) {
+  return {{"bytes", health.pages * 4096},
+          {"scrubs", health.scrubs},
+          {"repaired_pages", health.mended_pages},
+          {"damaged_pages", health.damaged_pages},
+          {"quarantined", health.quarantined.size()},
+          {"unsound", health.unsound.size()},
+          {"lost_commits", health.has_lost_commits},
+          {"rebuilds", health.rebuilds},
+          {"removed", health.is_removed},
+          {"migrated_percent", health.migrated_percent}};
+}
+
 }  // namespace
 
 Json peer_to_json(const Survey::Peer& peer, const Time& now) {
@@ -163,70 +176,6 @@ Json peer_to_json(const Survey::Peer& peer, const Time& now) {
   for (const Standing& standing : peer.by_keyspace)
     json["keyspaces"].push_back(standing_to_json(standing, now.wall));
   return json;
-}
-
-Survey Call::survey(std::size_t devices) const {
-  const std::string prefix = request.parameter("prefix").value_or("");
-  const std::optional<std::string> only = request.parameter("keyspace");
-  const auto shows = [&](std::string_view name) {
-    return name.starts_with(prefix) && (!only || name == *only) && caller.may(Access::read, name);
-  };
-  const bool sees_all = prefix.empty() && !only && !caller.proof.rules.is_limited();
-  Survey survey = sees_all ? daemon.census.take(*daemon.node, {}, devices)
-                           : daemon.census.take(*daemon.node, shows, devices);
-  std::vector<Stall> stalls = HealthAdmin(daemon.replica).open_stalls();
-  std::erase_if(stalls, [&](const Stall& each) { return !sees_all && !shows(each.keyspace); });
-  add_refusals_and_stalls(refused_work(), std::move(stalls), survey);
-  if (sees_all) return survey;
-  if (!caller.is_operator) survey.refused.clear();
-  for (Survey::Peer& peer : survey.peers)
-    if (!caller.is_operator) peer.link.prefixes.reset();  // They may name other customers.
-  for (Survey::Peer& peer : survey.peers)
-    if (!caller.may_see(peer.link.last_error)) peer.link.last_error = "an error in another keyspace";
-  if (caller.is_user()) narrow_to_user(survey, caller.proof.name);
-  if (!survey.is_partial) return survey;
-  // The devices of one customer must not learn the names of another customer's devices.
-  std::erase_if(survey.peers, [](const Survey::Peer& peer) {
-    return peer.link.role == PeerState::Role::device && peer.link.copies.empty() && peer.stalls.empty();
-  });
-  return survey;
-}
-
-std::vector<BridgeReport> Call::bridges() const {
-  const std::string prefix = request.parameter("prefix").value_or("");
-  std::vector<BridgeReport> reports = daemon.bridges.reports();
-  std::erase_if(reports, [&](const BridgeReport& report) {
-    const std::string& keyspace = report.bridge->keyspace;
-    return !keyspace.starts_with(prefix) || !caller.may(Access::read, keyspace);
-  });
-  if (!caller.is_operator && caller.proof.rules.is_limited())
-    for (BridgeReport& report : reports) report.hide_details();
-  for (BridgeReport& report : reports)
-    if (caller.is_user() && !report.hub.empty()) report.hub = "a hub";
-  return reports;
-}
-
-std::vector<ExpiryReport> Call::expiry_reports() const {
-  if (!daemon.expiry) return {};
-  const std::string prefix = request.parameter("prefix").value_or("");
-  std::vector<ExpiryReport> reports = daemon.expiry->reports();
-  std::erase_if(reports, [&](const ExpiryReport& report) {
-    return !report.keyspace.starts_with(prefix) || !caller.may(Access::read, report.keyspace);
-  });
-  return reports;
-}
-
-Json health_to_json(const FileHealth& health) {
-  return {{"bytes", health.pages * 4096},
-          {"scrubs", health.scrubs},
-          {"repaired_pages", health.mended_pages},
-          {"damaged_pages", health.damaged_pages},
-          {"quarantined", health.quarantined.size()},
-          {"unsound", health.unsound.size()},
-          {"lost_commits", health.has_lost_commits},
-          {"rebuilds", health.rebuilds},
-          {"removed", health.is_removed},
-          {"migrated_percent", health.migrated_percent}};
 }
 
 Response get_status(Call& call) {
@@ -291,6 +240,19 @@ Response get_notices(Call& call) {
     notices.emplace_back(finding_to_json(explain(notice)))
         .update({{"time", time.count()}, {"keyspace", notice.keyspace}});
   return json_response({{"notices", notices}});
+}
+
+Response post_scrub(Call& call) {
+  const FileHealth found = or_refuse(call.daemon.replica.scrub());
+  Json health = health_to_json(found);
+  if (const DamagedData damage{found.quarantined, found.unsound}; !damage.empty())
+    health["damage"] = damage_to_json(damage);
+  if (const FilesReport files(call); !files.is_empty())
+    health.update({{"files", files.total().files},
+                   {"files_damaged", files.total().damaged},
+                   {"files_missing", files.total().missing},
+                   {"files_awaited", files.total().awaited}});
+  return json_response(health);
 }
 
 }  // namespace syncline::service

@@ -10,7 +10,7 @@
 #include <functional>
 #include <mutex>
 
-#include "service/api/workers.h"
+#include "service/http/workers.h"
 
 namespace syncline::service {
 

@@ -1,4 +1,4 @@
-#include "service/api/workers.h"
+#include "service/http/workers.h"
 
 #include <algorithm>
 #include <utility>

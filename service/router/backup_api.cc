@@ -1,9 +1,9 @@
-#include "service/api/backup_api.h"
+#include "service/router/backup_api.h"
 
 #include <future>
 #include <utility>
 
-#include "service/api/router.h"
+#include "service/router/router.h"
 #include "store/file/backup_reader.h"
 
 namespace syncline::service {

@@ -1,4 +1,4 @@
-#include "service/api/router.h"
+#include "service/router/router.h"
 
 #include <absl/strings/str_split.h>
 
@@ -13,6 +13,7 @@
 #include "service/dashboard/files.h"
 #include "service/edits/edit_routes.h"
 #include "service/grants/grant_routes.h"
+#include "service/reports/reports.h"
 #include "service/restore/restore_report.h"
 #include "service/status/wording.h"
 #include "sync/grants/peer_roles.h"

@@ -1,7 +1,7 @@
 // Leads each request to its handler, if the caller has the right to it.
 #pragma once
 
-#include "service/api/daemon.h"
+#include "service/daemon/daemon.h"
 
 namespace syncline::service {
 

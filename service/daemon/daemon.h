@@ -3,26 +3,32 @@
 
 #include "service/access/gate.h"
 #include "service/access/write_quotas.h"
-#include "service/api/lent_leases.h"
-#include "service/api/small_writes.h"
-#include "service/api/workers.h"
-#include "service/api/write_gate.h"
 #include "service/bridges/bridges.h"
+#include "service/daemon/lent_leases.h"
+#include "service/daemon/prober.h"
+#include "service/daemon/rules_in_use.h"
+#include "service/daemon/small_writes.h"
+#include "service/daemon/write_gate.h"
 #include "service/events/journals.h"
-#include "service/health/prober.h"
 #include "service/http/server.h"
+#include "service/http/workers.h"
+#include "service/options/service_options.h"
 #include "service/queries/allowances.h"
 #include "service/queries/catalog.h"
 #include "service/queries/turns.h"
-#include "service/rules/rules_in_use.h"
-#include "service/service.h"
 #include "service/status/findings.h"
 #include "service/status/marks.h"
 #include "service/status/trends.h"
 #include "store/async/shared_replica.h"
 #include "store/expiry.h"
+#include "sync/names/names.h"
 
 namespace syncline::service {
+
+// Returns whether a keyspace belongs to Syncline itself.
+inline bool is_reserved(std::string_view keyspace) {
+  return keyspace.starts_with("syncline.") || has_votes(keyspace);
+}
 
 struct Daemon {
   Daemon(Replica& its_replica, ServiceOptions its_options);

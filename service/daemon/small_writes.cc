@@ -1,4 +1,4 @@
-#include "service/api/small_writes.h"
+#include "service/daemon/small_writes.h"
 
 #include <utility>
 

@@ -5,9 +5,9 @@
 #include <span>
 #include <tuple>
 
-#include "service/api/call.h"
 #include "service/health/health.h"
 #include "service/health/shown_findings.h"
+#include "service/reports/reports.h"
 
 namespace syncline::service {
 namespace {
@@ -106,26 +106,6 @@ void shorten(Json& status, const std::string& member) {
 }
 
 }  // namespace
-
-std::vector<std::string> Call::readable(std::vector<std::string> names) const {
-  const std::string prefix = request.parameter("prefix").value_or("");
-  std::erase_if(names, [&](const std::string& name) {
-    return !name.starts_with(prefix) || is_reserved(name) || !caller.may(Access::read, name);
-  });
-  return names;
-}
-
-Survey Call::brief_survey() const {
-  bool is_partial = false;
-  if (has("prefix") || caller.proof.rules.is_limited()) {
-    std::vector<std::string> names = daemon.replica.keyspaces();
-    std::erase_if(names, is_reserved);
-    const std::size_t total = names.size();
-    is_partial = readable(std::move(names)).size() < total;
-  }
-  // Only their copies tell which devices such a caller may see.
-  return survey(is_partial ? daemon.options.node.devices_max : 0);
-}
 
 Response get_keyspaces(Call& call) {
   Replica& replica = call.daemon.replica;

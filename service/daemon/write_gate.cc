@@ -1,4 +1,4 @@
-#include "service/api/write_gate.h"
+#include "service/daemon/write_gate.h"
 
 #include "service/data/refusal.h"
 

@@ -5,7 +5,7 @@
 #include <mutex>
 #include <vector>
 
-#include "service/service.h"
+#include "service/options/service_options.h"
 #include "service/status/findings.h"
 #include "store/json/json.h"
 #include "store/rules/rules_admin.h"

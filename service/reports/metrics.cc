@@ -4,9 +4,9 @@
 
 #include "net/grants/grant_service.h"
 #include "net/text/printable.h"
-#include "service/api/call.h"
 #include "service/attachments/file_report.h"
 #include "service/health/health.h"
+#include "service/reports/reports.h"
 
 namespace syncline::service {
 namespace {

@@ -1,4 +1,4 @@
-#include "service/health/prober.h"
+#include "service/daemon/prober.h"
 
 #include <algorithm>
 #include <string>
@@ -6,8 +6,8 @@
 
 #include "fmt/core.h"
 #include "net/grants/grant_service.h"
-#include "service/api/daemon.h"
-#include "service/restore/restore_report.h"
+#include "service/daemon/daemon.h"
+#include "service/daemon/restore_steps.h"
 #include "store/keyspaces/keyspace_admin.h"
 
 namespace syncline::service {

@@ -6,8 +6,8 @@
 #include <cstdint>
 #include <optional>
 
-#include "service/api/workers.h"
-#include "service/health/evidence.h"
+#include "service/daemon/evidence.h"
+#include "service/http/workers.h"
 
 namespace syncline::service {
 

@@ -1,4 +1,4 @@
-#include "service/rules/rules_in_use.h"
+#include "service/daemon/rules_in_use.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
