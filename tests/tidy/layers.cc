@@ -14,9 +14,17 @@ std::string take_between(std::string_view& text, std::string_view begin, char en
   return part;
 }
 
-// Returns "sync/state/" for a file in that folder or below it, and nothing for one at the top of sync/.
-std::string layer_of(const std::string& path) {
-  return path.substr(0, path.find('/', path.find('/') + 1) + 1);
+// Returns "sync/" for a path in that component. Each bridge is a component of its own.
+std::string component_of(const std::string& path) {
+  constexpr std::string_view bridges = "bridges/";
+  return path.substr(0, path.find('/', path.starts_with(bridges) ? bridges.size() : 0) + 1);
+}
+
+// Returns "sync/state/" for a path in that folder or below it, and "sync/" for one at the top of sync/.
+std::string folder_of(const std::string& path) {
+  std::string component = component_of(path);
+  const std::size_t end = path.find('/', component.size());
+  return end == std::string::npos ? component : path.substr(0, end + 1);
 }
 
 }  // namespace
@@ -25,7 +33,7 @@ Layers::Layers(std::string_view page, std::set<std::string> public_headers)
     : public_headers_(std::move(public_headers)) {
   for (std::string_view rest = page; !rest.empty();) {
     const std::string folder = take_between(rest, "\n| `", '`');
-    if (folder.empty() || layer_of(folder) != folder) continue;
+    if (folder.empty() || folder_of(folder) != folder) continue;
     heights_.emplace(folder, heights_.size());
     unused_.insert(folder);
   }
@@ -37,11 +45,18 @@ Layers::Layers(std::string_view page, std::set<std::string> public_headers)
   }
 }
 
+// Returns nothing for a public header at the top of a component, which all layers may include.
+std::string Layers::layer_of(const std::string& path) const {
+  std::string folder = folder_of(path);
+  return folder == component_of(path) && public_headers_.contains(path) ? "" : folder;
+}
+
 std::vector<std::string> Layers::check(const std::string& path, std::string_view text) {
   const std::string layer = layer_of(path);
   const bool is_public = public_headers_.contains(path);
-  if (layer.empty() && is_public) return {};
-  if (layer.empty()) return {path + ": move this into a folder: the top has only public headers"};
+  if (layer.empty()) return {};
+  if (!heights_.contains(layer) && layer == component_of(path))
+    return {path + ": move this into a folder: the top has only public headers"};
   if (!heights_.contains(layer)) return {path + ": add its folder to the layers in docs/architecture.md"};
   unused_.erase(layer);
   std::vector<std::string> found;

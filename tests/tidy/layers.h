@@ -1,4 +1,4 @@
-// The order of the subfolders of sync/, store/ and net/.
+// The order of the subfolders of sync/, store/, net/, service/ and bridges/postgres/.
 #pragma once
 
 #include <cstddef>
@@ -14,7 +14,8 @@ namespace syncline::tidy {
 class Layers {
  public:
   // Reads a page such as docs/architecture.md. A row that begins with "| `sync/state/` |" is the next layer
-  // from the bottom, and a line "- `a.h` includes `b.h`" is an exception.
+  // from the bottom, and a line "- `a.h` includes `b.h`" is an exception. The row of a component's own
+  // folder, such as `service/`, stands for the files at its top that aren't public headers.
   Layers(std::string_view page, std::set<std::string> public_headers);
 
   // Returns the violations in a source file.
@@ -23,6 +24,8 @@ class Layers {
   const std::set<std::string>& unused() const { return unused_; }
 
  private:
+  std::string layer_of(const std::string& path) const;
+
   std::map<std::string, std::size_t> heights_;
   std::set<std::pair<std::string, std::string>> exceptions_;
   std::set<std::string> public_headers_;

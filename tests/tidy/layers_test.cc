@@ -28,9 +28,11 @@ TEST(Layers, HoldInTheSourceTree) {
     return std::string(std::istreambuf_iterator<char>(file), {});
   };
   std::ifstream list(SYNCLINE_PUBLIC_HEADERS);
-  Layers order(text_of(root / "docs/architecture.md"), {std::istream_iterator<std::string>(list), {}});
+  std::set<std::string> public_headers{std::istream_iterator<std::string>(list), {}};
+  public_headers.insert("bridges/postgres/postgres.h");  // A build without libpq doesn't list it.
+  Layers order(text_of(root / "docs/architecture.md"), public_headers);
   ASSERT_GT(order.unused().size(), 30U);
-  for (const char* top : {"sync", "store", "net"}) {
+  for (const char* top : {"sync", "store", "net", "bridges/postgres", "service"}) {
     for (const auto& entry : std::filesystem::recursive_directory_iterator(root / top)) {
       if (entry.path().extension() != ".h" && entry.path().extension() != ".cc") continue;
       EXPECT_THAT(order.check(entry.path().lexically_relative(root).generic_string(), text_of(entry)),
@@ -52,6 +54,16 @@ TEST(Layers, IncludesPointDown) {
 TEST(Layers, AnExceptionCoversOneInclude) {
   EXPECT_THAT(two_layers().check("net/low/odd.cc", "#include \"net/high/b.h\"\n#include \"net/high/c.h\""),
               ElementsAre(HasSubstr("c.h")));
+}
+
+TEST(Layers, TheTopOfAComponentCanBeOne) {
+  Layers order("\n| `bridges/db/low/` |\n| `bridges/db/` |\n| `bridges/db/high/` |\n", {"bridges/db/db.h"});
+  EXPECT_THAT(order.check("bridges/db/loop.cc", "#include \"bridges/db/low/a.h\""), IsEmpty());
+  EXPECT_THAT(order.check("bridges/db/loop.cc", "#include \"bridges/db/high/b.h\""),
+              ElementsAre(HasSubstr("higher")));
+  EXPECT_THAT(order.check("bridges/db/low/a.h", "#include \"bridges/db/db.h\""), IsEmpty());
+  EXPECT_THAT(order.check("bridges/db/low/a.h", "#include \"bridges/db/loop.h\""),
+              ElementsAre(HasSubstr("higher")));
 }
 
 TEST(Layers, EachInternalFileIsInOne) {
