@@ -445,6 +445,7 @@ syncline_library(store UMBRELLA
     links/links.cc
     links/links.h
     links/named_links.h
+    links/questions.h
     links/waker.cc
     links/waker.h
     operations/document_actions.cc

@@ -1,6 +1,7 @@
 #include "store/dropping/copy_proof.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "store/reading/members.h"
 #include "sync/delivery/delivery_tracker.h"
@@ -108,8 +109,9 @@ CopyProof::State CopyProof::judge(const WriteAccess& access, const std::shared_p
     return State::unguarded;
 
   // All questions leave at once, so that the proof takes one round trip.
-  const std::optional<State> unsure = ask_version(link, keyspace);
-  const Reread reread = ask_reread(access, link, keyspace);
+  AskedPeer& asked = hubs_.of(links_, link);
+  const std::optional<State> unsure = ask_version(asked, keyspace);
+  const Reread reread = ask_reread(access, asked, keyspace);
   const bool needs_files = lacks_files(access, hub, keyspace);
   if (reread == Reread::damaged) return State::damaged;
   if (unsure) return *unsure;
@@ -123,30 +125,21 @@ CopyProof::State CopyProof::judge(const WriteAccess& access, const std::shared_p
 // ---- the questions ----
 
 // Returns nothing once the hub's version counts.
-std::optional<CopyProof::State> CopyProof::ask_version(const std::shared_ptr<LinkState>& link,
-                                                       const std::string& keyspace) {
-  Session& hub = *link->session;
+std::optional<CopyProof::State> CopyProof::ask_version(AskedPeer& hub, const std::string& keyspace) const {
   // A hub of an older release may have dropped its copy since its last report, relying on the copy here.
-  if (asks_ == Asks::nothing || (asks_ == Asks::checks && hub.peer_guards_drops())) return std::nullopt;
-  std::uint64_t& number = questions_[{link->tag, keyspace}];
-  if (number == 0) {
-    number = hub.ask_version(keyspace).value_or(0);
-    if (number != 0) links_.wake_later(link);
-    return State::unanswered;
-  }
-  if (!hub.answer_even_in_doubt(keyspace, number)) return State::unanswered;
+  if (asks_ == Asks::nothing || (asks_ == Asks::checks && hub.session().peer_guards_drops()))
+    return std::nullopt;
+  if (hub.ask_version(keyspace) || !hub.version(keyspace)) return State::unanswered;
   // An older hub's drop may have got its answer from here before this hub said that it leaves.
-  const bool may_rely_on_us = withdrawn_.contains(keyspace) && !SessionInternals::peer_heeds_leaving(hub);
-  if ((asks_ == Asks::promises || may_rely_on_us) && !hub.answer(keyspace, number)) return State::in_doubt;
+  const bool may_rely_on_us =
+      withdrawn_.contains(keyspace) && !SessionInternals::peer_heeds_leaving(hub.session());
+  if ((asks_ == Asks::promises || may_rely_on_us) && !hub.is_sure(keyspace)) return State::in_doubt;
   return std::nullopt;
 }
 
-Reread CopyProof::ask_reread(const WriteAccess& access, const std::shared_ptr<LinkState>& link,
-                             const std::string& keyspace) {
+Reread CopyProof::ask_reread(const WriteAccess& access, AskedPeer& hub, const std::string& keyspace) const {
   if (asks_ == Asks::nothing || access.engine().is_ephemeral()) return Reread::unsupported;
-  questions_.try_emplace({link->tag, keyspace}, 0);
-  if (link->session->ask_reread(keyspace, rereads_since_, access.now())) links_.wake_later(link);
-  return link->session->reread(keyspace);
+  return hub.reread(keyspace, rereads_since_, access.now());
 }
 
 bool CopyProof::lacks_files(const WriteAccess& access, const Session& hub, const std::string& keyspace) {
@@ -161,15 +154,12 @@ void CopyProof::withdraw(const WriteAccess& access, const std::string& keyspace)
 }
 
 void CopyProof::end_with(const WriteAccess& access, const Result<void>& outcome) {
-  if (!outcome && outcome.error().code == Errc::timeout) questions_.clear();
+  if (!outcome && outcome.error().code == Errc::timeout) hubs_ = {};
   end(access);
 }
 
 void CopyProof::end(const WriteAccess& access) {
-  for (const auto& link : links_.all())
-    for (auto at = questions_.lower_bound({link->tag, {}});
-         link->session && at != questions_.end() && at->first.first == link->tag; ++at)
-      SessionInternals::forget_reread(*link->session, at->first.second);
+  for (const AskedPeer& hub : hubs_.all()) hub.forget_rereads();
   for (const std::string& name : withdrawn_) {
     access.engine().holding().end_dropping(name);
     for (const auto& link : links_.all())

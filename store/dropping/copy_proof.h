@@ -13,15 +13,13 @@
 
 #include <chrono>
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <optional>
 #include <set>
 #include <string>
-#include <utility>
 
 #include "store/attachments/file_connector.h"
-#include "store/links/links.h"
+#include "store/links/questions.h"
 
 namespace syncline {
 
@@ -88,9 +86,8 @@ class CopyProof {
   // A call that repeats one that timed out takes its late answers. Otherwise a large keyspace could never go.
   static constexpr std::chrono::minutes reread_lifetime{1};
 
-  std::optional<State> ask_version(const std::shared_ptr<LinkState>& link, const std::string& keyspace);
-  Reread ask_reread(const WriteAccess& access, const std::shared_ptr<LinkState>& link,
-                    const std::string& keyspace);
+  std::optional<State> ask_version(AskedPeer& hub, const std::string& keyspace) const;
+  Reread ask_reread(const WriteAccess& access, AskedPeer& hub, const std::string& keyspace) const;
   bool lacks_files(const WriteAccess& access, const Session& hub, const std::string& keyspace);
 
   Links& links_;
@@ -99,8 +96,7 @@ class CopyProof {
   const Asks asks_;
   const std::chrono::milliseconds rereads_since_;
   FileHeirs file_heirs_;
-  // By link and keyspace: the number of the question about the version, or 0 if only a reread was asked for.
-  std::map<std::pair<Audiences::Tag, std::string>, std::uint64_t> questions_;
+  QuestionTable<> hubs_;
   std::set<std::string> withdrawn_;
   std::set<std::string> warned_of_;  // Stores.
 };

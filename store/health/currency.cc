@@ -9,22 +9,19 @@
 namespace syncline {
 
 void Currency::listen(Time now) {
-  std::map<Audiences::Tag, Hub> former = std::exchange(hubs_, {});
-  for (const auto& link : links_.all()) {
-    const Session* const session = vouching_hub(*link);
-    if (session == nullptr) continue;
-    hubs_.insert(former.extract(link->tag));
-    Hub& hub = hubs_[link->tag];
-    const std::uint64_t frames = session->metrics().frames_in;
+  hubs_.follow(links_, vouching_hub);
+  for (Hub& hub : hubs_.all()) {
+    const std::uint64_t frames = hub.session().metrics().frames_in;
     if (std::exchange(hub.frames, frames) != frames) hub.heard_at = now.wall;
   }
 }
 
 void Currency::hurry() {
-  for (auto& [tag, hub] : hubs_) hub.look_at = {};
+  for (Hub& hub : hubs_.all()) hub.look_at = {};
 }
 
-void Currency::look_at(Hub& hub, Session& session, Millis now) {
+void Currency::look_at(Hub& hub, Millis now) {
+  Session& session = hub.session();
   // Earlier rounds say nothing about a keyspace that is shared only now.
   if (std::exchange(hub.shared, session.shared_count()) != session.shared_count()) {
     hub.round.reset();
@@ -48,14 +45,11 @@ void Currency::look_at(Hub& hub, Session& session, Millis now) {
 
 std::optional<Currency::Millis> Currency::look(Time now) {
   listen(now);
-  bool is_level = !hubs_.empty();
+  bool is_level = !hubs_.all().empty();
   Millis oldest = Millis::max();
-  for (const auto& link : links_.all()) {
-    const auto found = hubs_.find(link->tag);
-    if (found == hubs_.end()) continue;
-    Hub& hub = found->second;
-    look_at(hub, *link->session, now.monotonic);
-    is_level = is_level && hub.level_at && SessionInternals::knows_roles(*link->session);
+  for (Hub& hub : hubs_.all()) {
+    look_at(hub, now.monotonic);
+    is_level = is_level && hub.level_at && SessionInternals::knows_roles(hub.session());
     if (is_level) oldest = std::min(oldest, *hub.level_at);
   }
   return is_level ? std::optional(oldest) : std::nullopt;

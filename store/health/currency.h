@@ -9,10 +9,9 @@
 
 #include <chrono>
 #include <cstdint>
-#include <map>
 #include <optional>
 
-#include "store/links/links.h"
+#include "store/links/questions.h"
 #include "sync/session/link_point.h"
 
 namespace syncline {
@@ -21,9 +20,9 @@ class Currency {
  public:
   using Millis = std::chrono::milliseconds;
 
-  explicit Currency(const Links& links) : links_(links) {}
+  explicit Currency(Links& links) : links_(links) {}
 
-  bool follows_hubs() const { return !hubs_.empty(); }
+  bool follows_hubs() const { return !hubs_.all().empty(); }
   // Notes which hubs have sent something. Call it after each link's work.
   void listen(Time now);
   // Returns nothing unless there are vouching hubs, and this device has what each of them said that it had.
@@ -43,7 +42,7 @@ class Currency {
     Millis began;     // On the monotonic clock.
     Millis heard_at;  // That of the hub when the round began.
   };
-  struct Hub {
+  struct Hub : AskedPeer {
     std::uint64_t frames = 0;
     Millis heard_at{0};
     std::uint32_t shared = 0;  // Session::shared_count() at the last look.
@@ -52,10 +51,10 @@ class Currency {
     Millis look_at{0};
   };
 
-  static void look_at(Hub& hub, Session& session, Millis now);
+  static void look_at(Hub& hub, Millis now);
 
-  const Links& links_;
-  std::map<Audiences::Tag, Hub> hubs_;
+  Links& links_;
+  QuestionTable<Hub> hubs_;
 };
 
 }  // namespace syncline

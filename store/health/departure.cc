@@ -15,8 +15,8 @@ namespace {
 
 using Heir = CopyProof::State;
 
-bool says_it_leaves(const std::shared_ptr<LinkState>& link) {
-  return link->session->health() != nullptr && link->session->health()->is_peer_leaving();
+bool says_it_leaves(const AskedPeer& hub) {
+  return hub.session().health() != nullptr && hub.session().health()->is_peer_leaving();
 }
 
 // Returns the cause and the remedy for a keyspace whose best hub stands like this.
@@ -67,7 +67,7 @@ void Departure::plan(const Parts& parts) {
     proof_.emplace(parts.access, parts.facts.links, parts.files, parts.log,
                    terms_.can_wait ? CopyProof::Asks::versions : CopyProof::Asks::nothing);
   goals_.clear();
-  probes_.clear();
+  hubs_ = {};
   for (const std::string& name : engine.keyspace_names()) {
     if (!counts(parts, name)) continue;
     Version version = engine.version(*engine.find_keyspace(name));
@@ -78,15 +78,6 @@ void Departure::plan(const Parts& parts) {
 }
 
 // ---- the hubs ----
-
-Departure::Hubs Departure::linked_hubs(const Links& links) const {
-  Hubs hubs;
-  for (const auto& link : links.all())
-    if (link->session && !link->error && link->session->is_to_hub() &&
-        (!terms_.node || link->own_node == *terms_.node))
-      hubs.push_back(link);
-  return hubs;
-}
 
 // Devices hear it, too, because they may be about to stop.
 void Departure::tell_peers(Links& links, bool is_leaving) const {
@@ -99,7 +90,8 @@ void Departure::tell_peers(Links& links, bool is_leaving) const {
 }
 
 // A fixed seed of an ephemeral hub has often left, while a record may be its successor.
-bool Departure::expects_link(const SyncPoint::Facts& facts, const Hubs& hubs) const {
+bool Departure::expects_link(const SyncPoint::Facts& facts) const {
+  const std::vector<AskedPeer>& hubs = hubs_.all();
   return terms_.awaits_links && std::ranges::any_of(facts.transports, [&](const auto& transport) {
            const Surroundings& around = transport.second;
            if (terms_.node && transport.first != *terms_.node) return false;
@@ -110,16 +102,9 @@ bool Departure::expects_link(const SyncPoint::Facts& facts, const Hubs& hubs) co
          });
 }
 
-void Departure::probe(const std::shared_ptr<LinkState>& link, Links& links) {
-  Probes& probes = probes_[link->tag];
-  if (probes.count == probes_max || link->session->answered_probe() < probes.last) return;
-  probes = {link->session->begin_probe(), probes.count + 1};
-  links.wake_later(link);
-}
-
 // ---- looking ----
 
-void Departure::judge(const Parts& parts, const Hubs& hubs, const std::string& keyspace, Goal& goal) {
+void Departure::judge(const Parts& parts, const std::string& keyspace, Goal& goal) {
   Engine& engine = parts.access.engine();
   const KeyspaceState* const state = engine.find_keyspace(keyspace);
   const bool is_done =
@@ -128,13 +113,13 @@ void Departure::judge(const Parts& parts, const Hubs& hubs, const std::string& k
   goal.is_awaited = false;
   if (is_done) return;
   bool has_straggler = false;
-  for (const auto& link : hubs) {
-    Session& hub = *link->session;
-    const Heir found = proof_ ? proof_->judge(parts.access, link, keyspace, goal.version)
+  for (AskedPeer& peer : hubs_.all()) {
+    Session& hub = peer.session();
+    const Heir found = proof_ ? proof_->judge(parts.access, peer.link(), keyspace, goal.version)
                               : CopyProof::reach(parts.access, hub, keyspace, goal.version);
     if (found == Heir::behind || found == Heir::unanswered) {
       has_straggler = true;
-      probe(link, parts.facts.links);
+      if (peer.probes() < probes_max && !peer.awaits_probe()) peer.probe();
     }
     if (found == Heir::refuses)
       goal.refusal = LinkPoint::refusal_of_hub(hub, keyspace).value_or(Obstacle::no_access);
@@ -148,15 +133,17 @@ void Departure::judge(const Parts& parts, const Hubs& hubs, const std::string& k
     goal.best = Heir::refuses;
     goal.refusal = Obstacle::hub_lost_data;
   }
-  goal.may_arrive = goal.best > Heir::refuses || expects_link(parts.facts, hubs);
+  goal.may_arrive = goal.best > Heir::refuses || expects_link(parts.facts);
   goal.is_awaited = goal.best == Heir::heir ? has_straggler && hands_over(parts) : goal.may_arrive;
 }
 
 bool Departure::review(const Parts& parts, bool only_awaited) {
-  const Hubs hubs = linked_hubs(parts.facts.links);
+  hubs_.follow(parts.facts.links, [this](const LinkState& link) {
+    return !link.error && link.session->is_to_hub() && (!terms_.node || link.own_node == *terms_.node);
+  });
   bool waits = false;
   for (auto& [name, goal] : goals_) {
-    if (goal.is_awaited || !only_awaited) judge(parts, hubs, name, goal);
+    if (goal.is_awaited || !only_awaited) judge(parts, name, goal);
     waits = waits || goal.is_awaited;
   }
   return waits;
@@ -186,7 +173,6 @@ Result<void> Departure::decide(const Parts& parts) {
   last_copies_.clear();
   verdict_ = {};
   Engine& engine = parts.access.engine();
-  const Hubs hubs = linked_hubs(parts.facts.links);
   for (const auto& [name, goal] : goals_) {
     if (goal.best == Heir::heir) continue;
     const auto [cause, remedy] = trouble_with(goal.best);
@@ -201,7 +187,7 @@ Result<void> Departure::decide(const Parts& parts) {
               std::string(remedy_of(*goal.refusal))};
     } else if (goal.best != Heir::absent) {
       copy.reason += ", because " + CopyProof::objection(member_id_of(goal.hub), goal.best);
-    } else if (hubs.empty() && engine.delivery_desk().is_device(*engine.find_keyspace(name))) {
+    } else if (hubs_.all().empty() && engine.delivery_desk().is_device(*engine.find_keyspace(name))) {
       copy.cause = cause_while_offline(parts, name);
       copy.remedy = "connect this device to a hub that replicates this keyspace";
     }
@@ -222,10 +208,10 @@ Result<void> Departure::decide(const Parts& parts) {
   if (!verdict_ && last_copies_.size() > 1)
     verdict_.error().detail += fmt::format(" (the first of {} last copies)", last_copies_.size());
   if (!verdict_ || !proof_ || !hands_over(parts) || !CopyProof::is_lasting(engine)) return {};
-  for (const auto& link : hubs)
+  for (const AskedPeer& hub : hubs_.all())
     if (std::ranges::any_of(goals_,
-                            [&](const auto& each) { return each.second.hub == link->session->peer_node(); }))
-      proof_->note_heir(parts.access, *link->session);
+                            [&](const auto& each) { return each.second.hub == hub.session().peer_node(); }))
+      proof_->note_heir(parts.access, hub.session());
   return {};
 }
 

@@ -14,7 +14,6 @@
 #include <chrono>
 #include <cstdint>
 #include <map>
-#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -25,6 +24,7 @@
 #include "store/delivery.h"
 #include "store/dropping/copy_proof.h"
 #include "store/health/sync_point.h"
+#include "store/links/questions.h"
 
 namespace syncline {
 
@@ -71,7 +71,6 @@ class SYNCLINE_EXPORT Departure {
 
  private:
   enum class State : std::uint8_t { planned, waiting, decided, ended };
-  using Hubs = std::vector<std::shared_ptr<LinkState>>;
   // What the replica had in one keyspace, and the hub that comes closest to keeping it.
   struct Goal {
     Version version;
@@ -81,29 +80,23 @@ class SYNCLINE_EXPORT Departure {
     bool may_arrive = false;
     bool is_awaited = true;
   };
-  struct Probes {
-    std::uint64_t last = 0;
-    int count = 0;
-  };
   // A peer tells what it got from third replicas only when it is asked, or at a tick.
   static constexpr int probes_max = 4;
 
   bool hands_over(const Parts& parts) const;
   bool counts(const Parts& parts, const std::string& keyspace) const;
   void plan(const Parts& parts);
-  Hubs linked_hubs(const Links& links) const;
   void tell_peers(Links& links, bool is_leaving) const;
-  bool expects_link(const SyncPoint::Facts& facts, const Hubs& hubs) const;
-  void probe(const std::shared_ptr<LinkState>& link, Links& links);
+  bool expects_link(const SyncPoint::Facts& facts) const;
   bool review(const Parts& parts, bool only_awaited);
-  void judge(const Parts& parts, const Hubs& hubs, const std::string& keyspace, Goal& goal);
+  void judge(const Parts& parts, const std::string& keyspace, Goal& goal);
   void add_last_copy(LastCopy copy, Errc code);
 
   Terms terms_;
   State state_ = State::planned;
   std::optional<CopyProof> proof_;  // From the first look on, unless the replica keeps its copy.
   std::map<std::string, Goal> goals_;
-  std::map<Audiences::Tag, Probes> probes_;
+  QuestionTable<> hubs_;  // Those that were linked at the last review.
   std::vector<LastCopy> last_copies_;
   Result<void> verdict_;
 };

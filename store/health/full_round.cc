@@ -1,7 +1,6 @@
 #include "store/health/full_round.h"
 
 #include <string>
-#include <utility>
 
 #include "fmt/core.h"
 #include "store/health/peer_names.h"
@@ -12,30 +11,23 @@ namespace syncline {
 std::optional<Error> FullRound::ask(const WriteAccess& access) {
   Links& links = health_.sync_facts().links;
   const PointTerms only_lists{.counts = [](std::string_view) { return false; }};
-  std::map<Audiences::Tag, LinkPoint> former = std::exchange(points_, {});
+  hubs_.follow(links, vouching_hub);
+  if (hubs_.all().empty()) return no_hub_error(access.engine(), links);
   std::optional<Error> reason;
-  for (const auto& link : links.all()) {
-    Session* const hub = vouching_hub(*link);
-    if (hub == nullptr) continue;
-    points_.insert(former.extract(link->tag));
-    if (!points_.contains(link->tag)) {
-      points_.try_emplace(link->tag, *hub, hub->begin_probe());
-      links.wake_later(link);
-    }
-    const bool is_silent = points_.at(link->tag).look(*hub, only_lists).has_value();
-    if (is_silent || !SessionInternals::knows_roles(*hub))
+  for (AskedPeer& hub : hubs_.all()) {
+    if (!hub.has_point()) hub.begin_point(hub.probe());
+    const bool is_silent = hub.shortfall(only_lists).has_value();
+    if (is_silent || !SessionInternals::knows_roles(hub.session()))
       reason =
-          Error{Errc::timeout, fmt::format("hub {} {}: wait longer, or check it", peer_label(*hub),
+          Error{Errc::timeout, fmt::format("hub {} {}: wait longer, or check it", peer_label(hub.session()),
                                            is_silent ? "hasn't answered" : "doesn't know the roles yet")};
   }
-  if (points_.empty()) return no_hub_error(access.engine(), links);
   if (reason) return reason;
   if (health_.summary_judge().is_attaching())
     return Error{Errc::timeout, "this device is still connecting to further hubs: wait longer"};
   SummaryJudge::Names names = health_.summary_judge().unserved(access.now());
-  for (const auto& link : links.all())
-    if (const Session* const hub = vouching_hub(*link))
-      hub->for_each_unequal([&](const std::string& name, const PeerLag&) { names.insert(name); });
+  for (const AskedPeer& hub : hubs_.all())
+    hub.session().for_each_unequal([&](const std::string& name, const PeerLag&) { names.insert(name); });
   rounds_.emplace();
   // All questions leave together. The caller looks at the results.
   for (const std::string& name : names)

@@ -8,12 +8,11 @@
 #pragma once
 
 #include <list>
-#include <map>
 #include <optional>
 
 #include "store/health/replica_health.h"
+#include "store/links/questions.h"
 #include "store/quorum/hub_round.h"
-#include "sync/session/link_point.h"
 
 namespace syncline {
 
@@ -29,7 +28,7 @@ class FullRound {
 
   ReplicaHealth& health_;
   const Committer& committer_;
-  std::map<Audiences::Tag, LinkPoint> points_;
+  QuestionTable<> hubs_;
   std::optional<std::list<HubRound>> rounds_;  // Empty while it asks.
 };
 

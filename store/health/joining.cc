@@ -92,21 +92,16 @@ bool Joining::waits_for_seeds(const Company& company, Millis now) {
 bool Joining::waits_for_devices(Millis now) {
   if (!search_.gathers_since) {
     search_.gathers_since = now;
-    for (const auto& link : links_.all()) {
-      if (!link->session || !link->session->established() || !link->session->is_attached()) continue;
-      search_.devices.push_back({link, LinkPoint(*link->session, link->session->begin_probe())});
-      links_.wake_later(link);
-    }
+    const auto is_device = [](const LinkState& link) {
+      return link.session->established() && link.session->is_attached();
+    };
+    search_.devices.follow(links_, is_device);
+    for (AskedPeer& device : search_.devices.all()) device.begin_point(device.probe());
   }
   const PointTerms terms{.counts = std::not_fn(has_votes), .excuses_refusals = true, .only_receives = true};
-  std::erase_if(search_.devices, [&](Device& device) {
-    const std::shared_ptr<LinkState> link = device.link.lock();
-    if (!link || !link->session || link->error) return true;
-    const bool has_arrived = !device.point.look(*link->session, terms);
-    if (device.point.take_probed()) links_.wake_later(link);
-    return has_arrived;
-  });
-  return !search_.devices.empty() && now - *search_.gathers_since < around().seed_patience;
+  search_.devices.forget_if(
+      [&](AskedPeer& device) { return device.has_failed() || !device.shortfall(terms); });
+  return !search_.devices.all().empty() && now - *search_.gathers_since < around().seed_patience;
 }
 
 // A write before the hubs have answered would cost a new id.
@@ -192,7 +187,7 @@ void Joining::settle() {
   set_mark_file(joining_mark_, false);
   engine_.told().set(joining_fact, {});
   state_ = State::settled;
-  hubs_.clear();
+  hubs_ = {};
   looked_at_.reset();
   search_ = {};
   tell(0);
@@ -235,18 +230,14 @@ std::vector<std::string> Joining::unanswered() const {
 
 Joining::Company Joining::look_at_hubs(Millis now) {
   Company company;
-  std::map<Audiences::Tag, Hub> before = std::exchange(hubs_, {});
-  for (const auto& link : links_.all()) {
-    if (!link->session || !link->session->is_to_hub()) continue;
-    const auto known = before.find(link->tag);
-    look_at(link, hubs_[link->tag] = known != before.end() ? std::move(known->second) : Hub{now}, now,
-            company);
-  }
+  hubs_.follow(links_, [](const LinkState& link) { return link.session->is_to_hub(); });
+  for (Hub& hub : hubs_.all()) look_at(hub, now, company);
   return company;
 }
 
-void Joining::look_at(const std::shared_ptr<LinkState>& link, Hub& hub, Millis now, Company& company) {
-  Session& session = *link->session;
+void Joining::look_at(Hub& hub, Millis now, Company& company) {
+  const Session& session = hub.session();
+  const Millis listed_at = hub.listed_at.emplace(hub.listed_at.value_or(now));
   if (session.lists_revision() == 0) {
     hub.listed_at = now;
     company.is_introduced = false;
@@ -255,7 +246,7 @@ void Joining::look_at(const std::shared_ptr<LinkState>& link, Hub& hub, Millis n
   const KeyspacePrefixes& own = engine_.holding().prefixes();
   const KeyspacePrefixes theirs(session.peer_prefixes().value_or(std::vector<std::string>()));
   const bool is_foreign = engine_.is_hub() && own.is_narrow() && theirs.is_narrow() && !own.overlaps(theirs);
-  if (theirs.is_narrow() && now < hub.listed_at + introduction_time) company.is_introduced = false;
+  if (theirs.is_narrow() && now < listed_at + introduction_time) company.is_introduced = false;
   if (!session.peer_vouches()) {
     company.lowest_stage = std::min(company.lowest_stage, session.peer_joining());
     hub.was_new = true;
@@ -263,15 +254,13 @@ void Joining::look_at(const std::shared_ptr<LinkState>& link, Hub& hub, Millis n
     return;
   }
   if (is_foreign) return;  // It has no data for this hub. It only tells whether this group has other hubs.
-  if (!hub.point) {
+  if (!hub.has_point()) {
     search_.has_agreed = search_.has_agreed && hub.was_new;
     sources_.insert(session.peer_node());
-    hub.point.emplace(session, session.begin_probe());
-    links_.wake_later(link);
+    hub.begin_point(hub.probe());
   }
   const PointTerms terms{.counts = std::not_fn(has_votes), .only_receives = true};
-  hub.has_arrived = hub.has_arrived || !hub.point->look(session, terms);
-  if (hub.point->take_probed()) links_.wake_later(link);
+  hub.has_arrived = hub.has_arrived || !hub.shortfall(terms);
   const auto is_held = [&](const std::string& prefix) { return theirs.covers(prefix); };
   // A hub without prefixes has only what its app has opened.
   const bool holds_all = theirs.is_narrow() ? !own.empty() && std::ranges::all_of(own.all(), is_held)

@@ -16,8 +16,6 @@
 
 #include <chrono>
 #include <cstdint>
-#include <map>
-#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -27,8 +25,7 @@
 #include "store/access/replica_log.h"
 #include "store/health/joining_state.h"
 #include "store/health/surroundings.h"
-#include "store/links/links.h"
-#include "sync/session/link_point.h"
+#include "store/links/questions.h"
 
 namespace syncline {
 
@@ -75,15 +72,11 @@ class Joining {
   // A longer time between two looks means that the process was stopped, so it doesn't count as looking.
   static constexpr Millis look_pause_max{5'000};
 
-  struct Hub {
-    Millis listed_at{0};
-    std::optional<LinkPoint> point{};  // Begins when the hub vouches.
-    bool has_arrived = false;          // This replica has all that the hub had.
+  // Its point begins when the hub vouches.
+  struct Hub : AskedPeer {
+    std::optional<Millis> listed_at{};
+    bool has_arrived = false;  // This replica has all that the hub had.
     bool was_new = false;
-  };
-  struct Device {
-    std::weak_ptr<LinkState> link;
-    LinkPoint point;
   };
   // What the linked hubs allow.
   struct Company {
@@ -101,12 +94,12 @@ class Joining {
     std::optional<Millis>
         outnumbers_since{};  // Since when the new hubs have been as many as the silent ones.
     std::optional<Millis> gathers_since{};
-    std::vector<Device> devices{};  // Those whose data is still arriving.
-    bool has_agreed = false;        // It was `agreeing`, and has met only new hubs since.
+    QuestionTable<> devices{};  // Those whose data is still arriving.
+    bool has_agreed = false;    // It was `agreeing`, and has met only new hubs since.
   };
 
   Company look_at_hubs(Millis now);
-  void look_at(const std::shared_ptr<LinkState>& link, Hub& hub, Millis now, Company& company);
+  void look_at(Hub& hub, Millis now, Company& company);
   bool lists_open_keyspaces(const Session& session) const;
   bool has_foreign_changes(const Session& session) const;
   bool has_data(const Company& company) const;
@@ -130,7 +123,7 @@ class Joining {
   const std::string joined_mark_;   // See has_joined().
   State state_ = State::settled;
   bool has_joined_ = false;
-  std::map<Audiences::Tag, Hub> hubs_;
+  QuestionTable<Hub> hubs_;
   std::set<NodeName> sources_;
   std::optional<Millis> looked_at_;
   Search search_;

@@ -8,28 +8,22 @@
 
 namespace syncline {
 
-void RollCall::begin(Links& links) {
-  for (const auto& link : links.all()) {
-    if (!link->session || !link->session->established() || !link->session->peer_vouches()) continue;
-    asked_.push_back({link, LinkPoint(*link->session, link->session->begin_probe())});
-    links.wake_later(link);
-  }
-}
-
 std::optional<RollCall::Turnouts> RollCall::look(const SyncPoint::Facts& facts, Time now) {
   if (facts.transports.empty() || facts.joining.is_awaited()) return Turnouts();
-  if (!began_) begin(facts.links);
-  const Time began = began_.emplace(began_.value_or(now));
+  if (!began_) {
+    began_ = now;
+    hubs_.follow(facts.links, [](const LinkState& link) { return link.session->peer_vouches(); });
+    for (AskedPeer& hub : hubs_.all()) hub.begin_point(hub.probe());
+  }
+  const Time began = *began_;
   const PointTerms terms{.counts = [this](std::string_view name) { return keyspaces_.contains(name); },
                          .only_receives = true};
   std::vector<const Session*> hubs;
   bool waits = false;
-  for (Asked& each : asked_) {
-    const std::shared_ptr<LinkState> link = each.link.lock();
-    if (!link || !link->session || link->error) continue;
-    const bool lags = each.point.look(*link->session, terms).has_value();
-    if (each.point.take_probed()) facts.links.wake_later(link);
-    if (!lags) hubs.push_back(&*link->session);
+  for (AskedPeer& hub : hubs_.all()) {
+    if (hub.has_failed()) continue;
+    const bool lags = hub.shortfall(terms).has_value();
+    if (!lags) hubs.push_back(&hub.session());
     waits = waits || lags;
   }
   if (waits && now.monotonic < began.monotonic + patience) return std::nullopt;

@@ -9,7 +9,6 @@
 #include <chrono>
 #include <cstddef>
 #include <map>
-#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -17,6 +16,7 @@
 #include <vector>
 
 #include "store/health/sync_point.h"
+#include "store/links/questions.h"
 
 namespace syncline {
 
@@ -42,20 +42,15 @@ class RollCall {
   std::optional<Turnouts> look(const SyncPoint::Facts& facts, Time now);
 
  private:
-  struct Asked {
-    std::weak_ptr<LinkState> link;
-    LinkPoint point;
-  };
   // After this time, a hub that is stuck counts as silent.
   static constexpr std::chrono::minutes patience{1};
 
-  void begin(Links& links);
   static Turnout turnout_of(const std::string& keyspace, const std::vector<const Session*>& hubs,
                             const Transports& transports, Time began);
 
   std::set<std::string, std::less<>> keyspaces_;
   std::optional<Time> began_;
-  std::vector<Asked> asked_;
+  QuestionTable<> hubs_;  // Those that were linked at the first look.
 };
 
 }  // namespace syncline

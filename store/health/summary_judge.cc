@@ -50,7 +50,7 @@ bool expects_first_sync(Engine& engine, const KeyspaceState& keyspace, const Del
 
 }  // namespace
 
-SummaryJudge::SummaryJudge(Engine& engine, const Links& links, const FileConnector& files,
+SummaryJudge::SummaryJudge(Engine& engine, Links& links, const FileConnector& files,
                            const Transports& transports)
     : engine_(engine), links_(links), files_(files), transports_(transports) {
   if (const auto stored = ByteReader(engine.told().find(current_at_fact)).varint())

@@ -26,7 +26,7 @@ class SummaryJudge {
   using Names = std::set<std::string>;
 
   // The engine must have its told facts.
-  SummaryJudge(Engine& engine, const Links& links, const FileConnector& files, const Transports& transports);
+  SummaryJudge(Engine& engine, Links& links, const FileConnector& files, const Transports& transports);
 
   // Follows whether the device is current. Call it after this link has worked.
   void handle_work(const Session& session, Time now);
@@ -58,7 +58,7 @@ class SummaryJudge {
   void add_problems(SyncSummary& summary, Time now);
 
   Engine& engine_;
-  const Links& links_;
+  Links& links_;
   const FileConnector& files_;
   const Transports& transports_;
   Currency currency_{links_};

@@ -61,7 +61,7 @@ std::optional<Error> SyncPoint::why_not(const Facts& facts) {
 }
 
 // A device may be back before its old link has ended. Then only its newest link counts.
-void SyncPoint::add_new_links(const Links& links) {
+void SyncPoint::add_new_links(Links& links) {
   std::set<NodeName> devices;
   const std::uint64_t last = last_tag_;
   for (auto each = links.all().rbegin(); each != links.all().rend() && (*each)->tag > last; ++each) {
@@ -69,7 +69,8 @@ void SyncPoint::add_new_links(const Links& links) {
     last_tag_ = std::max(last_tag_, link.tag);
     if (!link.session || (scope_.node && link.own_node != *scope_.node)) continue;
     const bool is_device = link.session->established() && !link.session->is_to_hub();
-    if (!is_device || devices.insert(link.session->peer_node()).second) open_.push_back({*each});
+    if (!is_device || devices.insert(link.session->peer_node()).second)
+      open_.push_back({AskedPeer(links, *each)});
   }
 }
 
@@ -78,17 +79,14 @@ bool SyncPoint::counts(const Session& session) const {
          (!scope_.only_hubs && (!has_peers_ || stores_.contains(store_number_of(session))));
 }
 
-void SyncPoint::begin(Peer& peer, const std::shared_ptr<LinkState>& link, Links& links) {
-  Session& session = *link->session;
+void SyncPoint::begin(Peer& peer) {
+  const Session& session = peer.session();
   const bool asks = scope_.asks == SyncScope::Asks::all_peers ||
                     (scope_.asks == SyncScope::Asks::hubs && session.is_to_hub());
-  if (peer.point) probes_.erase(link->tag);
-  const auto [probe, is_new] = probes_.try_emplace(link->tag, 0);
-  if (is_new && asks) {
-    probe->second = session.begin_probe();
-    links.wake_later(link);
-  }
-  peer.point.emplace(session, probe->second);
+  if (peer.has_point()) probes_.erase(peer.tag());
+  const auto [probe, is_new] = probes_.try_emplace(peer.tag(), 0);
+  if (is_new && asks) probe->second = peer.probe();
+  peer.begin_point(probe->second);
   peer.vouched = session.peer_joining() == 0;
   stores_.insert(store_number_of(session));
 }
@@ -98,21 +96,18 @@ std::optional<Error> SyncPoint::look_at_peers(const Facts& facts) {
   std::size_t lagging = 0;
   for (auto next = open_.begin(); next != open_.end() && (lagging < lagging_max || !has_peers_);) {
     const auto peer = next++;
-    const std::shared_ptr<LinkState> link = peer->link.lock();
-    const bool has_ended = !link || !link->session || link->error;
-    if (!has_ended && !link->session->established()) continue;
-    if (has_ended || (!peer->point && !counts(*link->session))) {
+    const bool has_failed = peer->has_failed();
+    if (!has_failed && !peer->session().established()) continue;
+    if (has_failed || (!peer->has_point() && !counts(peer->session()))) {
       open_.erase(peer);
       continue;
     }
-    Session& session = *link->session;
+    const Session& session = peer->session();
     // What a hub said before its own first sync tells a device nothing about the cluster.
     const bool needs_voucher = !facts.engine.is_hub() && !has_reached_voucher_;
-    if (!peer->point || (needs_voucher && !peer->vouched && session.peer_vouches()))
-      begin(*peer, link, facts.links);
+    if (!peer->has_point() || (needs_voucher && !peer->vouched && session.peer_vouches())) begin(*peer);
     if (session.peer_joining() != 0) peer->vouched = false;
-    const std::optional<Shortfall> shortfall = peer->point->look(session, scope_.terms);
-    if (peer->point->take_probed()) facts.links.wake_later(link);
+    const std::optional<Shortfall> shortfall = peer->shortfall(scope_.terms);
     if (shortfall) {
       if (lagging++ == 0)
         first = not_yet(fmt::format("{} {}", peer_label(session), shortfall_text(*shortfall)));

@@ -7,19 +7,16 @@
 #include <cstdint>
 #include <list>
 #include <map>
-#include <memory>
 #include <optional>
 #include <set>
 #include <string>
 
 #include "store/health/surroundings.h"
-#include "sync/session/link_point.h"
+#include "store/links/questions.h"
 
 namespace syncline {
 
 class Joining;
-class Links;
-struct LinkState;
 
 // Which links a SyncPoint covers, and what it asks of them.
 struct SyncScope {
@@ -58,15 +55,14 @@ class SyncPoint {
   // A look ends after so many links that lag, so that its cost doesn't grow with a hub's devices.
   static constexpr std::size_t lagging_max = 256;
 
-  struct Peer {
-    std::weak_ptr<LinkState> link;
-    std::optional<LinkPoint> point{};  // Begins with the peer's greeting.
-    bool vouched = false;              // The peer did so when its point began.
+  // Its point begins with the peer's greeting.
+  struct Peer : AskedPeer {
+    bool vouched = false;  // The peer did so when its point began.
   };
 
-  void add_new_links(const Links& links);
+  void add_new_links(Links& links);
   bool counts(const Session& session) const;
-  void begin(Peer& peer, const std::shared_ptr<LinkState>& link, Links& links);
+  void begin(Peer& peer);
   std::optional<Error> look_at_peers(const Facts& facts);
   std::optional<Error> why_not_whole(const Facts& facts) const;
 

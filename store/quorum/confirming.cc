@@ -5,53 +5,19 @@
 // there are. A device has links to few members, so it also asks its hub to wait in its place.
 #include <algorithm>
 #include <charconv>
-#include <map>
 #include <memory>
 #include <optional>
 #include <utility>
 
 #include "fmt/core.h"
 #include "store/keyspace.h"
+#include "store/links/questions.h"
 #include "store/quorum/hub_count.h"
 #include "store/quorum/majority_round.h"
 #include "store/quorum/quorums.h"
 
 namespace syncline {
 namespace {
-
-// Asks peers which version of a keyspace they have on disk: each link once, also those that open meanwhile.
-// Use it under the replica's lock.
-class LinkQuestions {
- public:
-  LinkQuestions(Links& links, std::string keyspace) : links_(links), keyspace_(std::move(keyspace)) {}
-
-  void ask(const std::shared_ptr<LinkState>& link) {
-    if (asked_.contains(link)) return;
-    std::erase_if(asked_,
-                  [](const auto& each) { return !each.first->session; });  // A wait may last for days.
-    if (const auto question = link->session->ask_version(keyspace_)) {
-      asked_[link] = *question;
-      links_.wake_later();
-    }
-  }
-  // Returns what the peer had on disk after ask(), or nothing if it hasn't answered.
-  std::optional<Version> answer(const std::shared_ptr<LinkState>& link) const {
-    const auto question = asked_.find(link);
-    if (question == asked_.end()) return std::nullopt;
-    return link->session->answer_even_in_doubt(keyspace_, question->second);
-  }
-  // Returns whether the peer has answered, and still has all that it ever acknowledged.
-  bool is_sure(const std::shared_ptr<LinkState>& link) const {
-    const auto question = asked_.find(link);
-    return question != asked_.end() && link->session->answer(keyspace_, question->second);
-  }
-  const std::string& keyspace() const { return keyspace_; }
-
- private:
-  Links& links_;
-  std::string keyspace_;
-  std::map<std::shared_ptr<LinkState>, std::uint64_t> asked_;
-};
 
 // Returns the links to a member that are in use. There are several if copies of its store run.
 std::vector<std::shared_ptr<LinkState>> links_to(const Links& all, const Member& member) {
@@ -72,13 +38,14 @@ class MemberAnswer {
 
   // Takes the answer if it has come, and otherwise asks for it. With `of_list`, a member that answers about
   // the list of members, and hasn't listed the keyspace before, has nothing.
-  void look(const WriteAccess& access, const Links& all, LinkQuestions& questions, LinkQuestions* of_list) {
+  void look(const WriteAccess& access, Links& all, QuestionTable<>& peers, const std::string& keyspace,
+            bool of_list) {
     if (member_.self) {
-      is_sure_ = !access.engine().doubts().cover(questions.keyspace());
+      is_sure_ = !access.engine().doubts().cover(keyspace);
       return;
     }
     // Callers go on to look at the keyspaces that these members list, and only a link in use knows them.
-    if (questions.keyspace() == members_keyspace) *this = MemberAnswer(member_);
+    if (keyspace == members_keyspace) *this = MemberAnswer(member_);
     if (is_sure_) return;
     const auto links = links_to(all, member_);
     // An answer in doubt ends with its link, because the member may have caught up since.
@@ -86,13 +53,14 @@ class MemberAnswer {
     Version together;
     bool is_sure = true;
     for (const auto& link : links) {
-      const bool has_nothing = of_list != nullptr && !link->session->peer_lists(questions.keyspace());
-      LinkQuestions& asked = has_nothing ? *of_list : questions;
-      asked.ask(link);
-      const auto version = asked.answer(link);
+      const bool has_nothing = of_list && !link->session->peer_lists(keyspace);
+      const std::string subject(has_nothing ? members_keyspace : keyspace);
+      AskedPeer& peer = peers.of(all, link);
+      peer.ask_version(subject);
+      const auto version = peer.version(subject);
       if (!version) return;
       if (!has_nothing) together.merge(*version);
-      is_sure = is_sure && asked.is_sure(link);
+      is_sure = is_sure && peer.is_sure(subject);
     }
     if (links.empty()) return;
     version_ = in_doubt && !is_sure ? std::move(*in_doubt) : std::move(together);
@@ -119,7 +87,6 @@ class MemberCount {
       : links_(links),
         members_(std::move(members)),
         answers_(members_.begin(), members_.end()),
-        questions_(links, keyspace),
         keyspace_(keyspace) {}
 
   const std::vector<Member>& members() const { return members_; }
@@ -141,16 +108,15 @@ class MemberCount {
     // Peers delay acknowledgements, but answer questions at once. Before the change is on this disk, no peer
     // has received it from here.
     if (is_here && members_.size() - found.size() < needed)
-      for (const auto& link : lacking) questions_.ask(link);
+      for (const auto& link : lacking) peers_.of(links_, link).ask_version(keyspace_);
     return found;
   }
 
-  void take_unlisted_for_empty() { of_list_.emplace(links_, std::string(members_keyspace)); }
+  void take_unlisted_for_empty() { of_list_ = true; }
   // Asks all members once. Returns how many have answered, and had nothing that `version` lacks. Members in
   // doubt only count if this makes `all`.
   std::size_t included_in(const WriteAccess& access, const Version& version, std::size_t all) {
-    for (MemberAnswer& answer : answers_)
-      answer.look(access, links_, questions_, of_list_ ? &*of_list_ : nullptr);
+    for (MemberAnswer& answer : answers_) answer.look(access, links_, peers_, keyspace_, of_list_);
     const std::size_t within = count([&](const MemberAnswer& answer) { return answer.is_within(version); });
     return within == all ? all : sure_within(version);
   }
@@ -176,8 +142,8 @@ class MemberCount {
   Links& links_;
   std::vector<Member> members_;
   std::vector<MemberAnswer> answers_;
-  LinkQuestions questions_;
-  std::optional<LinkQuestions> of_list_;
+  QuestionTable<> peers_{AskedPeer::Wakes::all};
+  bool of_list_ = false;
   std::string keyspace_;
 };
 
@@ -194,7 +160,7 @@ class HubQuestion {
  public:
   HubQuestion(Links& links, const std::string& keyspace, const std::vector<Member>& members,
               std::size_t needed)
-      : links_(links), keyspace_(keyspace), after_answer_(links, keyspace) {
+      : links_(links), keyspace_(keyspace) {
     for (const Member& member : members)
       if (!member.self) question_.members.push_back(number_of(member));
     own_ = members.size() - question_.members.size();
@@ -210,8 +176,8 @@ class HubQuestion {
     if (fits && question_.version.empty())
       for (const auto& [actor, counter] : version.entries()) question_.version.push_back({actor, counter});
     ask([&](const Session& hub) { return fits || hub.peer_has(keyspace_, version); });
-    for (const auto& [link, number] : asked_)
-      if (const auto counted = answer(*link, number)) return *counted + own_;
+    for (const AskedPeer& hub : hubs_.all())
+      if (const auto counted = answer(hub)) return *counted + own_;
     return 0;
   }
 
@@ -219,10 +185,10 @@ class HubQuestion {
   bool is_level(const Version& version) {
     question_.kind = AskCount::Kind::are_included;
     ask([](const Session&) { return true; });
-    for (const auto& [link, number] : asked_) {
-      if (!answer(*link, number)) continue;
-      after_answer_.ask(link);
-      const auto at_hub = after_answer_.answer(link);
+    for (AskedPeer& hub : hubs_.all()) {
+      if (!answer(hub)) continue;
+      hub.ask_version(keyspace_);
+      const auto at_hub = hub.version(keyspace_);
       if (at_hub && version.includes(*at_hub)) return true;
     }
     return false;
@@ -233,36 +199,27 @@ class HubQuestion {
 
   // Returns what to add to the error after a timeout.
   const char* remark() const {
-    return asked_.empty() ? "" : "; this device also asked its hub, which may have reached more members";
+    const bool has_asked = std::ranges::any_of(hubs_.all(), &AskedPeer::has_open_count);
+    return has_asked ? "; this device also asked its hub, which may have reached more members" : "";
   }
 
   // Ends the question. Call it under the lock.
   void withdraw() {
-    for (const auto& [link, number] : std::exchange(asked_, {})) {
-      if (link->session) link->session->counts().withdraw(number);
-      links_.wake_later();
-    }
+    for (const AskedPeer& hub : hubs_.all()) hub.withdraw_count();
   }
 
  private:
   void ask(absl::FunctionRef<bool(const Session&)> is_ready) {
     if (question_.members.size() > AskCount::members_max) return;
-    std::erase_if(asked_, [](const auto& each) {
-      return !each.first->session || !each.first->session->counts().has(each.second);
-    });
     for (const auto& link : links_.all()) {
-      if (!link->session || !link->session->is_to_active_hub() || asked_.contains(link) ||
-          !is_ready(*link->session))
-        continue;
+      if (!link->session || !link->session->is_to_active_hub()) continue;
       if (!subject_.empty() && link->session->peer_excludes(subject_)) continue;
-      if (const auto number = link->session->ask_count(keyspace_, question_)) {
-        asked_[link] = *number;
-        links_.wake_later();
-      }
+      AskedPeer& hub = hubs_.of(links_, link);
+      if (!hub.has_open_count() && is_ready(hub.session())) hub.ask_count(keyspace_, question_);
     }
   }
-  std::optional<std::size_t> answer(LinkState& link, std::uint64_t number) const {
-    const auto counted = link.session ? link.session->counts().answer(number) : std::nullopt;
+  std::optional<std::size_t> answer(const AskedPeer& hub) const {
+    const auto counted = hub.count();
     return counted && *counted >= question_.needed ? counted : std::nullopt;
   }
 
@@ -271,8 +228,7 @@ class HubQuestion {
   std::string subject_;
   AskCount question_;
   std::size_t own_ = 0;  // 1 if this device is a member. It counts itself, because a hub may not believe it.
-  std::map<std::shared_ptr<LinkState>, std::uint64_t> asked_;
-  LinkQuestions after_answer_;
+  QuestionTable<> hubs_{AskedPeer::Wakes::all};
 };
 
 // One call of confirm(). Use it under the replica's lock, and destroy it there.

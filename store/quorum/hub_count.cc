@@ -1,9 +1,10 @@
 #include "store/quorum/hub_count.h"
 
 #include <algorithm>
+#include <memory>
+#include <optional>
 #include <set>
 #include <utility>
-#include <vector>
 
 #include "fmt/core.h"
 #include "store/keyspaces/turn.h"
@@ -17,8 +18,7 @@ namespace {
 static_assert(Quorum::hubs_max <= AskCount::members_max);
 
 bool leads_to_other_hub(const LinkState& link) {
-  return link.session && link.session->is_to_hub() &&
-         member_id_of(link.session->peer_node()) != member_id_of(link.own_node);
+  return link.session->is_to_hub() && member_id_of(link.session->peer_node()) != member_id_of(link.own_node);
 }
 
 // Such a hub may hand its copy over to the writer alone.
@@ -50,60 +50,39 @@ HubCount::HubCount(Links& links, std::string keyspace, Version version, std::siz
     : links_(links), keyspace_(std::move(keyspace)), version_(std::move(version)), needed_(needed) {}
 
 HubCount::~HubCount() {
-  for (const auto& [link, asked] : asked_) {
-    if (!link->session || !asked.for_count) continue;
-    link->session->counts().withdraw(*asked.for_count);
-    links_.wake_later();
-  }
+  for (const AskedPeer& hub : hubs_.all()) hub.withdraw_count();
 }
 
 bool HubCount::is_holder(const Session& hub) const {
   return !is_about_to_leave(hub) && hub.peer_has(keyspace_, version_);
 }
 
-std::size_t HubCount::counted_by(const std::shared_ptr<LinkState>& link) const {
-  const auto asked = asked_.find(link);
-  if (asked == asked_.end() || !asked->second.for_count) return 0;
-  const std::size_t others = link->session->counts().answer(*asked->second.for_count).value_or(0);
-  return others + (is_holder(*link->session) ? 1 : 0);
-}
-
 Reached HubCount::look(bool is_here) {
-  std::erase_if(asked_, [](const auto& each) { return !each.first->session; });  // A wait may last for days.
-  std::vector<std::shared_ptr<LinkState>> hubs;
+  hubs_.follow(links_, leads_to_other_hub);
   std::set<std::string> linked;
   std::set<std::string> holders;
   std::size_t held_by = 0;
-  for (const auto& link : links_.all()) {
-    if (!leads_to_other_hub(*link)) continue;
-    hubs.push_back(link);
-    const std::string store = member_id_of(link->session->peer_node());
+  for (const AskedPeer& hub : hubs_.all()) {
+    const std::string store = member_id_of(hub.session().peer_node());
+    const bool holds = is_holder(hub.session());
     linked.insert(store);
-    if (is_holder(*link->session)) holders.insert(store);
+    if (holds) holders.insert(store);
     // Several counts may have the same hubs, so they don't add up.
-    held_by = std::max({held_by, holders.size(), counted_by(link)});
+    held_by = std::max({held_by, holders.size(), hub.count().value_or(0) + (holds ? 1 : 0)});
   }
   if (held_by < needed_)
-    for (const auto& link : hubs) ask(link, is_here);
+    for (AskedPeer& hub : hubs_.all()) ask(hub, is_here);
   return {.held_by = held_by, .of = std::max(held_by, linked.size())};
 }
 
-void HubCount::ask(const std::shared_ptr<LinkState>& link, bool is_here) {
-  Session& hub = *link->session;
-  Asked& asked = asked_[link];
-  const bool has = hub.peer_has(keyspace_, version_);
+void HubCount::ask(AskedPeer& hub, bool is_here) {
+  const bool has = hub.session().peer_has(keyspace_, version_);
   // Peers delay acknowledgements, but answer questions at once. Before the change is on this disk, no peer
   // has received it from here.
-  if (is_here && !has && !asked.for_version && hub.ask_version(keyspace_)) {
-    asked.for_version = true;
-    links_.wake_later();
-  }
-  if (asked.for_count && !hub.counts().has(*asked.for_count)) asked.for_count.reset();
+  if (is_here && !has) hub.ask_version(keyspace_);
   // A large version isn't sent. Once the hub has it, the hub's own version stands for it.
   const bool may_count = needed_ > 1 && (has || version_.entries().size() <= AskCount::entries_max);
-  if (asked.for_count || !may_count) return;
-  asked.for_count = hub.ask_count(keyspace_, question());
-  if (asked.for_count) links_.wake_later();
+  if (may_count && !hub.has_open_count()) hub.ask_count(keyspace_, question());
 }
 
 // The hub doesn't count itself.
@@ -122,12 +101,12 @@ std::string HubCount::shortfall(const Reached& reached) const {
       "spread",
       reached.held_by, needed_);
   std::size_t named = 0;
-  for (const auto& link : links_.all()) {
-    if (!leads_to_other_hub(*link) || is_holder(*link->session) || ++named > named_max) continue;
-    text += fmt::format("; hub {} {}", member_id_of(link->session->peer_node()),
-                        why_hub_is_missing(*link->session, keyspace_));
+  for (const AskedPeer& hub : hubs_.all()) {
+    if (is_holder(hub.session()) || ++named > named_max) continue;
+    text += fmt::format("; hub {} {}", member_id_of(hub.session().peer_node()),
+                        why_hub_is_missing(hub.session(), keyspace_));
   }
-  if (std::ranges::any_of(asked_, [](const auto& each) { return each.second.for_count.has_value(); }))
+  if (std::ranges::any_of(hubs_.all(), &AskedPeer::has_open_count))
     return text + "; this device's hubs have found too few others: connect more hubs, or ask for fewer";
   if (reached.of >= needed_) return text + ": check the links, or allow more time";
   return text +

@@ -7,14 +7,10 @@
 #pragma once
 
 #include <cstddef>
-#include <cstdint>
-#include <map>
-#include <memory>
-#include <optional>
 #include <string>
 
 #include "crdt/version.h"
-#include "store/links/links.h"
+#include "store/links/questions.h"
 #include "store/member.h"
 #include "store/watch/wait.h"
 
@@ -32,26 +28,19 @@ class HubCount {
   // Returns how many hubs are known to have the version. Asks them if these are too few. `is_here` says
   // whether this replica has the version on disk.
   Reached look(bool is_here);
-  // Says for people why look() has found too few.
+  // Says for people why look() has just found too few. Call it under the same lock.
   std::string shortfall(const Reached& reached) const;
 
  private:
-  struct Asked {
-    bool for_version = false;
-    std::optional<std::uint64_t> for_count{};  // The number of the question.
-  };
-
   bool is_holder(const Session& hub) const;
-  // Returns how many hubs have the version by the word of this one.
-  std::size_t counted_by(const std::shared_ptr<LinkState>& link) const;
-  void ask(const std::shared_ptr<LinkState>& link, bool is_here);
+  void ask(AskedPeer& hub, bool is_here);
   AskCount question() const;
 
   Links& links_;
   const std::string keyspace_;
   const Version version_;
   const std::size_t needed_;
-  std::map<std::shared_ptr<LinkState>, Asked> asked_;
+  QuestionTable<> hubs_{AskedPeer::Wakes::all};
 };
 
 // Returns what Keyspace::confirm() waits for with Quorum::hubs(). Needs no lock.

@@ -36,31 +36,24 @@ Error loading_error(std::string_view keyspace, Obstacle obstacle) {
                             remedy_of(obstacle))};
 }
 
-HubRound::Word HubRound::ask(const std::shared_ptr<LinkState>& link, Session& hub, bool is_here) {
-  Questions& asked = asked_[link->tag];
+HubRound::Word HubRound::ask(Hub& hub, bool is_here) {
+  const Session& session = hub.session();
   // The hub lists what it has, and says why it serves nothing else, before it answers a probe.
-  if (!is_here || !SessionInternals::syncs(hub, keyspace_) || !hub.peer_lists(keyspace_)) {
-    if (asked.probe == 0) {
-      asked.probe = hub.begin_probe();
-      links_.wake_later(link);
-    }
-    return hub.answered_probe() < asked.probe ? Word::awaited : Word::lacks;
+  if (!is_here || !SessionInternals::syncs(session, keyspace_) || !session.peer_lists(keyspace_)) {
+    if (hub.probes() == 0) hub.probe();
+    return hub.awaits_probe() ? Word::awaited : Word::lacks;
   }
-  if (!asked.version) {
-    asked.version = hub.ask_version(keyspace_);
-    if (asked.version) links_.wake_later(link);
-    return Word::awaited;
-  }
-  if (!asked.is_answered) {
-    // Without members, the doubts of a restored hub never end.
-    std::optional<Version> answer = hub.answer_even_in_doubt(keyspace_, *asked.version);
+  if (hub.ask_version(keyspace_)) return Word::awaited;
+  if (!hub.is_answered) {
+    // Without members, the doubts of a restored hub never end. So an answer in doubt counts.
+    std::optional<Version> answer = hub.version(keyspace_);
     if (!answer) return Word::awaited;
-    asked.is_answered = true;
+    hub.is_answered = true;
     // A hub that comes back with less has lost the rest.
-    const auto [goal, is_new] = goals_.try_emplace(member_id_of(hub.peer_node()), *answer);
+    const auto [goal, is_new] = goals_.try_emplace(member_id_of(session.peer_node()), *answer);
     if (!is_new && !answer->includes(goal->second)) goal->second = std::move(*answer);
   }
-  return SessionInternals::peer_differs(hub, keyspace_) ? Word::differs : Word::has;
+  return SessionInternals::peer_differs(session, keyspace_) ? Word::differs : Word::has;
 }
 
 std::optional<Error> HubRound::why_not(const WriteAccess& access) {
@@ -68,16 +61,12 @@ std::optional<Error> HubRound::why_not(const WriteAccess& access) {
   const KeyspaceState* const keyspace = engine.find_keyspace(keyspace_);
   std::optional<Word> best;
   std::string silent;
-  std::map<Audiences::Tag, Questions> kept;  // A wait may last for days.
-  for (const auto& link : links_.all()) {
-    Session* const hub = vouching_hub(*link);
-    if (hub == nullptr) continue;
-    const Word word = ask(link, *hub, keyspace != nullptr);
-    if (word == Word::awaited) silent = member_id_of(hub->peer_node());
+  hubs_.follow(links_, vouching_hub);
+  for (Hub& hub : hubs_.all()) {
+    const Word word = ask(hub, keyspace != nullptr);
+    if (word == Word::awaited) silent = member_id_of(hub.session().peer_node());
     best = std::max(best.value_or(word), word);
-    kept.insert(asked_.extract(link->tag));
   }
-  asked_ = std::move(kept);
   if (!best) return no_hub_error(engine, links_);
   if (!silent.empty())
     return Error{Errc::timeout,

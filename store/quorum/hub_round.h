@@ -14,7 +14,7 @@
 #include <utility>
 
 #include "store/access/read_access.h"
-#include "store/links/links.h"
+#include "store/links/questions.h"
 
 namespace syncline {
 
@@ -45,19 +45,17 @@ class HubRound {
     differs,  // The hub's copy is damaged, or unlike this one at the same version.
     has,
   };
-  struct Questions {
-    std::optional<std::uint64_t> version{};
-    std::uint64_t probe = 0;
-    bool is_answered = false;  // `goals_` has the answer to `version`.
+  struct Hub : AskedPeer {
+    bool is_answered = false;  // `goals_` has its version.
   };
 
-  Word ask(const std::shared_ptr<LinkState>& link, Session& hub, bool is_here);
+  Word ask(Hub& hub, bool is_here);
   std::optional<Error> why_unserved(Engine& engine, const KeyspaceState& keyspace, Word best) const;
 
   Links& links_;
   std::string keyspace_;
   ReadAccess::View view_;
-  std::map<Audiences::Tag, Questions> asked_;
+  QuestionTable<Hub> hubs_;
   std::map<std::string, Version> goals_;  // By the hubs' stores.
 };
 

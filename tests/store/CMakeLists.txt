@@ -176,6 +176,7 @@ syncline_test(store_parts_test
     harness.h
     leaf_cache_test.cc
     quarantine_test.cc
+    questions_test.cc
     replica_parts_test.cc
     row_numbers_test.cc
     update_tokens_test.cc
