@@ -127,8 +127,9 @@ class Http {
     curl_easy_setopt(easy, CURLOPT_PREREQDATA, &receiver);
 #endif
     bypass_proxy_for_loopback(easy, request.url);
-    if (files_.authority.empty() && files_.authority_pem.empty()) {
-      find_system_authorities(easy);
+    const bool names_authority = !files_.authority.empty() || !files_.authority_pem.empty();
+    if (!names_authority) {
+      authorities_.apply(easy);
     } else {
       choose_other_authorities(easy);
     }
@@ -144,6 +145,7 @@ class Http {
     curl_multi_add_handle(multi_.get(), easy);
     const CURLcode code = perform();
     curl_multi_remove_handle(multi_.get(), easy);
+    if (!names_authority && authorities_.give_up_file(code)) return send(request, take, header);
 
     Answer answer;
     curl_easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &answer.status);
@@ -165,8 +167,9 @@ class Http {
     curl_easy_getinfo(easy, CURLINFO_REQUEST_SIZE, &sent_bytes);
     const bool is_unreachable =
         sent_bytes == 0 && (code == CURLE_COULDNT_CONNECT || code == CURLE_COULDNT_RESOLVE_HOST);
+    const std::string remarks = names_authority ? "" : authorities_.handle_failure(code);
     return failure(is_unreachable ? Errc::no_peer : Errc::network,
-                   shown_address(request.url) + ": " + curl_easy_strerror(code));
+                   shown_address(request.url) + ": " + curl_easy_strerror(code) + remarks);
   }
 
  private:
@@ -287,6 +290,7 @@ class Http {
   }
 
   HttpFiles files_;
+  DefaultAuthorities authorities_;
   std::function<bool()> stopping_;
   std::unique_ptr<CURL, FreeEasy> easy_;
   std::unique_ptr<CURLM, FreeMulti> multi_;  // Ends first.

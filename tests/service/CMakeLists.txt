@@ -35,6 +35,7 @@ foreach(subject IN ITEMS advice config instances lost_folder manual output timer
 endforeach()
 program_test(service_import_files_test import_files_test.py)
 program_test(service_attachments_test attachments_test.py)
+program_test(service_authorities_test authorities_test.py)
 program_test(service_granted_files_test granted_files_test.py)
 if(s3 IN_LIST SYNCLINE_BRIDGES)
   program_test(service_bucket_test bucket_test.py slow)
