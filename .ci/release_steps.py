@@ -33,7 +33,7 @@ NEVER_SANITIZED = (
     *(f"tests/service/{subject}_test.py" for subject in ("bridges", "kubernetes", "postgres_apps")),
 )
 TEST_FOLDERS = """bindings bridges cluster consumer crdt demos docs fuzz lifetime mutants net packaging ports
-    query regress releases scenarios service sim store support sync tidy tools wire""".split()
+    query regress releases scenarios service sim store stress support sync tidy tools wire""".split()
 # CMake reads these whatever it builds, and sim/ installs some headers of tests/sim.
 ALWAYS = ("*CMakeLists.txt", "*.cmake", "tests/sim/*.h")
 
@@ -59,6 +59,7 @@ def tests_except(*folders: str) -> tuple[str, ...]:
 
 
 FIRST_RUN = Step((*BESIDE_CPP, "!README.md", "tests/mutants/*"), not_run=(*TREE_TESTS, "bindings/*"))
+STRESS = Step((*BESIDE_CPP, "demos/*", *tests_except("stress", "support"), "tests/*_test.py"))
 STEPS = {
     # Its docs_test and tidy_test read almost every file.
     "test-newest": Step((*LINT, "SECURITY.md")),
@@ -93,6 +94,7 @@ STEPS = {
     "bench-build": Step((*BESIDE_CPP, "!bench/*", "bench/*.md", "demos/*", *tests_except())),
     "asan-wide": Step(BESIDE_CPP, not_run=NEVER_SANITIZED),
     "tsan-wide": Step((*BESIDE_CPP, "tests/mutants/*"), not_run=NEVER_SANITIZED),
+    "tsan-stress": STRESS,
     "mutants": Step(BESIDE_CPP, not_run=NEVER_SANITIZED),
     "port-macos": Step(
         (*NEVER_BUILT, *JAVASCRIPT, *KOTLIN, "bench/*", "packaging/*", "bindings/python/tests/*")

@@ -87,6 +87,11 @@ tsan-wide: deps-test deps-clang build/tsan-quick/build.ninja
 	@SYNCLINE_TEST_SCALE=small TSAN_OPTIONS='halt_on_error=1 suppressions=$(CURDIR)/tests/support/tsan_suppressions.txt' \
 	  $(FIXED_ADDRESSES) cmake/run-tests --test-dir build/tsan-quick -j $(TEST_JOBS) \
 	  -R $(call named,$(THREAD_TESTS) $(THREAD_DAEMON_TESTS)) $(ARGS)
+# ARGS are options of GoogleTest. The program runs without CTest, because a slow run isn't a failure.
+tsan-stress: deps-clang build/tsan-quick/build.ninja
+	@$(FIXED_ADDRESSES) env $(BUILD) build/tsan-quick -j $(JOBS) --target stress_test
+	@TSAN_OPTIONS='halt_on_error=1 suppressions=$(CURDIR)/tests/support/tsan_suppressions.txt' \
+	  $(FIXED_ADDRESSES) build/tsan-quick/tests/stress/stress_test $(ARGS)
 test-all:
 	@$(MAKE) --no-print-directory test PRESET=release
 	@$(MAKE) --no-print-directory test-full
@@ -153,4 +158,5 @@ same-trace: deps deps-clang build/release/build.ninja build/release-clang/build.
 .PHONY: partners-build tests-build warnings \
   test-java-servers test-searches test-full asan tsan tsan-quick shared clang asan-clang asan-quick asan-core-build \
   tsan-quick-build asan-core asan-wide tsan-wide test-all release-check test-newest test-earlier upgrade-from-0.1 deep \
-  test-first-run-sudo test-first-run-conda damage lives soak fuzz mutants cluster upgrade same-trace
+  test-first-run-sudo test-first-run-conda damage lives soak fuzz mutants cluster upgrade same-trace \
+  tsan-stress
