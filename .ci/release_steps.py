@@ -95,6 +95,7 @@ STEPS = {
     "asan-wide": Step(BESIDE_CPP, not_run=NEVER_SANITIZED),
     "tsan-wide": Step((*BESIDE_CPP, "tests/mutants/*"), not_run=NEVER_SANITIZED),
     "tsan-stress": STRESS,
+    "linearizability": STRESS,
     "mutants": Step(BESIDE_CPP, not_run=NEVER_SANITIZED),
     "port-macos": Step(
         (*NEVER_BUILT, *JAVASCRIPT, *KOTLIN, "bench/*", "packaging/*", "bindings/python/tests/*")

@@ -116,6 +116,18 @@ lives: syncline
 	@$(BUILD) --preset release -j $(JOBS) --target lives_test
 	@build/release/tests/net/lives/lives_test search 1000 19000
 	@build/release/tests/net/lives/lives_test search 101000 1000
+# The history stays in its file, so that you can study a failure.
+HISTORY = $(CURDIR)/build/agreed-history.txt
+ifeq ($(shell command -v go),)
+linearizability:
+	@echo "skipped: Go isn't installed (linearizability)"
+else
+linearizability: deps build/release/build.ninja
+	@cd tests/stress/porcupine && go test .
+	@$(BUILD) --preset release -j $(JOBS) --target agreed_history
+	@build/release/tests/stress/agreed_history 48 $(SEED) >'$(HISTORY)'
+	@cd tests/stress/porcupine && go run . <'$(HISTORY)'
+endif
 test-java-servers: syncline
 	@for server in kafka kafka3 keycloak; do cmake/install-java-server $$server; done
 	@$(BUILD) --preset release -j $(JOBS) --target kafka_broker_test
@@ -159,4 +171,4 @@ same-trace: deps deps-clang build/release/build.ninja build/release-clang/build.
   test-java-servers test-searches test-full asan tsan tsan-quick shared clang asan-clang asan-quick asan-core-build \
   tsan-quick-build asan-core asan-wide tsan-wide test-all release-check test-newest test-earlier upgrade-from-0.1 deep \
   test-first-run-sudo test-first-run-conda damage lives soak fuzz mutants cluster upgrade same-trace \
-  tsan-stress
+  tsan-stress linearizability

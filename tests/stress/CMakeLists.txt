@@ -12,3 +12,10 @@ syncline_test(stress_test
   LINKS syncline::net syncline::query syncline_dep::fmt
   LABELS full
   TIMEOUT 900)
+
+# Records the history that `make linearizability` checks.
+add_executable(agreed_history EXCLUDE_FROM_ALL agreed_history.cc crew.cc watchdog.cc)
+target_include_directories(agreed_history PRIVATE "${PROJECT_SOURCE_DIR}")
+target_link_libraries(agreed_history PRIVATE syncline::net syncline_dep::fmt)
+syncline_private_flags(agreed_history)
+syncline_compile_quickly(agreed_history)
