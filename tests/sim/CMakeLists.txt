@@ -38,6 +38,21 @@ syncline_private_flags(syncline_simulator)
 syncline_compile_together(syncline_simulator)
 syncline_precompile_library_headers(syncline_simulator)
 
+# Hubs and devices as whole replicas, and the seeded stories that they play.
+add_library(syncline_fleet STATIC EXCLUDE_FROM_ALL
+  delivery/audit.h
+  delivery/bad_days.cc delivery/bad_days.h
+  delivery/fleet.cc delivery/fleet.h
+  delivery/small_disk.h
+  delivery/team_days.cc delivery/team_days.h
+  delivery/voting_days.cc delivery/voting_days.h)
+target_include_directories(syncline_fleet PUBLIC "${PROJECT_SOURCE_DIR}")
+target_link_libraries(syncline_fleet PUBLIC syncline::sim)
+target_compile_definitions(syncline_fleet PRIVATE SYNCLINE_NO_MISUSE_WARNINGS)
+syncline_private_flags(syncline_fleet)
+syncline_compile_together(syncline_fleet)
+syncline_precompile_library_headers(syncline_fleet)
+
 syncline_test(sim_test SOURCES sim_test.cc LINKS syncline_simulator TIMEOUT 900 SHARDS 4 DEEP)
 syncline_test(sim_devices_test SOURCES devices_test.cc LINKS syncline_simulator TIMEOUT 900 DEEP)
 syncline_test(sim_rights_test SOURCES agreed_rights_test.cc LINKS syncline::net syncline::sim TIMEOUT 900 DEEP)
@@ -53,26 +68,24 @@ syncline_test(sim_tabs_test
 # Does work arrive?
 syncline_test(sim_delivery_test
   SOURCES
-    delivery/audit.h
     delivery/background.h
-    delivery/bad_days.cc delivery/bad_days.h delivery/bad_days_test.cc
+    delivery/bad_days_test.cc
     delivery/first_sync_test.cc
-    delivery/fleet.cc delivery/fleet.h
     delivery/in_motion_test.cc
     delivery/narrow_link_test.cc
     delivery/new_rules_test.cc
     delivery/reserve_hub_test.cc
-    delivery/small_disk.h
     delivery/stalls_test.cc
-    delivery/team_days.cc delivery/team_days.h delivery/team_days_test.cc
-  LINKS syncline::sim
+    delivery/team_days_test.cc
+    delivery/voting_days_test.cc
+  LINKS syncline_fleet syncline::sim
   TIMEOUT 900
   DEEP)
 syncline_test(sim_example_test SOURCES example_test.cc hub_share_test.cc LINKS syncline::sim)
 
 # Runs one seed, or new seeds for some time: sim_run --seconds 60 --seed 1.
 add_executable(sim_run sim_main.cc)
-target_link_libraries(sim_run PRIVATE syncline_simulator)
+target_link_libraries(sim_run PRIVATE syncline_simulator syncline_fleet)
 syncline_private_flags(sim_run)
 
 # `make soak` runs two processes with different seeds for SYNCLINE_SOAK_MINUTES.

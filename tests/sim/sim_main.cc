@@ -7,6 +7,9 @@
 #include <string>
 #include <string_view>
 
+#include "tests/sim/delivery/bad_days.h"
+#include "tests/sim/delivery/team_days.h"
+#include "tests/sim/delivery/voting_days.h"
 #include "tests/sim/sim.h"
 
 namespace {
@@ -28,6 +31,7 @@ constexpr const char* usage =
     "  --replicas N     run 2 to 6 machines; by default, the seed decides\n"
     "  --devices yes    run hubs and devices, with changing policies and a device that lies\n"
     "  --slices yes     merge nearly every pass in slices, as if it were larger than memory\n"
+    "  --story NAME     play bad_days, team_days or voting_days of tests/sim/delivery/ for the seeds\n"
     "  --seconds N      run the following seeds, too, for N seconds\n"
     "  --seeds N        run N seeds (1)\n"
     "  --defect NAME    plant a defect, see tests/sim/defects.h\n"
@@ -41,10 +45,30 @@ struct Command {
   std::uint64_t seeds = 1;
   bool marks = false;
   std::uint64_t soak = 0;
+  bool (*story)(std::uint64_t seed) = nullptr;
 };
 
 unsigned long long n(std::uint64_t value) { return value; }
 double seconds_spent() { return static_cast<double>(std::clock()) / CLOCKS_PER_SEC; }
+
+// Plays a story of whole replicas, and prints a hash of all frames and their times. Returns whether it held.
+template <class Story>
+bool play(std::uint64_t seed) {
+  Story story(seed);
+  const std::string finding = story.play();
+  const syncline::sim::Network& network = story.fleet().network();
+  std::printf("seed %llu, trace %016llx of %llu frames\n", n(seed), n(network.trace_hash()),
+              n(network.frames()));
+  if (!finding.empty()) std::printf("FAILED: %s\n", finding.c_str());
+  return finding.empty();
+}
+
+bool take_story(Command& command, std::string_view name) {
+  if (name == "bad_days") command.story = play<syncline::sim::BadDays>;
+  if (name == "team_days") command.story = play<syncline::sim::TeamDays>;
+  if (name == "voting_days") command.story = play<syncline::sim::VotingDays>;
+  return command.story != nullptr;
+}
 
 bool take_with(SimOptions& options, std::string_view value) {
   const std::size_t equals = value.find('=');
@@ -90,6 +114,8 @@ bool take(Command& command, std::string_view flag, const char* value) {
     command.marks = std::string_view(value) == "yes";
   } else if (flag == "--soak") {
     take_soak(command, number);
+  } else if (flag == "--story") {
+    return take_story(command, value);
   } else if (flag == "--with") {
     return take_with(options, value);
   } else if (flag == "--without") {
@@ -206,5 +232,8 @@ int main(int argc, char** argv) {
     std::fputs(usage, stderr);
     return 2;
   }
-  return run(std::move(command)) ? 0 : 1;
+  if (command.story == nullptr) return run(std::move(command)) ? 0 : 1;
+  for (std::uint64_t played = 0; played < command.seeds; ++played)
+    if (!command.story(command.options.seed + played)) return 1;
+  return 0;
 }

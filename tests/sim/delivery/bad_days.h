@@ -20,6 +20,7 @@ class BadDays {
 
   // Plays the whole run. Returns what is wrong and what had happened, or an empty text.
   std::string play();
+  Fleet& fleet() { return fleet_; }
   // Returns the reasons that needed a remedy.
   const std::set<Obstacle>& remedied() const { return remedied_; }
 

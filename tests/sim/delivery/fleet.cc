@@ -1,6 +1,7 @@
 #include "tests/sim/delivery/fleet.h"
 
 #include <algorithm>
+#include <cstring>
 #include <utility>
 #include <vector>
 
@@ -97,6 +98,9 @@ void Fleet::start(Host host) {
   Station& machine = machines_[host];
   ReplicaOptions options{.store = machine.disk, .engine = options_.engine, .host_runs = true};
   for (std::uint64_t& word : options.engine.entropy) word = rng_.next();
+  const std::uint64_t store_id = mix(options.engine.entropy[0], host);
+  machine.disk->set_store_id(store_id);
+  std::memcpy(machine.node.data(), &store_id, sizeof store_id);
   options.clock = [this, host] { return clock(host).read(now()); };
   options.log = [this, host](LogLevel level, std::string_view, const auto& fields) {
     if (level != LogLevel::warning || !options_.on_warning) return;
@@ -161,7 +165,8 @@ bool Fleet::run_until(const std::function<bool()>& is_met, Micros within) {
 // ---- for the network ----
 
 std::unique_ptr<End> Fleet::connect(Host host, Host peer) {
-  auto link = replica(host).connect({.relay = false,
+  auto link = replica(host).connect({.node = machines_[host].node,
+                                     .relay = false,
                                      .attached = !is_hub(host),
                                      .has_hubs = is_hub(host) && hubs() > 1,
                                      .tells_health = true},

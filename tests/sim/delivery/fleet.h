@@ -1,6 +1,7 @@
 // Hubs and named devices in virtual time. All are real replicas, with simulated disks and links.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <deque>
 #include <functional>
@@ -83,6 +84,7 @@ class Fleet : private Hosts {
   struct Station {
     std::shared_ptr<SmallDisk> disk = std::make_shared<SmallDisk>();
     std::optional<Replica> replica;
+    std::array<std::uint8_t, 16> node{};
     Access access = Access::write;
     Clock clock;
     bool is_of_user = false;

@@ -16,6 +16,15 @@ class SmallDisk : public Disk {
   void make_room() { room_.reset(); }
   bool is_small() const { return room_.has_value(); }
 
+  // Sets the store's id for the next start. Without one, the system would draw it, and no run would repeat.
+  void set_store_id(std::uint64_t id) { store_id_ = id; }
+
+  Result<Head> load() override {
+    Result<Head> head = Disk::load();
+    if (head) head->store_id = store_id_;
+    if (head) head->notices_copies = true;  // Each start has its own id.
+    return head;
+  }
   Result<void> commit(const Record& record) override {
     if (!room_) return Disk::commit(record);
     std::int64_t left = *room_;
@@ -43,6 +52,7 @@ class SmallDisk : public Disk {
   }
 
   std::optional<std::int64_t> room_;
+  std::uint64_t store_id_ = 0;
 };
 
 }  // namespace syncline::sim

@@ -27,6 +27,7 @@ class TeamDays {
 
   // Plays the whole run. Returns what is wrong and what had happened, or an empty text.
   std::string play();
+  Fleet& fleet() { return fleet_; }
   const std::set<Outcome>& outcomes() const { return outcomes_; }
 
  private:
