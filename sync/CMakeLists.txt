@@ -253,6 +253,7 @@ syncline_library(sync
     refused/waiting_changes.cc
     refused/waiting_changes.h
     roles/acknowledgements.cc
+    roles/border.h
     roles/chunk_reader.h
     roles/chunk_runs.cc
     roles/cut_talk.h
@@ -261,6 +262,12 @@ syncline_library(sync
     roles/device_copies.cc
     roles/devices.cc
     roles/digest_passes.cc
+    roles/guarded_keyspace.cc
+    roles/guarded_keyspace.h
+    roles/keyspace_border.cc
+    roles/keyspace_border.h
+    roles/keyspace_gossip.cc
+    roles/keyspace_gossip.h
     roles/linked_keyspace.h
     roles/own_pass.cc
     roles/own_pass.h
@@ -281,10 +288,16 @@ syncline_library(sync
     roles/pusher.cc
     roles/pusher.h
     roles/redelivery.h
+    roles/rival_orders.cc
+    roles/rival_orders.h
     roles/rules_border.cc
     roles/rules_border.h
     roles/status_sender.cc
     roles/status_sender.h
+    roles/transfer_guard.cc
+    roles/transfer_guard.h
+    roles/uplink.cc
+    roles/uplink.h
     rules/access_rules.cc
     rules/decimal.cc
     rules/decimal.h
@@ -304,7 +317,6 @@ syncline_library(sync
     rules/write_terms.cc
     session/beacon_exchange.cc
     session/beacon_exchange.h
-    session/border.cc
     session/features.cc
     session/file_messages.cc
     session/gaps.cc
@@ -325,6 +337,7 @@ syncline_library(sync
     session/keyspace_session.cc
     session/keyspace_session.h
     session/lag.cc
+    session/limited_peers.cc
     session/link_point.cc
     session/link_point.h
     session/pace_exchange.cc
@@ -335,7 +348,6 @@ syncline_library(sync
     session/refusal_exchange.h
     session/requests.cc
     session/rereads.cc
-    session/rival_orders.cc
     session/sending.cc
     session/session.cc
     session/session_impl.h
@@ -448,6 +460,6 @@ syncline_compile_cold(syncline_sync
   "link/(health_message|rules_exchange|stall_probe)"
   "own/(delivery_facts|drop_notes|lent_actors|offered_changes|offline_prints|own_work)"
   "link/id_message" "parts/spare_ids" "session/id_exchange"
-  "parts/ending_marks" "pass/loss_marks" "rules/rules_file"
+  "roles/rival_orders" "parts/ending_marks" "pass/loss_marks" "rules/rules_file"
   "session/(beacon|grant|health|refusal)_exchange"
-  "session/(copy_check|file_messages|requests|rereads|rival_orders|role_changes)")
+  "session/(copy_check|file_messages|requests|rereads|role_changes)")

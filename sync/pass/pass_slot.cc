@@ -33,7 +33,7 @@ bool PassSlot::vacate(Chunks chunks) {
   if (pass->chunks.empty()) return false;
   // Other passes depend on what this replica had when it asked.
   const bool can_continue = pass->kind == PassKind::catch_up || pass->continues_anywhere();
-  if (chunks == Chunks::drop || !can_continue || pass->is_device_copy) return true;
+  if (chunks == Chunks::drop || !can_continue || pass->is_untrusted_copy) return true;
   if (pass->by_digests) pass->switch_to_digests();  // Nothing keeps its basis up to date from now on.
   if (pass->merge != nullptr && !pass->merge->has_begun()) pass->merge.reset();
   park(std::move(pass));

@@ -42,7 +42,7 @@ bool CutTalk::send(Time now) {
   cuts.due = now.monotonic + link_.options.tick_interval;
   cuts.now = false;
   Cut cut;
-  cut.keyspace = keyspace_.terms.mine;
+  cut.keyspace = keyspace_.index;
   cut.members = known.members;
   cut.epoch = known.epoch;
   cut.acknowledged = known.by;
@@ -89,7 +89,7 @@ void CutTalk::put_versions(const Acknowledgements& known, Cut& cut) {
 }
 
 Result<void> CutTalk::handle(const Cut& cut, Time now) {
-  if (!keyspace_.believes()) return {};
+  if (!keyspace_.border.trust().in_peer) return {};
   if (cut.epoch > epoch_max) return failure(Errc::malformed, "an impossible epoch");
   const auto told = [&](const std::vector<IndexedDot>& entries, bool as_status) {
     return as_status ? keyspace_.names.version_of(entries, keyspace_.names.unnamed_of_peer(peer_.version()))

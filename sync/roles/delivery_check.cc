@@ -96,7 +96,7 @@ std::optional<Obstacle> DeliveryCheck::obstacle_at_hub() const {
   if (state.delivery.own_beyond(peer_.version().known).empty()) return std::nullopt;
   if (keyspace_.terms.here < Access::write)
     return link_.lacks_judged(state.name()) ? Obstacle::needs_judged : Obstacle::read_only;
-  if (const auto obstacle = pusher_.obstacle()) return obstacle;
+  if (const auto obstacle = uplink_.obstacle()) return obstacle;
   // A failed commit ends the hub's links, so this one holds until a change has arrived.
   if (state.delivery.obstacle() == Obstacle::hub_cannot_write) return Obstacle::hub_cannot_write;
   return std::nullopt;
@@ -135,7 +135,7 @@ void DeliveryCheck::check_device() {
 }
 
 std::optional<Obstacle> DeliveryCheck::obstacle_here() const {
-  if (keyspace_.border.is_shut()) return Obstacle::forbidden;
+  if (keyspace_.write_rules.is_shut()) return Obstacle::forbidden;
   const OpenKeyspace& state = keyspace_.state;
   const bool is_reader = keyspace_.terms.peer < Access::write;
   const LinkObstacles::Entry talk = link_.obstacles.of(state.name());

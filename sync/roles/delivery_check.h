@@ -12,10 +12,10 @@
 #include "sync/delivery.h"
 #include "sync/delivery/delivery_tracker.h"
 #include "sync/delivery/turned_away.h"
-#include "sync/roles/linked_keyspace.h"
+#include "sync/roles/guarded_keyspace.h"
 #include "sync/roles/own_work_gate.h"
 #include "sync/roles/peer_knowledge.h"
-#include "sync/roles/pusher.h"
+#include "sync/roles/uplink.h"
 
 namespace syncline {
 
@@ -23,8 +23,8 @@ class KnownGrants;
 
 class DeliveryCheck {
  public:
-  DeliveryCheck(LinkedKeyspace& keyspace, const PeerKnowledge& peer, const OwnWorkGate& gate,
-                const Pusher& pusher, DeliveryTracker& delivery, TurnedAway& turned_away,
+  DeliveryCheck(GuardedKeyspace& keyspace, const PeerKnowledge& peer, const OwnWorkGate& gate,
+                const Uplink& uplink, DeliveryTracker& delivery, TurnedAway& turned_away,
                 const KnownGrants& grants)
       : link_(keyspace.link),
         delivery_(delivery),
@@ -32,7 +32,7 @@ class DeliveryCheck {
         keyspace_(keyspace),
         peer_(peer),
         gate_(gate),
-        pusher_(pusher),
+        uplink_(uplink),
         grants_(grants) {}
 
   // Continues in a keyspace that was at rest.
@@ -78,10 +78,10 @@ class DeliveryCheck {
   LinkContext& link_;
   DeliveryTracker& delivery_;
   TurnedAway& turned_away_;
-  LinkedKeyspace& keyspace_;
+  GuardedKeyspace& keyspace_;
   const PeerKnowledge& peer_;
   const OwnWorkGate& gate_;
-  const Pusher& pusher_;
+  const Uplink& uplink_;
 
   bool has_compared_ = false;
   std::optional<Blocked> blocked_;

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "sync/names/names.h"
-#include "sync/roles/pass_receiver.h"
+#include "sync/roles/transfer_guard.h"
 
 namespace syncline {
 namespace {
@@ -29,7 +29,7 @@ bool has_only_known_dots(const KeyspaceState& keyspace, const StagedPass& pass, 
 }  // namespace
 
 // Digests don't resist forgery, so a device that may only read needs the operator's word.
-bool PassReceiver::can_device_help() const {
+bool TransferGuard::can_device_help() const {
   const OpenKeyspace& state = keyspace_.state;
   if (state.leaves().lost().waiting() == 0 && !(state.leaf_digests().is_distrusted() && peer_.is_equal()))
     return false;
@@ -38,45 +38,34 @@ bool PassReceiver::can_device_help() const {
          (keyspace_.terms.peer == Access::write || keyspace_.takes_passes());
 }
 
-void PassReceiver::begin_device_copy(Time now) {
-  const LostLeaves& lost = keyspace_.state.leaves().lost();
-  auto wanted = std::make_unique<StagedPass>();
-  wanted->kind = lost.waiting() > 0 ? PassKind::mend : PassKind::repair;
-  wanted->full = wanted->is_repair() || !can_name_lost();
-  wanted->is_device_copy = true;
-  needs_.begin_mending(now.monotonic, link_.options.tick_interval);
-  borrow_slot(std::move(wanted), now);
-}
-
-bool PassReceiver::screen_device_copy(const Chunk& chunk, StagedChunk& staged, Time now) {
-  StagedPass& current = pass();
+Border::ChunkFate TransferGuard::screen_device_copy(const Chunk& chunk, StagedChunk& staged, StagedPass& pass,
+                                                    Time now) {
   OpenKeyspace& state = keyspace_.state;
   bool may_fit = can_device_help();
-  if (may_fit && current.is_repair() && current.full && state.version().includes(staged.version) &&
-      current.actors.size() == current.actors.known() && (!chunk.closing || chunk.digests == state.digests()))
-    return true;
-  may_fit = may_fit && !current.is_repair() && keep_lost_leaves(staged);
-  if (may_fit && !chunk.closing) return false;
-  const std::shared_ptr<LostCopies> copy = current.copy;
+  if (may_fit && pass.is_repair() && pass.full && state.version().includes(staged.version) &&
+      pass.actors.size() == pass.actors.known() && (!chunk.closing || chunk.digests == state.digests()))
+    return ChunkFate::stage;
+  may_fit = may_fit && !pass.is_repair() && keep_lost_leaves(staged, pass);
+  if (may_fit && !chunk.closing) return ChunkFate::consumed;
+  const std::shared_ptr<LostCopies> copy = pass.copy;
   state.passes.end(PassSlot::Chunks::drop);
   // If the disk fails here, the store reports that, and the link is still good.
   if (!may_fit || intake_.take_copy(state, *copy) != true)
-    needs_.postpone_mending(now.monotonic + unfit_copy_pause);
-  return false;
+    receiver_.postpone_mending(now.monotonic + unfit_copy_pause);
+  return ChunkFate::consumed;
 }
 
 // Returns false if these leaves can't be the lost ones.
-bool PassReceiver::keep_lost_leaves(StagedChunk& staged) {
-  StagedPass& current = pass();
+bool TransferGuard::keep_lost_leaves(StagedChunk& staged, StagedPass& pass) const {
   const OpenKeyspace& state = keyspace_.state;
   const LostLeaves& lost = state.leaves().lost();
-  if (current.copy == nullptr) current.copy = std::make_shared<LostCopies>(lost.list(), state.version());
-  current.copy->version = staged.version;
+  if (pass.copy == nullptr) pass.copy = std::make_shared<LostCopies>(lost.list(), state.version());
+  pass.copy->version = staged.version;
   for (auto& [leaf, value] : staged.leaves) {
     if (!lost.waits(leaf)) continue;
-    current.bytes += sizeof(LeafValues::value_type) + leaf.size() + value.size();
-    if (current.bytes > device_copy_bytes_max || !has_only_known_dots(state, current, value)) return false;
-    current.copy->values[leaf] = std::move(value);
+    pass.bytes += sizeof(LeafValues::value_type) + leaf.size() + value.size();
+    if (pass.bytes > device_copy_bytes_max || !has_only_known_dots(state, pass, value)) return false;
+    pass.copy->values[leaf] = std::move(value);
   }
   return true;
 }

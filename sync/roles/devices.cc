@@ -6,25 +6,25 @@
 //
 // A device that may pass on what others wrote needs no such care. It brings everything to the next hub.
 #include "sync/names/names.h"
-#include "sync/roles/linked_keyspace.h"
+#include "sync/roles/guarded_keyspace.h"
 
 namespace syncline {
 
-void LinkedKeyspace::note_on_hub(const LocalVersion& version) const {
+void GuardedKeyspace::note_on_hub(const LocalVersion& version) const {
   if (is_hub() && state.safe.handle_hub(link.peer.store(), version, state.log())) show_to_devices();
 }
 
-void LinkedKeyspace::note_on_hub(const IndexedDot& last) const {
+void GuardedKeyspace::note_on_hub(const IndexedDot& last) const {
   if (is_hub() && state.safe.handle_hub(link.peer.store(), last, state.log())) show_to_devices();
 }
 
 // Makes the sessions with devices look at the keyspace.
-void LinkedKeyspace::show_to_devices() const {
+void GuardedKeyspace::show_to_devices() const {
   state.note_change();
   link.reports.note_news();
 }
 
-std::uint64_t LinkedKeyspace::shown_log_end(Time now) const {
+std::uint64_t GuardedKeyspace::shown_log_end(Time now) const {
   // A majority of voters has decided the changes of an agreed keyspace, so they are safe.
   if (believes() || link.is_inner() || is_agreed(state.name())) return state.persisted_log_end();
   const bool ends_patience = state.safe.due() && *state.safe.due() <= now.monotonic;

@@ -98,7 +98,7 @@ bool PassSender::begin_digest_pass(const Want& want) {
     return false;
   const auto ranges = state.persisted_ranges();
   if (!ranges || state.leaf_digests().is_distrusted()) return false;
-  Ranges answer{.keyspace = keyspace_.terms.mine, .pass = want.pass, .leaves = mine, .list = {}};
+  Ranges answer{.keyspace = keyspace_.index, .pass = want.pass, .leaves = mine, .list = {}};
   if (want.by_digests) {
     const RangeList coarse = (*ranges)->differing(want.ranges, want.salt);
     const std::size_t differing = coarse.ranges.size();
@@ -165,7 +165,7 @@ Result<void> PassReceiver::handle(const Ranges& ranges, Time now) {
 void PassReceiver::send_cells(RangeList list, std::uint64_t count) {
   PassBasis& basis = *pass().basis;
   Sketch sketch;
-  sketch.keyspace = keyspace_.terms.mine;
+  sketch.keyspace = keyspace_.index;
   sketch.pass = id_;
   sketch.list = std::move(list);
   sketch.first = basis.cells;

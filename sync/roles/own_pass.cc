@@ -14,7 +14,7 @@ namespace {
 // Collects what a device has beyond its hub.
 class DeviceSurplus {
  public:
-  explicit DeviceSurplus(const LinkedKeyspace& keyspace) : keyspace_(keyspace) {}
+  explicit DeviceSurplus(const GuardedKeyspace& keyspace) : keyspace_(keyspace) {}
 
   // Takes the device's counter of an actor. Call it once for each actor.
   void add(const ActorId& actor, std::uint64_t counter) {
@@ -42,18 +42,18 @@ class DeviceSurplus {
   }
 
  private:
-  const LinkedKeyspace& keyspace_;
+  const GuardedKeyspace& keyspace_;
   std::map<ActorPrefix, std::size_t> new_actors_;
   bool is_own_ = true;
   bool has_dots_ = false;
 };
 
 // A damaged hub takes none, because a pass also repairs lost leaves.
-bool is_open_to_own_pass(const LinkedKeyspace& keyspace) {
+bool is_open_to_own_pass(const GuardedKeyspace& keyspace) {
   const OpenKeyspace& state = keyspace.state;
   return keyspace.terms.peer == Access::write && has_delivery(state.name()) && !is_agreed(state.name()) &&
          !keyspace.link.admission.takes_nothing(state) && state.leaves().lost().waiting() == 0 &&
-         !state.leaf_digests().is_distrusted() && !keyspace.border.is_shut();
+         !state.leaf_digests().is_distrusted() && !keyspace.write_rules.is_shut();
 }
 
 const ActorId& id_in_pass(const OpenKeyspace& state, const StagedPass& pass, std::uint32_t number) {
@@ -62,7 +62,7 @@ const ActorId& id_in_pass(const OpenKeyspace& state, const StagedPass& pass, std
 
 // A merge keeps a known dot that returns at another leaf or with a greater payload, because it takes the dot
 // for a reused one. A device must not write under other names in this way. No mark of expiry is its own.
-Result<bool> forges_dot(const LinkedKeyspace& keyspace, const StagedPass& pass, std::string_view leaf,
+Result<bool> forges_dot(const GuardedKeyspace& keyspace, const StagedPass& pass, std::string_view leaf,
                         std::string_view value) {
   const OpenKeyspace& state = keyspace.state;
   std::map<IndexedDot, Payload> of_others;
@@ -89,7 +89,7 @@ Result<bool> forges_dot(const LinkedKeyspace& keyspace, const StagedPass& pass, 
 
 }  // namespace
 
-bool answer_own_pass(const LinkedKeyspace& keyspace, const PeerKnowledge& peer, Time now) {
+bool answer_own_pass(const GuardedKeyspace& keyspace, const PeerKnowledge& peer, Time now) {
   if (keyspace.terms.peer != Access::write) return false;
   LinkObstacles& obstacles = keyspace.link.obstacles;
   const std::string& name = keyspace.state.name();
@@ -105,7 +105,7 @@ bool answer_own_pass(const LinkedKeyspace& keyspace, const PeerKnowledge& peer, 
   return answer == LinkObstacles::OwnPass::yes;
 }
 
-Result<OwnChunk> check_own_chunk(const LinkedKeyspace& keyspace, const StagedPass& pass,
+Result<OwnChunk> check_own_chunk(const GuardedKeyspace& keyspace, const StagedPass& pass,
                                  const StagedChunk& chunk, Time now) {
   DeviceSurplus surplus(keyspace);
   for (std::uint32_t number = 0; number < pass.actors.size(); ++number)

@@ -10,13 +10,13 @@
 #include <cstdint>
 
 #include "sync/pass/staged_pass.h"
-#include "sync/roles/linked_keyspace.h"
+#include "sync/roles/guarded_keyspace.h"
 #include "sync/roles/peer_knowledge.h"
 
 namespace syncline {
 
 // Answers the peer's offer, if it has made one. Returns whether this hub takes an own pass now.
-bool answer_own_pass(const LinkedKeyspace& keyspace, const PeerKnowledge& peer, Time now);
+bool answer_own_pass(const GuardedKeyspace& keyspace, const PeerKnowledge& peer, Time now);
 
 enum class OwnChunk : std::uint8_t {
   fits,
@@ -25,7 +25,7 @@ enum class OwnChunk : std::uint8_t {
 };
 
 // Checks a chunk before it joins the pass. Fails if the keyspace's leaves can't be read.
-Result<OwnChunk> check_own_chunk(const LinkedKeyspace& keyspace, const StagedPass& pass,
+Result<OwnChunk> check_own_chunk(const GuardedKeyspace& keyspace, const StagedPass& pass,
                                  const StagedChunk& chunk, Time now);
 
 }  // namespace syncline

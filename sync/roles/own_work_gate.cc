@@ -6,7 +6,7 @@
 namespace syncline {
 namespace {
 
-// Sent before the last chunk of a pass, in messages of at most AskPrints::actors_max keyspace_.
+// Sent before the last chunk of a pass, in messages of at most AskPrints::actors_max actors.
 constexpr std::size_t actors_told_max = 1'024;
 // Each offer adds an entry of its own, and perhaps one with fingerprints.
 constexpr std::size_t entries_ahead_max = actors_told_max + 2 * AskPrints::actors_max;
@@ -24,14 +24,14 @@ void add_unsent_print(const OpenKeyspace& state, const IndexedDot& last, std::ve
 void OwnWorkGate::try_open(Time now, bool is_equal) {
   if (state_ != State::unknown) return;
   // A peer that may not speak for others can't know better than we what we wrote.
-  if (!keyspace_.takes_passes()) return open();
+  if (!keyspace_.border.takes_state()) return open();
   const bool knows_peer = is_equal || (peer_.has_version() && keyspace_.names.knows_peer());
   // The peer may have described our actors only by a hash. A pass would say more, but can't start before
   // this.
   const bool must_ask = !keyspace_.names.knows_peer() && !keyspace_.state.own_work.all_sent();
   if (!knows_peer && !must_ask) return;
   AskPrints ask;
-  ask.keyspace = keyspace_.terms.mine;
+  ask.keyspace = keyspace_.index;
   bool in_doubt = !knows_peer;
   for (const OwnWork::Unsent& mine : keyspace_.state.own_work.unsent()) {
     in_doubt = in_doubt || peer_.version()[mine.actor] > mine.sent;
@@ -88,10 +88,12 @@ void OwnWorkGate::open() {
   keyspace_.state.prints.add_own();
   // An older peer won't keep the fingerprints, so they must survive a restart here.
   if (!link_.peer.reads(Hello::reads_prints) && !keyspace_.state.own_work.all_sent() &&
-      !link_.admission.is_read_only())
-    keyspace_.state.delivery.note_changed();
+      !link_.admission.is_read_only()) {
+    keyspace_.state.note_change();
+    keyspace_.state.note_unrecorded();
+  }
   note_received();
-  if (keyspace_.believes()) own_.check_amnesia(keyspace_.state, peer_.version().known);
+  if (keyspace_.border.trust().in_peer) own_.check_amnesia(keyspace_.state, peer_.version().known);
 }
 
 void OwnWorkGate::learn(const LinkVersion& peer_has) {
@@ -101,7 +103,7 @@ void OwnWorkGate::learn(const LinkVersion& peer_has) {
 }
 
 bool OwnWorkGate::is_surprised_by(const IndexedDot& has) {
-  if (!is_open() || !keyspace_.takes_passes()) return false;
+  if (!is_open() || !keyspace_.border.takes_state()) return false;
   const OwnWork::Unsent* const mine = keyspace_.state.own_work.find(has);
   if (mine == nullptr) return false;
   const auto covers = [&](const IndexedDot& last) {
@@ -144,7 +146,7 @@ void OwnWorkGate::note_received() {
 
 void OwnWorkGate::handle(const AskPrints& ask) const {
   Prints answer;
-  answer.keyspace = keyspace_.terms.mine;
+  answer.keyspace = keyspace_.index;
   answer.kind = Prints::Kind::answer;
   for (const Dot& dot : ask.above) {
     const std::uint32_t actor = keyspace_.state.actors().find(dot.actor);
@@ -163,7 +165,7 @@ Result<bool> OwnWorkGate::handle(const Prints& prints, Time now) {
   if (prints.kind == Prints::Kind::ahead) {
     if (prints_.size() + prints.known.size() > entries_ahead_max) prints_.clear();
     for (const Prints::Known& known : prints.known)
-      if (keyspace_.takes_passes() || link_.peer.rules().covers(known.actor)) prints_.push_back(known);
+      if (keyspace_.border.takes_state_of(known.actor)) prints_.push_back(known);
     return false;
   }
   if (state_ != State::asked) return false;
@@ -177,8 +179,7 @@ Result<bool> OwnWorkGate::handle(const Prints& prints, Time now) {
 
 void OwnWorkGate::send_receipt(OfferedChanges offered) const {
   std::vector<Prints::Known> taken = std::move(offered).finish();
-  if (!taken.empty())
-    link_.outbox.send(Prints{keyspace_.terms.mine, Prints::Kind::receipt, std::move(taken)});
+  if (!taken.empty()) link_.outbox.send(Prints{keyspace_.index, Prints::Kind::receipt, std::move(taken)});
 }
 
 void OwnWorkGate::handle_receipt(const Prints& receipt) {
@@ -195,7 +196,7 @@ void OwnWorkGate::handle_receipt(const Prints& receipt) {
 std::vector<IndexedDot> OwnWorkGate::offers() const {
   std::vector<IndexedDot> found;
   if (!link_.peer.reads(Hello::reads_offers) || keyspace_.state.log().expects_older() ||
-      !keyspace_.believes())
+      !keyspace_.border.trust().in_peer)
     return found;
   for (const OwnWork::Unsent& mine : keyspace_.state.own_work.unsent()) {
     const auto is_same = [&](const IndexedDot& earlier) { return earlier.actor == mine.actor; };
@@ -250,7 +251,7 @@ void OwnWorkGate::send_prints(const LocalVersion& asked, const LocalVersion& ver
 void OwnWorkGate::send_found(PrintsByActor& found, const std::vector<IndexedDot>& offered) const {
   if (!link_.peer.reads(Hello::reads_prints)) return;
   Prints prints;
-  prints.keyspace = keyspace_.terms.mine;
+  prints.keyspace = keyspace_.index;
   const auto put = [&](const IndexedDot& dot, std::vector<ChangePrint> known) {
     prints.known.push_back({keyspace_.state.actors()[dot.actor], dot.counter, std::move(known)});
     if (prints.known.size() < AskPrints::actors_max) return;

@@ -2,7 +2,10 @@
 //
 // A copy of this store may have given the peer other changes under the dots of our unsent ones. So all that
 // the peer says about its version passes this gate, which exchanges fingerprints and receipts to rule that
-// out. On an inner link, the gate opens at once and learns nothing about own work.
+// out. Without clones, it opens once the peer's version vector is known, and learn() only passes that on.
+//
+// An inner link leads to a front, which writes into this store. There, the gate learns nothing about own
+// work.
 //
 // Internal to sync/.
 #pragma once

@@ -10,7 +10,7 @@
 #include <string>
 
 #include "sync/parts/refused_changes.h"
-#include "sync/roles/linked_keyspace.h"
+#include "sync/roles/guarded_keyspace.h"
 #include "sync/roles/own_work_gate.h"
 #include "sync/roles/peer_knowledge.h"
 
@@ -18,7 +18,7 @@ namespace syncline {
 
 class OwnWorkJudge {
  public:
-  OwnWorkJudge(const LinkedKeyspace& keyspace, const PeerKnowledge& peer, const OwnWorkGate& gate,
+  OwnWorkJudge(const GuardedKeyspace& keyspace, const PeerKnowledge& peer, const OwnWorkGate& gate,
                OwnActors& own, RefusedChanges& refused)
       : link_(keyspace.link), own_(own), refused_(refused), keyspace_(keyspace), peer_(peer), gate_(gate) {}
 
@@ -65,7 +65,7 @@ class OwnWorkJudge {
   LinkContext& link_;
   OwnActors& own_;
   RefusedChanges& refused_;
-  const LinkedKeyspace& keyspace_;
+  const GuardedKeyspace& keyspace_;
   const PeerKnowledge& peer_;
   const OwnWorkGate& gate_;
 

@@ -4,9 +4,6 @@
 #include <memory>
 #include <utility>
 
-#include "sync/delivery/delivery_tracker.h"
-#include "sync/pass/pass_check.h"
-#include "sync/roles/own_pass.h"
 #include "wire/column.h"
 
 namespace syncline {
@@ -24,40 +21,65 @@ std::size_t encoded_bytes(const std::vector<IndexedDot>& entries) {
   return bytes;
 }
 
-// Returns whether this is a device that wrote a little before its first sync. The hub can't tell it from one
-// that needs the names of erased leaves.
-bool is_new_device(const LinkedKeyspace& keyspace) {
-  constexpr std::size_t own_leaves_max = 4'096;  // A full pass brings them back.
-  const OpenKeyspace& state = keyspace.state;
-  return keyspace.link.options.attached && has_delivery(state.name()) && state.delivery.awaits_first_sync() &&
-         !state.own_work.borrowed_at() && state.version().size() > 0 &&
-         state.leaves().count() <= own_leaves_max;
-}
-
 }  // namespace
 
 // ---- when to ask ----
 
 void PassReceiver::plan(Time now) {
-  const bool takes_pass = answer_own_pass(keyspace_, peer_, now) || keyspace_.takes_passes();
-  if (link_.admission.takes_nothing(keyspace_.state) || (!takes_pass && !can_mend())) return want_nothing();
-  const bool is_withheld = keyspace_.state.leaves().is_withheld();
-  // Only a state with all our changes can replace withheld leaves. An adopted device may give one.
-  const bool can_repair = keyspace_.takes_passes() && keyspace_.state.leaf_digests().is_distrusted() &&
-                          (!is_withheld || peer_.version().known.includes(keyspace_.state.version()));
-  if (is_withheld && !can_repair) needs_.set_repaired();
-  if (can_repair && peer_.has_version() && !needs_.wants_repair() && is_idle())
-    needs_.want_repair(link_.options.tick_interval);
+  const bool may_catch_up = border_.review(now);
+  if (border_.is_closed()) return needs_.set_level();
+  if (link_.admission.takes_nothing(keyspace_.state))
+    return needs_.set_level();  // It is read-only or paused.
+  if (!may_catch_up && !can_mend()) return needs_.set_level();
+  note_damage();
   // Pushes may have brought what a dropped pass didn't.
   const PassPause* const pause = keyspace_.state.passes.pause();
   if (pause != nullptr && slot().is_free() && pause->is_outdated(now.monotonic))
     keyspace_.state.passes.end_pause();
-  is_withheld || (!takes_pass && can_mend()) ? want_nothing() : note_lag(now);
+  if (may_catch_up && !keyspace_.state.leaves().is_withheld()) {
+    note_lag(now);
+  } else {
+    needs_.set_level();
+  }
+  begin_if_due(now);
+}
+
+// Plans a repair if this replica's leaves don't fit its own digest. They may even be withheld from readers.
+void PassReceiver::note_damage() {
+  const OpenKeyspace& state = keyspace_.state;
+  const bool is_withheld = state.leaves().is_withheld();
+  // Only a state with all our deltas can replace withheld leaves.
+  const bool can_repair = state.leaf_digests().is_distrusted() && border_.takes_state() &&
+                          (!is_withheld || peer_.version().known.includes(state.version()));
+  if (is_withheld && !can_repair) needs_.set_repaired();
+  if (can_repair && peer_.has_version() && !needs_.wants_repair() && is_idle())
+    needs_.want_repair(link_.options.tick_interval);
+}
+
+// Notes whether the peer's version vector is ahead of ours, and since when. This is how a lost delta is
+// found.
+void PassReceiver::note_lag(Time now) {
+  const LocalVersion& version = keyspace_.state.version();
+  if (peer_.version().is_within(version)) {
+    needs_.set_level();
+    if (peer_.has_version() && keyspace_.names.knows_peer() && is_idle() && !needs_.wants_repair())
+      border_.note_transfer_ended(nullptr);
+  } else if (!needs_.is_behind() || needs_.has_caught_up(version)) {
+    // On first contact, ask at once. Later, pushes may still bring the newest changes, so ask only for what
+    // is missing after `pass_grace`.
+    const bool first_contact = !needs_.is_behind() && !peer_.was_equal();
+    needs_.set_behind(first_contact ? now.monotonic - link_.options.pass_grace : now.monotonic,
+                      peer_.version());
+  }
+}
+
+void PassReceiver::begin_if_due(Time now) {
   const Millis grace = link_.options.pass_grace;
   const bool repair_due = needs_.is_repair_due(now.monotonic);
   const bool pass_due = needs_.is_pass_due(now.monotonic, grace);
   const bool mend_due = can_mend() && needs_.is_mending_due(now.monotonic);
-  if ((!repair_due && !pass_due && !mend_due) || !gate_.may_merge()) return;
+  if (!repair_due && !pass_due && !mend_due) return;
+  if (!gate_.may_merge()) return;
   // The peer gives a pass only if it knows our version.
   if (!keyspace_.names.peer_knows_all()) {
     if (!keyspace_.names.has_stated()) status_.request(StatusSender::Reason::tell);
@@ -79,26 +101,10 @@ bool PassReceiver::is_paused(Time now) const {
          keyspace_.state.passes.awaits_parked_chunks();
 }
 
-// Notes whether the peer has changes that we lack, and since when.
-void PassReceiver::note_lag(Time now) {
-  const LocalVersion& version = keyspace_.state.version();
-  if (peer_.version().is_within(version)) {
-    needs_.set_level();
-    if (peer_.has_version() && keyspace_.names.knows_peer() && is_idle() && !needs_.wants_repair())
-      end_adoption(false);
-  } else if (!needs_.is_behind() || needs_.has_caught_up(version)) {
-    // On first contact, ask at once. Later, pushes may still bring the newest changes, so ask only for what
-    // is missing after `pass_grace`.
-    const bool first_contact = !needs_.is_behind() && !peer_.was_equal();
-    needs_.set_behind(first_contact ? now.monotonic - link_.options.pass_grace : now.monotonic,
-                      peer_.version());
-  }
-}
-
+// Returns whether to ask the peer for single leaves, such as those that our disk has lost.
 bool PassReceiver::can_mend() const {
-  if (can_device_help()) return peer_.has_version();
-  if (judge_.wanted_copy() != nullptr) return true;
-  return keyspace_.believes() && keyspace_.state.leaves().lost().waiting() > 0 && peer_.has_version();
+  if (border_.wants_leaves()) return true;
+  return border_.trust().in_peer && keyspace_.state.leaves().lost().waiting() > 0 && peer_.has_version();
 }
 
 bool PassReceiver::can_name_lost() const {
@@ -107,7 +113,7 @@ bool PassReceiver::can_name_lost() const {
 }
 
 void PassReceiver::handle_divergence(Time now) {
-  if (!keyspace_.believes() || needs_.wants_repair() || !is_idle()) return;
+  if (!border_.trust().in_peer || needs_.wants_repair() || !is_idle()) return;
   ++link_.reports.metrics().divergence_detected;
   link_.reports.notice(Notice::Kind::divergence_detected, keyspace_.state,
                        "equal versions, unequal states: repairing");
@@ -122,9 +128,9 @@ void PassReceiver::begin(Time now) {
     kind = PassKind::repair;
     needs_.begin_repair(now.monotonic);
   } else if (can_mend() && needs_.is_mending_due(now.monotonic)) {
-    if (!keyspace_.believes()) return begin_device_copy(now);
     kind = PassKind::mend;
     needs_.begin_mending(now.monotonic, link_.options.tick_interval);
+    if (!border_.trust().in_peer) return begin_untrusted_copy(now);
   }
   const bool is_withheld = keyspace_.state.leaves().is_withheld();
   const bool full = is_withheld || needs_.needs_all() || (kind == PassKind::mend && !can_name_lost());
@@ -140,15 +146,24 @@ void PassReceiver::begin(Time now) {
     // Any peer can continue a full pass. It is worth its cost once as many leaves have come in vain.
     if (parked != nullptr) wanted->wasted_leaves = parked->wasted_leaves + parked->meter.round_leaves();
     wanted->full =
-        full || is_new_device(keyspace_) || wanted->wasted_leaves > keyspace_.state.leaves().count();
+        full || border_.wants_full_state() || wanted->wasted_leaves > keyspace_.state.leaves().count();
   }
   if (fits_all) wanted->kind = kind;
   borrow_slot(std::move(wanted), now);
 }
 
+// Asks an untrusted peer for what our disk has lost. The border takes only what fits our own digest.
+void PassReceiver::begin_untrusted_copy(Time now) {
+  auto wanted = std::make_unique<StagedPass>();
+  wanted->kind = keyspace_.state.leaves().lost().waiting() > 0 ? PassKind::mend : PassKind::repair;
+  wanted->full = wanted->is_repair() || !can_name_lost();
+  wanted->is_untrusted_copy = true;
+  borrow_slot(std::move(wanted), now);
+}
+
 void PassReceiver::borrow_slot(std::unique_ptr<StagedPass> wanted, Time now) {
   wanted->peer = link_.peer.node();
-  ticket_ = slot().lend(std::move(wanted), link_.borrower, keyspace_.terms.number, now.monotonic);
+  ticket_ = slot().lend(std::move(wanted), link_.borrower, keyspace_.number, now.monotonic);
   keyspace_.state.passes.follow_writes();
   state_ = State::asking;
 }
@@ -164,12 +179,12 @@ bool PassReceiver::send_want(Time now) {
   StagedPass& wanted = pass();
   const LocalVersion persisted = state.persisted_version();
   Want want;
-  want.keyspace = keyspace_.terms.mine;
+  want.keyspace = keyspace_.index;
   names.name_differing(persisted, names.told());
   want.pass = id_ = ids_.next_pass();
   want.full = wanted.full;
   add_digests(want);
-  add_wanted_copy(want);
+  border_.amend(want, wanted);
   if (!wanted.chunks.empty() && !wanted.by_digests) add_resume(want, persisted);
   want.version = names.named_entries(persisted);
   names.tell(persisted);
@@ -190,21 +205,6 @@ bool PassReceiver::send_want(Time now) {
   chunks_ = 0;
   state_ = State::awaiting;
   return true;
-}
-
-// Asks for the leaves that a move needs, as if they were lost. Then the peer leaves out no payload.
-void PassReceiver::add_wanted_copy(Want& want) {
-  HubCopy* const copy = judge_.wanted_copy();
-  if (copy == nullptr) return;
-  const bool is_free = pass().chunks.empty() && want.lost.empty() && !want.by_digests && !want.repair;
-  copy->handle_asked(is_free);
-  if (!is_free) return;
-  want.lost = copy->leaves();
-  std::size_t bytes = 0;
-  for (const std::string& leaf : want.lost) bytes += sizeof(std::string) + leaf.size();
-  if (bytes <= link_.options.chunk_bytes) return;
-  want.lost.clear();
-  want.full = pass().full = true;
 }
 
 // Tells the peer where the chunks end that an earlier link has staged.
@@ -242,7 +242,7 @@ void PassReceiver::handle(const Refuse& refuse, Time now) {
 
 bool PassReceiver::note_arrival(const Chunk& chunk, Time now) {
   const bool is_current = has_asked_for(chunk.pass);
-  link_.borrower.note_chunk(keyspace_.terms.number);
+  link_.borrower.note_chunk(keyspace_.number);
   if (!is_current || now.monotonic - slot().renewed_at(ticket_) > link_.options.pass_timeout / 2)
     link_.borrower.note_late_chunk(now.monotonic);
   return is_current;
@@ -312,21 +312,10 @@ Result<void> PassReceiver::append(const Chunk& chunk, StagedChunk staged, Time n
     ask_again(PassSlot::Chunks::drop, now.monotonic);
     return {};
   }
-  if (current.is_device_copy) {
-    if (!screen_device_copy(chunk, staged, now)) return {};
-  } else if (!keyspace_.takes_passes()) {
-    const Result<OwnChunk> verdict = check_own_chunk(keyspace_, current, staged, now);
-    if (verdict != OwnChunk::fits) ask_again(PassSlot::Chunks::drop, now.monotonic);
-    if (!verdict) return tl::unexpected(verdict.error());
-    if (*verdict == OwnChunk::forged)
-      return failure(Errc::denied, "the peer's pass alters another writer's change");
-    if (*verdict == OwnChunk::untimely) return {};
-  }
-  if (const Result<bool> obeys = check_rules(staged, chunk.closing); obeys != true) {
-    ask_again(PassSlot::Chunks::drop, now.monotonic);
-    return obeys ? Result<void>() : tl::unexpected(obeys.error());
-  }
-  if (HubCopy* const copy = judge_.wanted_copy()) copy->handle_chunk(current, staged);
+  const auto fate = border_.screen(chunk, staged, current, now);
+  if (!fate || *fate == Border::ChunkFate::ask_again) ask_again(PassSlot::Chunks::drop, now.monotonic);
+  if (!fate) return tl::unexpected(fate.error());
+  if (*fate != Border::ChunkFate::stage) return {};
   current.digests = chunk.digests;
   current.meter.expect(from_round_size(chunk.round_size));
   auto added = intake_.stage_chunk(keyspace_.state, current, std::move(staged), chunk.closing, now);
@@ -336,36 +325,6 @@ Result<void> PassReceiver::append(const Chunk& chunk, StagedChunk staged, Time n
   statement_ = keyspace_.names.statement_of_peer();
   state_ = current.merge != nullptr ? State::slicing : State::merging;
   return {};
-}
-
-// Returns whether write rules let the chunk join the pass.
-Result<bool> PassReceiver::check_rules(const StagedChunk& staged, bool is_closing) {
-  StagedPass& current = pass();
-  if (keyspace_.takes_passes() || current.is_device_copy || !keyspace_.border.write_check()) {
-    current.check.reset();
-    return true;
-  }
-  if (current.chunks.empty()) current.check = std::make_shared<rules::PassCheck>();
-  if (!current.check) return false;  // The earlier chunks may be unchecked.
-  const auto breach =
-      current.check->add(keyspace_.border.write_check(), keyspace_.state, current, staged, is_closing);
-  if (!breach) return tl::unexpected(breach.error());
-  if (!*breach) return true;
-  // The sender may have replaced a long value between two chunks. The next pass has it whole then.
-  const bool may_be_torn = (*breach)->is_incomplete && !current.chunks.empty() &&
-                           (current.by_digests || !current.round.start.includes(staged.version));
-  if (!may_be_torn) refuse_by_rule((*breach)->sentence);
-  return false;
-}
-
-// A pass doesn't tell which change is forbidden, so the refusal holds for all that one actor has written.
-void PassReceiver::refuse_by_rule(const std::string& sentence) {
-  if (keyspace_.believes()) return;
-  const Version theirs = peer_.version_with_ids();
-  const Version ours = to_version(keyspace_.state, keyspace_.state.version());
-  for (const auto& [actor, counter] : theirs.entries())
-    if (!ours.contains({actor, counter})) keyspace_.border.refuse({actor, counter}, sentence);
-  link_.obstacles.say_pass(keyspace_.state.name(), LinkObstacles::OwnPass::no);
 }
 
 // A shut gate must compare our unsent changes first. If that takes too long, the ticket expires.
@@ -383,7 +342,7 @@ Result<void> PassReceiver::merge_slice(Time now) {
 
 void PassReceiver::handle_failed_slice(const Error& error, Time now) {
   ask_again(PassSlot::Chunks::drop, now.monotonic);
-  if (error.code == Errc::denied) return refuse_by_rule(error.detail);
+  if (error.code == Errc::denied) return border_.note_transfer_denied(error);
   keyspace_.state.passes.begin_pause(error, now.monotonic);
 }
 
@@ -402,7 +361,7 @@ Result<PassReceiver::Merge> PassReceiver::merge(Time now) {
   // Also after an error, because the pass may be merged nevertheless.
   gate_.send_receipt(std::move(offered));
   if (!merged && merged.error().code == Errc::denied) {
-    refuse_by_rule(merged.error().detail);
+    border_.note_transfer_denied(merged.error());
     return Merge{.outcome = Merge::Outcome::barred};
   }
   if (!merged) return tl::unexpected(merged.error());
@@ -412,8 +371,7 @@ Result<PassReceiver::Merge> PassReceiver::merge(Time now) {
   }
   if (link_.peer.gives() == Feed::Kind::none && state.digests().context != before)
     link_.outbox.note_stood_in();
-  end_adoption(true);
-  if (HubCopy* const copy = judge_.wanted_copy()) copy->handle_merged(whole->version());
+  border_.note_transfer_ended(whole.get());
   ++link_.metrics.passes_in;
   if (whole->full) ++link_.metrics.full_passes_in;
   if (whole->basis != nullptr) ++link_.metrics.digest_passes_in;
@@ -422,16 +380,11 @@ Result<PassReceiver::Merge> PassReceiver::merge(Time now) {
   return Merge{Merge::Outcome::merged, whole->version(), whole->digests, statement_};
 }
 
-void PassReceiver::end_adoption(bool took_pass) {
-  const std::string& name = keyspace_.state.name();
-  if (link_.peer.end_adoption(name)) link_.outbox.emit(PeerAdopted{name, took_pass});
-}
-
 // ---- passes that end early ----
 
 void PassReceiver::give_up(PassSlot::Chunks chunks) {
   if (is_idle()) return;
-  if (pass().is_repair() && keyspace_.believes()) needs_.retry_repair();
+  if (pass().is_repair() && border_.trust().in_peer) needs_.retry_repair();
   keyspace_.state.passes.end(chunks);
 }
 
@@ -443,13 +396,13 @@ void PassReceiver::ask_again(PassSlot::Chunks chunks, Millis wait_from) {
 
 void PassReceiver::handle_due(Time now) {
   checked_ = now.monotonic;
-  if (is_idle() || !link_.stalls.check(keyspace_.terms.number, slot().renewed_at(ticket_), checked_)) return;
+  if (is_idle() || !link_.stalls.check(keyspace_.number, slot().renewed_at(ticket_), checked_)) return;
   give_up(PassSlot::Chunks::keep);
   let_others_ask(now.monotonic);
 }
 
 void PassReceiver::handle_expired(const PassBorrower::Expired& expired) {
-  if (expired.kind == PassKind::repair && keyspace_.believes()) needs_.retry_repair();
+  if (expired.kind == PassKind::repair && border_.trust().in_peer) needs_.retry_repair();
   let_others_ask(expired.at);
 }
 
@@ -462,12 +415,12 @@ void PassReceiver::let_others_ask(Millis now) {
 
 // ---- schedule ----
 
-PassReceiver::Millis PassReceiver::due(bool is_apart) const {
+PassReceiver::Millis PassReceiver::due() const {
   if (can_slice()) return std::max(next_slice_, slot().renewed_at(ticket_) + Millis{1});
   if (!is_idle()) return link_.stalls.due(slot().renewed_at(ticket_), checked_);
   if (!keyspace_.names.peer_knows_all() || !gate_.may_merge()) return Agenda::never;
   Millis next = needs_.pass_at(link_.options.pass_grace).value_or(Agenda::never);
-  if (link_.admission.takes_nothing(keyspace_.state) || is_apart) return next;
+  if (link_.admission.takes_nothing(keyspace_.state) || border_.is_closed()) return next;
   if (needs_.wants_repair()) next = std::min(next, needs_.repair_at());
   if (can_mend()) next = std::min(next, needs_.mend_at());
   return next;

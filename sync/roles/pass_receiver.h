@@ -1,5 +1,10 @@
-// Gets what pushes don't bring in one keyspace. Decides when to ask the peer for a pass, stages its chunks in
-// the keyspace's PassSlot, and merges it.
+// Pulls what pushes didn't bring, by a state transfer (steps 4 and 5 in keyspace_gossip.h).
+//
+// The code calls a state transfer a *pass*. This class decides when to ask for one; pass_needs.h has the
+// three reasons. It then stages the chunks outside the keyspace, and merges all of them at the end. So the
+// version vector never covers a delta whose effect is missing.
+//
+// A keyspace takes one pass at a time over all its links. They compete for its PassSlot.
 //
 // Internal to sync/.
 #pragma once
@@ -15,7 +20,6 @@
 #include "sync/roles/chunk_reader.h"
 #include "sync/roles/linked_keyspace.h"
 #include "sync/roles/own_work_gate.h"
-#include "sync/roles/own_work_judge.h"
 #include "sync/roles/pass_needs.h"
 #include "sync/roles/peer_knowledge.h"
 #include "sync/roles/status_sender.h"
@@ -52,15 +56,15 @@ class PassReceiver {
   };
 
   PassReceiver(LinkedKeyspace& keyspace, const PeerKnowledge& peer, StatusSender& status, OwnWorkGate& gate,
-               const OwnWorkJudge& judge, Intake& intake, IdSource& ids)
+               Intake& intake, IdSource& ids)
       : link_(keyspace.link),
         intake_(intake),
         ids_(ids),
         keyspace_(keyspace),
+        border_(keyspace.border),
         peer_(peer),
         status_(status),
         gate_(gate),
-        judge_(judge),
         reader_(keyspace) {}
 
   State state() const { return slot().is_lent_to(ticket_) ? state_ : State::idle; }
@@ -68,8 +72,8 @@ class PassReceiver {
   // ---- when to ask ----
   // Finds out what this replica lacks, and begins a pass if one is due.
   void plan(Time now);
-  // Forgets that the peer has changes that we lack, because we won't take them.
-  void want_nothing() { needs_.set_level(); }
+  // Asks this peer for no lost leaves before that time.
+  void postpone_mending(Millis until) { needs_.postpone_mending(until); }
   // Note the result of a comparison. If the states differ, plans a repair (I6).
   void handle_equal() { needs_.set_repaired(); }
   void handle_divergence(Time now);
@@ -103,8 +107,8 @@ class PassReceiver {
   void handle_expired(const PassBorrower::Expired& expired);
 
   // ---- schedule ----
-  // Returns when to call handle_due() and plan(). `is_apart` means that the peer follows a rival order.
-  Millis due(bool is_apart) const;
+  // Returns when to call handle_due() and plan().
+  Millis due() const;
   // Returns whether nothing is missing, and no pass is wanted or under way.
   bool is_content() const;
   // Returns whether the peer had something that is missing here, at the last plan().
@@ -122,26 +126,18 @@ class PassReceiver {
   bool can_name_lost() const;
   bool can_slice() const;
   bool is_paused(Time now) const;
+  void note_damage();
   void note_lag(Time now);
+  void begin_if_due(Time now);
   void begin(Time now);
+  void begin_untrusted_copy(Time now);
   void borrow_slot(std::unique_ptr<StagedPass> wanted, Time now);
-  void add_wanted_copy(Want& want);
   void add_resume(Want& want, const LocalVersion& persisted);
   bool would_repeat_all(const Chunk& chunk) const;
   Result<void> begin_chunks(const Chunk& chunk, Time now);
-  Result<bool> check_rules(const StagedChunk& staged, bool is_closing);
-  void refuse_by_rule(const std::string& sentence);
   Result<void> append(const Chunk& chunk, StagedChunk staged, Time now);
   void ask_again(PassSlot::Chunks chunks, Millis wait_from);
   void let_others_ask(Millis now);
-  void end_adoption(bool took_pass);
-
-  // ---- repairs by a device (device_copies.cc) ----
-  bool can_device_help() const;
-  void begin_device_copy(Time now);
-  // Returns whether the chunk is to be staged like any other. May end the pass.
-  bool screen_device_copy(const Chunk& chunk, StagedChunk& staged, Time now);
-  bool keep_lost_leaves(StagedChunk& staged);
 
   // ---- digest passes (digest_passes.cc) ----
   void add_digests(Want& want);
@@ -155,10 +151,10 @@ class PassReceiver {
   Intake& intake_;
   IdSource& ids_;
   LinkedKeyspace& keyspace_;
+  Border& border_;
   const PeerKnowledge& peer_;
   StatusSender& status_;
   OwnWorkGate& gate_;
-  const OwnWorkJudge& judge_;
 
   PassNeeds needs_;
   ChunkReader reader_;

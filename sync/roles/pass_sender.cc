@@ -86,7 +86,7 @@ void PassSender::refuse(const Want& want, const Error& why) {
 void PassSender::abandon(const Error& why) {
   pass_.reset();
   Refuse message;
-  message.keyspace = keyspace_.terms.mine;
+  message.keyspace = keyspace_.index;
   message.pass = id_;
   message.reason = to_string(why).substr(0, link_.options.limits.text_bytes_max);
   link_.outbox.send(message);
@@ -101,13 +101,14 @@ Result<void> PassSender::handle(const Sketch& sketch, Time now) {
 
 bool PassSender::send_chunk(Time now) {
   if (state() != State::sending || !gate_.is_open()) return false;
+  if (!keyspace_.border.may_send_state()) return false;
   auto read = pass_->next(link_.slow_start.next_bytes(link_.options.chunk_bytes));
   if (!read) {
     abandon(read.error());
     return true;
   }
   if (read->more_cells > 0) {
-    link_.outbox.send(MoreSymbols{keyspace_.terms.mine, id_, read->more_cells});
+    link_.outbox.send(MoreSymbols{keyspace_.index, id_, read->more_cells});
     return true;
   }
   std::vector<IndexedLiveDot> live;
@@ -137,7 +138,7 @@ bool PassSender::send_chunk(Time now) {
 Chunk PassSender::chunk_of(OutboundPass::Chunk& read, std::vector<IndexedLiveDot>& live) {
   ActorNames& names = keyspace_.names;
   Chunk chunk;
-  chunk.keyspace = keyspace_.terms.mine;
+  chunk.keyspace = keyspace_.index;
   chunk.pass = id_;
   chunk.number = chunks_++;
   chunk.new_round = read.new_round;
@@ -170,8 +171,8 @@ void PassSender::add_erasures(const LocalVersion& version, Chunk& chunk) {
   chunk.erasures = std::move(erasures);
 }
 
-// Sends the closing chunk. Holds it back, and returns false, if the peer may not see yet what the pass brings
-// (devices.cc). Without its end, a pass has no effect.
+// Sends the closing chunk. Holds it back, and returns false, if the peer may not see yet what the pass
+// brings. Without its end, a pass has no effect.
 bool PassSender::send_end(const Chunk& chunk, Time now) {
   const std::size_t frames_before = link_.outbox.frames();
   gate_.send_prints(asked_, version_);
@@ -180,20 +181,20 @@ bool PassSender::send_end(const Chunk& chunk, Time now) {
   pass_.reset();
   link_.outbox.send(chunk);
   const std::uint64_t end = keyspace_.state.persisted_log_end();
-  if (keyspace_.shown_log_end(now) >= end) return true;
+  if (keyspace_.border.shown_end(end, now) >= end) return true;
   held_ = std::make_unique<HeldEnd>(HeldEnd{link_.outbox.withhold_after(frames_before), end});
   return false;
 }
 
 bool PassSender::send_held_end(Time now) {
-  if (keyspace_.shown_log_end(now) < held_->log_end) return false;
+  if (keyspace_.border.shown_end(keyspace_.state.persisted_log_end(), now) < held_->log_end) return false;
   link_.outbox.send_withheld(std::move(held_->frames));
   held_.reset();
   return true;
 }
 
 void PassSender::handle_due(Time now) {
-  if (pass_ != nullptr && pass_->waits() && link_.stalls.check(keyspace_.terms.number, heard_, now.monotonic))
+  if (pass_ != nullptr && pass_->waits() && link_.stalls.check(keyspace_.number, heard_, now.monotonic))
     pass_.reset();
 }
 

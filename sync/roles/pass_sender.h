@@ -1,5 +1,12 @@
-// Gives the peer the pass that it asked for in one keyspace. Chooses the kind of pass, and turns what
-// OutboundPass reads into messages.
+// Sends the state transfer, or *pass*, that the peer has asked for (step 5 in keyspace_gossip.h).
+//
+// It sends the present state of leaves, not the deltas that led there. It takes the cheapest way to find
+// them:
+// - The log names the leaves that changed since the peer's version vector.
+// - If the log is too short, or the vectors are equal, set reconciliation finds them (digest_passes.cc).
+// - If most leaves differ, it sends all.
+//
+// OutboundPass reads the leaves while writes go on, in further *rounds* for those that changed meanwhile.
 //
 // Internal to sync/.
 #pragma once
@@ -29,7 +36,7 @@ struct WantedVersions {
 
 class PassSender {
  public:
-  // idle -> sending -> idle, or sending -> holding_end -> idle if the peer is a device.
+  // idle -> sending -> idle, or sending -> holding_end -> idle if the border hides the newest deltas.
   // A digest pass begins with idle -> awaiting_sketch -> sending, and goes back if it needs more cells.
   // A refusal leads to idle. A new Want replaces the pass, but waits behind a held end.
   enum class State : std::uint8_t {
@@ -45,6 +52,8 @@ class PassSender {
   State state() const;
   // Returns our version in the last chunk that we sent. It is empty before the first chunk of a pass.
   const LocalVersion& last_version() const { return version_; }
+  bool is_idle() const { return state() == State::idle; }
+  bool is_holding_end() const { return held_ != nullptr; }
   bool holds_up_pushes() const { return state() == State::sending || state() == State::holding_end; }
 
   // Begins the pass that the peer wants, or refuses it if this replica's leaves can't be trusted.

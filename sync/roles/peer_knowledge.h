@@ -1,4 +1,9 @@
-// What this replica knows of the peer's data in one keyspace: its version, its digests, and what we sent it.
+// What this replica knows of the peer's data in one keyspace: its version vector, its digests, and what we
+// sent it.
+//
+// A replica has a pair of digests. `context` is a hash of its version vector, and `state` a hash of its
+// leaves. The first finds missing deltas. The second finds damage, because equal vectors must mean equal
+// states.
 //
 // Internal to sync/.
 #pragma once
@@ -32,7 +37,7 @@ class PeerKnowledge {
   // ---- what the peer has on disk ----
   bool has_version() const { return state_ == State::complete; }
   const LinkVersion& version() const { return version_; }
-  // Returns version() as users see it.
+  // Returns version() with the ids of the actors.
   Version version_with_ids() const;
   // Returns whether version() includes this one. O(entries of `other`).
   bool has(const Version& other) const;

@@ -62,14 +62,9 @@ class Redelivery {
   // Returns whether the hub still lacks a change that it got and didn't accept.
   bool is_stuck() const { return lacking_ && lacking_ == refused_; }
 
-  // Pushes changes before this place in the log even if the hub chose another feed.
-  void force_until(std::uint64_t end) { forced_end_ = end; }
-  bool forces(std::uint64_t place) const { return place < forced_end_; }
-
  private:
   enum class State : std::uint8_t { waiting, asked, answered };
 
-  std::uint64_t forced_end_ = 0;
   std::uint64_t misses_ = 0;
   std::optional<std::uint64_t> lacking_;
   std::optional<std::uint64_t> refused_;

@@ -18,23 +18,24 @@ bool are_digests_outdated(const PeerKnowledge& peer, const OpenKeyspace& state) 
 
 void StatusSender::acknowledge(std::uint32_t actor, Time now) {
   AckTimer& timer = link_.acks;
-  const bool rides = link_.options.acks_ride && keyspace_.is_among_equals() && timer.may_ride(now.monotonic);
+  // It may wait for the next tick, which saves a packet.
+  const bool rides =
+      link_.options.acks_ride && keyspace_.border.trust().among_equals && timer.may_ride(now.monotonic);
   const bool is_first_rider = rides && !acks_.due();
-  acks_.add(actor, is_first_rider ? timer.add_rider(keyspace_.terms.number, now.monotonic)
-                                  : timer.plan(now.monotonic));
+  acks_.add(actor,
+            is_first_rider ? timer.add_rider(keyspace_.number, now.monotonic) : timer.plan(now.monotonic));
 }
 
 bool StatusSender::send_due(Time now) {
   acks_.resume([this](std::uint32_t actor) { return has_all_of(actor); });
   Status status;
-  status.keyspace = keyspace_.terms.mine;
+  status.keyspace = keyspace_.index;
   // No peer may give up its copy because of a damaged one.
   const bool is_damaged =
       !keyspace_.state.leaves().lost().empty() || keyspace_.state.leaf_digests().is_distrusted();
-  if (is_damaged || doubts_.cover(keyspace_.state.name()) ||
-      link_.admission.holding().is_dropping(keyspace_.state.name()))
-    status.answer_in_doubt = link_.questions.take_answer_in_doubt(keyspace_.terms.number);
-  status.answer = link_.questions.take_answer(keyspace_.terms.number);
+  if (is_damaged || keyspace_.border.is_in_doubt())
+    status.answer_in_doubt = link_.questions.take_answer_in_doubt(keyspace_.number);
+  status.answer = link_.questions.take_answer(keyspace_.number);
   if (status.answer != 0 || status.answer_in_doubt != 0) request(Reason::tell);
   if (is_requested()) {
     put_digests(status);
@@ -85,10 +86,10 @@ void StatusSender::put_acknowledgements(Status& status, Time now) {
 }
 
 bool StatusSender::send_question() {
-  const std::uint64_t number = link_.questions.take_question(keyspace_.terms.number);
+  const std::uint64_t number = link_.questions.take_question(keyspace_.number);
   if (number == 0) return false;
   Status status;
-  status.keyspace = keyspace_.terms.mine;
+  status.keyspace = keyspace_.index;
   status.question = number;
   link_.outbox.send(status);
   return true;
@@ -96,21 +97,20 @@ bool StatusSender::send_question() {
 
 Result<void> StatusSender::handle(const Status& status) {
   VersionQuestions& questions = link_.questions;
-  const std::uint32_t number = keyspace_.terms.number;
+  const std::uint32_t number = keyspace_.number;
   if (status.answer != 0 && !questions.handle_answer(number, status.answer))
     return failure(Errc::malformed, "an answer without a question");
   if (status.answer_in_doubt != 0 && !questions.handle_answer_in_doubt(number, status.answer_in_doubt))
     return failure(Errc::malformed, "an answer without a question");
   if (status.question != 0) questions.handle_question(number, status.question);
-  // A device asks because its changes may have got lost (sync/roles/redelivery.h), so it needs the answer.
-  if (status.reply && (told() != Told::this_pair || !keyspace_.believes())) request(Reason::tell);
+  // An untrusted peer asks to find out whether its deltas were lost, so it needs even an unchanged answer.
+  const bool needs_answer = told() != Told::this_pair || !keyspace_.border.trust().in_peer;
+  if (status.reply && needs_answer) request(Reason::tell);
   return {};
 }
 
-bool StatusSender::handle_digests() { return std::exchange(awaits_answer_, false); }
-
 void StatusSender::handle_unequal_tick(bool answers_come) {
-  // If the peer couldn't read our sum, it may wait for a pass. But a hub takes no pass from a device.
+  // If the peer couldn't read our sum, it may wait for a pass. But it asks only a trusted replica for one.
   const bool both_know =
       peer_.digests() && keyspace_.names.peer_knows_all() && !are_digests_outdated(peer_, keyspace_.state);
   // If our status was sent and the peer's is known or on its way, both sides know what is missing.
@@ -133,7 +133,7 @@ bool StatusSender::note_persisted_passes() {
 }
 
 bool StatusSender::is_idle() const {
-  return !is_requested() && link_.questions.is_idle(keyspace_.terms.number) && acks_.is_idle();
+  return !is_requested() && link_.questions.is_idle(keyspace_.number) && acks_.is_idle();
 }
 
 StatusSender::Told StatusSender::told() const {

@@ -1,5 +1,9 @@
-// Tells the peer what is on disk here in one keyspace: by statuses with digests when another part requests
-// one, and otherwise by acknowledgements of the changes that the peer pushed.
+// Tells the peer what is on disk here (step 3 in keyspace_gossip.h). A status has one of two forms:
+// - Our version vector and digests, if ticks differed or another part requests that.
+// - An acknowledgement, with only the entries of the actors whose deltas the peer has pushed.
+//
+// A status may also carry a numbered question or its answer. Messages arrive in order, so the answer shows
+// what became of all that was sent before. Convergence needs no questions; calls that wait for a peer do.
 //
 // Internal to sync/.
 #pragma once
@@ -31,9 +35,8 @@ class StatusSender {
   };
 
   // `passes_seen` is how many passes on disk the peer needn't hear of.
-  StatusSender(LinkedKeyspace& keyspace, const PeerKnowledge& peer, std::uint64_t passes_seen,
-               const Doubts& doubts)
-      : link_(keyspace.link), doubts_(doubts), keyspace_(keyspace), peer_(peer), passes_seen_(passes_seen) {}
+  StatusSender(LinkedKeyspace& keyspace, const PeerKnowledge& peer, std::uint64_t passes_seen)
+      : link_(keyspace.link), keyspace_(keyspace), peer_(peer), passes_seen_(passes_seen) {}
 
   void request(Reason reason) { reason_ = std::max(reason_, reason); }
   bool is_requested() const { return reason_ != Reason::none; }
@@ -49,8 +52,9 @@ class StatusSender {
 
   // Takes the questions and answers in a status of the peer. Fails as `malformed` if it answers no question.
   Result<void> handle(const Status& status);
-  // Notes that the peer sent digests. Returns whether our last status had asked for them.
-  bool handle_digests();
+  // Returns whether our last status asked for the peer's digests, and handle_digests() hasn't followed.
+  bool awaits_answer() const { return awaits_answer_; }
+  void handle_digests() { awaits_answer_ = false; }
   // Makes sure that both sides know each other's version after ticks differed. `answers_come` means that
   // answers from the peer are still arriving.
   void handle_unequal_tick(bool answers_come);
@@ -96,7 +100,6 @@ class StatusSender {
   void put_acknowledgements(Status& status, Time now);
 
   LinkContext& link_;
-  const Doubts& doubts_;
   LinkedKeyspace& keyspace_;
   const PeerKnowledge& peer_;
 

@@ -24,7 +24,7 @@ BeaconExchange::Room& BeaconExchange::room_of(std::uint32_t number, const std::s
 
 // ---- from the peer ----
 
-void BeaconExchange::handle(const LinkedKeyspace& keyspace, const Beacon& beacon, Time now) {
+void BeaconExchange::handle(const GuardedKeyspace& keyspace, const Beacon& beacon, Time now) {
   if (!has_beacons(keyspace.state.name()) || keyspace.terms.peer < Access::read) return;
   forget_dropped();
   // Only a peer that may pass on what others wrote may also speak for others.

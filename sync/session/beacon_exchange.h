@@ -35,7 +35,7 @@ class BeaconExchange {
   void end();
 
   // Takes a message of the peer.
-  void handle(const LinkedKeyspace& keyspace, const Beacon& beacon, Time now);
+  void handle(const GuardedKeyspace& keyspace, const Beacon& beacon, Time now);
   // Notes what has changed in the table, in the shared keyspaces and in the feeds. Begins rounds that are
   // due.
   void look(Time now) {

@@ -18,7 +18,7 @@ void add_if_open(PeerGap gap, std::vector<PeerGap>& gaps) {
 // A keyspace takes one pass at a time, so that of another link counts, too. A pass that keeps failing
 // doesn't.
 std::uint64_t incoming_step(const KeyspaceSession& each) {
-  const LinkedKeyspace& keyspace = each.keyspace();
+  const GuardedKeyspace& keyspace = each.keyspace();
   const std::optional<PassProgress> pass = keyspace.state.passes.progress(keyspace.link.began);
   if (pass && pass->problem) return 0;
   const std::uint64_t of_link = each.is_receiving_pass() ? keyspace.link.metrics.leaves_in : 0;
@@ -39,7 +39,7 @@ void add_what_peer_lacks(const KeyspaceSession& each, std::vector<PeerGap>& gaps
 }
 
 void add_what_peer_has(const KeyspaceSession& each, std::vector<PeerGap>& gaps) {
-  const LinkedKeyspace& keyspace = each.keyspace();
+  const GuardedKeyspace& keyspace = each.keyspace();
   const OpenKeyspace& state = keyspace.state;
   if (each.peer().version().is_within(state.persisted_version())) return;
   PeerGap coming{state.name(), PeerGap::Kind::unreceived, {}, incoming_step(each)};

@@ -50,7 +50,7 @@ Result<void> Session::Impl::on(KeyspaceSession& each, const Ask& ask, Time now) 
       link.is_inner() ? keyspace.writers.lent().of_slot(*link.options.front) : nullptr;
   const bool is_own =
       lent != nullptr ? keyspace.actors()[lent->actor] == ask.asker : link.peer.rules().covers(ask.asker);
-  const auto& write_check = each.keyspace().border.write_check();
+  const auto& write_check = each.keyspace().write_rules.write_check();
   const bool may_ask = each.keyspace().terms.peer >= Access::write && is_own &&
                        (!write_check || write_check->may_write_at(ask.leaf));
   const Asked asked{keyspace.name(), ask.asker, ask.leaf, ask.bytes};

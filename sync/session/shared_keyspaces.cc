@@ -70,7 +70,7 @@ void SharedKeyspaces::share(OpenKeyspace& state, const KeyspaceLists::Match& mat
   // The hub's reason for not serving the keyspace has ended.
   if (link_.peer.is_hub()) link_.obstacles.set_heard(state.name(), 0);
   link_.obstacles.say(state.name(), std::nullopt);
-  slot.kept = KeyspaceSession::first_kept(state);
+  slot.kept = KeyspaceGossip::first_kept(state);
   ++unmet_;
   ++unequal_;
   count_soon(slot);
@@ -181,6 +181,11 @@ KeyspaceSession* SharedKeyspaces::find_number(std::uint32_t number) {
 const KeyspaceSession* SharedKeyspaces::find_open(const OpenKeyspace* state) const {
   const std::uint32_t number = state == nullptr ? KeyspaceLists::none : lists_.at_place(state->place);
   return number == KeyspaceLists::none ? nullptr : slots_[number].session.get();
+}
+
+bool SharedKeyspaces::has_rival(const OpenKeyspace* agreed) const {
+  const KeyspaceSession* const each = find_open(agreed);
+  return each != nullptr && RivalOrders::is_in_version(each->keyspace(), each->peer());
 }
 
 bool SharedKeyspaces::accepts_changes(const OpenKeyspace& state) const {

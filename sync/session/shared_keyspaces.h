@@ -31,7 +31,7 @@ inline Digest tick_part(const OpenKeyspace& keyspace) {
   return tick_part(keyspace.name(), keyspace.persisted_digests());
 }
 
-class SharedKeyspaces {
+class SharedKeyspaces final : public RivalOrders::Siblings {
  public:
   using Millis = std::chrono::milliseconds;
 
@@ -140,8 +140,7 @@ class SharedKeyspaces {
   bool has_hub_lost_data(std::uint32_t number) const {
     return slots_[number].session != nullptr && slots_[number].session->has_hub_lost_data();
   }
-  // Returns whether the peer follows another order of this agreed keyspace (rival_orders.cc).
-  bool has_rival(const OpenKeyspace* agreed) const;
+  bool has_rival(const OpenKeyspace* agreed) const override;
   // See Session (lag.cc).
   PeerLag lag();
   void for_each_unequal(absl::FunctionRef<void(const std::string&, const PeerLag&)> visit);

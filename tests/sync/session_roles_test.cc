@@ -113,7 +113,7 @@ TEST(Outbox, SendsWithheldFramesBehindThoseThatCameMeanwhile) {
 // The parts of one keyspace on one link.
 struct Roles {
   Roles(Engine& engine, KeyspaceState& state)
-      : parts(EngineParts::of(engine)), link(parts, {}), keyspace(link, parts.keyspaces.of(state), {}) {
+      : parts(EngineParts::of(engine)), link(parts, {}), keyspace(link, parts.keyspaces.of(state), border) {
     decoder.accept_all();
   }
 
@@ -135,14 +135,14 @@ struct Roles {
 
   EngineParts& parts;
   LinkContext link;
+  Border border;
   LinkedKeyspace keyspace;
   PeerKnowledge peer{keyspace};
-  StatusSender status{keyspace, peer, 0, parts.doubts};
+  StatusSender status{keyspace, peer, 0};
   OwnWorkGate gate{keyspace, peer, parts.own};
-  OwnWorkJudge judge{keyspace, peer, gate, parts.own, parts.refused};
-  Pusher pusher{keyspace, peer, status, gate, judge, 0, parts.delivery};
+  Pusher pusher{keyspace, peer, status, gate, 0};
   PassSender sender{keyspace, peer, gate, parts.sent_rounds};
-  PassReceiver receiver{keyspace, peer, status, gate, judge, parts.intake, parts.ids};
+  PassReceiver receiver{keyspace, peer, status, gate, parts.intake, parts.ids};
   Decoder decoder;
   Decoded last;
 };
@@ -188,8 +188,9 @@ TEST_F(SessionRoles, OneStatusServesAllRequestsAndAsksIfAnyDid) {
   ASSERT_TRUE(roles.status.send(at(0s)));
   EXPECT_TRUE(roles.sent<Status>().reply);
   EXPECT_FALSE(roles.status.send(at(0s)));
-  EXPECT_TRUE(roles.status.handle_digests());
-  EXPECT_FALSE(roles.status.handle_digests());
+  EXPECT_TRUE(roles.status.awaits_answer());
+  roles.status.handle_digests();
+  EXPECT_FALSE(roles.status.awaits_answer());
 }
 
 TEST_F(SessionRoles, TheGateShutsIfThePeerHasAnUnsentDotThatItNeverGot) {
@@ -232,7 +233,7 @@ TEST_F(SessionRoles, ARefusedReceiverFreesTheSlotAndWaitsATick) {
   EXPECT_EQ(roles.receiver.state(), PassReceiver::State::awaiting);
   roles.receiver.handle(Refuse{.pass = roles.sent<Want>().pass}, at(10s));
   EXPECT_TRUE(shop.passes.slot().is_free());
-  EXPECT_EQ(roles.receiver.due(false), 11'200ms);
+  EXPECT_EQ(roles.receiver.due(), 11'200ms);
 }
 
 TEST_F(SessionRoles, AnotherLinkTakesTheSlotOfAStalledReceiver) {

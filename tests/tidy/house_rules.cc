@@ -146,7 +146,7 @@ bool builds_engine_parts(std::string_view path) {
   return path.starts_with("tests/") ||
          is_one_of(path, {"sync/engine/engine_impl.h", "sync/agreed/council.cc", "sync/link/link_context.cc",
                           "sync/session/session_impl.h", "sync/session/shared_keyspaces.cc",
-                          "sync/session/keyspace_session.cc"});
+                          "sync/roles/keyspace_gossip.cc", "sync/roles/keyspace_border.cc"});
 }
 
 class Checker {
@@ -281,7 +281,7 @@ class Checker {
         !belongs_to(path_, "crdt/adapters") && !bench && !is_example_service(path_))
       report("only service/http/ may include Boost: " + std::string(name));
     const bool is_scratch = path_ == "bridges/postgres/rows/scratch.cc";  // It has a database of its own.
-    const bool sets_up_process = path_ == "tests/net/lives/main.cc";     // It only configures the library.
+    const bool sets_up_process = path_ == "tests/net/lives/main.cc";      // It only configures the library.
     if (name == "sqlite3.h" && !belongs_to(path_, "store") && !belongs_to(path_, "query") && !bench &&
         !is_scratch && !sets_up_process) {
       report("only store/ and query/ may include sqlite3.h");

@@ -14,6 +14,8 @@
 //
 // If hubs have lost changes that only devices still have, an operator can make an exception: adopt().
 // A writer needs none for a pass that brings only its own changes (sync/roles/own_pass.h).
+#include "sync/roles/guarded_keyspace.h"
+
 #include <algorithm>
 
 #include "crdt/leaf_key.h"
@@ -22,12 +24,11 @@
 #include "sync/names/names.h"
 #include "sync/names/seed_id.h"
 #include "sync/pass/loss_marks.h"
-#include "sync/session/session_impl.h"
 
 namespace syncline {
 
 // Fails if an honest peer wouldn't send this change. Peers know what they may do.
-Result<void> LinkedKeyspace::check_pushed(const IndexedDot& dot, const ChangeView& change) const {
+Result<void> GuardedKeyspace::check_pushed(const IndexedDot& dot, const ChangeView& change) const {
   if (believes()) return {};
   if (terms.peer < Access::write)
     return failure(Errc::denied, fmt::format("the peer may only read keyspace \"{}\"", state.name()));
@@ -41,14 +42,14 @@ Result<void> LinkedKeyspace::check_pushed(const IndexedDot& dot, const ChangeVie
   return failure(Errc::denied, "the peer sent a change of another writer, " + to_string(actor));
 }
 
-bool LinkedKeyspace::is_lent_to_peer(std::uint32_t actor) const {
+bool GuardedKeyspace::is_lent_to_peer(std::uint32_t actor) const {
   const LentActors::Lent* const lent = state.writers.lent().of_slot(*link.options.front);
   return lent != nullptr && lent->actor == actor;
 }
 
 // Fails if a device removes the vote or the request of another replica. A voter that loses its vote may vote
 // again, and then one position gets two decisions.
-Result<void> LinkedKeyspace::check_votes_stay(const ChangeView& change) const {
+Result<void> GuardedKeyspace::check_votes_stay(const ChangeView& change) const {
   if (believes() || !has_votes(state.name())) return {};
   for (const RowView& row : change.rows) {
     for (const IndexedRange& removed : row.removed) {
@@ -67,7 +68,7 @@ Result<void> LinkedKeyspace::check_votes_stay(const ChangeView& change) const {
 // Returns false if a limited hub adds or removes a member, or changes the entry of another one. It may only
 // announce the ids and the share of its own store. The link lives on, so that its other keyspaces still sync.
 // A loss mark may pass, because the session removes it at once.
-bool LinkedKeyspace::keeps_members(const ChangeView& change) const {
+bool GuardedKeyspace::keeps_members(const ChangeView& change) const {
   if (believes() || state.name() != members_keyspace) return true;
   std::string store;
   for (std::size_t i = 0; i < sizeof(std::uint64_t); ++i) store += fmt::format("{:02x}", link.peer.node()[i]);
@@ -81,59 +82,12 @@ bool LinkedKeyspace::keeps_members(const ChangeView& change) const {
 
 // Returns whether this replica accepts the first change of an actor. If one name has too many actors, the
 // change is treated like one that comes too early. So only later changes of this actor wait.
-bool LinkedKeyspace::may_begin(const IndexedDot& dot, Time now) const {
+bool GuardedKeyspace::may_begin(const IndexedDot& dot, Time now) const {
   if (believes() || link.is_inner() || !is_stranger(dot.actor)) return true;
   const ActorId& actor = names.strangers().id_of(dot.actor);
   const AccessRules& rules = link.peer.rules();
   return rules.covers(actor) ? link.admission.may_begin(state, actor, now)
                              : link.admission.may_seed(state, actor, rules.writer(), now);
-}
-
-// Lets the receiver ask for one pass. A keyspace that isn't shared yet begins with a status anyway.
-void Session::Impl::adopt(std::string_view keyspace, Time now) {
-  const AccessRules& rules = link.peer.rules();
-  // No device may write the list of members, or give it up. So only this brings back what hubs have lost of
-  // it.
-  const bool may_write =
-      rules.of(keyspace) == Access::write || rules.needs_answer(keyspace) || keyspace == members_keyspace;
-  if (!may_write || link.is_inner() || has_votes(keyspace) || is_agreed(keyspace)) return;
-  link.peer.adopt(keyspace);
-  KeyspaceSession* const each = shared.find(keyspace);
-  if (each == nullptr) return;
-  each->ask_for_status();
-  each->evaluate(now);
-  if (!is_void()) shared.look_at(*each);
-}
-
-Result<Loan> Session::Impl::lend(std::string_view keyspace) {
-  if (!link.is_inner())
-    return failure(Errc::invalid_argument, "only a link with SessionOptions::front lends");
-  if (keyspace == members_keyspace || keyspace == hubs_keyspace || is_local_keyspace(keyspace))
-    return failure(Errc::invalid_argument, fmt::format("no front may write to keyspace \"{}\"", keyspace));
-  if (is_void()) return failure(Errc::closed, "the link has ended: connect again");
-  const auto opened = engine.open_keyspace(keyspace);
-  if (!opened) return tl::unexpected(opened.error());
-  auto loan = parts.lending.lend(parts.keyspaces.of(**opened), *link.options.front, parts.own);
-  if (!loan) return loan;
-  loan->terms = parts.write_rules.terms_json();
-  loan->version = engine.version(**opened);
-  announcer.serve_to_front(keyspace);
-  return loan;
-}
-
-bool Session::Impl::is_refused() const {
-  if (!link.options.attached || !parts.names.writes_as || !shared.is_ticking()) return false;
-  for (const auto& keyspace : link.keyspaces.all()) {
-    if (!announcer.is_served(keyspace->name())) continue;
-    if (shared.empty()) return true;
-    if (shared.accepts_changes(*keyspace)) continue;
-    // Another group of hubs gets these changes.
-    if (link.peer.excludes(keyspace->name()) && shared.number_of(keyspace->name()) == KeyspaceLists::none)
-      continue;
-    for (const IndexedDot& last : keyspace->persisted_version().since({}))
-      if (keyspace->writers.is_mine(last.actor) && !keyspace->deliveries.is_on_hub(last)) return true;
-  }
-  return false;
 }
 
 }  // namespace syncline

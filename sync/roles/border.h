@@ -1,0 +1,114 @@
+// All that the gossip asks about matters that aren't gossip.
+//
+// This class allows everything, as between two replicas that trust each other fully. To understand the
+// protocol, take each default below for the answer. sync/border/ overrides them for all real links.
+//
+// Internal to sync/.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "sync/pass/staged_pass.h"
+#include "sync/state/log_entry.h"
+#include "sync/time.h"
+#include "wire/message.h"
+
+namespace syncline {
+
+class Border {
+ public:
+  // Stays the same while the keyspace is shared.
+  struct Trust {
+    bool in_peer = true;       // We believe what the peer says about other replicas.
+    bool by_peer = true;       // The peer believes us, so it takes our state.
+    bool among_equals = true;  // Nothing waits for an acknowledgement on this link without asking for it.
+  };
+  // A delta of the log that the peer lacks and can apply.
+  struct Outgoing {
+    const LogEntry& entry;
+    std::uint64_t place = 0;  // In the log.
+    bool is_first = false;    // The next push has no other delta yet.
+    bool fits_push = false;   // Otherwise, only a state transfer can bring it.
+  };
+  enum class Turn : std::uint8_t {
+    send,
+    skip,  // Leave it out, and go on with the next delta.
+    stop,  // Look at it again later. All deltas behind it wait.
+  };
+  enum class ChunkFate : std::uint8_t {
+    stage,
+    ask_again,  // Drop the transfer, and ask for another one.
+    consumed,   // The border has dealt with the chunk, and may have ended the transfer.
+  };
+
+  Border() = default;
+  Border(const Border&) = delete;
+  Border& operator=(const Border&) = delete;
+  virtual ~Border() = default;
+
+  // ---- the link ----
+  const Trust& trust() const { return trust_; }
+  // Returns why no data may cross in either direction, or nothing if it may.
+  virtual std::string_view why_closed() const { return {}; }
+  bool is_closed() const { return !why_closed().empty(); }
+  // Returns whether we take the peer's state unchecked. If not, we may still take it for this actor.
+  virtual bool takes_state() const { return true; }
+  virtual bool takes_state_of(const ActorId&) const { return true; }
+  // Returns whether our version vector may promise more than this replica can keep.
+  virtual bool is_in_doubt() const { return false; }
+  // Returns whether the border needs no review() while deltas simply flow.
+  virtual bool is_quiet() const { return true; }
+
+  // ---- what may leave ----
+  // Returns the place in the log before which the peer may see deltas. `end` follows the last one on disk.
+  virtual std::uint64_t shown_end(std::uint64_t end, Time) { return end; }
+  // Returns whether the peer would ever take this delta from us.
+  virtual bool may_send(const LogEntry&) const { return true; }
+  virtual Turn turn_of(const Outgoing&, Time) { return Turn::send; }
+  // Returns whether our state may leave now. It has all deltas, also those that turn_of() holds back.
+  virtual bool may_send_state() const { return true; }
+
+  // ---- which deltas may enter; asked in this order ----
+  // Fails if no honest peer sends this delta, which ends the link. The delta has the peer's actor numbers.
+  virtual Result<void> check(const ChangeView&, const IndexedDot& /*first*/) { return {}; }
+  // Returns whether the delta may be applied now. If not, it is dropped and counts as lost.
+  virtual bool admits(const ChangeView&, const IndexedDot& /*first*/, Time) { return true; }
+  // Like admits(), but a yes may use something up. So nothing may refuse the delta afterwards.
+  virtual bool makes_room_for(const IndexedDot& /*first*/, Time) { return true; }
+
+  // ---- which state may enter ----
+  // Lets the border act on what is known now. Returns whether we may ask the peer for what we lack.
+  virtual bool review(Time) { return true; }
+  // Returns whether the border wants some leaves of the peer, although no delta may be missing.
+  virtual bool wants_leaves() const { return false; }
+  // Returns whether the next transfer should bring all leaves, instead of those that differ.
+  virtual bool wants_full_state() const { return false; }
+  // Adds the border's wishes to a request.
+  virtual void amend(Want&, StagedPass&) {}
+  // Checks a chunk before it joins the transfer. An error ends the link.
+  virtual Result<ChunkFate> screen(const Chunk&, StagedChunk&, StagedPass&, Time) { return ChunkFate::stage; }
+
+  // ---- news for the border; the gossip needs nothing from these ----
+  virtual void note_peer_has(const LocalVersion&) {}
+  virtual void note_peer_has(const IndexedDot& /*last*/) {}
+  virtual void note_push_sent() {}
+  virtual void note_delta_received(const IndexedDot& /*last*/) {}
+  // Enclose each merge, also one that fails. `delta` is null for a state transfer.
+  virtual void before_merge(const ChangeView* /*delta*/) {}
+  virtual Result<void> after_merge(Time) { return {}; }
+  // `merged` is null if the peer turned out to have nothing that we lack.
+  virtual void note_transfer_ended(const StagedPass* /*merged*/) {}
+  // The merge has failed as `denied`, by a check that screen() had added to the transfer.
+  virtual void note_transfer_denied(const Error&) {}
+  // A transfer was merged, and what it tells about the peer is noted.
+  virtual void note_caught_up() {}
+
+ protected:
+  void set_trust(const Trust& trust) { trust_ = trust; }
+
+ private:
+  Trust trust_;
+};
+
+}  // namespace syncline
