@@ -79,6 +79,27 @@ syncline_library(sync
     beacons/beacon_table.h
     beacons/beacons.cc
     beacons/beacons.h
+    border/delivery_check.cc
+    border/delivery_check.h
+    border/device_copies.cc
+    border/devices.cc
+    border/guarded_keyspace.cc
+    border/guarded_keyspace.h
+    border/keyspace_border.cc
+    border/keyspace_border.h
+    border/own_pass.cc
+    border/own_pass.h
+    border/own_work_judge.cc
+    border/own_work_judge.h
+    border/redelivery.h
+    border/rival_orders.cc
+    border/rival_orders.h
+    border/rules_border.cc
+    border/rules_border.h
+    border/transfer_guard.cc
+    border/transfer_guard.h
+    border/uplink.cc
+    border/uplink.h
     delivery/change_count.h
     delivery/delivery.cc
     delivery/delivery_tracker.cc
@@ -92,6 +113,31 @@ syncline_library(sync
     engine/engine_impl.h
     engine/engine_records.cc
     engine/engine_restore.cc
+    gossip/acknowledgements.cc
+    gossip/border.h
+    gossip/chunk_reader.h
+    gossip/chunk_runs.cc
+    gossip/cut_talk.h
+    gossip/digest_passes.cc
+    gossip/keyspace_gossip.cc
+    gossip/keyspace_gossip.h
+    gossip/linked_keyspace.h
+    gossip/own_work_gate.cc
+    gossip/own_work_gate.h
+    gossip/pass_needs.cc
+    gossip/pass_needs.h
+    gossip/pass_receiver.cc
+    gossip/pass_receiver.h
+    gossip/pass_sender.cc
+    gossip/pass_sender.h
+    gossip/peer_knowledge.cc
+    gossip/peer_knowledge.h
+    gossip/pending_acks.cc
+    gossip/pending_acks.h
+    gossip/pusher.cc
+    gossip/pusher.h
+    gossip/status_sender.cc
+    gossip/status_sender.h
     grants/grant_bytes.cc
     grants/grant_bytes.h
     grants/told_facts.h
@@ -252,52 +298,6 @@ syncline_library(sync
     refused/triage.h
     refused/waiting_changes.cc
     refused/waiting_changes.h
-    roles/acknowledgements.cc
-    roles/border.h
-    roles/chunk_reader.h
-    roles/chunk_runs.cc
-    roles/cut_talk.h
-    roles/delivery_check.cc
-    roles/delivery_check.h
-    roles/device_copies.cc
-    roles/devices.cc
-    roles/digest_passes.cc
-    roles/guarded_keyspace.cc
-    roles/guarded_keyspace.h
-    roles/keyspace_border.cc
-    roles/keyspace_border.h
-    roles/keyspace_gossip.cc
-    roles/keyspace_gossip.h
-    roles/linked_keyspace.h
-    roles/own_pass.cc
-    roles/own_pass.h
-    roles/own_work_gate.cc
-    roles/own_work_gate.h
-    roles/own_work_judge.cc
-    roles/own_work_judge.h
-    roles/pass_needs.cc
-    roles/pass_needs.h
-    roles/pass_receiver.cc
-    roles/pass_receiver.h
-    roles/pass_sender.cc
-    roles/pass_sender.h
-    roles/peer_knowledge.cc
-    roles/peer_knowledge.h
-    roles/pending_acks.cc
-    roles/pending_acks.h
-    roles/pusher.cc
-    roles/pusher.h
-    roles/redelivery.h
-    roles/rival_orders.cc
-    roles/rival_orders.h
-    roles/rules_border.cc
-    roles/rules_border.h
-    roles/status_sender.cc
-    roles/status_sender.h
-    roles/transfer_guard.cc
-    roles/transfer_guard.h
-    roles/uplink.cc
-    roles/uplink.h
     rules/access_rules.cc
     rules/decimal.cc
     rules/decimal.h
@@ -460,6 +460,6 @@ syncline_compile_cold(syncline_sync
   "link/(health_message|rules_exchange|stall_probe)"
   "own/(delivery_facts|drop_notes|lent_actors|offered_changes|offline_prints|own_work)"
   "link/id_message" "parts/spare_ids" "session/id_exchange"
-  "roles/rival_orders" "parts/ending_marks" "pass/loss_marks" "rules/rules_file"
+  "border/rival_orders" "parts/ending_marks" "pass/loss_marks" "rules/rules_file"
   "session/(beacon|grant|health|refusal)_exchange"
   "session/(copy_check|file_messages|requests|rereads|role_changes)")

@@ -2,7 +2,7 @@
 //
 // A hub accepts no pass from a peer that may only write, for a pass also carries what others wrote. So such a
 // replica must push each of its changes itself, and the log must keep a change until a hub has it on disk.
-// The session sends it again if it got lost (sync/roles/redelivery.h).
+// The session sends it again if it got lost (sync/border/redelivery.h).
 //
 // If that hub is lost for good before another one has the change, the replica must bring it again. So the log
 // also keeps a change that only one hub has, but only within the limit for unsent changes. It

@@ -85,7 +85,7 @@ class Writers {
   std::uint64_t pending() const;
   std::vector<IndexedRange> pending_dots() const;
   // Returns whether no change has left the keyspace or reached it. Its leaves and its seeds then stand for
-  // all of its work, so its log may drop the rest: see TakingBack and sync/roles/own_pass.h.
+  // all of its work, so its log may drop the rest: see TakingBack and sync/border/own_pass.h.
   bool is_unshared() const;
 
   // ---- records ----

@@ -1,4 +1,4 @@
-// Checks a writer's own pass (sync/roles/own_pass.h), which has leaves instead of rows.
+// Checks a writer's own pass (sync/border/own_pass.h), which has leaves instead of rows.
 //
 // The payloads that this hub lacks count as one change for each key, and are judged as their chunks arrive.
 // What a pass removes depends on the state that it meets, so the merge asks about each leaf that it changes.

@@ -105,7 +105,7 @@ struct StagedPass {
   DigestPair digests;                       // The sender's digests in the closing chunk.
   std::vector<std::uint32_t> frontier;      // The sender's frontier, if it sent one.
   std::shared_ptr<rules::PassCheck> check;  // Null unless write rules bind the sender. Not stored.
-  bool is_untrusted_copy = false;           // See sync/roles/device_copies.cc. Not stored.
+  bool is_untrusted_copy = false;           // See sync/border/device_copies.cc. Not stored.
   std::shared_ptr<LostCopies> copy;         // The lost leaves that such a pass has brought.
 
   std::optional<std::vector<IndexedRange>> erasures;  // See Chunk::erasures. Not stored.

@@ -11,8 +11,8 @@
 #include <utility>
 #include <vector>
 
-#include "sync/roles/keyspace_border.h"
-#include "sync/roles/keyspace_gossip.h"
+#include "sync/border/keyspace_border.h"
+#include "sync/gossip/keyspace_gossip.h"
 
 namespace syncline {
 

@@ -17,7 +17,7 @@
 
 namespace syncline {
 
-// Where a change came from. This decides to which peers it is pushed; see sync/roles/pusher.h.
+// Where a change came from. This decides to which peers it is pushed; see sync/gossip/pusher.cc.
 enum class Origin : std::uint8_t {
   here,   // This replica made it.
   below,  // A device that is attached to this replica pushed it. Not stored: read back, it is `elsewhere`.

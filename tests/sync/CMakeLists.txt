@@ -12,6 +12,7 @@ syncline_test(sync_parts_test
   SOURCES
     beacon_table_test.cc
     engine_parts_test.cc
+    gossip_test.cc
     keyspace_parts_test.cc
     safe_changes_test.cc
     session_metrics_test.cc

@@ -2,10 +2,10 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "sync/gossip/pass_needs.h"
+#include "sync/gossip/pending_acks.h"
 #include "sync/link/request_queue.h"
 #include "sync/link/version_questions.h"
-#include "sync/roles/pass_needs.h"
-#include "sync/roles/pending_acks.h"
 
 namespace syncline {
 namespace {

@@ -9,11 +9,11 @@
 #include <vector>
 
 #include "crdt/leaf_key.h"
+#include "sync/gossip/pass_receiver.h"
+#include "sync/gossip/pass_sender.h"
+#include "sync/gossip/pusher.h"
 #include "sync/parts/engine_parts.h"
 #include "sync/pass/pass_slot.h"
-#include "sync/roles/pass_receiver.h"
-#include "sync/roles/pass_sender.h"
-#include "sync/roles/pusher.h"
 #include "sync/session/tick_timer.h"
 
 namespace syncline {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cctype>
 #include <cstddef>
 #include <filesystem>
 #include <optional>
@@ -64,6 +65,15 @@ bool mentions(std::string_view line, std::string_view token) {
     if (starts && ends) return true;
   }
   return false;
+}
+
+// Returns whether a word in `line`, or a part of a name such as may_vote or OwnVotes, begins with `stem`.
+bool begins_a_word(std::string_view line, std::string_view stem) {
+  std::string capital(stem);
+  capital.front() = static_cast<char>(std::toupper(static_cast<unsigned char>(stem.front())));
+  for (auto at = line.find(stem); at != std::string_view::npos; at = line.find(stem, at + 1))
+    if (at == 0 || line[at - 1] == '_' || !is_word(line[at - 1])) return true;
+  return line.find(capital) != std::string_view::npos;
 }
 
 struct Include {
@@ -146,7 +156,7 @@ bool builds_engine_parts(std::string_view path) {
   return path.starts_with("tests/") ||
          is_one_of(path, {"sync/engine/engine_impl.h", "sync/agreed/council.cc", "sync/link/link_context.cc",
                           "sync/session/session_impl.h", "sync/session/shared_keyspaces.cc",
-                          "sync/roles/keyspace_gossip.cc", "sync/roles/keyspace_border.cc"});
+                          "sync/gossip/keyspace_gossip.cc", "sync/border/keyspace_border.cc"});
 }
 
 class Checker {
@@ -178,6 +188,18 @@ class Checker {
       if (!include || !(include->quoted || height(first_folder(include->name)))) return;
       if (!include->quoted || !public_headers.contains(beside(path_, include->name)))
         report("include only public headers, by their path from this one: " + std::string(include->name));
+    });
+  }
+
+  // Also reads comments, because a reader of the gossip must need none of these subjects.
+  void check_gossip_subjects(std::string_view text) {
+    static const Words of_border = {"user", "device", "login",  "access",      "rights",     "grant",
+                                    "rule", "judge",  "adopt",  "deliver",     "obstacle",   "quota",
+                                    "vote", "voting", "agreed", "rival order", "rival_order"};
+    each_line(text, [this](std::string_view line) {
+      for (const std::string_view subject : of_border)
+        if (begins_a_word(line, subject))
+          report("ask sync/gossip/border.h, and move this to sync/border/: " + std::string(subject));
     });
   }
 
@@ -405,6 +427,7 @@ std::vector<std::string> check_file(std::string_view path, std::string_view text
   if (path.starts_with("tests/releases/")) return {};
   Checker checker(path);
   checker.check_machine_paths(text);
+  if (path.starts_with("sync/gossip/")) checker.check_gossip_subjects(text);
   // These programs use the installed package, like programs outside the project.
   const bool outside = path.starts_with("tests/consumer/");
   if (!outside && (path.ends_with(".h") || path.ends_with(".cc"))) checker.check_cpp(text);

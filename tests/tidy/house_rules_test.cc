@@ -180,8 +180,17 @@ TEST(HouseRules, TheCommitAndTheEngineHaveOneOwner) {
 TEST(HouseRules, APartDoesNotSeeTheWholeEngine) {
   EXPECT_THAT(check_file("store/chores/chores.cc", "#include \"sync/engine/engine_impl.h\""),
               ElementsAre(HasSubstr("inside of the engine")));
-  EXPECT_THAT(check_file("sync/roles/pusher.cc", "#include \"sync/parts/engine_parts.h\""),
+  EXPECT_THAT(check_file("sync/gossip/pusher.cc", "#include \"sync/parts/engine_parts.h\""),
               ElementsAre(HasSubstr("constructor")));
+}
+
+TEST(HouseRules, TheGossipKnowsNoUsersRightsDeliveryQuotasOrVotes) {
+  for (const char* const line : {"// The user waits.\n", "Access access_of_peer();\n",
+                                 "state.deliveries.note();\n", "bool is_over_quota;\n", "OwnVotes cast;\n"}) {
+    EXPECT_THAT(check_file("sync/gossip/pusher.cc", line), ElementsAre(HasSubstr("sync/border/"))) << line;
+    EXPECT_THAT(check_file("sync/border/uplink.cc", line), IsEmpty()) << line;
+  }
+  EXPECT_THAT(check_file("sync/gossip/pusher.cc", "// The arrival of a flagrant gap.\n"), IsEmpty());
 }
 
 TEST(HouseRules, ProgramsOfEarlierReleasesAreExempt) {

@@ -1,0 +1,35 @@
+// A keyspace that both ends of a link serve. All parts of its gossip work with this.
+//
+// Internal to sync/.
+#pragma once
+
+#include <cstdint>
+
+#include "sync/gossip/border.h"
+#include "sync/link/actor_names.h"
+#include "sync/link/link_context.h"
+
+namespace syncline {
+
+struct LinkedKeyspace {
+  LinkedKeyspace(LinkContext& on, OpenKeyspace& keyspace, Border& its_border, std::uint32_t its_number = 0,
+                 std::uint32_t its_index = 0)
+      : link(on),
+        state(keyspace),
+        border(its_border),
+        number(its_number),
+        index(its_index),
+        names(keyspace, on.options.actors_named, on.stranger_total) {}
+
+  // Makes the session look for something to send in this keyspace.
+  void wake() const { link.agenda.call(number); }
+
+  LinkContext& link;           // The outbox, the options and the timers that all keyspaces of the link share.
+  OpenKeyspace& state;         // Our replica: its leaves, version vector, digests and log of deltas.
+  Border& border;              // Answers all questions that aren't about gossip.
+  const std::uint32_t number;  // The link's number for the keyspace.
+  const std::uint32_t index;   // What our messages call it.
+  ActorNames names;            // The short numbers by which messages refer to actors.
+};
+
+}  // namespace syncline
