@@ -8,6 +8,7 @@ syncline_test(tidy_test
     layers.cc
     layers.h
     layers_test.cc
+    promised_functions_test.cc
     source_text.cc
     source_text.h
     type_names.cc
