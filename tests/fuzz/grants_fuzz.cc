@@ -11,6 +11,7 @@
 #include "sync/parts/known_grants.h"
 #include "sync/session.h"
 #include "tests/fuzz/target.h"
+#include "tests/support/lane.h"
 
 namespace syncline::fuzz {
 namespace {
@@ -68,8 +69,7 @@ class OpenCheck {
     connect({.keyspace = "shop", .serial = 2});
     carry(*up_, *down_);
     carry(*down_, *up_);
-    while (up_->send()) {
-    }
+    take_frames(*up_);
   }
 
   Version version() { return hub_.keyspace("shop").version(); }
@@ -89,10 +89,11 @@ class OpenCheck {
   static Replica open(std::uint64_t seed) {
     return Replica::open({.engine = {.entropy = {seed, 2, 3, 4}}, .host_runs = true}).value();
   }
-  static int carry(Replica::Link& from, Replica::Link& to) {
-    int frames = 0;
-    for (from.run(); const auto frame = from.send(); ++frames) EXPECT_TRUE(to.receive(*frame));
-    return frames;
+  static std::size_t carry(Replica::Link& from, Replica::Link& to) {
+    from.run();
+    const Result<std::size_t> frames = Lane(from, to).carry();
+    EXPECT_TRUE(frames);
+    return frames.value_or(0);
   }
   void connect(Grant entry) {
     AccessRules rules({}, ActorPrefix{{1}});

@@ -36,9 +36,7 @@ class WholeEvents : public TwoReplicas {
   }
   // Bob commits all changes together, so each batch finds the later ones applied.
   void deliver() {
-    std::string frames;
-    while (const auto frame = wire.a().send()) frames += *frame;
-    must(wire.b().receive(frames));
+    must(wire.b().receive(take_frames(wire.a())));
     ASSERT_TRUE(wire.drain());
   }
   static Json accounts_of(const Keyspace& keyspace) {

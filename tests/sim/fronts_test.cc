@@ -7,6 +7,7 @@
 
 #include "crdt/crdt.h"
 #include "tests/sim/tab_world.h"
+#include "tests/support/lane.h"
 #include "tests/support/scale.h"
 
 namespace syncline::sim {
@@ -123,23 +124,21 @@ Result<Version> count_one(Replica& replica) {
   return replica.keyspace("shop").update([](Update& update) { update.counter("counter").add(1); });
 }
 
+// Connects a keeper at a() with its front at b().
 struct InnerLink {
   InnerLink(Replica& keeper, Replica& front, std::uint32_t slot = 0)
-      : down(keeper.connect({.ack_delay = {}, .front = slot}, [] {})),
-        up(front.connect({.attached = true}, [] {})),
-        starts_over(front.borrow("shop", *down->lend("shop"))) {}
+      : links{keeper.connect({.ack_delay = {}, .front = slot}, [] {}),
+              front.connect({.attached = true}, [] {})},
+        starts_over(front.borrow("shop", *links.a().lend("shop"))) {}
 
   // Moves frames until there are none. Returns the keeper's first error.
-  Result<void> settle() const {
-    for (bool has_moved = true; std::exchange(has_moved, false);) {
-      for (; const auto frame = down->send(); has_moved = true) EXPECT_TRUE(up->receive(*frame));
-      for (; const auto frame = up->send(); has_moved = true)
-        if (auto taken = down->receive(*frame); !taken) return taken;
-    }
-    return {};
+  Result<void> settle() {
+    Result<void> settled = links.settle();
+    EXPECT_FALSE(links.b().error());
+    return settled;
   }
 
-  std::unique_ptr<Replica::Link> down, up;
+  TwoLinks links;
   Result<bool> starts_over;
 };
 
@@ -157,11 +156,11 @@ class InnerLinks : public testing::Test {
 };
 
 TEST_F(InnerLinks, TheFormerLinkOfASlotBringsNothing) {
-  const InnerLink former(keeper, front);
+  InnerLink former(keeper, front);
   ASSERT_TRUE(former.settle());
   ASSERT_TRUE(count_one(front));
-  const InnerLink newer(keeper, next);
-  EXPECT_EQ(former.down->error().value_or(Error{}).code, Errc::closed);
+  InnerLink newer(keeper, next);
+  EXPECT_EQ(former.links.a().error().value_or(Error{}).code, Errc::closed);
   EXPECT_EQ(former.settle().error().code, Errc::closed);
   EXPECT_EQ(keeper.keyspace("shop").counter("counter").total(), 0);
 }
@@ -170,7 +169,7 @@ TEST_F(InnerLinks, AFrontWritesOnlyOnceItHasTheActorsEarlierChanges) {
   ASSERT_TRUE(InnerLink(keeper, front).settle());
   ASSERT_TRUE(count_one(front));
   ASSERT_TRUE(InnerLink(keeper, front).settle());
-  const InnerLink link(keeper, next);
+  InnerLink link(keeper, next);
   EXPECT_EQ(count_one(next).error().code, Errc::no_peer);
   ASSERT_TRUE(link.settle());
   ASSERT_TRUE(count_one(next));
@@ -182,10 +181,10 @@ TEST_F(InnerLinks, AFrontWritesOnlyOnceItHasTheActorsEarlierChanges) {
 TEST_F(InnerLinks, AFrontStartsOverIfAnotherOneHadItsSlotMeanwhile) {
   ASSERT_TRUE(InnerLink(keeper, front).settle());
   ASSERT_TRUE(count_one(front));
-  const InnerLink between(keeper, next);
+  InnerLink between(keeper, next);
   ASSERT_TRUE(count_one(next));
   ASSERT_TRUE(between.settle());
-  const InnerLink back(keeper, front);
+  InnerLink back(keeper, front);
   EXPECT_EQ(back.starts_over, true);
   ASSERT_TRUE(back.settle());
   EXPECT_EQ(front.keyspace("shop").digests(), keeper.keyspace("shop").digests());
@@ -194,13 +193,13 @@ TEST_F(InnerLinks, AFrontStartsOverIfAnotherOneHadItsSlotMeanwhile) {
 TEST_F(InnerLinks, AKeeperServesOnlyWhatItLent) {
   keeper.keyspace("other");
   ASSERT_TRUE(front.keyspace("other").update([](Update& update) { update.counter("counter").add(1); }));
-  const InnerLink link(keeper, front);
+  InnerLink link(keeper, front);
   ASSERT_TRUE(link.settle());
   EXPECT_TRUE(keeper.keyspace("other").version().empty());
 }
 
 TEST_F(InnerLinks, AKeeperRefusesOtherActors) {
-  const InnerLink link(keeper, front);
+  InnerLink link(keeper, front);
   ASSERT_TRUE(link.settle());
   ASSERT_TRUE(front.write_as(Web::user));
   ASSERT_TRUE(count_one(front));

@@ -67,10 +67,10 @@ TEST_F(DeletionHolding, EndsOnRequestOnlyIfItsHubIsAway) {
 
 TEST_F(DeletionHolding, ANewHubDeletesNothingBeforeItHasHeardOfIt) {
   Replica& fresh = add();
-  const auto up = fresh.connect({}, nullptr), down = near.connect({}, nullptr);
-  for (int steps = 0; steps < 100 && !up->peer_copy("syncline.hubs"); ++steps) {
-    if (const auto frame = up->send()) must(down->receive(*frame));
-    if (const auto frame = down->send()) must(up->receive(*frame));
+  TwoLinks links{fresh.connect({}, nullptr), near.connect({}, nullptr)};
+  for (int steps = 0; steps < 100 && !links.a().peer_copy("syncline.hubs"); ++steps) {
+    must(links.from_a().carry(1));
+    must(links.from_b().carry(1));
   }
   EXPECT_THAT(verdict_of(fresh), HasSubstr("hasn't heard yet"));
 }

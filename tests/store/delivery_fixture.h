@@ -1,7 +1,6 @@
 // A device with a name, its hub, and a link between them that may be slow.
 #pragma once
 
-#include <deque>
 #include <optional>
 
 #include "tests/store/harness.h"
@@ -17,34 +16,27 @@ class HubLine {
     dial();
   }
 
-  Replica::Link& at_hub() const { return *down_.link; }
+  Replica::Link& at_hub() const { return links_->b(); }
   // Connects again from now on, whenever the device has ended the link for a move.
   void redial() { redials_ = true; }
   void step(std::chrono::milliseconds now) {
-    if (const auto error = up_.link->error(); error && error->code == Errc::closed && redials_) dial();
-    carry(up_, down_, now);
-    carry(down_, up_, now);
+    if (const auto error = links_->a().error(); error && error->code == Errc::closed && redials_) dial();
+    carry(links_->a(), links_->from_a(), now);
+    carry(links_->b(), links_->from_b(), now);
   }
 
  private:
-  struct End {
-    std::unique_ptr<Replica::Link> link;
-    std::deque<std::pair<std::chrono::milliseconds, std::string>> sent;
-  };
-
   void dial() {
-    up_ = {device_.connect({.relay = false, .attached = true}, nullptr), {}};
-    down_ = {hub_.connect({.relay = false}, nullptr), {}};
-    down_.link->limit_peer(rules_);
-    down_.link->name_peer("ada");
+    links_.emplace(device_.connect({.relay = false, .attached = true}, nullptr),
+                   hub_.connect({.relay = false}, nullptr));
+    at_hub().limit_peer(rules_);
+    at_hub().name_peer("ada");
   }
-  void carry(End& from, End& to, std::chrono::milliseconds now) const {
-    from.link->run();
-    while (auto frame = from.link->send()) from.sent.emplace_back(now + delay_, std::move(*frame));
-    for (; !from.sent.empty() && from.sent.front().first <= now; from.sent.pop_front())
-      if (const auto taken = to.link->receive(from.sent.front().second); !taken) {
-        EXPECT_NE(taken.error().code, Errc::malformed) << taken.error().detail;
-      }
+  void carry(Replica::Link& from, Lane& lane, std::chrono::milliseconds now) const {
+    from.run();
+    lane.hold(now + delay_);
+    for (auto taken = lane.release(now); !taken; taken = lane.release(now))
+      EXPECT_NE(taken.error().code, Errc::malformed) << taken.error().detail;
   }
 
   Replica& device_;
@@ -52,7 +44,7 @@ class HubLine {
   AccessRules rules_;
   bool redials_ = false;
   std::chrono::milliseconds delay_;
-  End up_, down_;
+  std::optional<TwoLinks> links_;  // From the device to the hub.
 };
 
 class DeviceAndHub : public ::testing::Test {

@@ -1,6 +1,5 @@
 // Dropping a keyspace while links are in use.
 #include <array>
-#include <deque>
 #include <memory>
 #include <string>
 #include <vector>
@@ -133,7 +132,7 @@ TEST_F(Dropping, AnyOrderOfDropsAndFramesEndsInSync) {
     std::array<Replica, 2> ends{open_replica(clock, 2 * seed + 10), open_replica(clock, 2 * seed + 11)};
     Wire wire(clock, ends[0], ends[1], {.chunk_bytes = 16});
     const std::array<Replica::Link*, 2> links{&wire.a(), &wire.b()};
-    std::array<std::deque<std::string>, 2> under_way;
+    const std::array<Lane*, 2> lanes{&wire.from_a(), &wire.from_b()};
     for (int step = 0; step < 300; ++step) {
       const std::size_t at = random.below(2);
       const std::string& name = names.at(random.below(names.size()));
@@ -146,14 +145,12 @@ TEST_F(Dropping, AnyOrderOfDropsAndFramesEndsInSync) {
         clock.advance(300ms);
         links.at(at)->run();
       } else if (action <= 12) {
-        if (auto frame = links.at(at)->send()) under_way.at(at).push_back(std::move(*frame));
-      } else if (!under_way.at(at).empty()) {
-        must(links.at(1 - at)->receive(under_way.at(at).front()));
-        under_way.at(at).pop_front();
+        lanes.at(at)->hold(0ms, 1);
+      } else {
+        must(lanes.at(at)->release(0ms, 1));
       }
     }
-    for (const std::size_t from : {0U, 1U})
-      for (const std::string& frame : under_way.at(from)) must(links.at(1 - from)->receive(frame));
+    for (Lane* const lane : lanes) must(lane->release(0ms));
     for (const std::string& name : names) count(ends[0], name), count(ends[1], name);
     ASSERT_TRUE(wire.sync());
     for (const std::string& name : names) {

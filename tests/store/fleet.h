@@ -66,13 +66,12 @@ class Fleet {
     if (!std::exchange(end.is_woken, false) && !is_due) return false;
     if (is_due) end.link->run();
     End& other = &end == &line.hub ? line.device : line.hub;
-    while (auto frame = end.link->send()) {
-      if (line.has_old_hub && end.link->metrics().frames_out == 1) frame = as_older(*frame);
-      end.sent += *frame;
-      if (line.is_dead) continue;
-      must(other.link->receive(*frame));
-      other.is_woken = true;
-    }
+    Lane lane(*end.link, *other.link, [&](std::string& frame) {
+      if (line.has_old_hub && end.link->metrics().frames_out == 1) frame = as_older(frame);
+      end.sent += frame;
+      return !line.is_dead;
+    });
+    if (must(lane.carry()) > 0) other.is_woken = true;
     end.deadline = end.link->deadline();
     return true;
   }

@@ -98,14 +98,12 @@ TEST_F(TwoTeams, OnlyALivingPeerConfirmsAProbe) {
 
 TEST_F(TwoTeams, AHubAnswersWhileALargeFrameTricklesIn) {
   set(ada, "red/1", "k", std::string(1'000, 'x'));
-  std::string bytes;
-  while (const auto frame = ada_line.device.link->send()) bytes += *frame;
+  const std::string bytes = take_frames(*ada_line.device.link);
   for (std::size_t at = 0; at < 900; at += 100) {
     must(ada_line.hub.link->receive(bytes.substr(at, 50)));
     fleet.pass(2s);
     must(ada_line.hub.link->receive(bytes.substr(at + 50, 50)));
-    EXPECT_TRUE(ada_line.hub.link->send());
-    while (ada_line.hub.link->send()) continue;
+    EXPECT_NE(take_frames(*ada_line.hub.link), "");
   }
 }
 
@@ -118,9 +116,7 @@ TEST(QuietLink, TakesTheMessagesOfThisRelease) {
   Encoder encoder;
   const auto answer_to = [&link](const std::vector<std::string>& frames) {
     must(link->receive(frames.front()));
-    std::string answer;
-    while (const auto frame = link->send()) answer += *frame;
-    return answer;
+    return take_frames(*link);
   };
   const auto feature = [&](std::uint8_t type, std::string_view body) {
     return encoder.encode_feature({type, body});
@@ -169,12 +165,10 @@ void pass_to_hub(Fleet& fleet, const std::string& keyspace) {
   Replica& other = fleet.add(keyspace);
   set(other, keyspace, "k");
   must(other.purge());
-  const auto there = other.connect({}, nullptr);
-  const auto here = fleet.hub().connect({}, nullptr);
+  TwoLinks links{other.connect({}, nullptr), fleet.hub().connect({}, nullptr)};
   for (int round = 0; round < 20 && !is_equal(other, fleet.hub(), keyspace); ++round, fleet.pass(50ms)) {
-    here->run();
-    while (const auto frame = there->send()) must(here->receive(*frame));
-    while (const auto frame = here->send()) must(there->receive(*frame));
+    links.b().run();
+    must(links.exchange());
   }
   ASSERT_TRUE(is_equal(other, fleet.hub(), keyspace));
 }

@@ -35,12 +35,13 @@ class GoldenLink : public ::testing::Test {
   // Carries frames until both sides are silent. Returns those of `sender` that have this type.
   std::string carry(Session& sender, Session& receiver, std::uint8_t type) const {
     std::string frames;
+    Lane there(sender, receiver, now, [&](const std::string& frame) {
+      if (static_cast<std::uint8_t>(frame.at(3)) == type) frames += frame;
+      return true;
+    });
     for (int turn = 0; turn < 8; ++turn) {
-      while (const auto frame = sender.poll_frame(now)) {
-        if (static_cast<std::uint8_t>(frame->at(3)) == type) frames += *frame;
-        must(receiver.handle_frame(now, *frame));
-      }
-      while (const auto frame = receiver.poll_frame(now)) must(sender.handle_frame(now, *frame));
+      must(there.carry());
+      must(Lane(receiver, sender, now).carry());
     }
     return frames;
   }
@@ -135,8 +136,8 @@ TEST_F(GoldenLink, AWriterAsksForAnIdAndGetsOne) {
   must(heir.open_keyspace("shop"));
   heir.spare_ids().begin(now.wall);
   Session asking(heir, {.node = {3}, .attached = true}, now), asked(hub, {.node = {2}}, now);
-  while (const auto frame = asking.poll_frame(now)) must(asked.handle_frame(now, *frame));
-  while (const auto frame = asked.poll_frame(now)) must(asking.handle_frame(now, *frame));
+  must(Lane(asking, asked, now).carry());
+  must(Lane(asked, asking, now).carry());
   while (asking.poll_frame(now)) continue;
   must(asking.handle_frame(now, gift));
   EXPECT_THAT(heir.spare_ids().take_all([](const SpareId&) { return true; }, now.wall),

@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "store/store.h"
+#include "tests/support/lane.h"
 
 namespace syncline {
 
@@ -62,48 +63,28 @@ class TwoReplicas : public ::testing::Test {
 };
 
 // Two links and the connection between them.
-class Wire {
+class Wire : public TwoLinks {
  public:
   Wire(TestClock& clock, Replica& a, Replica& b, const SessionOptions& options = {},
        std::function<void()> wake_a = nullptr)
-      : clock_(clock), a_(a.connect(options, std::move(wake_a))), b_(b.connect(options, nullptr)) {}
-
-  Replica::Link& a() { return *a_; }
-  Replica::Link& b() { return *b_; }
+      : TwoLinks{a.connect(options, std::move(wake_a)), b.connect(options, nullptr)}, clock_(clock) {}
 
   // Transfers all frames that both links have ready. Returns false if a link failed.
-  bool drain() {
-    for (bool busy = true; busy;) {
-      busy = false;
-      if (!carry(*a_, *b_, busy) || !carry(*b_, *a_, busy)) return false;
-    }
-    return true;
-  }
+  bool drain() { return settle().has_value(); }
 
   // Lets time pass and transfers frames until both links are in sync, for at most `limit`.
   bool sync(std::chrono::milliseconds limit = 30s) {
     for (auto passed = 0ms; passed < limit; passed += 10ms) {
       if (!drain()) return false;
-      if (a_->in_sync() && b_->in_sync()) return true;
+      if (a().in_sync() && b().in_sync()) return true;
       clock_.advance(10ms);
-      a_->run();
-      b_->run();
+      run();
     }
     return false;
   }
 
  private:
-  static bool carry(Replica::Link& from, Replica::Link& to, bool& busy) {
-    while (const auto frame = from.send()) {
-      busy = true;
-      if (!to.receive(*frame)) return false;
-    }
-    return true;
-  }
-
   TestClock& clock_;
-  std::unique_ptr<Replica::Link> a_;
-  std::unique_ptr<Replica::Link> b_;
 };
 
 // Keeps records in maps. Like a disk, it outlives the replica.

@@ -68,12 +68,10 @@ class Download {
 
   // Moves a frame of the hub, or else lets time pass. Returns false if the link has ended.
   bool step() {
-    while (const auto frame = wire_.b().send())
-      if (!wire_.a().receive(*frame)) return false;
-    if (const auto frame = wire_.a().send()) return wire_.b().receive(*frame).has_value();
+    if (!wire_.from_b().carry()) return false;
+    if (const auto moved = wire_.from_a().carry(1); !moved || *moved > 0) return moved.has_value();
     clock_.advance(20ms);
-    wire_.a().run();
-    wire_.b().run();
+    wire_.run();
     replica_.run();
     return !wire_.b().error();
   }

@@ -50,7 +50,8 @@ class LinkedReplicas : public testing::Test {
     for (bool is_busy = true; std::exchange(is_busy, false);) {
       for (End& end : ends_) {
         if (end.link->deadline() <= now()) end.link->run();
-        for (; const auto frame = end.link->send(); is_busy = true) deliver(end, *frame);
+        Lane lane(*end.link, *end.other->link, [&end](std::string& frame) { return inspect(end, frame); });
+        is_busy = must(lane.carry()) > 0 || is_busy;
       }
     }
   }
@@ -71,9 +72,10 @@ class LinkedReplicas : public testing::Test {
   void pass(std::chrono::milliseconds time) { clock_.advance(time); }
 
  private:
-  static void deliver(End& from, std::string frame) {
+  static bool inspect(End& from, std::string& frame) {
     auto decoded = from.decoder.decode(frame);
-    ASSERT_TRUE(decoded && *decoded);
+    EXPECT_TRUE(decoded && *decoded);
+    if (!decoded || !*decoded) return false;
     Message& message = (*decoded)->message;
     const auto* const beacon = std::get_if<Beacon>(&message);
     if (beacon != nullptr) from.beacons.push_back(*beacon);
@@ -81,7 +83,7 @@ class LinkedReplicas : public testing::Test {
       from.edit(message);
       frame = Encoder().encode(message).front();
     }
-    must(from.other->link->receive(frame));
+    return true;
   }
 
   TestClock clock_;

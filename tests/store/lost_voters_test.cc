@@ -35,8 +35,7 @@ class LostVoters : public FileTest {
       }
       for (int round = 0; round < 3; ++round) {
         for (Wire& wire : wires) {
-          wire.a().run();
-          wire.b().run();
+          wire.run();
           EXPECT_TRUE(wire.drain());
         }
       }

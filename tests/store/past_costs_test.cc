@@ -60,14 +60,10 @@ TEST(FirstPass, NamesNoErasedKeyToAHubOrADeviceEvenIfThatHasWritten) {
         tx.map("m").erase(std::to_string(i - 10));
       }));
     overwrite(fresh.keyspace("shop"), kind >= 2 ? 1 : 0);
-    const auto here = old.connect({}, nullptr);
-    const auto there = fresh.connect({.attached = kind % 2 == 1}, nullptr);
-    for (int step = 0; step < 50; ++step, clock.advance(100ms), here->run(), there->run()) {
-      while (const auto frame = there->send()) must(here->receive(*frame));
-      while (const auto frame = here->send()) must(there->receive(*frame));
-    }
+    TwoLinks links{fresh.connect({.attached = kind % 2 == 1}, nullptr), old.connect({}, nullptr)};
+    for (int step = 0; step < 50; ++step, clock.advance(100ms), links.run()) must(links.exchange());
     EXPECT_EQ(must(fresh.keyspace("shop").map("m").size()), 10U);
-    EXPECT_LE(here->metrics().leaves_out, 11U) << kind;
+    EXPECT_LE(links.b().metrics().leaves_out, 11U) << kind;
     EXPECT_EQ(fresh.metrics().changes_remote, 0U) << kind;
   }
 }

@@ -55,16 +55,10 @@ class Purge : public FileTest {
   // Links a device to the hub, which accepts only its pushes, and lets three seconds pass.
   void attach(Replica& device) {
     must(device.write_as(kiosks));
-    const auto up = device.connect({.relay = false, .attached = true}, nullptr);
-    const auto down = hub.connect({.relay = false}, nullptr);
-    down->limit_peer({{{"shop", Access::write}}, kiosks});
-    for (int step = 0; step < 60; ++step) {
-      while (const auto frame = up->send()) must(down->receive(*frame));
-      while (const auto frame = down->send()) must(up->receive(*frame));
-      clock.advance(50ms);
-      up->run();
-      down->run();
-    }
+    TwoLinks links{device.connect({.relay = false, .attached = true}, nullptr),
+                   hub.connect({.relay = false}, nullptr)};
+    links.b().limit_peer({{{"shop", Access::write}}, kiosks});
+    for (int step = 0; step < 60; ++step, clock.advance(50ms), links.run()) must(links.exchange());
   }
 
   std::string saved = folder / "saved.db";

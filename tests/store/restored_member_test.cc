@@ -1,6 +1,7 @@
 // Fresh reads when a member has lost what it confirmed, or lacks the keyspace.
 #include <array>
 #include <filesystem>
+#include <list>
 #include <map>
 #include <memory>
 #include <string>
@@ -63,34 +64,28 @@ class RestoredMember : public testing::Test {
   void link(Who a, Who b) {
     carries = false;
     const SessionOptions of_a{.relay = false, .attached = a == till};
-    ends.push_back(replicas[a]->connect(of_a, [this] { carry(); }));
-    ends.push_back(replicas[b]->connect({.relay = a == till}, [this] { carry(); }));
+    const auto wake = [this] { carry(); };
+    links.emplace_back(replicas[a]->connect(of_a, wake), replicas[b]->connect({.relay = a == till}, wake));
     carries = true;
     run(3s);
   }
   void link_members() { link(ada, bob), link(ada, cleo), link(bob, cleo); }
   void cut_all() {
     carries = false;
-    ends.clear();
+    links.clear();
   }
   void run(std::chrono::milliseconds time) {
     for (; time > 0ms; time -= 250ms) {
       carry();
       clock.advance(250ms);
-      for (const auto& end : ends) end->run();
+      for (const TwoLinks& each : links) each.run();
     }
     carry();
   }
   void carry() {
     if (!std::exchange(carries, false)) return;
-    for (bool is_busy = true; std::exchange(is_busy, false);) {
-      for (std::size_t from = 0; from < ends.size(); ++from) {
-        for (auto frame = ends[from]->send(); frame; frame = ends[from]->send()) {
-          must(ends[from ^ 1U]->receive(*frame));
-          is_busy = true;
-        }
-      }
-    }
+    for (bool is_busy = true; std::exchange(is_busy, false);)
+      for (TwoLinks& each : links) is_busy = must(each.exchange()) > 0 || is_busy;
     carries = true;
   }
 
@@ -118,7 +113,7 @@ class RestoredMember : public testing::Test {
   std::uint64_t seed = 0;
   std::uint64_t boots = 1;
   std::array<std::unique_ptr<Replica>, 4> replicas;
-  std::vector<std::unique_ptr<Replica::Link>> ends;  // In pairs.
+  std::list<TwoLinks> links;
   bool carries = false;
 };
 

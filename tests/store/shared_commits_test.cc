@@ -244,9 +244,7 @@ class SharedWithPeers : public HeldDisk {
   // Writes on a peer, and hands its push to this replica. Returns whether the commit is left to run().
   static bool push(Keyspace& theirs, Wire& wire, const std::string& key) {
     must(theirs.update([&](Update& tx) { tx.reg(key).set(1); }));
-    std::string bytes;
-    while (const auto frame = wire.b().send()) bytes += *frame;
-    return must(wire.a().hand_in(bytes));
+    return must(wire.a().hand_in(take_frames(wire.b())));
   }
 
   Replica ada = open_replica(clock, 1);
@@ -271,8 +269,7 @@ TEST_F(SharedWithPeers, ChangesOfSeveralLinksShareOneSync) {
 TEST_F(SharedWithPeers, AFrameWithoutChangesDoesNotCommitForOtherLinks) {
   const auto tick = [this] {
     to_bob.b().tick_now();
-    std::string bytes;
-    while (const auto frame = to_bob.b().send()) bytes += *frame;
+    const std::string bytes = take_frames(to_bob.b());
     EXPECT_FALSE(bytes.empty());
     return must(to_bob.a().hand_in(bytes));
   };

@@ -227,8 +227,7 @@ TEST_F(Screen, AHubThatLacksTheRolesSendsTheGoldenMessage) {
   const auto down = hub->connect({}, nullptr);
   down->limit_peer(with_roles(std::make_shared<UnknownRoles>()));
   must(down->receive(device->connect({.attached = true}, nullptr)->send().value()));
-  std::string sent;
-  while (const auto frame = down->send()) sent += *frame;
+  const std::string sent = take_frames(*down);
   std::ostringstream golden;
   golden << std::ifstream(source_path("tests/store/golden_grants/behind.bin"), std::ios::binary).rdbuf();
   ASSERT_FALSE(golden.str().empty());

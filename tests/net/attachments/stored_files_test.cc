@@ -12,6 +12,7 @@
 #include "store/store.h"
 #include "tests/net/attachments/file_world.h"
 #include "tests/support/folder.h"
+#include "tests/support/lane.h"
 #include "tests/support/source_path.h"
 
 namespace syncline::test {
@@ -343,13 +344,12 @@ TEST_F(StoredFiles, NothingIsDeletedDuringAPass) {
     for (int i = 0; i < 100; ++i) tx.reg(std::to_string(i)).set(reference);
   }));
   ASSERT_TRUE(peer.purge());  // Without a log, only a pass brings the change.
-  const auto ours = replica->connect({}, {}), theirs = peer.connect({.chunk_bytes = 1'000}, {});
+  TwoLinks links{replica->connect({}, {}), peer.connect({.chunk_bytes = 1'000}, {})};
   for (int i = 0; i < 100 && (replica->passes().empty() || replica->passes().front().bytes == 0); ++i) {
     now += 50ms;
-    ours->run();
-    theirs->run();
-    while (const auto frame = ours->send()) ASSERT_TRUE(theirs->receive(*frame));
-    ASSERT_TRUE(ours->receive(theirs->send().value_or("")));
+    links.run();
+    ASSERT_TRUE(links.from_a().carry());
+    ASSERT_TRUE(links.from_b().carry(1));
   }
   ASSERT_EQ(replica->passes().size(), 1U);
   EXPECT_EQ(replica->files().collect().value(), 0U);

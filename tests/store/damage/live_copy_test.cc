@@ -291,8 +291,7 @@ TEST_P(MixedCopyWithMemory, IsRepairedByABusyHubAndChangesNothingThere) {
       edit(*hub, 2);
       clock.advance(10ms);
       for (Wire* const each : {&witness, &wire}) {
-        each->a().run();
-        each->b().run();
+        each->run();
         ASSERT_TRUE(each->drain());
       }
       mixed->run();

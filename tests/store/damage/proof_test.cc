@@ -33,8 +33,7 @@ class Heir : public DamagedFiles {
   }
   void run(std::chrono::milliseconds time) {
     for (; time > 0ms; time -= 50ms, clock.advance(50ms)) {
-      wire->a().run();
-      wire->b().run();
+      wire->run();
       ASSERT_TRUE(wire->drain());
     }
   }
@@ -74,8 +73,7 @@ TEST_P(HeirWithDamagedPage, ConfirmsOnlyACopyThatOpensAgain) {
   overwrite(path, GetParam() * 4'096 + 4'000, "garbage");
   EXPECT_NE(hand_over(), "dropped");
   for (int step = 0; step < 20; ++step, clock.advance(50ms)) {
-    wire->a().run();
-    wire->b().run();
+    wire->run();
     static_cast<void>(wire->drain());  // A store that stops ends its links.
   }
   const bool is_dropped = hand_over() == "dropped";
@@ -309,11 +307,10 @@ class LostWrite : public DamagedDelivery {
   // Returns the error with which the second replica ends the link, if it does so within six seconds.
   std::string carry(Wire& wire) {
     for (int step = 0; step < 120 && !wire.b().error(); ++step, clock.advance(50ms)) {
-      wire.a().run();
-      wire.b().run();
+      wire.run();
       static_cast<void>(wire.drain());
     }
-    while (const auto last_words = wire.b().send()) static_cast<void>(wire.a().receive(*last_words));
+    static_cast<void>(wire.from_b().carry());  // Its last words.
     return wire.b().error().value_or(Error{}).detail;
   }
   std::string load_into(Replica& fresh) {

@@ -140,9 +140,8 @@ TEST_F(RuledDevice, ASeedThatTheRoleForbidsDoesNothing) {
 TEST_F(RuledDevice, AFrontFollowsItsKeeper) {
   connect(as("editor"));
   Replica front = open_replica(clock, 900);
-  const auto up = front.connect({.attached = true}, nullptr);
-  const auto down = device->connect({.front = 0}, nullptr);
-  must(front.borrow("shop", must(Loan::from_bytes(must(down->lend("shop")).to_bytes()))));
+  TwoLinks inner{front.connect({.attached = true}, nullptr), device->connect({.front = 0}, nullptr)};
+  must(front.borrow("shop", must(Loan::from_bytes(must(inner.b().lend("shop")).to_bytes()))));
   Keyspace tab = front.keyspace("shop");
   EXPECT_FALSE(must(tab.may_write("settings")));
   EXPECT_EQ(code_of(tab.confirm({}, Quorum::hubs(1), 0ms)), "unsupported");
@@ -151,10 +150,8 @@ TEST_F(RuledDevice, AFrontFollowsItsKeeper) {
     connect(as(is_guest ? "guest" : "editor"));
     for (int step = 0; step < 40; ++step) {
       run(100ms);
-      up->run();
-      down->run();
-      while (const auto frame = up->send()) must(down->receive(*frame));
-      while (const auto frame = down->send()) must(up->receive(*frame));
+      inner.run();
+      must(inner.exchange());
     }
     EXPECT_EQ(must(tab.may_write("issue/4")), !is_guest);
     EXPECT_EQ(device_says(), is_guest ? "refused 1 forbidden" : "synced 0");
@@ -250,14 +247,15 @@ TEST_F(RuledDevice, MessagesKeepTheirBytes) {
     if (is_device) down->limit_peer(as("guest"));
     Decoder decoder{WireLimits()};
     decoder.accept_all();
+    Lane from_hub(*down, *up, [&](const std::string& frame) {
+      const auto message = must(decoder.decode(frame));
+      if (message && message->feature && message->feature->type == 30)
+        bodies.emplace_back(message->feature->body);
+      return true;
+    });
     for (int turn = 0; turn < 10; ++turn) {
-      while (const auto frame = up->send()) must(down->receive(*frame));
-      while (const auto frame = down->send()) {
-        const auto message = must(decoder.decode(*frame));
-        if (message && message->feature && message->feature->type == 30)
-          bodies.emplace_back(message->feature->body);
-        must(up->receive(*frame));
-      }
+      must(Lane(*up, *down).carry());
+      must(from_hub.carry());
     }
   }
   EXPECT_THAT(bodies, testing::ElementsAre(testing::StartsWith("\1{\"roles\":{\"shop\":\"guest\"},"),
