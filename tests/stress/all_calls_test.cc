@@ -14,6 +14,7 @@
 #include "query/query.h"
 #include "tests/stress/bank.h"
 #include "tests/stress/linked_pair.h"
+#include "tests/support/lane.h"
 
 namespace syncline::stress {
 namespace {
@@ -159,13 +160,10 @@ class AllCalls : public LinkedPair {
       const auto version = writer->keyspace("banks").update(
           [](Update& update) { update.counter(Bank::all_transfers).add(1); });
       ASSERT_TRUE(worked(version));
-      const auto from = writer->connect({}, [] {});
-      const auto to = hub().connect({}, [] {});
+      TwoLinks links{writer->connect({}, nullptr), hub().connect({}, nullptr)};
       while (!banks_on_hub_->version().includes(*version)) {
-        while (const auto frame = from->send()) ASSERT_TRUE(worked(to->receive(*frame)));
-        while (const auto frame = to->send()) ASSERT_TRUE(worked(from->receive(*frame)));
-        from->run();
-        to->run();
+        ASSERT_TRUE(worked(links.settle()));
+        links.run();
       }
     }
   }
