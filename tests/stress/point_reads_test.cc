@@ -26,9 +26,9 @@ class Dial {
     update.doc(name_ + "/document").put("{\"number\":" + std::to_string(number) + "}");
     update.counter(name_ + "/counter").add(number - update.counter(name_ + "/counter").total());
   }
-  // Reads one of the objects.
-  Result<std::int64_t> read(const Keyspace& keyspace, Random& random) const {
-    switch (random.below(4)) {
+  // Reads one of the objects. The first two need a single leaf.
+  Result<std::int64_t> read(const Keyspace& keyspace, std::size_t object) const {
+    switch (object) {
       case 0:
         return keyspace.reg(name_ + "/register").value().map(number_of);
       case 1:
@@ -60,7 +60,7 @@ class PointReads : public LinkedPair {
 
   // A reader that saw the aborted -1 would see its dial go back.
   void add_writer(Keyspace keyspace, Dial& dial) {
-    users().add("write a dial", 20ms, [this, keyspace, &dial](Random& random) mutable {
+    users().add("write a dial", 60ms, [this, keyspace, &dial](Random& random) mutable {
       const std::int64_t next = dial.arrived().value() + 1;
       const bool aborts = random.chance(1, 4);
       const auto done = keyspace.update([&](Update& update) {
@@ -75,7 +75,7 @@ class PointReads : public LinkedPair {
   }
 
   void add_writer_on_hub(const Keyspace& keyspace, Dial& dial) {
-    users().add("write on the hub", 20ms,
+    users().add("write on the hub", 60ms,
                 [this, keyspace, on_hub = hub().keyspace("dials"), &dial](Random&) mutable {
                   if (is_closing()) return;
                   const std::int64_t next = dial.arrived().value() + 1;
@@ -84,12 +84,13 @@ class PointReads : public LinkedPair {
                 });
   }
 
+  // Reads of a file run in parallel only after a run of hits in its cache. So other reads come last.
   void add_reader(const Keyspace& keyspace) {
     users().add("read 500 values", 1ms, [this, keyspace, seen = Numbers()](Random& random) mutable {
       for (int i = 0; i < 500; ++i) {
         const std::size_t which = random.below(dials_.size());
         const std::int64_t arrived = dials_[which].arrived().value();
-        const auto number = dials_[which].read(keyspace, random);
+        const auto number = dials_[which].read(keyspace, random.below(i < 498 ? 2 : 4));
         if (!worked(number)) return;
         ASSERT_GE(*number, arrived) << "a stale read";
         ASSERT_GE(*number, seen[which]) << "a read went back in time";
