@@ -72,6 +72,13 @@ class Operating(Case):
     def test_operations(self):
         self.follow("operations.md")
 
+    def test_retire(self):
+        self.follow("retire.md")
+
+    @needs("curl")
+    def test_restore(self):
+        self.follow("restore.md")
+
     def test_backup(self):
         self.follow("backup.md")
 
