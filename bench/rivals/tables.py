@@ -136,7 +136,8 @@ def rivals_table(results: list[Result]) -> str:
 def tally(results: list[Result], player: str) -> str:
     count = Counter(verdict for each in results if (verdict := each.verdict(player)))
     ties = f", {count['tie']} ties" if count["tie"] else ""
-    return f"{count['win']} wins{ties} and {count['loss']} losses in {count.total()}"
+    wins = "1 win" if count["win"] == 1 else f"{count['win']} wins"
+    return f"{wins}{ties} and {count['loss']} losses in {count.total()}"
 
 
 def score(results: list[Result], ending: str = "") -> str:
