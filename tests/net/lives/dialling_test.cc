@@ -84,7 +84,7 @@ class Dialling : public ::testing::Test {
     }
   }
 
-  Folder folder_{place_for_lives()};
+  Folder folder_{virt::place_for_files()};
   virt::World world_{1};
   std::deque<Host> hosts_;
   std::vector<std::string> records_;

@@ -7,7 +7,7 @@
 #include <set>
 
 #include "tests/net/lives/host.h"
-#include "tests/net/lives/search.h"
+#include "tests/net/virtual/world.h"
 #include "tests/support/folder.h"
 #include "tests/support/random.h"
 #include "tests/support/scale.h"
@@ -93,7 +93,7 @@ class LinkedHosts {
   }
 
   Random random_;
-  Folder folder_{place_for_lives()};
+  Folder folder_{virt::place_for_files()};
   virt::World world_;
   const std::size_t hubs_;  // The first hosts are hubs, and the others are devices.
   std::deque<Host> hosts_;

@@ -76,7 +76,7 @@ class EphemeralFleet : public testing::Test {
     host.call([this](Replica& /*replica*/, Node& /*node*/) { watching_.reset(); });
   }
 
-  Folder folder_{place_for_lives()};
+  Folder folder_{virt::place_for_files()};
   virt::World world_{1};
   std::deque<Host> hosts_;
   std::vector<NodeEvent> events_;

@@ -9,13 +9,13 @@
 #include <cstdio>
 #include <cstdlib>
 #include <exception>
-#include <filesystem>
 #include <fstream>
 #include <map>
 #include <vector>
 
 #include "tests/net/lives/author.h"
 #include "tests/net/lives/shrink.h"
+#include "tests/net/virtual/world.h"
 #include "tests/support/folder.h"
 
 namespace syncline::lives {
@@ -23,7 +23,7 @@ namespace {
 
 // OpenSSL and SQLite set up much at their first use. Children inherit that.
 void warm_up() {
-  const Folder folder(place_for_lives());
+  const Folder folder(virt::place_for_files());
   play(
       parse_story("set links certificates; start a lasting; start b device; settle; write b; stop b; stop a"),
       folder / "", {});
@@ -71,17 +71,9 @@ std::string report_on(const std::string& check, std::vector<Failure> failures, s
 
 }  // namespace
 
-// Lives commit often, and a disk would take most of their time. A store warns of a disk with little room.
-std::filesystem::path place_for_lives() {
-  std::error_code error;
-  const std::filesystem::space_info memory = std::filesystem::space("/dev/shm", error);
-  const bool fits = !error && memory.available > std::uintmax_t{1} << 30 && ::access("/dev/shm", W_OK) == 0;
-  return fits ? "/dev/shm" : std::filesystem::temp_directory_path();
-}
-
 Verdict play_apart(const Story& story, const PlayOptions& options) {
   [[maybe_unused]] static const bool is_warm = (warm_up(), true);
-  const Folder folder(place_for_lives());
+  const Folder folder(virt::place_for_files());
   std::fflush(stdout);
   const pid_t child = ::fork();
   if (child == 0) play_as_child(story, folder, options);

@@ -3,15 +3,11 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <filesystem>
 #include <string>
 
 #include "tests/net/lives/life.h"
 
 namespace syncline::lives {
-
-// Returns a folder for temporary files, in memory if that has room.
-std::filesystem::path place_for_lives();
 
 // Like play(), but in a child process and a temporary folder. A crash or an endless loop is a violation, too.
 Verdict play_apart(const Story& story, const PlayOptions& options = {});

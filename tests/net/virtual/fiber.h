@@ -3,6 +3,7 @@
 
 #include <ucontext.h>
 
+#include <cstdint>
 #include <functional>
 #include <string>
 #include <vector>
@@ -38,6 +39,7 @@ class Fiber {
   std::vector<std::function<void()>> destructors_;
   bool is_late_ = false;  // Its last wait has timed out.
   bool is_detached_ = false;
+  std::int64_t priority_ = 0;  // Counts only while the scheduler preempts.
 };
 
 }  // namespace syncline::virt

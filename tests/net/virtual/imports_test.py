@@ -21,7 +21,7 @@ OF_THE_WORLD = re.compile(
 )
 HARMLESS = re.compile(
     r"""uv_(buf_init|strerror|ip[46]_(addr|name)|fs_.*)  # They only compute, or use a file at once.
-    |pthread_(attr_.*|atfork|sigmask|mutex_(unlock|trylock))
+    |pthread_(attr_.*|atfork|sigmask|mutex_trylock)
     |pthread_once  # No fiber waits inside it.
     |_ZNSt6thread4joinEv  # g++ guesses that a future may be from std::async. No such thread starts.
     |_ZNSt18condition_variable[CD][12]Ev""",

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstdio>
 #include <cstdlib>
+#include <string>
 #include <utility>
 
 #include "tests/net/virtual/fiber.h"
@@ -24,7 +25,9 @@ void Scheduler::reset(std::uint64_t seed) {
   now_ = std::chrono::seconds(1'000);
   choices_ = Random(seed);
   entropy_ = Random(~seed);
-  trace_ = 0;
+  trace_ = steps_ = 0;
+  preemption_.reset();
+  current_->priority_ = 0;
   outer_machine_.set_clock_lead(Micros(0));
   events_.clear();
   timeouts_.clear();
@@ -57,6 +60,7 @@ Fiber* Scheduler::start(std::function<void()> work) {
   spare_.pop_back();
   fiber->begin(process(), run_fiber);
   fiber->work_ = std::move(work);
+  fiber->priority_ = preemption_ ? static_cast<std::int64_t>(1 + draw(1 << 20)) : 0;
   runnable_.push_back(fiber);
   return fiber;
 }
@@ -64,6 +68,7 @@ Fiber* Scheduler::start(std::function<void()> work) {
 void Scheduler::run_fiber() {
   Scheduler& all = get();
   Fiber* const fiber = all.current_;
+  all.is_switching_ = false;
   std::exchange(fiber->work_, nullptr)();
   while (!fiber->destructors_.empty()) {
     const auto destroy = std::move(fiber->destructors_.back());
@@ -97,18 +102,27 @@ void Scheduler::at_end(std::function<void()> destroy) {
 
 void Scheduler::outlive_process() { current_->owner_ = &outer_process_; }
 
+void Scheduler::run_first_event() {
+  const auto event = events_.extract(events_.begin());
+  now_ = std::max(now_, event.key());
+  event.mapped()();
+}
+
 Fiber* Scheduler::choose_next() {
   for (;;) {
     while (runnable_.empty()) {
       if (events_.empty()) {
+        if (preemption_) preemption_->give_up("all threads wait for ever");
         std::fputs("deadlock: all threads wait for ever\n", stderr);
         std::abort();
       }
-      const auto event = events_.extract(events_.begin());
-      now_ = event.key();
-      event.mapped()();
+      run_first_event();
     }
-    if (runnable_.size() > 1) std::swap(runnable_[draw(runnable_.size())], runnable_.back());
+    if (preemption_) {
+      std::swap(*std::ranges::max_element(runnable_, {}, &Fiber::priority_), runnable_.back());
+    } else if (runnable_.size() > 1) {
+      std::swap(runnable_[draw(runnable_.size())], runnable_.back());
+    }
     Fiber* const next = runnable_.back();
     runnable_.pop_back();
     if (next->owner_->state() == Process::State::running) return next;
@@ -117,8 +131,13 @@ Fiber* Scheduler::choose_next() {
 }
 
 void Scheduler::run_another() {
+  is_switching_ = true;
   Fiber* const next = choose_next();
-  if (next != current_) std::exchange(current_, next)->switch_to(*next);
+  if (next != current_) {
+    if (preemption_) note(std::to_string(steps_));
+    std::exchange(current_, next)->switch_to(*next);
+  }
+  is_switching_ = false;
 }
 
 bool Scheduler::park(Micros until) {
@@ -158,6 +177,34 @@ bool Scheduler::wait_on(const void* address, Micros until) {
 
 void Scheduler::notify(const void* address) {
   for (auto [each, end] = waiters_.equal_range(address); each != end; ++each) wake(each->second);
+}
+
+void Scheduler::notify_one(const void* address) {
+  std::vector<Fiber*> asleep;
+  for (auto [each, end] = waiters_.equal_range(address); each != end; ++each)
+    if (each->second->state_ == Fiber::State::parked) asleep.push_back(each->second);
+  if (!asleep.empty()) wake(asleep[asleep.size() > 1 ? draw(asleep.size()) : 0]);
+}
+
+// ---- preemption ----
+
+void Scheduler::step() {
+  if (!preemption_ || is_switching_) return;
+  is_switching_ = true;
+  if (++steps_ > preemption_->steps_max) preemption_->give_up("threads work without end");
+  if (draw(preemption_->steps_between_switches) == 0)
+    current_->priority_ = -static_cast<std::int64_t>(steps_);
+  while (!events_.empty() && events_.begin()->first <= now_) run_first_event();
+  runnable_.push_back(current_);
+  run_another();
+}
+
+Micros Scheduler::read_clock() {
+  if (!preemption_ || is_switching_) return now_;
+  now_ += Micros(draw(2) == 0 ? 1 : 1 + draw(static_cast<std::size_t>(preemption_->work_max.count())));
+  const Micros read = now_;
+  step();  // So the caller may go on with a time that is long past.
+  return read;
 }
 
 // ---- processes ----

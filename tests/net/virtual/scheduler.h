@@ -2,6 +2,10 @@
 //
 // A fiber runs until it waits. Time advances only when all fibers wait, and then jumps to the next event. One
 // seed decides each switch and each random byte.
+//
+// With begin_preempting(), fibers are also interrupted while they work. The runnable fiber with the highest
+// priority runs, and the seed lowers priorities now and then (Burckhardt et al., "A Randomized Scheduler with
+// Probabilistic Guarantees of Finding Bugs", 2010).
 #pragma once
 
 #include <cstddef>
@@ -9,6 +13,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string_view>
 #include <vector>
 
@@ -59,6 +64,24 @@ class Scheduler {
   // Like park() and wake(), for all fibers that wait for one address.
   bool wait_on(const void* address, Micros until);
   void notify(const void* address);
+  // Like notify(), but wakes only one fiber, which the seed chooses.
+  void notify_one(const void* address);
+
+  // ---- preemption ----
+  struct Preemption {
+    std::size_t steps_between_switches = 1;  // On average.
+    Micros work_max{1};                      // How long the work between two readings of the clock may take.
+    // Is called if all fibers wait for ever, or take more than `steps_max` steps. It must not return.
+    void (*give_up)(std::string_view why) = nullptr;
+    std::uint64_t steps_max = 0;
+  };
+  // Lasts until reset().
+  void begin_preempting(const Preemption& how) { preemption_ = how; }
+  // Marks a place at which a real thread could lose its processor. The wrapped calls of mutexes, condition
+  // variables and the steady clock are such steps.
+  void step();
+  // Like now(), but while the scheduler preempts, work takes time, too.
+  Micros read_clock();
 
   // ---- processes ----
   // Returns the process for which the caller acts. New fibers and sockets belong to it.
@@ -76,6 +99,7 @@ class Scheduler {
 
   Scheduler();
   static void run_fiber();
+  void run_first_event();
   Fiber* choose_next();
   void run_another();
   void release(Fiber* fiber);
@@ -86,6 +110,9 @@ class Scheduler {
   Random choices_{0};
   Random entropy_{0};
   std::uint64_t trace_ = 0;
+  std::optional<Preemption> preemption_;
+  std::uint64_t steps_ = 0;
+  bool is_switching_ = false;  // The scheduler's own code runs, which takes no steps.
   Events events_;
   std::map<Fiber*, Events::iterator> timeouts_;
   Fiber* current_;

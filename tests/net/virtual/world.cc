@@ -27,6 +27,14 @@ void close_files_below(const std::string& folder) {
 
 }  // namespace
 
+// A disk would take most of the real time. A store warns of a disk with little room.
+std::filesystem::path place_for_files() {
+  std::error_code error;
+  const std::filesystem::space_info memory = std::filesystem::space("/dev/shm", error);
+  const bool fits = !error && memory.available > std::uintmax_t{1} << 30 && ::access("/dev/shm", W_OK) == 0;
+  return fits ? "/dev/shm" : std::filesystem::temp_directory_path();
+}
+
 World::World(std::uint64_t seed) {
   if (only_world != nullptr) std::abort();
   only_world = this;

@@ -12,6 +12,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <filesystem>
 #include <functional>
 #include <string>
 
@@ -21,6 +22,9 @@
 #include "tests/net/virtual/scheduler.h"
 
 namespace syncline::virt {
+
+// Returns a folder for the stores of a run in virtual time. It is in memory if there is room.
+std::filesystem::path place_for_files();
 
 class World {
  public:

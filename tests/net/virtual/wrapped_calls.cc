@@ -11,6 +11,9 @@
 
 #include "tests/net/virtual/scheduler.h"
 
+// NOLINTNEXTLINE(bugprone-reserved-identifier): the linker demands this name.
+extern "C" int __real_pthread_mutex_unlock(pthread_mutex_t* mutex);
+
 namespace syncline::virt {
 namespace {
 
@@ -26,11 +29,18 @@ Micros from_wall_clock(std::int64_t seconds, std::int64_t nanoseconds) {
 Fiber* fiber_of(pthread_t id) { return reinterpret_cast<Fiber*>(id); }
 
 void take_mutex(pthread_mutex_t* mutex) {
-  while (::pthread_mutex_trylock(mutex) == EBUSY) Scheduler::get().pass_time(Micros(100));
+  Scheduler::get().step();
+  while (::pthread_mutex_trylock(mutex) == EBUSY) Scheduler::get().wait_on(mutex, never);
+}
+
+void free_mutex(pthread_mutex_t* mutex) {
+  __real_pthread_mutex_unlock(mutex);
+  Scheduler::get().notify(mutex);
 }
 
 bool wait_unlocked(const void* condition, pthread_mutex_t* mutex, Micros until) {
-  ::pthread_mutex_unlock(mutex);
+  Scheduler::get().step();
+  free_mutex(mutex);
   const bool was_woken = Scheduler::get().wait_on(condition, until);
   take_mutex(mutex);
   return was_woken;
@@ -75,6 +85,12 @@ int __wrap_pthread_mutex_lock(pthread_mutex_t* mutex) {
   return 0;
 }
 
+int __wrap_pthread_mutex_unlock(pthread_mutex_t* mutex) {
+  free_mutex(mutex);
+  Scheduler::get().step();
+  return 0;
+}
+
 int __wrap_pthread_cond_clockwait(pthread_cond_t* condition, pthread_mutex_t* mutex, clockid_t /*monotonic*/,
                                   const timespec* until) {
   return wait_unlocked(condition, mutex, micros_of(until->tv_sec, until->tv_nsec)) ? 0 : ETIMEDOUT;
@@ -90,12 +106,14 @@ int __wrap_nanosleep(const timespec* length, timespec* /*left*/) {
   return 0;
 }
 
-// std::condition_variable. Its waiters must bear spurious wake-ups, so notify_one() may wake all.
+// std::condition_variable. If notify_one() woke all waiters, no lost wake-up would show.
 void __wrap__ZNSt18condition_variable4waitERSt11unique_lockISt5mutexE(void* condition,
                                                                       std::unique_lock<std::mutex>& lock) {
   wait_unlocked(condition, lock.mutex()->native_handle(), never);
 }
-void __wrap__ZNSt18condition_variable10notify_oneEv(void* condition) { Scheduler::get().notify(condition); }
+void __wrap__ZNSt18condition_variable10notify_oneEv(void* condition) {
+  Scheduler::get().notify_one(condition);
+}
 void __wrap__ZNSt18condition_variable10notify_allEv(void* condition) { Scheduler::get().notify(condition); }
 
 // std::future.
@@ -121,7 +139,9 @@ int __wrap_clock_gettime(clockid_t clock, timespec* time) {
 }
 
 // std::chrono::steady_clock and system_clock.
-std::int64_t __wrap__ZNSt6chrono3_V212steady_clock3nowEv() { return Scheduler::get().now().count() * 1'000; }
+std::int64_t __wrap__ZNSt6chrono3_V212steady_clock3nowEv() {
+  return Scheduler::get().read_clock().count() * 1'000;
+}
 std::int64_t __wrap__ZNSt6chrono3_V212system_clock3nowEv() { return Scheduler::get().wall().count() * 1'000; }
 
 // Replaces the function for shared libraries, too, because OpenSSL checks certificates by it.
