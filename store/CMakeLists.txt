@@ -231,6 +231,7 @@ syncline_library(store UMBRELLA
     expiry/sweeper.h
     file/backup_reader.cc
     file/backup_reader.h
+    file/cached_leaves.h
     file/cell_reader.h
     file/checked_files.cc
     file/checked_files.h
@@ -501,6 +502,7 @@ syncline_library(store UMBRELLA
     system/owned_name.h
     system/publishing.cc
     system/publishing.h
+    system/spin.h
     system/thread.cc
     system/thread.h
     system/thread_waits.cc

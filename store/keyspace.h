@@ -86,7 +86,8 @@ using ListView = List::View<KeyspaceHome>;
 
 // A handle on one keyspace. It is cheap to copy. Any thread may use it; one lock guards the replica. Reads
 // are local, see every update that has returned, and don't wait for a commit. A short read through a view
-// doesn't wait for a long read either. In memory, such reads run in parallel, except in texts and lists.
+// doesn't wait for a long read either. In memory, such reads run in parallel, except in texts and lists. In a
+// file, lookups of cached elements, fields of maps and registers do.
 //
 // Calls fail with `storage` or `damaged` if the disk does, and with `closed` after the Replica was destroyed
 // or the keyspace dropped, and in a forked child. Calls that return no Result then behave as if the keyspace
@@ -508,8 +509,8 @@ class SYNCLINE_EXPORT Keyspace {
   Keyspace(const detail::ReplicaHandle& state, KeyspaceSlot& slot);
   template <class Fn>
   auto look(Fn&& fn) const;
-  template <class Rank, class Fn>
-  auto try_look(Rank rank, Fn&& fn) const;
+  template <class Fn>
+  auto try_look(unsigned claims, Fn&& fn) const;
   bool try_without_lock(absl::FunctionRef<void(Reader&)> look_at) const;
   Result<Subscription> resume(std::string_view prefix, const Version& since,
                               std::function<void(const EventBatch&)> notify, bool takes_snapshot);

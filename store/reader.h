@@ -34,6 +34,16 @@ class ReadPacer {
  protected:
   ~ReadPacer() = default;
 };
+
+// Stands in for the engine in a read that may only look at a cache.
+class LeafFinder {
+ public:
+  // Returns the leaf's value, which is empty if the leaf is absent. Returns nothing if the cache can't tell.
+  virtual std::optional<std::string_view> find(std::string_view leaf) const = 0;
+
+ protected:
+  ~LeafFinder() = default;
+};
 }  // namespace detail
 
 // Reads like a Keyspace, but always at the same moment and without a Result. If the disk fails, the call that
@@ -81,7 +91,7 @@ class Reader {
   template <class See>
   void for_each_live(std::string_view leaf, See&& see) {
     if (!step() && !pause()) return;
-    auto value = engine_.find(keyspace_, leaf);
+    auto value = cached_ == nullptr ? engine_.find(keyspace_, leaf) : find_cached(leaf);
     if (!value) {
       fail(std::move(value.error()));
     } else if (*value) {
@@ -98,7 +108,7 @@ class Reader {
   // Like scan(), but starts at the first leaf that isn't below `from`. `from` must not be below `prefix`.
   template <class Visit>
   void scan_from(std::string_view prefix, std::string_view from, Visit&& visit) {
-    if (!step() && !pause()) return;
+    if (!may_search() || (!step() && !pause())) return;
     std::string paused_at;
     while (auto next = scan_part(prefix, from, visit)) {
       if (!pause()) return;
@@ -107,7 +117,7 @@ class Reader {
   }
   // Like LeafSource::step_back().
   std::string step_back(std::string_view end, std::size_t count) const {
-    return engine_.step_back(keyspace_, end, count);
+    return may_search() ? engine_.step_back(keyspace_, end, count) : std::string();
   }
 
   // Returns the index of the text or list with this leaf_prefix(). It is valid until the next call.
@@ -127,6 +137,7 @@ class Reader {
 
   // Like Engine::kept_sum() and keep_sum().
   std::optional<counter::Sum> kept_sum(std::string_view object) const {
+    if (!may_search()) return counter::Sum();
     if (engine_.is_sum_behind(keyspace_, object) && !may_change(Cache::shared)) return counter::Sum();
     return engine_.kept_sum(keyspace_, object);
   }
@@ -169,6 +180,14 @@ class Reader {
     return next;
   }
 
+  Result<std::optional<std::string_view>> find_cached(std::string_view leaf) const {
+    const std::optional<std::string_view> value = cached_->find(leaf);
+    if (!value) may_search();
+    return value && !value->empty() ? value : std::nullopt;
+  }
+  // Gives up if this read may only look at a cache.
+  bool may_search() const { return cached_ == nullptr || may_change(Cache::under_lock); }
+
   bool step() { return pacer_ == nullptr || is_scanning_ || count_leaf(); }
   // Tells the pacer of several leaves at once, because a call for each would slow every scan.
   bool count_leaf() {
@@ -190,6 +209,7 @@ class Reader {
   const KeyspaceState& keyspace_;
   std::vector<LiveDotView> live_;
   detail::ReadPacer* pacer_ = nullptr;
+  const detail::LeafFinder* cached_ = nullptr;
   std::size_t leaves_ = 0;
   bool is_scanning_ = false;
   std::string rendered_path_, rendered_json_;  // Of the document that a loop has yielded last.

@@ -423,6 +423,8 @@ syncline_library(sync
     state/replayed_leaves.h
     state/safe_changes.cc
     state/safe_changes.h
+    state/shared_read_mark.cc
+    state/shared_read_mark.h
     state/short_queue.h
     state/sketch.cc
     state/sketch.h

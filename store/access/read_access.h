@@ -15,13 +15,13 @@ class ReadAccess {
  public:
   enum class View { newest, persisted };
 
-  // Takes the lock. A reader of what is on disk also gets in while the holder waits for the disk, or pauses
-  // in a long write. The replica may be closed, and seems so if the gate is barred.
-  ReadAccess(ReplicaGate& gate, View view, FairLock::Rank rank = FairLock::Rank::brief)
+  // Takes the lock. A reader of what is on disk also gets in while a writer pauses. The replica may be
+  // closed, and seems so if the gate is barred.
+  ReadAccess(ReplicaGate& gate, View view, FairLock::Claims claims = FairLock::no_claims)
       : gate_(gate),
         view_(view),
         reading_(gate.is_barred() ? Held()
-                                  : Held(std::in_place, gate.mutex_.base(), view == View::persisted, rank)) {
+                                  : Held(std::in_place, gate.mutex_.base(), claims | claims_of(view))) {
     enter();
   }
   // Reads under the lock of `access`, which has the same view meanwhile.
@@ -52,9 +52,15 @@ class ReadAccess {
 
   using Held = std::optional<FairLock::Reading>;
 
+  static FairLock::Claims claims_of(View view) {
+    return view == View::newest ? FairLock::newest_state : FairLock::no_claims;
+  }
   void enter() noexcept {
     if (!reading_) return static_cast<void>(gate_.turn_away());
     engine_ = gate_.engine_.get();
+    // Any read of a file may change its cache.
+    SharedReaders& shared = gate_.mutex_.base().shared_readers();
+    if (os::has_threads && shared.are_admitted() && is_open() && !engine_->is_in_memory()) shared.exclude();
     show_persisted(true);
   }
   Engine* engine_if_open() const { return engine_; }

@@ -1,21 +1,20 @@
-// The two ways in which a read of a keyspace gets along with others; see docs/internals/commits.md.
+// The two ways in which a read of a keyspace gets along with others; see docs/internals/threads.md.
 //
 // Internal to store/.
 #pragma once
 
-#include <chrono>
 #include <cstddef>
-#include <optional>
 
 #include "store/access/read_access.h"
 #include "store/reader.h"
+#include "sync/state/shared_read_mark.h"
 
 namespace syncline {
 
 // A read that visits more leaves than this isn't brief.
 inline constexpr std::size_t brief_steps_max = 1'024;
 
-// A read without the lock, of a keyspace in memory. It gives up if it gets long, or would change a cache.
+// A read without the lock. It gives up if it gets long, or would change a cache.
 class SharedRead final : public detail::ReadPacer {
  public:
   static bool is_worth_trying(ReplicaGate& gate) {
@@ -39,32 +38,33 @@ class SharedRead final : public detail::ReadPacer {
   }
 
   SharedReaders::Entry entry_;
+  SharedReadMark mark_;
   const Engine* engine_;
   std::size_t steps_ = 0;
 };
 
-// A read under the lock. It pauses for guests, but works for at least half of the time. A brief guest gives
-// up if it gets long.
+// A read under the lock, which pauses for guests. A brief one gives up if it gets long while threads wait.
 class LockedRead final : public detail::ReadPacer {
  public:
-  // The replica must be open, and `access` must have taken the lock with this rank.
-  LockedRead(ReadAccess& access, FairLock::Rank rank);
+  // The replica must be open, and `access` must have taken the lock with these claims.
+  LockedRead(ReadAccess& access, FairLock::Claims claims);
 
-  bool has_given_up() const { return rank_ == FairLock::Rank::brief && steps_ > brief_steps_max; }
+  bool has_given_up() const { return is_brief_ && steps_ > brief_steps_max; }
+  // Returns whether this read has met others, and leaves the lock free when it ends.
+  bool is_contended() const { return reading_.has_waited() && !reading_.is_guest(); }
+  // Lets reads without the lock begin, until a thread takes the lock to change something that they use.
+  void admit_shared_readers() { access_.gate_.mutex_.base().shared_readers().admit(); }
 
  private:
-  using Clock = std::chrono::steady_clock;
-
   bool step(std::size_t leaves) override;
   bool pause() override;
   bool may_change(Cache cache) override;
-  void admit_shared_readers();
+  void share_memory();
 
   ReadAccess& access_;
-  FairLock& lock_;
-  FairLock::Rank rank_;
+  FairLock::Reading& reading_;
+  bool is_brief_;
   std::size_t steps_ = 0;
-  std::optional<Clock::time_point> pause_at_;  // Empty until a guest waits.
 };
 
 }  // namespace syncline

@@ -46,7 +46,8 @@ void ReplicaGate::close(WriteAccess access) {
 
 Time ReplicaGate::now() {
   if (is_barred()) return keeper_.now();
-  const FairLock::Reading reading(mutex_.base());
+  const FairLock::Reading reading(mutex_.base(),
+                                  keeper_.has_clock_of_app() ? FairLock::app_function : FairLock::no_claims);
   return keeper_.now();
 }
 

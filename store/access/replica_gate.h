@@ -60,7 +60,7 @@ class ReplicaGate {
   void destroy_after_lock(std::shared_ptr<void> object);
   // Like WriteAccess::inside(), for a caller that has the lock but no access.
   [[nodiscard]] Inside inside() { return Inside(mutex_); }
-  // Reads the replica's clock. Takes the lock, but doesn't wait for a long write.
+  // Reads the replica's clock. Takes the lock, but waits for a long write only if the clock is the app's.
   Time now();
 
  private:
@@ -167,10 +167,12 @@ class WriteAccess {
   std::size_t period_;
 };
 
-// While this exists, the writer lends the lock to waiting readers from time to time.
+// Exists while the app writes an update. The writer then pauses for readers, but not for functions of the
+// app.
 class LongWrite {
  public:
-  explicit LongWrite(const WriteAccess& access) : pausing_(access.lock_->gate_.mutex_.base()) {}
+  explicit LongWrite(const WriteAccess& access)
+      : pausing_(access.lock_->gate_.mutex_.base(), FairLock::app_function) {}
 
  private:
   FairLock::Pausing pausing_;

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "store/system/spin.h"
+
 namespace syncline {
 
 // A reader writes its count and then reads the flag, and the holder does the opposite. All four steps are
@@ -27,10 +29,12 @@ std::atomic<unsigned>& SharedReaders::count_of_this_thread() {
 
 void SharedReaders::close_and_wait() {
   are_admitted_ = false;
-  std::unique_lock guard(guard_);
-  left_.wait(guard, [this] {
+  const auto have_left = [this] {
     return std::all_of(counts_.begin(), counts_.end(), [](const Count& each) { return each.readers == 0; });
-  });
+  };
+  if (have_left() || os::spin_until(have_left)) return;
+  std::unique_lock guard(guard_);
+  left_.wait(guard, have_left);
 }
 
 }  // namespace syncline

@@ -16,6 +16,8 @@ namespace syncline {
 
 class SharedReaders {
  public:
+  static constexpr std::size_t counts_max = 32;  // Threads take them in turn, and further threads share them.
+
   // Exists while a thread reads. The thread must wait for nothing meanwhile.
   class Entry {
    public:
@@ -45,7 +47,6 @@ class SharedReaders {
   }
 
  private:
-  static constexpr std::size_t counts_max = 32;  // Further threads share them.
   struct alignas(64) Count {
     std::atomic<unsigned> readers = 0;
   };

@@ -39,14 +39,18 @@ bool Timekeeper::wait(ReplicaMutex::Lock& lock, absl::FunctionRef<milliseconds()
   while (!stopped_) {
     const milliseconds due = wakes_at_ = next();
     if (due <= chore_time()) return true;
-    lock.mutex()->leave_for([&] {
-      std::unique_lock guard(mutex_);
-      const auto is_called = [this] { return std::exchange(must_reconsider_, false) || stopped_; };
-      if (due == never) return changed_.wait(guard, is_called);
-      changed_.wait_until(guard, std::chrono::steady_clock::time_point(due), is_called);
-    });
+    lock.unlock();
+    sleep_until(due);
+    lock.lock();
   }
   return false;
+}
+
+void Timekeeper::sleep_until(milliseconds due) {
+  std::unique_lock guard(mutex_);
+  const auto is_called = [this] { return std::exchange(must_reconsider_, false) || stopped_; };
+  if (due == never) return changed_.wait(guard, is_called);
+  changed_.wait_until(guard, std::chrono::steady_clock::time_point(due), is_called);
 }
 
 void Timekeeper::reconsider() {

@@ -29,6 +29,7 @@ class Timekeeper {
   Time now() const;
   // Returns now().wall, and reads no other clock.
   std::chrono::milliseconds wall_time() const;
+  bool has_clock_of_app() const { return clock_ != nullptr; }
   bool host_runs() const { return host_runs_; }
   // Returns the time by which chores are due.
   std::chrono::milliseconds chore_time() const;
@@ -52,6 +53,8 @@ class Timekeeper {
   void join() { thread_.join(); }
 
  private:
+  void sleep_until(std::chrono::milliseconds due);
+
   std::function<Time()> clock_;  // Empty for the system's clocks.
   bool host_runs_;
   std::chrono::milliseconds wakes_at_ = never;  // When the waiting thread looks for chores again.

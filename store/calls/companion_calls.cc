@@ -38,7 +38,7 @@ std::string CompanionHost::store_id() const { return member_id_of(state_->node);
 bool CompanionHost::host_runs() const { return state_->keeper.host_runs(); }
 
 std::chrono::milliseconds CompanionHost::now() const {
-  const ReadAccess reading(state_->gate, ReadAccess::View::persisted, FairLock::Rank::of_app);
+  const ReadAccess reading(state_->gate, ReadAccess::View::persisted, FairLock::app_function);
   return state_->keeper.chore_time();
 }
 

@@ -6,6 +6,7 @@
 #include "store/access/read_pacers.h"
 #include "store/calls/replica_state.h"
 #include "store/edits/judge_access.h"
+#include "store/file/cached_leaves.h"
 #include "store/json/keyspace_json.h"
 #include "store/keyspace.h"
 #include "store/reading/leaf_group.h"
@@ -70,22 +71,24 @@ Result<Version> Keyspace::write(const std::string_view* token, absl::FunctionRef
 
 // Returns the result of fn(const ReadAccess&, Reader&), or the error of the read. Returns nothing if a brief
 // read has given up.
-template <class Rank, class Fn>
-auto Keyspace::try_look(Rank rank, Fn&& fn) const {
+template <class Fn>
+auto Keyspace::try_look(FairLock::Claims claims, Fn&& fn) const {
   using Answer = std::invoke_result_t<Fn, const ReadAccess&, Reader&>;
   using Outcome = std::optional<Result<Answer>>;
   if (state_->gate.is_barred()) return Outcome(tl::unexpected(state_->gate.refusal()));
-  ReadAccess reading(state_->gate, slot_->view, rank);
+  ReadAccess reading(state_->gate, slot_->view, claims);
   const KeyspaceState* keyspace = slot_->find(reading);
   if (keyspace == nullptr)
     return Outcome(tl::unexpected(reading.is_open() ? slot_->problem() : state_->gate.refusal()));
-  LockedRead pacer(reading, rank);
+  LockedRead pacer(reading, claims);
   Reader reader(reading.engine(), *keyspace);
   if (os::has_threads) reader.pacer_ = &pacer;
   const Inside inside = reading.inside();
   // `fn` may destroy this handle.
-  const auto checked = [&, &chores = state_->chores](Result<Answer> answer) -> Outcome {
+  const auto checked = [&, &chores = state_->chores, &file = state_->file](Result<Answer> answer) -> Outcome {
     if (pacer.has_given_up()) return std::nullopt;
+    if (os::has_threads && pacer.is_contended() && file.store() && file.store()->take_run_of_hits())
+      pacer.admit_shared_readers();
     if (inside.has_nested_call()) answer = tl::unexpected(inside_error());
     if (!reader.error()) return answer;
     chores.note_failed_read(*reader.error());
@@ -101,16 +104,19 @@ auto Keyspace::try_look(Rank rank, Fn&& fn) const {
 
 template <class Fn>
 auto Keyspace::look(Fn&& fn) const {
-  return *try_look(FairLock::Rank::of_app, fn);
+  return *try_look(FairLock::app_function, fn);
 }
 
 bool Keyspace::try_without_lock(absl::FunctionRef<void(Reader&)> look_at) const {
   if (state_->gate.is_barred()) return false;
   SharedRead shared(state_->gate);
   const KeyspaceState* const keyspace = shared.engine() != nullptr ? slot_->found(shared) : nullptr;
-  if (keyspace == nullptr || !shared.engine()->can_share_reads(*keyspace)) return false;
+  if (keyspace == nullptr) return false;
+  const CachedLeaves cached(state_->file.store().get(), *keyspace, slot_->view);
   Reader reader(*shared.engine(), *keyspace);
   reader.pacer_ = &shared;
+  if (cached.are_usable()) reader.cached_ = &cached;
+  if (reader.cached_ == nullptr && !shared.engine()->can_share_reads(*keyspace)) return false;
   look_at(reader);
   return !reader.error();
 }
@@ -119,8 +125,8 @@ Result<void> detail::read_repeatable(const Keyspace& keyspace, absl::FunctionRef
   if (!os::has_threads) return keyspace.read(look);
   if (SharedRead::is_worth_trying(keyspace.state_->gate) && keyspace.try_without_lock(look)) return {};
   const auto under_lock = [look](const ReadAccess&, Reader& reader) { look(reader); };
-  if (auto done = keyspace.try_look(FairLock::Rank::brief, under_lock)) return std::move(*done);
-  return *keyspace.try_look(FairLock::Rank::of_library, under_lock);
+  if (auto done = keyspace.try_look(FairLock::no_claims, under_lock)) return std::move(*done);
+  return *keyspace.try_look(FairLock::long_time, under_lock);
 }
 
 Result<void> Keyspace::read(absl::FunctionRef<void(Reader&)> look_at) const {

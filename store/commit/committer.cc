@@ -340,7 +340,7 @@ Result<void> Committer::complete(ReplicaLock& lock, Hold hold) {
     agreements_.notify();
     fair_lock_of(lock).leave_for(wait_for_disk);
   } else if (flight->is_slow()) {
-    fair_lock_of(lock).lend_for(wait_for_disk);
+    fair_lock_of(lock).pause_for(wait_for_disk);
   }
   if (flight != writer_.flight()) return flight->result();
   if (releases) links_.wake_later();  // Links may have looked for the changes too early.

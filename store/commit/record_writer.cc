@@ -30,7 +30,7 @@ RecordWriter::State RecordWriter::state() const {
 Result<void> RecordWriter::begin_commit(Engine& engine, FairLock& lock, bool has_waited) {
   while (auto record = next_record(engine)) {
     if (file_ != nullptr) {
-      const FairLock::Pausing pausing(lock);
+      const FairLock::Pausing pausing(lock, FairLock::no_claims);
       file_->expect_removal(is_removing_);
       auto written = file_->write(*record);
       file_->expect_removal(false);

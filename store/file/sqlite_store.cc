@@ -602,6 +602,12 @@ Result<std::optional<std::string_view>> SqliteStore::find(std::string_view keysp
   return leaves_.find({known->id, keyspace}, leaf);
 }
 
+std::optional<std::string_view> SqliteStore::find_cached(std::string_view keyspace,
+                                                         std::string_view leaf) const {
+  const auto* const known = numbers_.find(keyspace);
+  return known != nullptr && check_not_barred(keyspace) ? leaves_.find_cached(known->id, leaf) : std::nullopt;
+}
+
 Result<void> SqliteStore::scan(std::string_view keyspace, std::string_view from,
                                absl::FunctionRef<bool(std::string_view leaf, std::string_view value)> visit) {
   const auto* const known = numbers_.find(keyspace);

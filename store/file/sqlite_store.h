@@ -61,6 +61,9 @@ class SqliteStore final : public RecordStore {
                     absl::FunctionRef<bool(std::string_view leaf, std::string_view value)> visit) override;
   std::string step_back(std::string_view keyspace, std::string_view end, std::size_t count) override;
   PassStaging* staging() override { return &staging_; }
+  // Like these two of StoredLeaves. While nothing but sync() runs, several threads may call find_cached().
+  std::optional<std::string_view> find_cached(std::string_view keyspace, std::string_view leaf) const;
+  bool take_run_of_hits() { return leaves_.take_run_of_hits(); }
 
   // Fails with `storage` and stops the store if its database or its log was removed, replaced or overwritten.
   // Each transaction begins with this check, but a burst of commits shares the part for overwritten files.

@@ -7,6 +7,8 @@
 #include <utility>
 #include <vector>
 
+#include "sync/state/shared_read_mark.h"
+
 namespace syncline {
 
 Error system_error() {
@@ -27,6 +29,7 @@ KeyspaceSlot& SlotTable::slot(std::string_view name) {
 }
 
 KeyspaceSlot* SlotTable::find_slot(std::string_view name) {
+  SYNCLINE_ASSERT(!SharedReadMark::is_set());
   const auto found = slots_.find(name);
   return found == slots_.end() ? nullptr : &found->second;
 }

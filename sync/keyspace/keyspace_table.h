@@ -17,6 +17,7 @@
 #include "crdt/error.h"
 #include "sync/engine.h"
 #include "sync/keyspace/open_keyspace.h"
+#include "sync/state/shared_read_mark.h"
 
 namespace syncline {
 
@@ -55,6 +56,7 @@ class KeyspaceTable {
   const OpenKeyspace& of(const KeyspaceState& state) const { return *all_[checked_place(state)]; }
   // Returns the names with this prefix, sorted. The first call builds an index. O(log keyspaces + names).
   std::vector<std::string> names_under(std::string_view prefix) const {
+    SYNCLINE_ASSERT(!SharedReadMark::is_set());
     if (!sorted_) {
       sorted_.emplace();
       for (const auto& each : all_) sorted_->insert(each->name());

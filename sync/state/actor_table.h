@@ -7,6 +7,8 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "crdt/dot.h"
+#include "crdt/error.h"
+#include "sync/state/shared_read_mark.h"
 
 namespace syncline {
 
@@ -27,6 +29,7 @@ class ActorTable {
   }
   // Returns all indices, sorted by actor id. O(1), or O(actors) at the first call after new actors came.
   const std::vector<std::uint32_t>& in_order() const {
+    SYNCLINE_ASSERT(!SharedReadMark::is_set());
     const auto before = [this](std::uint32_t a, std::uint32_t b) { return ids_[a] < ids_[b]; };
     const auto known = static_cast<std::ptrdiff_t>(order_.size());
     for (auto index = static_cast<std::uint32_t>(known); index < size(); ++index) order_.push_back(index);

@@ -7,6 +7,7 @@
 #include "crdt/bytes.h"
 #include "crdt/leaf_key.h"
 #include "sync/state/leaf_value.h"
+#include "sync/state/shared_read_mark.h"
 #include "sync/state/step_back.h"
 
 namespace syncline {
@@ -296,6 +297,7 @@ bool LeafStore::lose(std::string_view name, const LeafRange& range) {
 }
 
 bool LeafStore::note_lost(std::string_view leaf) const {
+  SYNCLINE_ASSERT(!SharedReadMark::is_set());
   if (!in_memory() && table_.find(leaf)) return false;  // It was written again since.
   if (!lost_.add(leaf)) return false;
   if (newly_lost_.empty()) losing_.push_back(this);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "crdt/bytes.h"
+#include "sync/state/shared_read_mark.h"
 
 namespace syncline {
 namespace {
@@ -95,6 +96,7 @@ const LogBlock& RecentLog::block_with(std::uint64_t number) const {
 
 LogEntry RecentLog::operator[](std::uint64_t number) const {
   SYNCLINE_ASSERT(begin_ <= number && number < end_);
+  SYNCLINE_ASSERT(!SharedReadMark::is_set());
   if (bookmark_ == nullptr || bookmark_->block == nullptr || number < bookmark_->earlier.number ||
       number >= bookmark_->block->end()) {
     const LogBlock& block = block_with(number);

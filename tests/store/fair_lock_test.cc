@@ -1,4 +1,5 @@
-// The lock of a replica: it excludes, starves no thread, and can be lent to readers.
+// The lock of a replica: it excludes, starves no thread, and pauses for readers. These tests use real
+// threads; tests/interleavings searches the orders of their steps.
 #include "store/access/fair_lock.h"
 
 #include <gtest/gtest.h>
@@ -16,7 +17,7 @@ void await_waiters(const FairLock& lock, std::size_t count) {
   while (lock.waiting() < count) std::this_thread::yield();
 }
 
-TEST(FairLock, OneThreadAtATimeHoldsOrBorrowsIt) {
+TEST(FairLock, OneThreadAtATimeHasItAsHolderOrGuest) {
   FairLock lock;
   int count = 0;
   std::vector<std::thread> threads;
@@ -25,12 +26,12 @@ TEST(FairLock, OneThreadAtATimeHoldsOrBorrowsIt) {
       for (int round = 0; round < 2'000; ++round) {
         const std::lock_guard held(lock);
         ++count;
-        if (round % 16 == 0) lock.lend_for([] { std::this_thread::yield(); });
+        if (round % 16 == 0) lock.pause_for([] { std::this_thread::yield(); });
       }
     });
     threads.emplace_back([&] {
       for (int round = 0; round < 2'000; ++round) {
-        const FairLock::Reading reading(lock);
+        const FairLock::Reading reading(lock, FairLock::no_claims);
         ++count;
       }
     });
@@ -58,7 +59,7 @@ TEST(FairLock, AThreadThatTakesItAgainAtOnceStarvesNoOther) {
   EXPECT_EQ(lock.waiting(), 0U);
 }
 
-TEST(FairLock, ALoanLetsInReadersButNoWriter) {
+TEST(FairLock, APauseLetsInReadersButNoWriter) {
   FairLock lock;
   std::atomic<bool> has_written = false;
   lock.lock();
@@ -67,11 +68,11 @@ TEST(FairLock, ALoanLetsInReadersButNoWriter) {
     has_written = true;
   });
   await_waiters(lock, 1);
-  std::thread early([&] { const FairLock::Reading reading(lock); });
+  std::thread early([&] { const FairLock::Reading reading(lock, FairLock::no_claims); });
   await_waiters(lock, 2);
-  lock.lend_for([&] {
+  lock.pause_for([&] {
     early.join();
-    std::thread([&] { const FairLock::Reading reading(lock); }).join();
+    std::thread([&] { const FairLock::Reading reading(lock, FairLock::no_claims); }).join();
   });
   EXPECT_FALSE(has_written);
   lock.unlock();
@@ -79,53 +80,30 @@ TEST(FairLock, ALoanLetsInReadersButNoWriter) {
   EXPECT_TRUE(has_written);
 }
 
-TEST(FairLock, APauseLetsInReadersOnlyWhereTheHolderAllowsIt) {
+TEST(FairLock, AWriterPausesOnlyUnderAPausingAndOnlyForReadsWithOtherClaims) {
   FairLock lock;
-  bool has_read = false;
-  const std::lock_guard held(lock);
-  std::thread reader([&] {
-    const FairLock::Reading reading(lock);
-    has_read = true;
-  });
-  await_waiters(lock, 1);
-  for (int step = 0; step < 1'000; ++step) lock.pause();
-  EXPECT_FALSE(has_read);
-  const FairLock::Pausing pausing(lock);
-  for (int step = 0; step < 1'000; ++step) lock.pause();
-  EXPECT_TRUE(has_read);
-  reader.join();
-}
-
-TEST(FairLock, AReaderThatCameInAsAGuestLeavesNoLoanOpen) {
-  using Rank = FairLock::Rank;
-  FairLock lock;
+  bool has_read = false, has_run_function = false;
   std::unique_lock held(lock);
-  std::thread host([&] {
-    const FairLock::Reading reading(lock, true, Rank::of_app);
-    lock.let_guests_in(Rank::of_app);
+  std::thread function([&] {
+    const FairLock::Reading reading(lock, FairLock::app_function);
+    has_run_function = true;
   });
   await_waiters(lock, 1);
-  std::thread guest([&] {
-    const FairLock::Reading reading(lock, true, Rank::brief);
-    EXPECT_EQ(reading.turn(), FairLock::Turn::as_guest);
+  std::thread reader([&] {
+    const FairLock::Reading reading(lock, FairLock::no_claims);
+    has_read = reading.is_guest();
   });
   await_waiters(lock, 2);
+  for (int step = 0; step < 1'000; ++step) lock.step();
+  EXPECT_FALSE(has_read);
   {
-    const FairLock::Pausing pausing(lock);
-    while (lock.waiting() > 0) lock.pause();
+    const FairLock::Pausing pausing(lock, FairLock::app_function);
+    for (int step = 0; step < 1'000; ++step) lock.step();
   }
-  host.join();
-  guest.join();
-
-  std::atomic<bool> has_read = false;
-  std::thread later([&] {
-    const FairLock::Reading reading(lock);
-    has_read = true;
-  });
-  while (!has_read && lock.waiting() == 0) std::this_thread::yield();
-  EXPECT_FALSE(has_read) << "the writer doesn't pause now";
+  EXPECT_TRUE(has_read);
+  EXPECT_FALSE(has_run_function);
   held.unlock();
-  later.join();
+  reader.join(), function.join();
 }
 
 }  // namespace

@@ -9,6 +9,7 @@
 #include "store/access/read_pacers.h"
 #include "store/key_json.h"
 #include "tests/store/held_disk.h"
+#include "tests/support/folder.h"
 
 namespace syncline::parallel_reads_test {
 namespace {
@@ -156,6 +157,57 @@ TEST(SharedReads, RunAtTheSameTimeWhileAFunctionOfTheAppWaits) {
     });
     EXPECT_EQ(first.wait_for(60s), std::future_status::ready);
   }));
+}
+
+// Looks up an element on two threads, until the lookups no longer take the lock.
+void contend_until_shared(const Keyspace& keyspace) {
+  std::atomic<bool> is_shared = false;
+  const auto look_up = [&, deadline = std::chrono::steady_clock::now() + 20s] {
+    while (!is_shared && std::chrono::steady_clock::now() < deadline)
+      must(detail::read_repeatable(keyspace, [&](Reader& reader) {
+        reader.set("on").contains("dark");
+        if (SharedReadMark::is_set() && !reader.error()) is_shared = true;
+        std::this_thread::yield();
+      }));
+  };
+  std::thread other(look_up);
+  look_up();
+  other.join();
+  EXPECT_TRUE(is_shared);
+}
+
+TEST(SharedReads, OfAFileAnswerFromTheCacheAndLeaveAllElseToTheLock) {
+  const Folder folder;
+  Replica replica = Replica::open({.path = folder / "flags.db"}).value();
+  Keyspace flags = replica.keyspace("flags");
+  must(flags.update([](Update& tx) {
+    tx.set("on").insert("dark"), tx.set("on").insert("beta");
+    tx.counter("visits").add(3);
+    tx.text("note").insert(0, "tea");
+    tx.doc("shop").put(R"({"open":true})");
+  }));
+  const auto shared = [&] { return contend_until_shared(flags), flags; };
+  EXPECT_TRUE(must(shared().set("on").contains("beta")));
+  EXPECT_FALSE(must(shared().set("on").contains("none")));
+  EXPECT_EQ(must(shared().set("on").size()), 2U);
+  EXPECT_EQ(must(shared().counter("visits").total()), 3);
+  EXPECT_EQ(must(shared().text("note").str()), "tea");
+  EXPECT_EQ(must(shared().doc("shop").json()), R"({"open":true})");
+  EXPECT_THAT(must(shared().to_json()), testing::HasSubstr(R"("visits":3)"));
+  must(shared().update([](Update& tx) { tx.set("on").erase("dark"); }));
+  EXPECT_FALSE(must(flags.set("on").contains("dark")));
+  EXPECT_FALSE(must(shared().set("on").contains("dark")));
+}
+
+TEST(SharedReadsDeathTest, EndTheProcessIfTheyReachACacheThatOnlyTheLockGuards) {
+  GTEST_FLAG_SET(death_test_style, "threadsafe");  // A forked child can't use the replica.
+  const TestClock clock;
+  Replica replica = open_replica(clock, 1);
+  Keyspace flags = replica.keyspace("flags");
+  must(flags.update([](Update& tx) { tx.set("on").insert("dark"); }));
+  contend_until_shared(flags);
+  EXPECT_DEATH(static_cast<void>(detail::read_repeatable(flags, [](Reader& reader) { reader.version(); })),
+               "SharedReadMark");
 }
 
 TEST(SharedReads, MayGiveUpAtAnyLeafOfAnyType) {

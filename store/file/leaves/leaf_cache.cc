@@ -23,10 +23,12 @@ std::size_t LeafCache::memory_of(std::size_t key_size, std::size_t value_size) {
   return (sizeof(Entry) + key_size + value_size + 8 + 15) / 16 * 16 + places;
 }
 
-std::optional<std::string_view> LeafCache::find(std::int64_t keyspace, std::string_view leaf) {
+std::optional<std::string_view> LeafCache::find(std::int64_t keyspace, std::string_view leaf) const {
   const auto it = entries_.find(Key{keyspace, leaf});
   if (it == entries_.end()) return std::nullopt;
-  (*it)->read_lately = true;
+  // A needless write would take the entry out of other processors' caches.
+  std::atomic<bool>& read_lately = (*it)->read_lately;
+  if (!read_lately.load(std::memory_order_relaxed)) read_lately.store(true, std::memory_order_relaxed);
   return (*it)->value();
 }
 
@@ -76,8 +78,8 @@ void LeafCache::make_room(std::size_t bytes) {
   while (bytes_ + bytes > bytes_max_ && !ring_.empty()) {
     if (hand_ >= ring_.size()) hand_ = 0;
     Entry* const entry = ring_[hand_];
-    if (entry->read_lately) {
-      entry->read_lately = false;
+    if (entry->read_lately.load(std::memory_order_relaxed)) {
+      entry->read_lately.store(false, std::memory_order_relaxed);
       ++hand_;
     } else {
       remove(entry);  // The last entry of the ring moves to its place.

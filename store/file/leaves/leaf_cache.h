@@ -4,9 +4,11 @@
 // takes one lookup. The cache has a limit in bytes. It drops the leaves that weren't read during the last
 // round of its clock hand ("second chance"; Corbato, "A paging experiment with the Multics system", 1968).
 //
-// Internal to store/. Use it under the replica's lock.
+// Internal to store/. Use it under the replica's lock. While nothing else runs, several threads may call
+// find().
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -26,8 +28,8 @@ class LeafCache {
   LeafCache& operator=(const LeafCache&) = delete;
 
   // Returns the leaf's value if it is in the cache, which is empty if the leaf is absent. Valid until the
-  // next call. O(1).
-  std::optional<std::string_view> find(std::int64_t keyspace, std::string_view leaf);
+  // next change. O(1).
+  std::optional<std::string_view> find(std::int64_t keyspace, std::string_view leaf) const;
   // Adds a leaf, unless it is in the cache. May drop others. O(1) over many calls.
   void put(std::int64_t keyspace, std::string_view leaf, std::string_view value);
   // Notes that the store lacks a leaf, and caches that if it was noted lately. An update looks for each new
@@ -56,7 +58,7 @@ class LeafCache {
     std::uint32_t key_size;
     std::uint32_t value_size;
     std::uint32_t place;  // Index in ring_.
-    bool read_lately;
+    std::atomic<bool> read_lately;
 
     char* bytes() { return reinterpret_cast<char*>(this + 1); }
     const char* bytes() const { return reinterpret_cast<const char*>(this + 1); }

@@ -6,6 +6,7 @@
 #include "absl/cleanup/cleanup.h"
 #include "fmt/core.h"
 #include "store/reading/leaf_group.h"
+#include "sync/state/shared_read_mark.h"
 #include "sync/state/step_back.h"
 
 namespace syncline {
@@ -43,11 +44,13 @@ Result<RowState> StoredLeaves::look_up(std::int64_t keyspace, std::string_view l
 }
 
 Result<std::optional<std::string_view>> StoredLeaves::find(const Keyspace& keyspace, std::string_view leaf) {
-  if (const auto kept = cache_.find(keyspace.id, leaf)) {
-    if (!kept->empty()) return kept;
-    if (damage_.is_none()) return std::nullopt;
-    cache_.update(keyspace.id, leaf, {});  // The leaf may be among the lost ones.
+  SYNCLINE_ASSERT(!SharedReadMark::is_set());
+  if (const auto kept = find_cached(keyspace.id, leaf)) {
+    ++hits_;
+    return kept->empty() ? std::nullopt : kept;
   }
+  hits_ = 0;
+  if (!damage_.is_none()) cache_.update(keyspace.id, leaf, {});  // An absent leaf may be among the lost ones.
   if (const auto* const former = former_.find(keyspace.id, leaf)) return find_former(keyspace, leaf, *former);
   if (const auto scanned = damage_.is_none() ? scanned_.find(keyspace.id, leaf) : std::nullopt) {
     if (scanned->empty()) return std::nullopt;
@@ -108,6 +111,8 @@ Result<std::optional<std::string_view>> StoredLeaves::find_former(const Keyspace
 }
 
 Result<void> StoredLeaves::scan(const Keyspace& keyspace, std::string_view from, Visit visit) {
+  SYNCLINE_ASSERT(!SharedReadMark::is_set());
+  hits_ = 0;
   if (!damage_.is_none()) return scan_shown(keyspace, from, visit);
   return scanned_.scan(keyspace.id, from, visit,
                        [&](std::string_view rest, Visit each) { return scan_shown(keyspace, rest, each); });
@@ -115,6 +120,7 @@ Result<void> StoredLeaves::scan(const Keyspace& keyspace, std::string_view from,
 
 // Counts a bundle as one leaf, and a block as several. Checks no row, because the scan that follows does.
 std::string StoredLeaves::step_back(std::int64_t keyspace, std::string_view end, std::size_t count) {
+  SYNCLINE_ASSERT(!SharedReadMark::is_set());
   if (!database_.begin_reading()) return {};
   std::string leaf(step_back_in(former_.of(keyspace), end, count));
   Statement& back = database_[Sql::walk_back].bind(keyspace, std::string_view(""), end);

@@ -11,6 +11,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/functional/function_ref.h"
@@ -43,6 +44,16 @@ class StoredLeaves {
   Result<std::optional<std::string_view>> find(const Keyspace& keyspace, std::string_view leaf);
   Result<void> scan(const Keyspace& keyspace, std::string_view from, Visit visit);
   std::string step_back(std::int64_t keyspace, std::string_view end, std::size_t count);
+  // Like LeafCache::find(), but returns nothing unless find() would give the same answer.
+  std::optional<std::string_view> find_cached(std::int64_t keyspace, std::string_view leaf) const {
+    const auto kept = cache_.find(keyspace, leaf);
+    return kept && kept->empty() && !damage_.is_none() ? std::nullopt : kept;
+  }
+  // Returns whether the cache has answered all of many reads, and then counts them anew.
+  bool take_run_of_hits() {
+    constexpr std::size_t hits_min = 32;
+    return hits_ >= hits_min && std::exchange(hits_, 0) > 0;
+  }
   // Frees the cache. Ends the validity of what find() returned.
   void trim_memory();
   // Makes the next scan ask the database for each row.
@@ -60,10 +71,10 @@ class StoredLeaves {
   void keep_former(std::int64_t keyspace, std::string_view leaf, std::string_view value);
   void show_written();
   bool has_hidden() const { return !former_.empty(); }
-  // Makes pause() call FairLock::pause(), as each hidden write does. `lock` may be null.
+  // Makes pause() call FairLock::step(), as each hidden write does. `lock` may be null.
   void pause_on(FairLock* lock) { lock_ = lock; }
   void pause() {
-    if (lock_ != nullptr) lock_->pause();
+    if (lock_ != nullptr) lock_->step();
   }
 
   // ---- damage ----
@@ -99,6 +110,7 @@ class StoredLeaves {
   BundleWriter writer_{database_, damage_};
   BlockWriter block_writer_{database_, damage_, writer_};
   LeafCache cache_;
+  std::size_t hits_ = 0;  // Since the last read that the cache couldn't answer.
   FormerLeaves former_;
   ScannedRanges scanned_;
   // How often find() has lately read each bundle.
