@@ -303,7 +303,8 @@ class Checker {
         !belongs_to(path_, "crdt/adapters") && !bench && !is_example_service(path_))
       report("only service/http/ may include Boost: " + std::string(name));
     const bool is_scratch = path_ == "bridges/postgres/rows/scratch.cc";  // It has a database of its own.
-    const bool sets_up_process = path_ == "tests/net/lives/main.cc";      // It only configures the library.
+    const bool sets_up_process =                                          // They only configure the library.
+        path_ == "tests/net/lives/main.cc" || path_ == "tests/interleavings/replica_search_test.cc";
     if (name == "sqlite3.h" && !belongs_to(path_, "store") && !belongs_to(path_, "query") && !bench &&
         !is_scratch && !sets_up_process) {
       report("only store/ and query/ may include sqlite3.h");
