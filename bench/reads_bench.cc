@@ -4,7 +4,7 @@
 //
 // One thread and two threads look up elements of a set, in turns, while a third writes 100 times a second.
 // Then one thread does so while another counts a large set again and again. Fails if two threads don't
-// get 1.5 times the reads of one in memory.
+// get 1.5 times the reads of one in memory, and 0.9 times in a file.
 #include <algorithm>
 #include <atomic>
 #include <chrono>
@@ -109,7 +109,7 @@ int main(int argc, char** argv) {
   const auto folder = std::filesystem::path(argv[1]) / "reads_bench.tmp";
   require(std::filesystem::create_directories(folder), "reads_bench.tmp doesn't exist in that folder");
   const double in_memory = measure_reads("");
-  measure_reads(folder / "reads.db");
+  const double in_file = measure_reads(folder / "reads.db");
   std::filesystem::remove_all(folder);
-  return in_memory >= 1.5 ? 0 : 1;
+  return in_memory >= 1.5 && in_file >= 0.9 ? 0 : 1;
 }
