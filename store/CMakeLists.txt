@@ -58,6 +58,7 @@ syncline_library(store UMBRELLA
     access/shared_readers.h
     access/timekeeper.cc
     access/timekeeper.h
+    access/turn_credit.h
     access/write_inside.h
     agreed/agreeing.cc
     agreed/agreeing.h

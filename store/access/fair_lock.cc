@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/cleanup/cleanup.h"
+#include "store/access/turn_credit.h"
 #include "store/system/spin.h"
 
 namespace syncline {
@@ -14,8 +15,10 @@ namespace {
 // hands it over, or pauses again.
 constexpr std::chrono::microseconds turn_min{250};
 constexpr std::chrono::milliseconds long_read_min{1};
-constexpr std::chrono::milliseconds idle_writers_max{
-    10};  // Long reads don't rest for writers that have ended.
+// Long reads don't rest for writers that have ended.
+constexpr std::chrono::milliseconds idle_writers_max{10};
+
+thread_local TurnCredit turn_credit;
 
 }  // namespace
 
@@ -33,7 +36,7 @@ struct FairLock::Waiter {
   }
 
   Claims claims = no_claims;
-  bool has_lost = false;
+  bool has_lost = false;  // A race for the lock, or its turn in another way. So it needn't race again.
   State state = State::asleep;
   Clock::time_point since = Clock::now();
   std::condition_variable changed;
@@ -45,9 +48,11 @@ struct FairLock::Waiter {
 FairLock::Claims FairLock::wait_for_turn(Claims claims) {
   const auto wins = [this] { return (state_.load(std::memory_order_relaxed) & locked) == 0 && try_lock(); };
   if ((claims & (long_time | resuming)) == 0 && waiting() == 0 && os::spin_until(wins)) return claims;
+  const auto self = std::make_shared<Waiter>();
   std::unique_lock guard(guard_);
-  const auto self = queue_.emplace_back(std::make_shared<Waiter>());
   self->claims = claims;
+  self->has_lost = claims == writing && turn_credit.begin_wait(this, self->since, queue_.size());
+  queue_.insert(self->has_lost ? queue_.begin() : queue_.end(), self);
   ++waiting_;
   while (self->state != Waiter::State::owner) {
     const Clock::time_point now = Clock::now();
@@ -57,6 +62,7 @@ FairLock::Claims FairLock::wait_for_turn(Claims claims) {
   }
   queue_.erase(std::ranges::find(queue_, self));
   if (--waiting_ > 0) state_.fetch_or(must_wake, std::memory_order_relaxed);
+  if (claims == writing) turn_credit.end_wait(Clock::now());
   return self->claims;
 }
 
@@ -152,7 +158,8 @@ void FairLock::pause(Claims claims, absl::FunctionRef<void()> work) {
 // Makes long reads rest for as long as `read` has kept a writer or its host waiting. A link takes the lock
 // many times for one change, so it isn't enough to let the waiting writers go first.
 void FairLock::charge(const Reading& read, Clock::time_point now) {
-  const Clock::time_point began = read.began_.value_or(queue_.front()->since);
+  const Clock::time_point began =
+      read.began_ ? *read.began_ : (*std::ranges::min_element(queue_, {}, &Waiter::since))->since;
   const bool was_long = now - began >= long_read_min;
   if (!was_long && (read.claims_ & long_time) == 0) return;
   const bool was_long_function = was_long && (read.claims_ & app_function) != 0;
@@ -160,13 +167,16 @@ void FairLock::charge(const Reading& read, Clock::time_point now) {
     functions_long_until_ = std::max(functions_long_until_, now + 8 * (now - began));
     are_functions_long_ = true;
   }
-  std::stable_partition(queue_.begin(), queue_.end(), [](const auto& each) { return !each->is_read(); });
   // A slow read without one of these claims wouldn't rest itself, and so could starve those that do.
-  if (!queue_.front()->is_read() && (read.claims_ & (app_function | long_time)) != 0)
-    rest_until_ = std::max(rest_until_, now + (now - std::max(began, queue_.front()->since)));
+  const bool begins_rest = (read.claims_ & (app_function | long_time)) != 0;
+  std::stable_partition(queue_.begin(), queue_.end(), [](const auto& each) { return !each->is_read(); });
   for (const auto& each : queue_) {
-    if (!each->is_read()) each->has_lost = true;
-    if (each->is_read() && was_long_function && (each->claims & app_function) != 0) each->claims |= long_time;
+    if (!each->is_read()) {
+      each->has_lost = true;
+      if (begins_rest) rest_until_ = std::max(rest_until_, now + (now - std::max(began, each->since)));
+    } else if (was_long_function && (each->claims & app_function) != 0) {
+      each->claims |= long_time;
+    }
     if (each->is_long_read()) each->changed.notify_one();  // It must wake up when the rest ends.
   }
 }

@@ -45,9 +45,8 @@ void ReplicaGate::close(WriteAccess access) {
 }
 
 Time ReplicaGate::now() {
-  if (is_barred()) return keeper_.now();
-  const FairLock::Reading reading(mutex_.base(),
-                                  keeper_.has_clock_of_app() ? FairLock::app_function : FairLock::no_claims);
+  if (!keeper_.has_clock_of_app() || is_barred()) return keeper_.now();
+  const FairLock::Reading reading(mutex_.base(), FairLock::app_function);
   return keeper_.now();
 }
 

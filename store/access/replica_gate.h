@@ -60,7 +60,7 @@ class ReplicaGate {
   void destroy_after_lock(std::shared_ptr<void> object);
   // Like WriteAccess::inside(), for a caller that has the lock but no access.
   [[nodiscard]] Inside inside() { return Inside(mutex_); }
-  // Reads the replica's clock. Takes the lock, but waits for a long write only if the clock is the app's.
+  // Reads the replica's clock. The app's own clock needs the lock, like its other functions.
   Time now();
 
  private:

@@ -5,6 +5,7 @@
 #include <chrono>
 #include <functional>
 #include <mutex>
+#include <utility>
 #include <vector>
 
 #include "store/access/fair_lock.h"
@@ -22,9 +23,10 @@ constexpr Micros long_read = 40ms;
 class TimeShare : public testing::Test {
  protected:
   TimeShare() { scheduler_.reset(1); }
-  void TearDown() override {
+  void TearDown() override { end_threads(); }
+  void end_threads() {
     has_ended_ = true;
-    for (virt::Fiber* const each : threads_) scheduler_.join(each);
+    for (virt::Fiber* const each : std::exchange(threads_, {})) scheduler_.join(each);
   }
 
   void pass(Micros length) { scheduler_.pass_time(length); }
@@ -135,6 +137,22 @@ TEST_F(TimeShare, LongReadsRestOnlyWhileWritersUseTheTime) {
   repeat([this] { pass(1ms), write(10us), pass(1h); });
   read(of_library, 5s);
   EXPECT_LE(time_of([this] { read(of_library, 0s); }), 20ms);
+}
+
+TEST_F(TimeShare, ALinkWaitsForOneRoundOfLargeUpdatesAndThenForOneOfThemEachTime) {
+  constexpr int writers = 12, turns = 20;
+  std::vector<int> updates(writers);
+  for (int& count : updates) repeat([this, &count] { write(10ms), ++count; });
+  pass(1s);
+  const Micros link = time_of([this] {
+    for (int turn = 0; turn < turns; ++turn) write(20us), pass(30us);
+  });
+  EXPECT_LE(link, (2 * writers + turns) * 10ms);
+  std::ranges::fill(updates, 0);
+  for (int i = 0; i < 3; ++i) repeat([this] { write(20us), pass(1us); });
+  pass(2s);
+  EXPECT_GE(std::ranges::min(updates), 3) << "quick writers starve no other";
+  end_threads();
 }
 
 TEST_F(TimeShare, BriefGuestsLeaveTheirHostHalfOfTheTime) {
