@@ -73,7 +73,7 @@ if(SYNCLINE_ROCKSDB_LIBRARY AND SYNCLINE_ROCKSDB_INCLUDE)
 endif()
 
 syncline_bench(reads_bench SOURCES reads_bench.cc record.h LINKS syncline::store syncline_dep::fmt)
-syncline_bench(waits_bench SOURCES waits_bench.cc record.h LINKS syncline::net syncline_dep::fmt)
+syncline_bench(fairness_bench SOURCES fairness_bench.cc record.h LINKS syncline::net syncline_dep::fmt)
 
 find_path(SYNCLINE_VALGRIND_INCLUDE valgrind/callgrind.h)
 if(SYNCLINE_VALGRIND_INCLUDE)

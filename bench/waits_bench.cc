@@ -1,128 +1,113 @@
-// Measures how long updates and a peer's changes wait for long reads, in memory and in a file.
+// Measures how long a program waits for each guarantee of docs/concepts/consistency.md.
 //
-//   waits_bench FOLDER
+//   waits_bench [WRITES [FOLDER]]
 //
-// Each kind of work runs alone, and then beside threads that read a large map again and again. Half of them
-// export it, and the others loop over it. A row shows the longest wait as a share of what is allowed: three
-// times the work alone, plus one read. Fails if a share is above 1.
+// Three members run in this process. Each has a file in FOLDER, by default a temporary one, and they are
+// linked over loopback. So each commit waits for the disk, but the network takes nearly no time. Prints the
+// median and the 90th percentile of WRITES calls, by default 200.
+#include <unistd.h>
+
 #include <algorithm>
 #include <chrono>
+#include <cstdlib>
 #include <filesystem>
-#include <functional>
+#include <memory>
 #include <string>
 #include <thread>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "bench/record.h"
+#include "fmt/core.h"
 #include "net/node.h"
 #include "store/replica.h"
 
 namespace syncline::bench {
 namespace {
 
-using namespace std::chrono_literals;
+using std::chrono::milliseconds;
 
-constexpr int large_fields = 200'000;
-constexpr int rounds = 9;
+constexpr milliseconds patience{30'000};
 
-Version write_fields(Keyspace& keyspace, int first, int count) {
-  static int value = 0;
-  ++value;
-  const auto done = keyspace.update([&](Update& tx) {
-    for (int i = first; i < first + count; ++i) tx.map("all").set(std::to_string(i), value);
-  });
-  require(done.has_value(), "the map is written");
-  return *done;
-}
-
-// Reads a keyspace on several threads, until it is destroyed.
-class LongReaders {
- public:
-  LongReaders(const Keyspace& large, int count) {
-    for (int i = 0; i < count; ++i)
-      threads_.emplace_back([&large, i](const std::stop_token& stop) {
-        while (!stop.stop_requested()) read(large, i % 2 == 0);
-      });
-  }
-
-  static void read(const Keyspace& large, bool exports) {
-    const auto go_on = [](std::string_view, const Value&) { return true; };
-    require(exports ? large.to_json().has_value() : large.map("all").for_each("", go_on).has_value(),
-            "it reads");
-  }
-
- private:
-  std::vector<std::jthread> threads_;
+// A replica in a file, and its node.
+struct Place {
+  std::unique_ptr<Replica> replica;
+  std::unique_ptr<Node> node;
+  Keyspace shop;
 };
 
-// Returns the sorted times of some rounds, which begin at different points of a read.
-std::vector<double> times_ms(const std::function<double()>& timed_work) {
+Place open_place(const std::string& path, const std::vector<std::string>& join) {
+  ReplicaOptions options;
+  options.path = path;
+  auto replica = Replica::open(std::move(options));
+  require(replica.has_value(), "the replica opens");
+  auto kept = std::make_unique<Replica>(std::move(*replica));
+  auto node = Node::start(*kept, {.cluster = "bench", .listen = "127.0.0.1:0", .join = join});
+  require(node.has_value(), "the node starts");
+  Keyspace shop = kept->keyspace("shop");
+  return {std::move(kept), std::make_unique<Node>(std::move(*node)), std::move(shop)};
+}
+
+// Calls `wait` for each of many writes, and prints how long it took.
+void measure(const char* what, std::size_t writes, Keyspace& shop, bool with_update,
+             absl::FunctionRef<bool(const Version&)> wait) {
   std::vector<double> times;
-  for (int round = 0; round < rounds; ++round) {
-    std::this_thread::sleep_for(150ms + round * 17ms);
-    times.push_back(timed_work());
+  for (std::size_t i = 0; i < writes; ++i) {
+    const Stopwatch all;
+    const auto written = shop.update([](Update& tx) { tx.counter("likes").add(1); });
+    require(written.has_value(), "an update is committed");
+    const Stopwatch after;
+    require(wait(*written), what);
+    times.push_back((with_update ? all : after).elapsed().wall_ms);
   }
-  std::ranges::sort(times);
-  return times;
+  std::sort(times.begin(), times.end());
+  fmt::print("{:<44}{:>9.2f} ms{:>9.2f} ms\n", what, times[times.size() / 2], times[times.size() * 9 / 10]);
 }
 
-double time_ms(const std::function<void()>& work) {
-  const Stopwatch watch;
-  work();
-  return watch.elapsed().wall_ms;
-}
+void run(std::size_t writes, const std::string& folder) {
+  std::vector<Place> places;
+  std::vector<std::string> join;
+  for (const char* name : {"/a.db", "/b.db", "/c.db"}) {
+    places.push_back(open_place(folder + name, join));
+    join = {places.front().node->address()};
+  }
+  for (const Place& each : places)
+    require(places[0].replica->add_member(each.replica->member_id()).has_value(), "the list is written");
+  for (const Place& each : places)
+    require(each.node->wait_until_synced(patience).has_value(), "all are in sync");
 
-// Returns the largest share.
-double measure_waits(const std::string& path) {
-  Replica replica = Replica::open({.path = path}).value(), peer = Replica::open().value();
-  Keyspace large = replica.keyspace("large"), shop = replica.keyspace("shop"),
-           at_peer = peer.keyspace("shop");
-  for (int first = 0; first < large_fields; first += 1'000) write_fields(large, first, 1'000);
-  NodeOptions options{
-      .cluster = "bench", .listen = "127.0.0.1:0", .keyspaces = {"shop"}, .insecure_plaintext = true};
-  const Node peer_node = Node::start(peer, options).value();
-  options.join = {peer_node.address()};
-  const Node node = Node::start(replica, options).value();
-
-  const auto update = [&](int fields) { return time_ms([&] { write_fields(shop, 0, fields); }); };
-  const auto change_of_peer = [&](int fields) {
-    const Version version = write_fields(at_peer, 0, fields);
-    return time_ms([&] { require(shop.wait_for(version, 5min).has_value(), "the change arrives"); });
-  };
-  change_of_peer(10'000);
-  const double read_ms = times_ms([&] { return time_ms([&] { LongReaders::read(large, true); }); }).back();
-  fmt::print("{}, beside reads of {:.0f} ms\n", path.empty() ? "in memory" : "in a file", read_ms);
-
-  double largest = 0;
-  const auto measure = [&](const char* name, const std::function<double()>& timed_work) {
-    const double alone_ms = times_ms(timed_work)[rounds / 2];
-    fmt::print("  {}: {:.1f} ms alone", name, alone_ms);
-    for (const int count : {1, 8}) {
-      const LongReaders readers(large, count);
-      const double wait_ms = times_ms(timed_work).back() - alone_ms;
-      const double share = wait_ms / (3 * alone_ms + read_ms);
-      fmt::print("; {} readers add {:.0f} ms ({:.2f})", count, wait_ms, share);
-      largest = std::max(largest, share);
-    }
-    fmt::print("\n");
-  };
-  measure("an update of 1 field", [&] { return update(1); });
-  measure("an update of 10,000 fields", [&] { return update(10'000); });
-  measure("a peer's change of 1 field", [&] { return change_of_peer(1); });
-  measure("a peer's change of 10,000 fields", [&] { return change_of_peer(10'000); });
-  return largest;
+  Keyspace& shop = places[0].shop;
+  Keyspace& other = places[1].shop;
+  fmt::print("{:<44}{:>12}{:>12}\n", "", "median", "90th");
+  measure("update()", writes, shop, true, [](const Version&) { return true; });
+  measure("after it: another replica shows the write", writes, shop, false,
+          [&](const Version& version) { return other.wait_for(version, patience).has_value(); });
+  measure("after it: a delayed acknowledgement", std::min<std::size_t>(writes, 50), shop, false,
+          [&](const Version&) {
+            while (shop.pending() > 0) std::this_thread::yield();
+            return true;
+          });
+  measure("after it: confirm() by a majority", writes, shop, false, [&](const Version& version) {
+    return shop.confirm(version, Quorum::majority(), patience).has_value();
+  });
+  measure("after it: confirm() by all", writes, shop, false,
+          [&](const Version& version) { return shop.confirm(version, Quorum::all(), patience).has_value(); });
+  measure("after it: catch_up() on another replica", writes, shop, false,
+          [&](const Version&) { return other.catch_up(patience).has_value(); });
+  measure("after it: wait_stable()", std::min<std::size_t>(writes, 10), shop, false,
+          [&](const Version& version) { return shop.wait_stable(version, patience).has_value(); });
 }
 
 }  // namespace
 }  // namespace syncline::bench
 
 int main(int argc, char** argv) {
-  using namespace syncline::bench;
-  require(argc == 2, "the only argument is a folder");
-  const auto folder = std::filesystem::path(argv[1]) / "waits_bench.tmp";
-  require(std::filesystem::create_directories(folder), "waits_bench.tmp doesn't exist in that folder");
-  const double in_memory = measure_waits("");
-  const double in_file = measure_waits(folder / "waits.db");
-  std::filesystem::remove_all(folder);
-  return std::max(in_memory, in_file) <= 1 ? 0 : 1;
+  const std::size_t writes = argc > 1 ? std::strtoul(argv[1], nullptr, 10) : 200;
+  syncline::bench::require(writes > 0, "WRITES is a number above 0");
+  const std::filesystem::path folder =
+      argc > 2 ? std::filesystem::path(argv[2])
+               : std::filesystem::temp_directory_path() / fmt::format("waits-{}", ::getpid());
+  std::filesystem::create_directories(folder);
+  syncline::bench::run(writes, folder);
+  if (argc <= 2) std::filesystem::remove_all(folder);
 }
