@@ -111,6 +111,7 @@ syncline_library(sync
     engine/engine_features.cc
     engine/engine_history.cc
     engine/engine_impl.h
+    engine/engine_internals.h
     engine/engine_records.cc
     engine/engine_restore.cc
     gossip/acknowledgements.cc

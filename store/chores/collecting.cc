@@ -3,6 +3,7 @@
 
 #include "store/chores/chores.h"
 #include "store/keyspace.h"
+#include "sync/engine/engine_internals.h"
 #include "sync/names/names.h"
 #include "sync/parts/spare_ids.h"
 
@@ -15,7 +16,7 @@ Result<std::size_t> remove_due(const WriteAccess& access, KeyspaceState& keyspac
   Engine& engine = access.engine();
   std::size_t removed = due.leaves.size();
   for (const auto& [id, leaves] : due.of_spare_ids) {
-    if (const auto done = engine.spare_ids().remove_as(keyspace, id, leaves, wall); !done)
+    if (const auto done = EngineInternals::spare_ids(engine).remove_as(keyspace, id, leaves, wall); !done)
       return tl::unexpected(done.error());
     removed += leaves.size();
   }
@@ -34,7 +35,7 @@ void Chores::collect_in_time(WriteAccess access) {
   const std::size_t leaves = collecting_.due(access.now().monotonic);
   if (leaves == 0) return;
   // A hub may hold spare ids for a keyspace that its app never opens.
-  if (const auto name = access.engine().spare_ids().next_keyspace()) keyspaces_.slot(*name);
+  if (const auto name = EngineInternals::spare_ids(access.engine()).next_keyspace()) keyspaces_.slot(*name);
   KeyspaceSlot* const next = keyspaces_.next_slot(collecting_);
   // On error, the disk has failed. Collecting continues when it works again.
   if (next != nullptr && next->find(access) != nullptr)
@@ -47,7 +48,7 @@ Result<Collected> Chores::collect(WriteAccess access, KeyspaceSlot& slot, std::s
   KeyspaceState& keyspace = slot.keyspace(access);
   if (slot.collecting == nullptr) slot.collecting = std::make_unique<CollectingWalk>();
   const std::chrono::milliseconds wall = access.now().wall;
-  const Version spare_ids = access.engine().spare_ids().writable(keyspace, wall);
+  const Version spare_ids = EngineInternals::spare_ids(access.engine()).writable(keyspace, wall);
   const auto due = slot.collecting->next(access.engine(), keyspace, spare_ids, leaves_max);
   if (!due) return tl::unexpected(due.error());
   const bool finished = slot.collecting->finished();

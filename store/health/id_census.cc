@@ -1,5 +1,6 @@
 #include "store/health/id_census.h"
 
+#include "sync/engine/engine_internals.h"
 #include "sync/names/name_quotas.h"
 #include "sync/parts/spare_ids.h"
 #include "sync/session/id_exchange.h"
@@ -65,7 +66,7 @@ IdFacts IdCensus::facts(Millis now) {
   count_changed();
   IdFacts facts{.quota = engine_.options().begun_by_name};
   const bool has_instances = has_met_instance_ || engine_.is_ephemeral();
-  if (has_instances && !engine_.spare_ids().is_on() && largest_.ids >= growing_ids_min)
+  if (has_instances && !EngineInternals::spare_ids(engine_).is_on() && largest_.ids >= growing_ids_min)
     facts.growing = largest_;
   for (const auto& [key, use] : uses_)
     if (!use.name.empty() && use.ids > use.ids_before_reuse && now < use.linked_at + absence_max)

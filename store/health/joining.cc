@@ -8,6 +8,7 @@
 #include "store/health/health_admin.h"
 #include "store/system/files.h"
 #include "sync/delivery/delivery_tracker.h"
+#include "sync/engine/engine_internals.h"
 #include "sync/grants/told_facts.h"
 #include "sync/names/holding.h"
 #include "sync/names/names.h"
@@ -109,7 +110,7 @@ bool Joining::waits_for_ids(Millis now) {
   const auto may_answer = [](const auto& link) {
     return link->session && SessionInternals::may_bring_ids(*link->session);
   };
-  return engine_.spare_ids().is_worth_waiting(now) &&
+  return EngineInternals::spare_ids(engine_).is_worth_waiting(now) &&
          (any_transport(transports_, &Surroundings::is_searching) ||
           std::ranges::any_of(links_.all(), may_answer));
 }
@@ -289,7 +290,7 @@ bool Joining::has_foreign_changes(const Session& session) const {
     const std::optional<PeerCopy> copy = has_delivery(name) ? session.peer_copy(name) : std::nullopt;
     if (!copy || !copy->version) return false;
     const KeyspaceState& keyspace = *engine_.find_keyspace(name);
-    if (engine_.spare_ids().is_inherited(keyspace) && !copy->version->empty()) return true;
+    if (EngineInternals::spare_ids(engine_).is_inherited(keyspace) && !copy->version->empty()) return true;
     const std::optional<ActorId> self = engine_.own_actor(keyspace);
     return std::ranges::any_of(copy->version->entries(),
                                [&](const Version::Entry& each) { return each.first != self; });

@@ -8,6 +8,7 @@
 #include "store/links/hub_doubts.h"
 #include "store/reading/members.h"
 #include "store/system/machine.h"
+#include "sync/engine/engine_internals.h"
 #include "sync/parts/spare_ids.h"
 #include "sync/session/health_exchange.h"
 #include "sync/state/keyspace_state.h"
@@ -38,7 +39,7 @@ Result<void> ReplicaHealth::check_store() {
 
 // With thousands of links, a hub looks less often, so that it stays idle.
 void ReplicaHealth::look_if_due(Time now) {
-  engine_.spare_ids().look(now.wall);
+  EngineInternals::spare_ids(engine_).look(now.wall);
   tend_joining(now);
   if (now.monotonic < look_at_) return;
   static_cast<void>(check_store());  // The findings show the result.
@@ -105,7 +106,7 @@ void ReplicaHealth::handle_notice(const Notice& notice, Time now) {
   // A failed commit may have undone a change of a spare id.
   using Kind = Notice::Kind;
   for (const Kind kind : {Kind::amnesia, Kind::dot_reused, Kind::store_copied, Kind::commit_failed})
-    if (notice.kind == kind) engine_.spare_ids().distrust();
+    if (notice.kind == kind) EngineInternals::spare_ids(engine_).distrust();
 }
 
 std::vector<Notice> ReplicaHealth::recent_notices(Time now) const {

@@ -5,6 +5,7 @@
 
 #include "fmt/core.h"
 #include "store/reading/members.h"
+#include "sync/engine/engine_internals.h"
 #include "sync/names/holding.h"
 #include "sync/names/names.h"
 #include "sync/names/seed_id.h"
@@ -50,7 +51,7 @@ class FormerData {
     if (keyspace == nullptr) return false;
     const Version version = access.engine().persisted_version(*keyspace);
     if (!note_->version.empty()) return version.includes(note_->version);
-    if (access.engine().spare_ids().is_inherited(*keyspace)) return true;
+    if (EngineInternals::spare_ids(access.engine()).is_inherited(*keyspace)) return true;
     const auto is_from_peer = [own = access.engine().own_actor(*keyspace)](const Version::Entry& entry) {
       return entry.first != own && !has_seed_mark(entry.first);
     };

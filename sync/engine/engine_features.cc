@@ -3,11 +3,14 @@
 
 #include "fmt/core.h"
 #include "sync/engine/engine_impl.h"
+#include "sync/engine/engine_internals.h"
 #include "sync/keyspace/log_cutting.h"
 
 namespace syncline {
 
 EngineParts& EngineParts::of(Engine& engine) { return *engine.impl_; }
+SpareIds& EngineInternals::spare_ids(Engine& engine) { return EngineParts::of(engine).spares; }
+
 Audiences& Engine::audiences() { return impl_->audiences; }
 Beacons& Engine::beacons() { return impl_->beacons; }
 DeliveryTracker& Engine::delivery_desk() { return impl_->delivery; }
@@ -15,7 +18,7 @@ JudgedKeyspaces& Engine::edit_desk() { return impl_->edits; }
 bool Engine::records_edits(std::string_view keyspace) const { return impl_->edits.covers(keyspace); }
 KnownGrants& Engine::grants() { return impl_->grants; }
 RefusedChanges& Engine::refused_changes() { return impl_->refused; }
-SpareIds& Engine::spare_ids() { return impl_->spares; }
+SpareIds& Engine::spare_ids() { return EngineInternals::spare_ids(*this); }
 ToldFacts& Engine::told() { return impl_->told; }
 rules::KnownRules& Engine::rules_desk() { return impl_->write_rules; }
 

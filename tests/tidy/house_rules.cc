@@ -269,7 +269,8 @@ class Checker {
     check_owner(name);
     if (name == "store/calls/replica_state.h" && !knows_all_parts(path_))
       report("only the *_calls.cc of store/ may include this: " + std::string(name));
-    if (name.starts_with("sync/engine/") && !path_.starts_with("sync/engine/"))
+    if (name.starts_with("sync/engine/") && name != "sync/engine/engine_internals.h" &&
+        !path_.starts_with("sync/engine/"))
       report("only sync/engine/ may see the inside of the engine: " + std::string(name));
     if (name == "sync/parts/engine_parts.h" && !builds_engine_parts(path_))
       report("take the parts that you use in the constructor, not all of " + std::string(name));

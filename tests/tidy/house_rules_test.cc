@@ -180,6 +180,7 @@ TEST(HouseRules, TheCommitAndTheEngineHaveOneOwner) {
 TEST(HouseRules, APartDoesNotSeeTheWholeEngine) {
   EXPECT_THAT(check_file("store/chores/chores.cc", "#include \"sync/engine/engine_impl.h\""),
               ElementsAre(HasSubstr("inside of the engine")));
+  EXPECT_THAT(check_file("store/chores/chores.cc", "#include \"sync/engine/engine_internals.h\""), IsEmpty());
   EXPECT_THAT(check_file("sync/gossip/pusher.cc", "#include \"sync/parts/engine_parts.h\""),
               ElementsAre(HasSubstr("constructor")));
 }

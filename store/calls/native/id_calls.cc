@@ -7,6 +7,7 @@
 
 #include "store/calls/replica_state.h"
 #include "store/health/replica_health.h"
+#include "sync/engine/engine_internals.h"
 #include "sync/parts/spare_ids.h"
 #include "sync/session/health_exchange.h"
 #include "sync/session/id_exchange.h"
@@ -39,18 +40,19 @@ std::vector<std::shared_ptr<LinkState>> heirs_of_ids(const Links& links) {
 void retire_own_ids(ReplicaLock& lock, Committer& committer) {
   WriteAccess access = lock.open_access();
   if (committer.refusal(access)) return;
-  const std::vector<SpareId> retired = access.engine().spare_ids().retire(access.now().wall);
+  const std::vector<SpareId> retired = EngineInternals::spare_ids(access.engine()).retire(access.now().wall);
   if (retired.empty()) return;
   const Committed done = committer.commit(std::move(access), Need::durable);
   if (!done.stored || !done.access) return;
-  for (const SpareId& id : retired) done.access->engine().spare_ids().add(id, done.access->now().wall);
+  for (const SpareId& id : retired)
+    EngineInternals::spare_ids(done.access->engine()).add(id, done.access->now().wall);
 }
 
 }  // namespace
 
 void HealthAdmin::begin_reusing_ids() const {
   if (auto lock = state_->gate.lock(); lock.is_open())
-    lock.open_access().engine().spare_ids().begin(state_->keeper.wall_time());
+    EngineInternals::spare_ids(lock.open_access().engine()).begin(state_->keeper.wall_time());
 }
 
 void HealthAdmin::hand_on_ids() const {
@@ -60,7 +62,7 @@ void HealthAdmin::hand_on_ids() const {
   for (const auto& link : heirs_of_ids(turn->links))
     if (SessionInternals::spare_ids(*link->session)->give_all(turn->keeper.now()))
       turn->links.wake_later(link);
-  turn.open_access().engine().spare_ids().end();
+  EngineInternals::spare_ids(turn.open_access().engine()).end();
   turn.finish();
 }
 
