@@ -114,10 +114,10 @@ syncline_library(sync
     engine/engine_internals.h
     engine/engine_records.cc
     engine/engine_restore.cc
-    gossip/acknowledgements.cc
     gossip/border.h
     gossip/chunk_reader.h
     gossip/chunk_runs.cc
+    gossip/cut_talk.cc
     gossip/cut_talk.h
     gossip/digest_passes.cc
     gossip/keyspace_gossip.cc

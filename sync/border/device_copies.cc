@@ -38,8 +38,8 @@ bool TransferGuard::can_device_help() const {
          (keyspace_.terms.peer == Access::write || keyspace_.takes_passes());
 }
 
-Border::ChunkFate TransferGuard::screen_device_copy(const Chunk& chunk, StagedChunk& staged, StagedPass& pass,
-                                                    Time now) {
+GossipBorder::ChunkFate TransferGuard::screen_device_copy(const Chunk& chunk, StagedChunk& staged,
+                                                          StagedPass& pass, Time now) {
   OpenKeyspace& state = keyspace_.state;
   bool may_fit = can_device_help();
   if (may_fit && pass.is_repair() && pass.full && state.version().includes(staged.version) &&

@@ -21,7 +21,8 @@ struct KeyspaceTerms {
 
 class GuardedKeyspace : public LinkedKeyspace {
  public:
-  GuardedKeyspace(LinkContext& on, OpenKeyspace& keyspace, Border& its_border, const KeyspaceTerms& settled)
+  GuardedKeyspace(LinkContext& on, OpenKeyspace& keyspace, GossipBorder& its_border,
+                  const KeyspaceTerms& settled)
       : LinkedKeyspace(on, keyspace, its_border, settled.number, settled.mine), terms(settled) {}
 
   // ---- what the peer may do (guarded_keyspace.cc) ----

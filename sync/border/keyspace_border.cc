@@ -24,9 +24,9 @@ KeyspaceBorder::KeyspaceBorder(LinkContext& link, const RivalOrders::Siblings& s
       transfers_(keyspace_, gossip_, judge_, parts.intake),
       delivery_(keyspace_, gossip_.peer(), gossip_.gate(), uplink_, parts.delivery, parts.turned_away,
                 parts.grants) {
-  set_trust({.in_peer = keyspace_.believes(),
-             .by_peer = terms.here == Access::carry,
-             .among_equals = keyspace_.is_among_equals()});
+  set_trust({.believes_peer = keyspace_.believes(),
+             .peer_believes_us = terms.here == Access::carry,
+             .between_hubs = keyspace_.is_among_equals()});
 }
 
 // ---- the link ----
@@ -46,7 +46,7 @@ bool KeyspaceBorder::is_in_doubt() const {
 
 bool KeyspaceBorder::is_quiet() const {
   const DeliveryFacts& facts = keyspace_.state.delivery;
-  return trust().among_equals && delivery_.has_compared() && !facts.awaits_first_sync() &&
+  return trust().between_hubs && delivery_.has_compared() && !facts.awaits_first_sync() &&
          !facts.has_met_hub();
 }
 
@@ -90,7 +90,7 @@ bool KeyspaceBorder::rests_after_failures(Time now) const {
          now.monotonic < link_.began + rest_ticks * link_.options.tick_interval;
 }
 
-bool KeyspaceBorder::makes_room_for(const IndexedDot& first, Time now) {
+bool KeyspaceBorder::charge_for(const IndexedDot& first, Time now) {
   is_over_quota_ = !keyspace_.may_begin(first, now);
   return !is_over_quota_;
 }

@@ -24,7 +24,7 @@
 
 namespace syncline {
 
-class KeyspaceBorder final : public Border {
+class KeyspaceBorder final : public GossipBorder {
  public:
   using Millis = std::chrono::milliseconds;
 
@@ -68,7 +68,7 @@ class KeyspaceBorder final : public Border {
 
   Result<void> check(const ChangeView& delta, const IndexedDot& first) override;
   bool admits(const ChangeView& delta, const IndexedDot& first, Time now) override;
-  bool makes_room_for(const IndexedDot& first, Time now) override;
+  bool charge_for(const IndexedDot& first, Time now) override;
 
   bool review(Time now) override;
   bool wants_leaves() const override { return transfers_.wants_leaves(); }
@@ -84,7 +84,8 @@ class KeyspaceBorder final : public Border {
   void note_delta_received(const IndexedDot& last) override;
   void before_merge(const ChangeView* delta) override;
   Result<void> after_merge(Time now) override;
-  void note_transfer_ended(const StagedPass* merged) override { transfers_.note_ended(merged); }
+  void note_transfer_merged(const StagedPass& merged) override { transfers_.note_ended(&merged); }
+  void note_nothing_lacking() override { transfers_.note_ended(nullptr); }
   void note_transfer_denied(const Error& error) override { transfers_.refuse_by_rule(error.detail); }
   void note_caught_up() override { delivery_.handle_merged_pass(); }
 

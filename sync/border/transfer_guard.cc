@@ -37,8 +37,8 @@ void TransferGuard::amend(Want& want, StagedPass& pass) const {
 
 // ---- checking ----
 
-Result<Border::ChunkFate> TransferGuard::screen(const Chunk& chunk, StagedChunk& staged, StagedPass& pass,
-                                                Time now) {
+Result<GossipBorder::ChunkFate> TransferGuard::screen(const Chunk& chunk, StagedChunk& staged,
+                                                      StagedPass& pass, Time now) {
   Result<ChunkFate> fate = ChunkFate::stage;
   if (pass.is_untrusted_copy) {
     fate = screen_device_copy(chunk, staged, pass, now);
@@ -51,8 +51,8 @@ Result<Border::ChunkFate> TransferGuard::screen(const Chunk& chunk, StagedChunk&
   return fate;
 }
 
-Result<Border::ChunkFate> TransferGuard::screen_own_pass(const StagedChunk& staged, const StagedPass& pass,
-                                                         Time now) const {
+Result<GossipBorder::ChunkFate> TransferGuard::screen_own_pass(const StagedChunk& staged,
+                                                               const StagedPass& pass, Time now) const {
   const Result<OwnChunk> verdict = check_own_chunk(keyspace_, pass, staged, now);
   if (!verdict) return tl::unexpected(verdict.error());
   if (*verdict == OwnChunk::forged)
@@ -60,8 +60,8 @@ Result<Border::ChunkFate> TransferGuard::screen_own_pass(const StagedChunk& stag
   return *verdict == OwnChunk::fits ? ChunkFate::stage : ChunkFate::ask_again;
 }
 
-Result<Border::ChunkFate> TransferGuard::check_rules(const StagedChunk& staged, StagedPass& pass,
-                                                     bool is_closing) {
+Result<GossipBorder::ChunkFate> TransferGuard::check_rules(const StagedChunk& staged, StagedPass& pass,
+                                                           bool is_closing) {
   const bool is_own_pass = !keyspace_.takes_passes() && !pass.is_untrusted_copy;
   if (!is_own_pass || !keyspace_.write_rules.write_check()) {
     pass.check.reset();

@@ -20,7 +20,7 @@ namespace syncline {
 
 class TransferGuard {
  public:
-  using ChunkFate = Border::ChunkFate;
+  using ChunkFate = GossipBorder::ChunkFate;
 
   TransferGuard(GuardedKeyspace& keyspace, KeyspaceGossip& gossip, const OwnWorkJudge& judge, Intake& intake)
       : link_(keyspace.link),
@@ -30,13 +30,14 @@ class TransferGuard {
         receiver_(gossip.receiver()),
         judge_(judge) {}
 
-  // Border explains these.
+  // GossipBorder explains these.
   bool wants_leaves() const {
     return can_device_help() ? peer_.has_version() : judge_.wanted_copy() != nullptr;
   }
   bool wants_full_state() const;
   void amend(Want& want, StagedPass& pass) const;
   Result<ChunkFate> screen(const Chunk& chunk, StagedChunk& staged, StagedPass& pass, Time now);
+  // `merged` is null if the peer has nothing that we lack.
   void note_ended(const StagedPass* merged);
   // Tells the peer that this write rule forbids its state.
   void refuse_by_rule(const std::string& sentence);

@@ -27,8 +27,8 @@ bool Uplink::may_send(const LogEntry& entry) const {
   return keyspace_.state.writers.is_mine(entry.actor) && !is_unwelcome_seed(entry);
 }
 
-Border::Turn Uplink::turn_of(const Border::Outgoing& delta, Time now) {
-  using enum Border::Turn;
+GossipBorder::Turn Uplink::turn_of(const GossipBorder::Outgoing& delta, Time now) {
+  using enum GossipBorder::Turn;
   const LogEntry& entry = delta.entry;
   // Behind a forbidden change, a seed may follow. Other held changes are released soon.
   if (!judge_.lets_out(entry)) return judge_.is_behind_breach(delta.place) ? skip : stop;

@@ -34,9 +34,9 @@ class Uplink {
         pusher_(gossip.pusher()),
         judge_(judge) {}
 
-  // ---- for the pusher; see Border ----
+  // ---- for the pusher; see GossipBorder ----
   bool may_send(const LogEntry& entry) const;
-  Border::Turn turn_of(const Border::Outgoing& delta, Time now);
+  GossipBorder::Turn turn_of(const GossipBorder::Outgoing& delta, Time now);
 
   // ---- what the hub lacks ----
   // Does what is due, and looks whether another hub takes the changes. Also call it at each tick: no other

@@ -1,4 +1,4 @@
-// All that the gossip asks about matters that aren't gossip.
+// All that the gossip asks about what a peer may see and bring.
 //
 // This class allows everything, as between two replicas that trust each other fully. To understand the
 // protocol, take each default below for the answer. sync/border/ overrides them for all real links.
@@ -16,13 +16,18 @@
 
 namespace syncline {
 
-class Border {
+class GossipBorder {
  public:
   // Stays the same while the keyspace is shared.
   struct Trust {
-    bool in_peer = true;       // We believe what the peer says about other replicas.
-    bool by_peer = true;       // The peer believes us, so it takes our state.
-    bool among_equals = true;  // Nothing waits for an acknowledgement on this link without asking for it.
+    // We believe what the peer says about other replicas, and let its state repair ours.
+    bool believes_peer = true;
+    // The peer believes us, so it pulls our state if it lacks something.
+    bool peer_believes_us = true;
+    // Both ends are hubs that believe each other, and nothing depends on this link being fast. So it takes
+    // two shortcuts: acknowledgements wait for the next tick, and a delta that arrives wakes no link to a
+    // hub.
+    bool between_hubs = true;
   };
   // A delta of the log that the peer lacks and can apply.
   struct Outgoing {
@@ -42,17 +47,18 @@ class Border {
     consumed,   // The border has dealt with the chunk, and may have ended the transfer.
   };
 
-  Border() = default;
-  Border(const Border&) = delete;
-  Border& operator=(const Border&) = delete;
-  virtual ~Border() = default;
+  GossipBorder() = default;
+  GossipBorder(const GossipBorder&) = delete;
+  GossipBorder& operator=(const GossipBorder&) = delete;
+  virtual ~GossipBorder() = default;
 
   // ---- the link ----
   const Trust& trust() const { return trust_; }
   // Returns why no data may cross in either direction, or nothing if it may.
   virtual std::string_view why_closed() const { return {}; }
   bool is_closed() const { return !why_closed().empty(); }
-  // Returns whether we take the peer's state unchecked. If not, we may still take it for this actor.
+  // Returns whether we take the peer's state unchecked. That holds if we believe it, and otherwise only for
+  // single transfers that an operator allows. Even without that, we may take the state of this actor.
   virtual bool takes_state() const { return true; }
   virtual bool takes_state_of(const ActorId&) const { return true; }
   // Returns whether our version vector may promise more than this replica can keep.
@@ -62,6 +68,7 @@ class Border {
 
   // ---- what may leave ----
   // Returns the place in the log before which the peer may see deltas. `end` follows the last one on disk.
+  // For example, a hub hides a delta until a second hub has it, so that no peer builds on what may get lost.
   virtual std::uint64_t shown_end(std::uint64_t end, Time) { return end; }
   // Returns whether the peer would ever take this delta from us.
   virtual bool may_send(const LogEntry&) const { return true; }
@@ -74,8 +81,8 @@ class Border {
   virtual Result<void> check(const ChangeView&, const IndexedDot& /*first*/) { return {}; }
   // Returns whether the delta may be applied now. If not, it is dropped and counts as lost.
   virtual bool admits(const ChangeView&, const IndexedDot& /*first*/, Time) { return true; }
-  // Like admits(), but a yes may use something up. So nothing may refuse the delta afterwards.
-  virtual bool makes_room_for(const IndexedDot& /*first*/, Time) { return true; }
+  // Counts the delta against the peer's limits, or returns false. Nothing may refuse it afterwards.
+  virtual bool charge_for(const IndexedDot& /*first*/, Time) { return true; }
 
   // ---- which state may enter ----
   // Lets the border act on what is known now. Returns whether we may ask the peer for what we lack.
@@ -89,16 +96,19 @@ class Border {
   // Checks a chunk before it joins the transfer. An error ends the link.
   virtual Result<ChunkFate> screen(const Chunk&, StagedChunk&, StagedPass&, Time) { return ChunkFate::stage; }
 
+  // ---- around each merge, also one that fails; `delta` is null for a state transfer ----
+  virtual void before_merge(const ChangeView* /*delta*/) {}
+  // May undo a part of what the merge has brought. An error counts as one of the merge.
+  virtual Result<void> after_merge(Time) { return {}; }
+
   // ---- news for the border; the gossip needs nothing from these ----
   virtual void note_peer_has(const LocalVersion&) {}
   virtual void note_peer_has(const IndexedDot& /*last*/) {}
   virtual void note_push_sent() {}
   virtual void note_delta_received(const IndexedDot& /*last*/) {}
-  // Enclose each merge, also one that fails. `delta` is null for a state transfer.
-  virtual void before_merge(const ChangeView* /*delta*/) {}
-  virtual Result<void> after_merge(Time) { return {}; }
-  // `merged` is null if the peer turned out to have nothing that we lack.
-  virtual void note_transfer_ended(const StagedPass* /*merged*/) {}
+  virtual void note_transfer_merged(const StagedPass&) {}
+  // The peer has nothing that we lack, so no transfer is needed.
+  virtual void note_nothing_lacking() {}
   // The merge has failed as `denied`, by a check that screen() had added to the transfer.
   virtual void note_transfer_denied(const Error&) {}
   // A transfer was merged, and what it tells about the peer is noted.

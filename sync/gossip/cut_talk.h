@@ -1,6 +1,6 @@
 // Exchanges with the peer what each member has on disk, in one keyspace (sync/stability/stability.h).
 //
-// Implemented in acknowledgements.cc. Internal to sync/.
+// Internal to sync/.
 #pragma once
 
 #include <chrono>

@@ -1,4 +1,4 @@
-// Digest passes (L3) find differences that the log doesn't name.
+// Digest passes find differences that the log doesn't name.
 //
 //   receiver                           sender
 //   Want, hashes of coarse ranges  ->

@@ -27,7 +27,7 @@ KeyspaceGossip::KeyspaceGossip(LinkedKeyspace& keyspace, EngineParts& parts, Byt
 // Small messages that the peer waits for go first, and the bulk of a state transfer last.
 bool KeyspaceGossip::send_next(Time now) {
   meet_strangers();
-  // Anything else would show the peer what the held chunk hides.
+  // The end of a transfer waits while it has deltas that the peer may not see yet. Nothing may overtake it.
   if (sender_.is_holding_end()) return sender_.send_held_end(now);
   if (send_status(now)) return true;
   if (receiver_.send_want(now) || send_requested_status(now)) return true;
@@ -47,39 +47,44 @@ bool KeyspaceGossip::send_push(Time now) {
 
 Result<void> KeyspaceGossip::handle(const Push& push, Time now) {
   OfferedChanges offered = gate_.take_offered();
-  const std::uint64_t applied_before = link_.news_for_relays;
-  Result<void> received;
-  for (auto delta = push.changes.begin(); received && delta != push.changes.end(); ++delta)
-    received = receive_delta(*delta, offered, now);
+  Result<Arrival> arrival = Arrival::routine;
+  bool are_all_routine = true;
+  for (auto delta = push.changes.begin(); arrival && delta != push.changes.end(); ++delta) {
+    arrival = receive_delta(*delta, offered, now);
+    are_all_routine = are_all_routine && arrival == Arrival::routine;
+  }
   // Also after an error, because the first deltas may be applied.
   gate_.send_receipt(std::move(offered));
-  if (!received) return received;
+  if (!arrival) return tl::unexpected(arrival.error());
   peer_.forget_digests();  // They describe an older version than the peer has now.
-  // If each delta was applied, this side lacks no more than before, and evaluate() would find nothing new.
-  const bool has_kept_up =
-      link_.news_for_relays - applied_before == push.changes.size() && !receiver_.is_behind();
-  const bool is_routine = gate_.is_open() && is_streaming();
-  if (!has_kept_up || !is_routine) evaluate(now);
+  // A shortcut: this side lacks no more than before, so evaluate() would find nothing new.
+  const bool has_kept_up = are_all_routine && !receiver_.is_behind();
+  if (has_kept_up && gate_.is_open() && is_streaming()) return {};
+  evaluate(now);
   return {};
 }
 
 // Applies a delta if it may, and notes in any case that the peer has it. So if the delta is dropped or comes
 // too early, the peer's version vector is ahead of ours, and evaluate() plans a state transfer.
-Result<void> KeyspaceGossip::receive_delta(const ChangeView& sent, const OfferedChanges& offered, Time now) {
+Result<KeyspaceGossip::Arrival> KeyspaceGossip::receive_delta(const ChangeView& sent,
+                                                              const OfferedChanges& offered, Time now) {
   if (sent.rows.empty()) return failure(Errc::malformed, "a change without rows");
   const auto delta = link_.translator.translate(sent, keyspace_.names, keyspace_.state.actors());
   if (!delta) return tl::unexpected(delta.error());
   const IndexedDot first = *keyspace_.names.dot_of({sent.actor, sent.first});
-  if (auto honest = border_.check(sent, first); !honest) return honest;
+  if (auto honest = border_.check(sent, first); !honest) return tl::unexpected(honest.error());
   const std::uint64_t last = delta->last();
   ++link_.metrics.changes_in;
   link_.outbox.count_change();
-  for (const IndexedDot& dot : delta->dependencies) gate_.is_surprised_by(dot);
+  // The peer has all that its delta depends on.
+  for (const IndexedDot& dot : delta->dependencies) gate_.shut_if_surprised_by(dot);
 
+  Result<Arrival> arrival = Arrival::other;
   if (link_.is_inner()) {
-    if (auto applied = apply_from_front(*delta, now); !applied) return applied;
+    if (auto applied = apply_from_front(*delta, now); !applied) return tl::unexpected(applied.error());
   } else if (may_apply(*delta, first, offered, now)) {
-    if (auto applied = apply(*delta, now); !applied) return applied;
+    arrival = apply(*delta, now);
+    if (!arrival) return arrival;
   }
 
   // The actor has another number now if this was its first delta.
@@ -87,41 +92,42 @@ Result<void> KeyspaceGossip::receive_delta(const ChangeView& sent, const Offered
   peer_.learn_pushed({actor, last});
   border_.note_delta_received({actor, last});
   status_.acknowledge(actor, now);
-  return {};
+  return arrival;
 }
 
 bool KeyspaceGossip::may_apply(const ChangeView& delta, const IndexedDot& first,
                                const OfferedChanges& offered, Time now) {
   // A clone of this store may have used the dots of our unsent deltas. That must be settled first.
-  if (gate_.is_surprised_by(IndexedDot{delta.actor, delta.last()}) || !gate_.may_merge()) return false;
+  if (gate_.shut_if_surprised_by(IndexedDot{delta.actor, delta.last()}) || !gate_.may_merge()) return false;
   if (!border_.admits(delta, first, now)) return false;
   // A clone of the peer's store may have brought other deltas under these dots.
   if (!offered.admit(delta, link_.translator.strangers())) return false;
-  return border_.makes_room_for(first, now);
+  return border_.charge_for(first, now);
 }
 
 // Gives the delta to the engine. That applies its rows (KeyspaceState::apply_rows()), or buffers it until
 // the deltas have come that it depends on. It ignores a duplicate.
-Result<void> KeyspaceGossip::apply(const ChangeView& delta, Time now) {
+Result<KeyspaceGossip::Arrival> KeyspaceGossip::apply(const ChangeView& delta, Time now) {
   OpenKeyspace& state = keyspace_.state;
   // Such a peer can't spread the delta, so this replica must; see Pusher::is_on_feed().
-  const bool relies_on_us = link_.peer.is_attached() || !border_.trust().in_peer;
-  // Buffered deltas that this one frees may have to go to other hubs.
-  const bool is_only_for_relays = border_.trust().among_equals && !state.changes.has_early();
+  const bool relies_on_us = link_.peer.is_attached() || !border_.trust().believes_peer;
+  const bool may_free_others = state.changes.has_early();
   const std::uint64_t place = state.log().end();
 
   border_.before_merge(&delta);
   const auto applied = intake_.receive_change(state, delta, link_.translator.strangers(),
                                               relies_on_us ? Origin::below : Origin::elsewhere, now);
-  if (auto checked = border_.after_merge(now); !checked) return checked;
+  if (auto checked = border_.after_merge(now); !checked) return tl::unexpected(checked.error());
   if (!applied) return tl::unexpected(applied.error());
 
-  if (is_only_for_relays && *applied == Applied::now) {
-    ++link_.news_for_relays;
+  const bool came_alone = *applied == Applied::now && !may_free_others;
+  const bool is_routine = came_alone && border_.trust().between_hubs;
+  if (is_routine) {
+    ++link_.news_for_relays;  // Its hub pushes it to all other hubs, so our links to them needn't wake.
     pusher_.skip(place);
   }
   meet_strangers();
-  return {};
+  return is_routine ? Arrival::routine : Arrival::other;
 }
 
 // A front, such as a browser's tab, writes into this store. So its deltas count as ours, and can't be a
@@ -164,7 +170,7 @@ Result<void> KeyspaceGossip::handle(const Status& status, Time now) {
   if (auto handled = status_.handle(status); !handled) return handled;
   if (status.question != 0) link_.acks.note_waiter(now.monotonic);
   // If the peer has more of our own deltas than we do, this store was restored, and must not reuse dots.
-  if (border_.trust().in_peer) own_.check_amnesia(keyspace_.state, peer_.version().known);
+  if (border_.trust().believes_peer) own_.check_amnesia(keyspace_.state, peer_.version().known);
   if (status.has_digests) compare_digests(now);
   if (status.has_digests && peer_.is_equal()) status_.handle_equal();
   evaluate(now);
@@ -181,13 +187,13 @@ void KeyspaceGossip::hear_digests(const Status& status) {
   if (names.knows_peer()) peer_.complete();
   const bool is_stuck = !heard.answer && !names.knows_peer() && status.rest->heard == names.size();
   // A state transfer would tell the rest, but we ask only a trusted peer for one.
-  const bool needs_names = is_stuck && !border_.trust().in_peer;
+  const bool needs_names = is_stuck && !border_.trust().believes_peer;
   if (needs_names) names.ask_for_more();
   if (needs_names || heard.answer) status_.request(StatusSender::Reason::tell);
 }
 
 // Compares the peer's newest digests with our own for the same version vector. Equal vectors must mean equal
-// states (I6). If they don't, one side is damaged, and a state transfer must repair it.
+// states. If they don't, one side is damaged, and a state transfer must repair it.
 void KeyspaceGossip::compare_digests(Time now) {
   const PeerKnowledge::Comparison result = peer_.compare();
   if (result == PeerKnowledge::Comparison::equal) {

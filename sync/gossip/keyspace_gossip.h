@@ -5,15 +5,18 @@
 //
 //   1  A --> B  Push(deltas)            A pushes each delta once, and keeps no timer for it.
 //      A <-- B  Status                  B applies it, and acknowledges it.
-//   2  A <-> B  Tick(digest)            Every second, both compare one hash. If it is equal, that's all.
+//   2  A <-> B  Tick(digest)            Every second, both compare a hash of their vectors and states.
 //   3  A <-> B  Status(version vector)  If not, both say what they have.
 //   4  A <-- B  Want(version vector)    B still lacks something after `pass_grace`, and asks for it.
 //   5  A --> B  Chunk, Chunk, ...       A sends the state that changed since B's version vector.
 //      A <-- B  Status                  B merges all of it at once, and acknowledges it.
 //
 // Step 1 is only for speed. A link keeps its messages in order, but it may break, and B may drop a delta.
-// Steps 2 to 5 repair each such loss: the *receiver* notices the gap, and pulls state. The delta itself isn't
-// sent again. Merging is idempotent, so duplicates do no harm.
+// Steps 2 to 5 make up for each such loss: the *receiver* notices the gap, and pulls state. A new link begins
+// at the end of the log, so it pushes nothing old. It runs steps 2 and 3 at once, and pulls without waiting.
+// A lost delta is pushed again only by Pusher::rewind(), for a peer that takes no state, or after a change of
+// feeds. Merging is idempotent, so duplicates do no harm. A removal needs no tombstone: a dot that the
+// sender's vector covers and its state lacks was removed.
 //
 //   1     pusher.h            delta-intervals (Almeida, Shoker, Baquero: Delta State Replicated Data Types)
 //   2, 3  status_sender.h,    anti-entropy (Demers et al.: Epidemic Algorithms for Replicated Database
@@ -37,7 +40,7 @@
 // >   }
 // > }
 //
-// > Side ada(1), bob(2);  // Each has an engine, a plain Border, and a KeyspaceGossip.
+// > Side ada(1), bob(2);  // Each has an engine, a KeyspaceGossip, and a plain border.
 // > ada.gossip.ask_for_status();
 // > talk(ada, bob, at(0s));  // They meet.
 // > ada.add("tea");
@@ -55,12 +58,9 @@
 // > EXPECT_TRUE(bob.has("milk"));
 //
 // The caller moves the frames, keeps the time, and compares the ticks, because one tick covers all keyspaces
-// of a link (sync/session/ticks.cc). border.h answers everything that isn't gossip. At first, skip
-// own_work_gate.h, which guards against cloned stores, and cut_talk.h, which finds causally stable deltas.
-//
-// More words: a *leaf* is the unit of state, such as one element of a set. Other folders call a delta a
-// *change*; it has a *row* for each leaf. A *stranger* is an actor that the peer has named and we don't know
-// yet. A replica may be *attached* to a few *hubs*, instead of being linked with all.
+// of a link (sync/session/ticks.cc). border.h answers what the peer may see and bring. Only facts about this
+// replica itself, such as a read-only disk, and about the shape of the network come from the link. README.md
+// in this folder explains the remaining words.
 //
 // Internal to sync/.
 #pragma once
@@ -84,6 +84,9 @@ namespace syncline {
 struct EngineParts;
 
 // Routes each message to the part that owns its subject, and decides which part sends next.
+//
+// A call may *outdate* the link: the engine has taken back deltas that the peer may have heard of. The caller
+// must then check LinkContext::is_outdated(), and do nothing more.
 class KeyspaceGossip {
  public:
   using Millis = std::chrono::milliseconds;
@@ -167,9 +170,14 @@ class KeyspaceGossip {
   PassReceiver& receiver() { return receiver_; }
 
  private:
-  Result<void> receive_delta(const ChangeView& sent, const OfferedChanges& offered, Time now);
+  enum class Arrival : std::uint8_t {
+    routine,  // A hub's delta was applied at once, and freed no buffered one.
+    other,
+  };
+
+  Result<Arrival> receive_delta(const ChangeView& sent, const OfferedChanges& offered, Time now);
   bool may_apply(const ChangeView& delta, const IndexedDot& first, const OfferedChanges& offered, Time now);
-  Result<void> apply(const ChangeView& delta, Time now);
+  Result<Arrival> apply(const ChangeView& delta, Time now);
   Result<void> apply_from_front(const ChangeView& delta, Time now);
   void hear_digests(const Status& status);
   void compare_digests(Time now);
@@ -182,7 +190,7 @@ class KeyspaceGossip {
 
   LinkContext& link_;
   LinkedKeyspace& keyspace_;
-  Border& border_;
+  GossipBorder& border_;
   Intake& intake_;
   OwnActors& own_;
 

@@ -12,8 +12,8 @@
 namespace syncline {
 
 struct LinkedKeyspace {
-  LinkedKeyspace(LinkContext& on, OpenKeyspace& keyspace, Border& its_border, std::uint32_t its_number = 0,
-                 std::uint32_t its_index = 0)
+  LinkedKeyspace(LinkContext& on, OpenKeyspace& keyspace, GossipBorder& its_border,
+                 std::uint32_t its_number = 0, std::uint32_t its_index = 0)
       : link(on),
         state(keyspace),
         border(its_border),
@@ -26,7 +26,7 @@ struct LinkedKeyspace {
 
   LinkContext& link;           // The outbox, the options and the timers that all keyspaces of the link share.
   OpenKeyspace& state;         // Our replica: its leaves, version vector, digests and log of deltas.
-  Border& border;              // Answers all questions that aren't about gossip.
+  GossipBorder& border;        // Answers all questions that aren't about gossip.
   const std::uint32_t number;  // The link's number for the keyspace.
   const std::uint32_t index;   // What our messages call it.
   ActorNames names;            // The short numbers by which messages refer to actors.

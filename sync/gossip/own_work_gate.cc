@@ -93,16 +93,16 @@ void OwnWorkGate::open() {
     keyspace_.state.note_unrecorded();
   }
   note_received();
-  if (keyspace_.border.trust().in_peer) own_.check_amnesia(keyspace_.state, peer_.version().known);
+  if (keyspace_.border.trust().believes_peer) own_.check_amnesia(keyspace_.state, peer_.version().known);
 }
 
 void OwnWorkGate::learn(const LinkVersion& peer_has) {
-  is_surprised_by(peer_has.known);
+  shut_if_surprised_by(peer_has.known);
   peer_.learn(peer_has);
   note_received();
 }
 
-bool OwnWorkGate::is_surprised_by(const IndexedDot& has) {
+bool OwnWorkGate::shut_if_surprised_by(const IndexedDot& has) {
   if (!is_open() || !keyspace_.border.takes_state()) return false;
   const OwnWork::Unsent* const mine = keyspace_.state.own_work.find(has);
   if (mine == nullptr) return false;
@@ -119,19 +119,19 @@ bool OwnWorkGate::is_surprised_by(const IndexedDot& has) {
   return true;
 }
 
-bool OwnWorkGate::is_surprised_by(const LocalVersion& has) {
+bool OwnWorkGate::shut_if_surprised_by(const LocalVersion& has) {
   const auto& unsent = keyspace_.state.own_work.unsent();
   return std::any_of(unsent.begin(), unsent.end(), [&](const OwnWork::Unsent& mine) {
-    return is_surprised_by(IndexedDot{mine.actor, has[mine.actor]});
+    return shut_if_surprised_by(IndexedDot{mine.actor, has[mine.actor]});
   });
 }
 
-bool OwnWorkGate::is_surprised_by(StagedPass& pass) {
+bool OwnWorkGate::shut_if_surprised_by(StagedPass& pass) {
   const auto& unsent = keyspace_.state.own_work.unsent();
   return std::any_of(unsent.begin(), unsent.end(), [&](const OwnWork::Unsent& mine) {
     // The pass has its own numbers for actors.
     const std::uint32_t number = pass.actors.add(keyspace_.state.actors(), mine.actor);
-    return is_surprised_by(IndexedDot{mine.actor, pass.version()[number]});
+    return shut_if_surprised_by(IndexedDot{mine.actor, pass.version()[number]});
   });
 }
 
@@ -196,7 +196,7 @@ void OwnWorkGate::handle_receipt(const Prints& receipt) {
 std::vector<IndexedDot> OwnWorkGate::offers() const {
   std::vector<IndexedDot> found;
   if (!link_.peer.reads(Hello::reads_offers) || keyspace_.state.log().expects_older() ||
-      !keyspace_.border.trust().in_peer)
+      !keyspace_.border.trust().believes_peer)
     return found;
   for (const OwnWork::Unsent& mine : keyspace_.state.own_work.unsent()) {
     const auto is_same = [&](const IndexedDot& earlier) { return earlier.actor == mine.actor; };

@@ -4,6 +4,8 @@
 // the peer says about its version vector passes this gate, which exchanges fingerprints and receipts to
 // exclude that. Without clones, it opens once that vector is known, and learn() only passes it on.
 //
+// A delta is *unsent* if it was written without an open link, and no peer has acknowledged it yet.
+//
 // An inner link leads to a front, which writes into this store. There, the gate learns nothing of own work.
 //
 // Internal to sync/.
@@ -56,9 +58,9 @@ class OwnWorkGate {
   void learn(const LinkVersion& peer_has);
   // Notes that the peer has this dot. Returns true, and shuts, if the change counts as unsent and the peer
   // gave no receipt for it. Another store may have written it.
-  bool is_surprised_by(const IndexedDot& has);
+  bool shut_if_surprised_by(const IndexedDot& has);
   // Like the above, for the version of a complete pass.
-  bool is_surprised_by(StagedPass& pass);
+  bool shut_if_surprised_by(StagedPass& pass);
 
   // ---- the peer's unsent changes ----
   // Returns what the peer offered with the push that has just come.
@@ -83,7 +85,7 @@ class OwnWorkGate {
 
   Result<void> compare(const Prints& prints, Time now);
   void open();
-  bool is_surprised_by(const LocalVersion& has);
+  bool shut_if_surprised_by(const LocalVersion& has);
   void note_received();
   void handle_receipt(const Prints& receipt);
   std::vector<IndexedDot> offers() const;

@@ -27,10 +27,10 @@ std::size_t encoded_bytes(const std::vector<IndexedDot>& entries) {
 
 void PassReceiver::plan(Time now) {
   const bool may_catch_up = border_.review(now);
-  if (border_.is_closed()) return needs_.set_level();
-  if (link_.admission.takes_nothing(keyspace_.state))
-    return needs_.set_level();  // It is read-only or paused.
-  if (!may_catch_up && !can_mend()) return needs_.set_level();
+  if (border_.is_closed()) return cancel_catch_up();
+  const bool is_read_only_or_paused = link_.admission.takes_nothing(keyspace_.state);
+  if (is_read_only_or_paused) return cancel_catch_up();
+  if (!may_catch_up && !can_mend()) return cancel_catch_up();
   note_damage();
   // Pushes may have brought what a dropped pass didn't.
   const PassPause* const pause = keyspace_.state.passes.pause();
@@ -39,7 +39,7 @@ void PassReceiver::plan(Time now) {
   if (may_catch_up && !keyspace_.state.leaves().is_withheld()) {
     note_lag(now);
   } else {
-    needs_.set_level();
+    cancel_catch_up();
   }
   begin_if_due(now);
 }
@@ -61,11 +61,11 @@ void PassReceiver::note_damage() {
 void PassReceiver::note_lag(Time now) {
   const LocalVersion& version = keyspace_.state.version();
   if (peer_.version().is_within(version)) {
-    needs_.set_level();
+    cancel_catch_up();
     if (peer_.has_version() && keyspace_.names.knows_peer() && is_idle() && !needs_.wants_repair())
-      border_.note_transfer_ended(nullptr);
+      border_.note_nothing_lacking();
   } else if (!needs_.is_behind() || needs_.has_caught_up(version)) {
-    // On first contact, ask at once. Later, pushes may still bring the newest changes, so ask only for what
+    // On first contact, ask at once. Later, pushes may still bring the newest deltas, so ask only for what
     // is missing after `pass_grace`.
     const bool first_contact = !needs_.is_behind() && !peer_.was_equal();
     needs_.set_behind(first_contact ? now.monotonic - link_.options.pass_grace : now.monotonic,
@@ -73,6 +73,8 @@ void PassReceiver::note_lag(Time now) {
   }
 }
 
+// Begins a pass for one of its three reasons: to catch up, to repair a diverged state, or to mend lost
+// leaves.
 void PassReceiver::begin_if_due(Time now) {
   const Millis grace = link_.options.pass_grace;
   const bool repair_due = needs_.is_repair_due(now.monotonic);
@@ -80,7 +82,7 @@ void PassReceiver::begin_if_due(Time now) {
   const bool mend_due = can_mend() && needs_.is_mending_due(now.monotonic);
   if (!repair_due && !pass_due && !mend_due) return;
   if (!gate_.may_merge()) return;
-  // The peer gives a pass only if it knows our version.
+  // The peer gives a pass only if it can work out our whole version vector.
   if (!keyspace_.names.peer_knows_all()) {
     if (!keyspace_.names.has_stated()) status_.request(StatusSender::Reason::tell);
     return;
@@ -104,7 +106,8 @@ bool PassReceiver::is_paused(Time now) const {
 // Returns whether to ask the peer for single leaves, such as those that our disk has lost.
 bool PassReceiver::can_mend() const {
   if (border_.wants_leaves()) return true;
-  return border_.trust().in_peer && keyspace_.state.leaves().lost().waiting() > 0 && peer_.has_version();
+  return border_.trust().believes_peer && keyspace_.state.leaves().lost().waiting() > 0 &&
+         peer_.has_version();
 }
 
 bool PassReceiver::can_name_lost() const {
@@ -113,7 +116,7 @@ bool PassReceiver::can_name_lost() const {
 }
 
 void PassReceiver::handle_divergence(Time now) {
-  if (!border_.trust().in_peer || needs_.wants_repair() || !is_idle()) return;
+  if (!border_.trust().believes_peer || needs_.wants_repair() || !is_idle()) return;
   ++link_.reports.metrics().divergence_detected;
   link_.reports.notice(Notice::Kind::divergence_detected, keyspace_.state,
                        "equal versions, unequal states: repairing");
@@ -130,7 +133,7 @@ void PassReceiver::begin(Time now) {
   } else if (can_mend() && needs_.is_mending_due(now.monotonic)) {
     kind = PassKind::mend;
     needs_.begin_mending(now.monotonic, link_.options.tick_interval);
-    if (!border_.trust().in_peer) return begin_untrusted_copy(now);
+    if (!border_.trust().believes_peer) return begin_untrusted_copy(now);
   }
   const bool is_withheld = keyspace_.state.leaves().is_withheld();
   const bool full = is_withheld || needs_.needs_all() || (kind == PassKind::mend && !can_name_lost());
@@ -313,9 +316,9 @@ Result<void> PassReceiver::append(const Chunk& chunk, StagedChunk staged, Time n
     return {};
   }
   const auto fate = border_.screen(chunk, staged, current, now);
-  if (!fate || *fate == Border::ChunkFate::ask_again) ask_again(PassSlot::Chunks::drop, now.monotonic);
+  if (!fate || *fate == GossipBorder::ChunkFate::ask_again) ask_again(PassSlot::Chunks::drop, now.monotonic);
   if (!fate) return tl::unexpected(fate.error());
-  if (*fate != Border::ChunkFate::stage) return {};
+  if (*fate != GossipBorder::ChunkFate::stage) return {};
   current.digests = chunk.digests;
   current.meter.expect(from_round_size(chunk.round_size));
   auto added = intake_.stage_chunk(keyspace_.state, current, std::move(staged), chunk.closing, now);
@@ -352,7 +355,7 @@ Result<PassReceiver::Merge> PassReceiver::merge(Time now) {
   const std::unique_ptr<StagedPass> whole = slot().take(ticket_);
   state.passes.clear_stored();
   OfferedChanges offered(state, state.prints, std::exchange(prints_, {}));
-  if (gate_.is_surprised_by(*whole) || !offered.fit()) {
+  if (gate_.shut_if_surprised_by(*whole) || !offered.fit()) {
     needs_.wait_from(now.monotonic - link_.options.pass_grace);
     return Merge{.outcome = Merge::Outcome::barred};
   }
@@ -369,9 +372,10 @@ Result<PassReceiver::Merge> PassReceiver::merge(Time now) {
     missed_something(*whole, now);
     return Merge{.outcome = Merge::Outcome::incomplete};
   }
+  // This link is only a reserve, and yet it brought news. So the link that should push them may be stuck.
   if (link_.peer.gives() == Feed::Kind::none && state.digests().context != before)
     link_.outbox.note_stood_in();
-  border_.note_transfer_ended(whole.get());
+  border_.note_transfer_merged(*whole);
   ++link_.metrics.passes_in;
   if (whole->full) ++link_.metrics.full_passes_in;
   if (whole->basis != nullptr) ++link_.metrics.digest_passes_in;
@@ -384,7 +388,7 @@ Result<PassReceiver::Merge> PassReceiver::merge(Time now) {
 
 void PassReceiver::give_up(PassSlot::Chunks chunks) {
   if (is_idle()) return;
-  if (pass().is_repair() && border_.trust().in_peer) needs_.retry_repair();
+  if (pass().is_repair() && border_.trust().believes_peer) needs_.retry_repair();
   keyspace_.state.passes.end(chunks);
 }
 
@@ -402,7 +406,7 @@ void PassReceiver::handle_due(Time now) {
 }
 
 void PassReceiver::handle_expired(const PassBorrower::Expired& expired) {
-  if (expired.kind == PassKind::repair && border_.trust().in_peer) needs_.retry_repair();
+  if (expired.kind == PassKind::repair && border_.trust().believes_peer) needs_.retry_repair();
   let_others_ask(expired.at);
 }
 

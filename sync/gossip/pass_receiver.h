@@ -46,7 +46,7 @@ class PassReceiver {
   struct Merge {
     enum class Outcome : std::uint8_t {
       merged,
-      barred,      // The gate must compare unsent changes first. Call plan() after that.
+      barred,      // The border denied it, or the gate must compare our deltas first. Call plan() next.
       incomplete,  // A digest pass missed a difference. Another pass is planned.
     };
     Outcome outcome = Outcome::merged;
@@ -74,7 +74,7 @@ class PassReceiver {
   void plan(Time now);
   // Asks this peer for no lost leaves before that time.
   void postpone_mending(Millis until) { needs_.postpone_mending(until); }
-  // Note the result of a comparison. If the states differ, plans a repair (I6).
+  // Note the result of a comparison. If the states differ, plans a repair.
   void handle_equal() { needs_.set_repaired(); }
   void handle_divergence(Time now);
   void renumber(const MetStranger& met) { needs_.renumber(met); }
@@ -122,6 +122,8 @@ class PassReceiver {
   bool is_idle() const { return state() == State::idle; }
   bool has_asked_for(std::uint32_t id) const { return !is_idle() && state_ != State::asking && id == id_; }
 
+  // Forgets that the peer is ahead: we have caught up, or won't ask it.
+  void cancel_catch_up() { needs_.set_level(); }
   bool can_mend() const;
   bool can_name_lost() const;
   bool can_slice() const;
@@ -151,7 +153,7 @@ class PassReceiver {
   Intake& intake_;
   IdSource& ids_;
   LinkedKeyspace& keyspace_;
-  Border& border_;
+  GossipBorder& border_;
   const PeerKnowledge& peer_;
   StatusSender& status_;
   OwnWorkGate& gate_;

@@ -29,7 +29,7 @@ class PeerKnowledge {
     unknown,       // We never had the peer's version, or lost leaves explain a difference.
     equal_before,  // The peer has what we had earlier.
     equal,         // The peer has what is on disk here.
-    diverged,      // The versions are equal, but the states differ (I6).
+    diverged,      // The versions are equal, but the states differ.
   };
 
   explicit PeerKnowledge(const LinkedKeyspace& keyspace) : keyspace_(keyspace) {}

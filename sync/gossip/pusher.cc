@@ -38,9 +38,9 @@ Pusher::Deltas Pusher::take_deltas(std::uint64_t end, Time now) {
   // Each delta may need a fingerprint, and a message has room for only so many.
   for (; cursor_ < end && bytes < bytes_max && deltas.size() < Prints::prints_max; ++cursor_) {
     const LogEntry delta = log[cursor_];
-    const Border::Turn turn = turn_of(delta, deltas.empty(), now);
-    if (turn == Border::Turn::stop) break;
-    if (turn == Border::Turn::skip) continue;
+    const GossipBorder::Turn turn = turn_of(delta, deltas.empty(), now);
+    if (turn == GossipBorder::Turn::stop) break;
+    if (turn == GossipBorder::Turn::skip) continue;
     peer_.note_sent(IndexedDot{delta.actor, delta.last()});
     bytes += delta.size();
     deltas.push_back(delta);
@@ -50,14 +50,14 @@ Pusher::Deltas Pusher::take_deltas(std::uint64_t end, Time now) {
 }
 
 // Decides about the delta at the cursor.
-Border::Turn Pusher::turn_of(const LogEntry& delta, bool is_first, Time now) {
-  using enum Border::Turn;
+GossipBorder::Turn Pusher::turn_of(const LogEntry& delta, bool is_first, Time now) {
+  using enum GossipBorder::Turn;
   if (!delta.whole) return skip;  // It came by a state transfer, so the log only names its leaves.
   if (!is_on_feed(delta)) return skip;
   if (!border_.may_send(delta)) return skip;
   if (!is_next_for_peer(delta)) return skip;
   const bool fits = fits_push(delta);
-  const Border::Turn turn = border_.turn_of({delta, cursor_, is_first, fits}, now);
+  const GossipBorder::Turn turn = border_.turn_of({delta, cursor_, is_first, fits}, now);
   if (turn != send || fits) return turn;
   status_.request(StatusSender::Reason::tell);  // The peer then sees the gap, and asks for state.
   return skip;
@@ -96,7 +96,7 @@ void Pusher::return_to_skipped() {
 bool Pusher::fits_push(const LogEntry& delta) const {
   if (delta.has_runs && !link_.peer.reads(Hello::reads_runs)) return false;  // The peer is too old.
   // Such a peer takes no state. Our deltas are smaller then (check_limits() in engine_commit.cc).
-  if (!border_.trust().by_peer) return true;
+  if (!border_.trust().peer_believes_us) return true;
   // With its removed dots, a larger one might not fit into a message.
   return delta.size() <= link_.options.limits.message_bytes_max / 4;
 }

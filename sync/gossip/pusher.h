@@ -58,7 +58,7 @@ class Pusher {
 
   bool push(std::uint64_t end, Time now);
   Deltas take_deltas(std::uint64_t end, Time now);
-  Border::Turn turn_of(const LogEntry& delta, bool is_first, Time now);
+  GossipBorder::Turn turn_of(const LogEntry& delta, bool is_first, Time now);
   bool is_on_feed(const LogEntry& delta) const;
   bool is_next_for_peer(const LogEntry& delta);
   bool fits_push(const LogEntry& delta) const;
@@ -66,7 +66,7 @@ class Pusher {
 
   LinkContext& link_;
   LinkedKeyspace& keyspace_;
-  Border& border_;
+  GossipBorder& border_;
   PeerKnowledge& peer_;
   StatusSender& status_;
   const OwnWorkGate& gate_;

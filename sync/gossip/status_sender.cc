@@ -20,7 +20,7 @@ void StatusSender::acknowledge(std::uint32_t actor, Time now) {
   AckTimer& timer = link_.acks;
   // It may wait for the next tick, which saves a packet.
   const bool rides =
-      link_.options.acks_ride && keyspace_.border.trust().among_equals && timer.may_ride(now.monotonic);
+      link_.options.acks_ride && keyspace_.border.trust().between_hubs && timer.may_ride(now.monotonic);
   const bool is_first_rider = rides && !acks_.due();
   acks_.add(actor,
             is_first_rider ? timer.add_rider(keyspace_.number, now.monotonic) : timer.plan(now.monotonic));
@@ -30,7 +30,8 @@ bool StatusSender::send_due(Time now) {
   acks_.resume([this](std::uint32_t actor) { return has_all_of(actor); });
   Status status;
   status.keyspace = keyspace_.index;
-  // No peer may give up its copy because of a damaged one.
+  // A peer may ask for our version vector to learn whether it can delete its own copy. If our copy may not
+  // have all that the vector promises, the answer must say so.
   const bool is_damaged =
       !keyspace_.state.leaves().lost().empty() || keyspace_.state.leaf_digests().is_distrusted();
   if (is_damaged || keyspace_.border.is_in_doubt())
@@ -104,7 +105,7 @@ Result<void> StatusSender::handle(const Status& status) {
     return failure(Errc::malformed, "an answer without a question");
   if (status.question != 0) questions.handle_question(number, status.question);
   // An untrusted peer asks to find out whether its deltas were lost, so it needs even an unchanged answer.
-  const bool needs_answer = told() != Told::this_pair || !keyspace_.border.trust().in_peer;
+  const bool needs_answer = told() != Told::this_pair || !keyspace_.border.trust().believes_peer;
   if (status.reply && needs_answer) request(Reason::tell);
   return {};
 }

@@ -60,7 +60,7 @@ void KeyspaceSession::refresh() {
 
 bool KeyspaceSession::follows_third_hubs() const {
   if (!keyspace().is_plain) return false;
-  if (!border_.trust().among_equals || keyspace().state.delivery.has_met_hub()) return true;
+  if (!border_.trust().between_hubs || keyspace().state.delivery.has_met_hub()) return true;
   return !gossip_.pusher().is_ready() || gossip_.receiver().is_behind() || is_sending_pass() ||
          is_receiving_pass();
 }

@@ -25,7 +25,8 @@ Time at(std::chrono::milliseconds time) { return {time, 1'735'689'600'000ms + ti
 
 // An engine in memory, and its end of a link.
 struct Side {
-  explicit Side(std::uint64_t seed, std::unique_ptr<Border> its_border = std::make_unique<Border>())
+  explicit Side(std::uint64_t seed,
+                std::unique_ptr<GossipBorder> its_border = std::make_unique<GossipBorder>())
       : engine({.entropy = {seed, 2, 3, seed}}), border(std::move(its_border)) {
     decoder.accept_all();
   }
@@ -75,7 +76,7 @@ struct Side {
   Engine engine;
   EngineParts& parts = EngineParts::of(engine);
   OpenKeyspace& shop = parts.keyspaces.of(**engine.open_keyspace("shop"));
-  std::unique_ptr<Border> border;
+  std::unique_ptr<GossipBorder> border;
   LinkContext link{parts, {}};
   LinkedKeyspace keyspace{link, shop, *border};
   KeyspaceGossip::Kept kept = KeyspaceGossip::first_kept(shop);
@@ -98,7 +99,7 @@ void talk(Side& ada, Side& bob, Time now) {
 }
 
 TEST(Gossip, AStateTransferRepairsALostDelta) {
-  Side ada(1), bob(2);  // Each has an engine, a plain Border, and a KeyspaceGossip.
+  Side ada(1), bob(2);  // Each has an engine, a KeyspaceGossip, and a plain border.
   ada.gossip.ask_for_status();
   talk(ada, bob, at(0s));  // They meet.
   ada.add("tea");
@@ -137,7 +138,7 @@ TEST(Gossip, TheExampleInTheHeaderIsCompiledHere) {
 
 // Two replicas that add, replace and remove the same few elements at the same time.
 struct TwoWriters {
-  TwoWriters(std::unique_ptr<Border> of_ada, std::unique_ptr<Border> of_bob)
+  TwoWriters(std::unique_ptr<GossipBorder> of_ada, std::unique_ptr<GossipBorder> of_bob)
       : ada(1, std::move(of_ada)), bob(2, std::move(of_bob)) {
     ada.gossip.ask_for_status();
     talk(ada, bob, at(0s));
@@ -164,7 +165,7 @@ struct TwoWriters {
 };
 
 TEST(Gossip, ConvergesTwoEnginesThroughABorderThatAllowsEverything) {
-  TwoWriters both(std::make_unique<Border>(), std::make_unique<Border>());
+  TwoWriters both(std::make_unique<GossipBorder>(), std::make_unique<GossipBorder>());
   for (std::uint64_t round = 1; round <= 10; ++round) both.write_and_sync(round);
   EXPECT_GT(both.ada.content().size(), 2U);
   EXPECT_EQ(both.ada.content(), both.bob.content());
@@ -173,10 +174,10 @@ TEST(Gossip, ConvergesTwoEnginesThroughABorderThatAllowsEverything) {
 
 // A delta takes KeyspaceState::apply_rows(), and state takes merge_into(). Both must agree (I2).
 TEST(Gossip, PushedDeltasAndMergedStatesGiveEqualReplicas) {
-  struct NoPushes : Border {
+  struct NoPushes : GossipBorder {
     [[nodiscard]] bool may_send(const LogEntry&) const override { return false; }
   };
-  TwoWriters pushing(std::make_unique<Border>(), std::make_unique<Border>());
+  TwoWriters pushing(std::make_unique<GossipBorder>(), std::make_unique<GossipBorder>());
   TwoWriters merging(std::make_unique<NoPushes>(), std::make_unique<NoPushes>());
   for (std::uint64_t round = 1; round <= 100; ++round) {
     pushing.write_and_sync(round);

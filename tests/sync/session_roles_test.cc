@@ -135,7 +135,7 @@ struct Roles {
 
   EngineParts& parts;
   LinkContext link;
-  Border border;
+  GossipBorder border;
   LinkedKeyspace keyspace;
   PeerKnowledge peer{keyspace};
   StatusSender status{keyspace, peer, 0};
@@ -199,7 +199,7 @@ TEST_F(SessionRoles, TheGateShutsIfThePeerHasAnUnsentDotThatItNeverGot) {
   roles.peer.complete();
   roles.gate.try_open(at(0s));
   ASSERT_TRUE(roles.gate.is_open());
-  EXPECT_TRUE(roles.gate.is_surprised_by(IndexedDot{shop.self(), 1}));
+  EXPECT_TRUE(roles.gate.shut_if_surprised_by(IndexedDot{shop.self(), 1}));
   EXPECT_FALSE(roles.gate.may_merge());
 }
 

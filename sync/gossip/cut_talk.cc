@@ -1,7 +1,7 @@
 // Exchanges what each member has on disk (sync/stability/stability.h).
-#include <utility>
-
 #include "sync/gossip/cut_talk.h"
+
+#include <utility>
 
 namespace syncline {
 namespace {
@@ -89,7 +89,7 @@ void CutTalk::put_versions(const Acknowledgements& known, Cut& cut) {
 }
 
 Result<void> CutTalk::handle(const Cut& cut, Time now) {
-  if (!keyspace_.border.trust().in_peer) return {};
+  if (!keyspace_.border.trust().believes_peer) return {};
   if (cut.epoch > epoch_max) return failure(Errc::malformed, "an impossible epoch");
   const auto told = [&](const std::vector<IndexedDot>& entries, bool as_status) {
     return as_status ? keyspace_.names.version_of(entries, keyspace_.names.unnamed_of_peer(peer_.version()))
