@@ -21,6 +21,21 @@ namespace {
 
 using namespace std::chrono_literals;
 
+// Exists while a function of the app runs under the replica's lock. No two may overlap, because an app may
+// take the same mutex in both.
+class AppFunction {
+ public:
+  explicit AppFunction(Tally& running) : running_(running) {
+    EXPECT_EQ(running_.add(), 1) << "two functions of the app overlap";
+  }
+  ~AppFunction() { running_.add(-1); }
+  AppFunction(const AppFunction&) = delete;
+  AppFunction& operator=(const AppFunction&) = delete;
+
+ private:
+  Tally& running_;
+};
+
 class AllCalls : public LinkedPair {
  protected:
   void SetUp() override {
@@ -58,7 +73,10 @@ class AllCalls : public LinkedPair {
     }
     users().add("read() of sizes", 2ms, [this](Random& random) { read_sizes(random); });
     users().add("read() of all", 40ms, [this](Random& random) {
-      worked(banks_->read([&](Reader& reader) { any_bank(random).check_all(reader, random); }));
+      worked(banks_->read([&](Reader& reader) {
+        const AppFunction function(functions_);
+        any_bank(random).check_all(reader, random);
+      }));
     });
     users().add("export", 30ms, [this](Random& random) { export_bank(random); });
     users().add("make other calls", 30ms, [this, since = banks_->version()](Random& random) mutable {
@@ -173,6 +191,7 @@ class AllCalls : public LinkedPair {
   void update_or_abort(Random& random) {
     const bool aborts = random.chance(1, 10);
     const auto done = banks_->update([&](Update& update) {
+      const AppFunction function(functions_);
       local_.transfer(update, random, pairs_of_transfer(random));
       if (aborts) update.abort();
     });
@@ -183,6 +202,7 @@ class AllCalls : public LinkedPair {
     if (queued_.value() > 3) return;
     queued_.add();
     const auto write = [this, seed = random.next()](Update& update) {
+      const AppFunction function(functions_);
       Random own(seed);
       local_.transfer(update, own, 2);
     };
@@ -276,6 +296,7 @@ class AllCalls : public LinkedPair {
 
   void read_sizes(Random& random) {
     worked(banks_->read([&](Reader& reader) {
+      const AppFunction function(functions_);
       any_bank(random).check_sizes(reader);
       EXPECT_EQ(reader.counter(Bank::all_transfers).total(), former_writers +
                                                                  reader.counter(local_.counter()).total() +
@@ -329,6 +350,7 @@ class AllCalls : public LinkedPair {
   std::shared_ptr<Watchers> watch(const Bank& bank) {
     auto watchers = std::make_shared<Watchers>();
     const auto look = [&](Reader& reader) {
+      const AppFunction function(functions_);
       reader.map(bank.balances()).for_each("", [&](std::string_view account, const Value& balance) {
         watchers->sum += watchers->balances[std::string(account)] = number_of(balance);
         return true;
@@ -403,6 +425,7 @@ class AllCalls : public LinkedPair {
   Tally transfers_;               // The local transfers that have succeeded.
   Tally queued_;                  // The calls of update_async() that are open.
   Tally hits_;                    // The gathered adds that have succeeded.
+  Tally functions_;               // The functions of the app that are running.
   std::optional<Keyspace> banks_;
   std::optional<Keyspace> banks_on_hub_;
   std::optional<Keyspace> stats_;
