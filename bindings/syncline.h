@@ -255,7 +255,7 @@ sl_code sl_doc_insert(sl_update* update, sl_text key, sl_text pointer, size_t at
 sl_code sl_doc_move(sl_update* update, sl_text key, sl_text pointer, size_t from, size_t to);
 // Makes a string a text, or an integer a counter, so that concurrent edits all count. `kind` is text or
 // counter. The next three functions also do this. If two replicas convert one place at the same time, the
-// edits of both count.
+// edits of both count. This call is no edit: unless the update has put the value, a concurrent write wins.
 sl_code sl_doc_make(sl_update* update, sl_text key, sl_text pointer, sl_text kind);
 // Like sl_splice(), but for a text in a document. If `at` is SIZE_MAX, appends.
 sl_code sl_doc_splice(sl_update* update, sl_text key, sl_text pointer, size_t at, size_t erased,

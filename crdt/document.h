@@ -236,8 +236,10 @@ class BasicDocumentWriter : public BasicDocumentView<WriteHome<A>> {
   // edits of both count.
   BasicTextWriter<A> text() { return writer<BasicTextWriter<A>>(Call(*this)->make_text()); }
   PnCounter::Writer<A> counter() { return writer<PnCounter::Writer<A>>(Call(*this)->make_counter()); }
-  // Like counter(), for a number that this change has put. If that took a counter to 0, resets the counter
-  // instead of subtracting. So two replicas that do this at the same time read 0.
+  // Like text(), but is no edit. Unless this change has put the string, a concurrent write to the place wins.
+  void declare_text() { Call(*this)->declare_text(); }
+  // Like declare_text(), for a counter. If this change took a counter to 0, resets the counter instead of
+  // subtracting. So two replicas that do this at the same time read 0.
   void declare_counter() { Call(*this)->declare_counter(); }
 
  private:

@@ -23,6 +23,16 @@ bool is_replaced(const JsonNode& was, const JsonNode& is) {
   return was.text() != is.text() && std::none_of(was.children().begin(), was.children().end(), is_kept);
 }
 
+// Returns whether the caller may have erased one element and inserted another, instead of editing it. Objects
+// of numbers only, and numbers with a fraction, are measurements that change in place.
+bool may_be_new(const JsonNode& was, const JsonNode& is) {
+  if (!is_replaced(was, is)) return false;
+  if (was.levels() == 0) return is.kind() != JsonKind::number || is.integer();
+  const auto is_string = [](const JsonNode& member) { return member.kind() == JsonKind::string; };
+  return was.is_object() && is.is_object() && is.levels() == 1 &&
+         std::any_of(is.children().begin(), is.children().end(), is_string);
+}
+
 class ArrayUpdate {
  public:
   ArrayUpdate(Sink& sink, const Spot& array, const Revision& revision)
@@ -34,7 +44,9 @@ class ArrayUpdate {
         in_base_(match(sink, base_, wanted_)),
         base_now_(base_.size()),
         in_current_(wanted_.size()),
-        is_large_(revision.is_large) {
+        is_large_(revision.is_large),
+        was_absent_(revision.was_absent),
+        is_list_(!sink.is_seed() && !has_blank_cells(base_) && !has_blank_cells(wanted_)) {
     const sequence::Index& elements = array.elements(sink);
     if (elements.size() != current_.size())
       sink.fail({Errc::damaged, "an array of the document can't be read"});
@@ -56,8 +68,7 @@ class ArrayUpdate {
     if (sink_.failed()) return;
     follow_peers();
     erase_missing();
-    std::vector<bool> stays(wanted_.size());
-    for (const std::size_t at : sequence::staying_elements(in_base_)) stays[at] = true;
+    const std::vector<bool> stays = unmoved_elements(sink_, in_base_);
     for (std::size_t at = 0; at < wanted_.size() && !sink_.failed(); ++at) {
       if (in_current_[at]) {
         keep(at, stays[at]);
@@ -68,13 +79,41 @@ class ArrayUpdate {
         sink_.note_dropped_edit();
       }
     }
+    for (auto each = replaced_.rbegin(); each != replaced_.rend() && !sink_.failed(); ++each)
+      renew_element(sink_, array_, position_of(*each));
   }
 
  private:
-  // Finds the elements of the base in the current array. If a peer has inserted what the caller inserts, that
-  // is one element.
+  // Finds the elements of the base in the current array.
   void follow_peers() {
     const ElementMatches matches = match(sink_, base_, current_);
+    const std::vector<bool> stays = unmoved_elements(sink_, matches);
+    for (std::size_t at = 0; at < current_.size(); ++at)
+      if (matches[at]) base_now_[*matches[at]] = at;
+    for (std::size_t at = 0; at < wanted_.size(); ++at) {
+      const auto old = in_base_[at];
+      if (!old) continue;
+      in_current_[at] = base_now_[*old];
+      if (!in_current_[at] && is_list_ && may_be_new(base_[*old], wanted_[at])) {
+        in_base_[at].reset();  // A peer has erased the old element, so the caller's value is a new one.
+      } else {
+        is_kept_[*old] = true;
+      }
+    }
+    std::vector<std::size_t> added;
+    for (std::size_t at = 0; at < current_.size(); ++at) {
+      const auto old = matches[at];
+      if (old && sink_.is_seed()) continue;
+      const bool is_added = !old || (!is_kept_[*old] && is_replaced(base_[*old], current_[at]));
+      if (is_added) added.push_back(at);
+      if (is_added || !stays[at]) of_peers_.insert(ids_[at]);
+    }
+    if (!added.empty()) find_twins(added);
+  }
+
+  // Finds the caller's insertions among the elements that were added since the base. Equal additions of two
+  // writers both count, unless they have one id, or both writers have created the array.
+  void find_twins(const std::vector<std::size_t>& added) {
     std::optional<ElementIds> ids;
     const auto identity = [&](const JsonNode& each) {
       if (!ids) ids.emplace(sink_, current_, wanted_);
@@ -84,47 +123,65 @@ class ArrayUpdate {
       return std::pair(false, with_rounded_numbers(each));
     };
     std::multimap<std::pair<bool, std::string>, std::size_t> inserted;
-    for (std::size_t at = 0; at < current_.size(); ++at) {
-      if (matches[at]) {
-        base_now_[*matches[at]] = at;
-      } else {
-        inserted.emplace(identity(current_[at]), at);
-      }
+    for (const std::size_t at : added)
+      if (auto name = identity(current_[at]); name.first || was_absent_ || is_own(at))
+        inserted.emplace(std::move(name), at);
+    for (std::size_t at = 0; at < wanted_.size() && !inserted.empty(); ++at) {
+      if (in_base_[at]) continue;
+      const auto [twin, end] = inserted.equal_range(identity(wanted_[at]));
+      if (twin == end || !(twin->first.first || are_equivalent(current_[twin->second], wanted_[at])))
+        continue;
+      of_peers_.erase(ids_[twin->second]);
+      in_current_[at] = inserted.extract(twin).mapped();
     }
-    for (std::size_t at = 0; at < wanted_.size(); ++at) {
-      if (in_base_[at]) {
-        in_current_[at] = base_now_[*in_base_[at]];
-      } else if (!inserted.empty()) {
-        const auto [twin, end] = inserted.equal_range(identity(wanted_[at]));
-        if (twin != end && (twin->first.first || are_equivalent(current_[twin->second], wanted_[at])))
-          in_current_[at] = inserted.extract(twin).mapped();
-      }
-    }
-    for (const auto& [unused, at] : inserted) of_peers_.insert(ids_[at]);
+  }
+
+  // A moved element doesn't name its author, so it counts as a peer's.
+  bool is_own(std::size_t in_current) {
+    const sequence::ElementDot& position = array_.elements(sink_).element_at(in_current);
+    return sink_.is_seed() || (position.dot.actor == sink_.self() && position.stamp <= weakest_stamp);
   }
 
   void erase_missing() {
-    std::vector<bool> is_kept(base_.size());
-    for (const auto& old : in_base_)
-      if (old) is_kept[*old] = true;
     for (std::size_t old = 0; old < base_.size() && !sink_.failed(); ++old) {
       const auto now = base_now_[old];
-      if (!is_kept[old] && now && !is_replaced(base_[old], current_[*now]))
+      if (!is_kept_[old] && now && !is_replaced(base_[old], current_[*now]))
         erase_element(sink_, array_, position_of(*now));
     }
   }
 
-  // An element that doesn't stay goes right behind its predecessor.
+  // An element that doesn't stay goes right behind its predecessor. An element that a peer has moved away is
+  // no predecessor.
   void keep(std::size_t at, bool stays) {
     const std::size_t from = position_of(*in_current_[at]);
     const std::size_t to = stays || (!in_base_[at] && from >= next_) ? from
                            : from < next_                            ? next_ - 1
                                                                      : next_;
     move_element(sink_, array_, from, to);
-    next_ = to + 1;
+    if (!stays || !of_peers_.contains(ids_[*in_current_[at]])) next_ = to + 1;
     const JsonNode* const base = in_base_[at] ? &base_[*in_base_[at]] : nullptr;
-    if (base == nullptr || base->text() != wanted_[at].text())
-      update(sink_, array_.element(sink_, to), {&current_[*in_current_[at]], base, &wanted_[at], is_large_});
+    const JsonNode &current = current_[*in_current_[at]], &wanted = wanted_[at];
+    if (base != nullptr && base->text() == wanted.text()) return;
+    const Spot element = array_.element(sink_, to);
+    const bool is_new = base != nullptr && is_list_ && !is_large_ && may_be_new(*base, wanted) &&
+                        is_written_whole(element, to, current, wanted);
+    update(sink_, element, {&current, base, &wanted, is_large_});
+    if (is_new) replaced_.push_back(*in_current_[at]);
+  }
+
+  // Returns whether update() writes all that the element then has. A number that was replaced before is taken
+  // for a cell, so that frequent changes of it leave nothing behind.
+  bool is_written_whole(const Spot& element, std::size_t position, const JsonNode& current,
+                        const JsonNode& wanted) {
+    const bool has_register = element.write().counter != 0;
+    if (!is_replaced(current, wanted)) return false;
+    if (array_.elements(sink_).element_at(position).kind == sequence::ElementDot::Kind::value)
+      return element.form() == Form::value && (!has_register || wanted.kind() != JsonKind::number);
+    const auto is_plain = [&](const JsonNode& member) {
+      return element.member(sink_, member.name()).form() == Form::value;
+    };
+    return element.form() == Form::object && !has_register && wanted.is_object() &&
+           std::all_of(current.children().begin(), current.children().end(), is_plain);
   }
 
   // So an append follows the appends of peers.
@@ -141,12 +198,16 @@ class ArrayUpdate {
   Sink& sink_;
   const Spot& array_;
   const Nodes current_, base_, wanted_;
-  const ElementMatches in_base_;  // For each wanted element.
-  ElementMatches base_now_;       // For each element of the base, where it is in `current_`.
-  ElementMatches in_current_;     // For each wanted element.
+  ElementMatches in_base_;     // For each wanted element.
+  ElementMatches base_now_;    // For each element of the base, where it is in `current_`.
+  ElementMatches in_current_;  // For each wanted element.
+  std::vector<bool> is_kept_ = std::vector<bool>(base_.size());  // For each element of the base.
   bool is_large_;
+  bool was_absent_;
+  bool is_list_;                            // Unlike in a row of cells, a new value may be a new element.
   std::vector<sequence::ElementId> ids_;    // Of the current elements.
-  std::set<sequence::ElementId> of_peers_;  // The current elements that the caller doesn't know.
+  std::set<sequence::ElementId> of_peers_;  // The current elements that peers have added or moved.
+  std::vector<std::size_t> replaced_;       // The current elements that may be new ones now.
   std::size_t next_ = 0;                    // The position behind the last wanted element that was handled.
 };
 

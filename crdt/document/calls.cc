@@ -202,18 +202,29 @@ void Writing::move(std::size_t from, std::size_t to) const {
 
 std::string Writing::make_text() const {
   std::string path = Place().path();
-  edit("edit a text in", [&path](Editor& editor, Steps steps) { path = editor.convert(steps, Form::text); });
+  edit("edit a text in",
+       [&path](Editor& editor, Steps steps) { path = editor.convert(steps, Form::text, Conversion::edit); });
   return path;
 }
 
 std::string Writing::make_counter() const {
   std::string path = Place().path();
-  edit("count in", [&path](Editor& editor, Steps steps) { path = editor.convert(steps, Form::counter); });
+  edit("count in", [&path](Editor& editor, Steps steps) {
+    path = editor.convert(steps, Form::counter, Conversion::edit);
+  });
   return path;
 }
 
+void Writing::declare_text() const {
+  edit("edit a text in",
+       [](Editor& editor, Steps steps) { editor.convert(steps, Form::text, Conversion::declaration); });
+}
+
 void Writing::declare_counter() const {
-  const std::string content = make_counter();
+  std::string content;
+  edit("count in", [&content](Editor& editor, Steps steps) {
+    content = editor.convert(steps, Form::counter, Conversion::declaration);
+  });
   if (sink_.failed() || sink_.is_seed()) return;
   const Place place = Place::at(content);
   const auto is_written = [this](const counter::Part& part) {

@@ -74,6 +74,7 @@ class SYNCLINE_EXPORT Writing {
   // Return the path of the leaves.
   std::string make_text() const;
   std::string make_counter() const;
+  void declare_text() const;
   void declare_counter() const;
 
  private:

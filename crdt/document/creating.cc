@@ -287,8 +287,37 @@ void overwrite_within(Sink& sink, const Spot& spot, const JsonNode& json, std::u
   Creator creator(sink, spot.path(), spot.depth(), json, budget);
   const Form form = creator.form_for(json, spot.path().size(), spot.depth(), spot.is_element());
   std::string marker;
-  write_register(sink, spot, creator.payload_for(form, json, spot.form() == Form::absent, marker), kept);
+  const std::string_view payload = creator.payload_for(form, json, spot.form() == Form::absent, marker);
+  const bool is_default = spot.form() == Form::absent && json.text() == "[]" && shares_ids(sink);
+  is_default ? sink.put(spot.path(), weakest_stamp, payload) : write_register(sink, spot, payload, kept);
   creator.fill(form, marker, json);
+}
+
+// Writes a marker with the stamp of the value that it replaces. The place keeps its conflicts.
+void declare_register(Sink& sink, const Spot& spot, std::string_view marker) {
+  std::uint64_t stamp = weakest_stamp;
+  std::string replaced;
+  sink.for_each_live(spot.path(), [&](const LiveDotView& live) {
+    if (live.dot != spot.write()) return;
+    replaced = live.bytes;
+    if (spot.has_losers() || !sink.has_written(live.dot)) stamp = std::max(stamp, live.stamp);
+  });
+  const Losers losers = spot.has_losers() ? unseen_writes(sink, spot, marker, replaced) : Losers();
+  if (spot.has_losers()) ++stamp;  // A loser may have the winner's stamp.
+  stamp = std::min(stamp, winning_stamp(sink, spot));
+  remove_leaves_below(sink, spot.path(), losers);
+  losers.dots.empty() ? sink.put(spot.path(), stamp, marker)
+                      : sink.put_beside(spot.path(), stamp, marker, losers.dots);
+}
+
+// A value carries what its register holds, because a concurrent erasure removes the register.
+sequence::ElementDot position_to_carry(Sink& sink, const Spot& array, std::size_t position) {
+  sequence::ElementDot dot = array.elements(sink).element_at(position);
+  if (dot.kind == sequence::ElementDot::Kind::value) {
+    if (const Spot element = array.element(sink, dot); element.form() == Form::value)
+      dot.content = position_for(dot.id, Form::value, element.held().bytes).content;
+  }
+  return dot;
 }
 
 }  // namespace
@@ -321,18 +350,22 @@ void overwrite_unseen(Sink& sink, const Spot& spot, const JsonNode& json, std::s
   overwrite_within(sink, spot, json, is_whole ? 0 : row_budget(sink), losers.dots);
 }
 
-std::string convert_spot(Sink& sink, const Spot& spot, Form form, const JsonNode* base) {
+std::string convert_spot(Sink& sink, const Spot& spot, Form form, const JsonNode* base, Conversion reason) {
   if (!check_depth(sink, spot.depth())) return Place().path();
   const std::optional<Replaced> origin = shared_origin(sink, spot);
   const bool is_shared = origin.has_value();
   const std::string marker = is_shared
                                  ? derived_marker(sink, *origin, form)
                                  : marker_for(form, fresh_number(sink, base != nullptr ? base->text() : ""));
-  // Other languages write a text or a counter by a save and a conversion, so the save's conflicts stay.
-  const bool follows_save = spot.has_losers() && sink.has_written(spot.write());
-  const Losers losers = follows_save ? unseen_writes(sink, spot, marker, {}) : Losers();
-  remove_leaves_below(sink, spot.path(), losers);
-  write_register(sink, spot, marker, losers.dots);
+  if (reason == Conversion::declaration && shares_ids(sink)) {
+    declare_register(sink, spot, marker);
+  } else {
+    // Other languages write a text or a counter by a save and a conversion, so the save's conflicts stay.
+    const bool follows_save = spot.has_losers() && sink.has_written(spot.write());
+    const Losers losers = follows_save ? unseen_writes(sink, spot, marker, {}) : Losers();
+    remove_leaves_below(sink, spot.path(), losers);
+    write_register(sink, spot, marker, losers.dots);
+  }
   std::string content = spot.path();
   append_content(content, std::string_view(marker).substr(1));
   const Place place = Place::at(content);
@@ -383,20 +416,41 @@ void erase_element(Sink& sink, const Spot& array, std::size_t position) {
   erase_spot(sink, element);
 }
 
-// A value carries what its register holds, because a concurrent erasure removes the register.
 void move_element(Sink& sink, const Spot& array, std::size_t from, std::size_t to) {
   if (from == to) return;
   const std::string content = array.content();
   sequence::Editor<Sink> list(sink, Place::at(content), Type::list);
   if (!list.has(std::max(from, to), 1)) return;
-  sequence::ElementDot dot = list.index().element_at(from);
-  if (dot.kind == sequence::ElementDot::Kind::value) {
-    if (const Spot element = array.element(sink, dot); element.form() == Form::value)
-      dot.content = position_for(dot.id, Form::value, element.held().bytes).content;
-  }
+  sequence::ElementDot dot = position_to_carry(sink, array, from);
   dot.stamp = sequence::stamp_above(sink.hlc(), dot.stamp > stamp_limit(sink) ? 0 : dot.stamp);
   list.take_out(dot.id, false);
   list.place(to, std::move(dot));
+}
+
+// This is a move to the same place, which an erasure hasn't seen. It keeps the stamp, so that real moves win.
+void renew_element(Sink& sink, const Spot& array, std::size_t position) {
+  const std::string content = array.content();
+  sequence::Editor<Sink> list(sink, Place::at(content), Type::list);
+  if (!list.has(position, 1)) return;
+  // All renewals of an element must stand between its first position and that of its predecessor. Otherwise
+  // concurrent renewals of two neighbours could swap them.
+  if (position > 0 && list.index().element_at(position - 1).stamp == weakest_stamp) return;
+  sequence::ElementDot dot = position_to_carry(sink, array, position);
+  dot.stamp = dot.stamp > stamp_limit(sink) ? weakest_stamp : std::max(dot.stamp, weakest_stamp);
+  std::vector<Dot> old_dots;
+  for (const sequence::ElementDot* const each : list.index().elements.dots_of(dot.id))
+    old_dots.push_back(each->dot);
+  if (dot.kind == sequence::ElementDot::Kind::object) list.add_presence(dot.id);
+  // The old position goes last. Otherwise the new one could land behind it.
+  list.place(position, std::move(dot));
+  if (sink.failed()) return;
+  sequence::Index& index = sink.index(leaf_prefix(Place::at(content), Type::list));
+  index.order.erase(position + 1, 1);
+  for (const Dot& old : old_dots) {
+    sink.remove(index.last_page.key(index.object, sequence::LeafKind::content, old.actor, old.counter), old,
+                1);
+    index.elements.remove(old);
+  }
 }
 
 }  // namespace syncline::document

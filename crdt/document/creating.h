@@ -18,9 +18,11 @@ void overwrite_whole(Sink& sink, const Spot& spot, const JsonNode& json);
 // instead.
 void overwrite_unseen(Sink& sink, const Spot& spot, const JsonNode& json, std::string_view seen,
                       bool is_whole);
+// Why a place is converted. A declaration changes no value, so each concurrent write to the place beats it.
+enum class Conversion { edit, declaration };
 // Like overwrite(), but for an edit that needs a text or a counter, which begins with `base` unless that is
 // null. Concurrent edits that replace the same write all count. Returns the path of the content.
-std::string convert_spot(Sink& sink, const Spot& spot, Form form, const JsonNode* base);
+std::string convert_spot(Sink& sink, const Spot& spot, Form form, const JsonNode* base, Conversion reason);
 // Does that for an edit that needs an array at an absent place. Returns false if none can have leaves there.
 bool begin_array_at(Sink& sink, const Spot& spot);
 // Removes a member or a whole document.
@@ -30,6 +32,9 @@ void erase_spot(Sink& sink, const Spot& spot);
 void insert_element(Sink& sink, const Spot& array, std::size_t position, const JsonNode& json);
 void erase_element(Sink& sink, const Spot& array, std::size_t position);
 void move_element(Sink& sink, const Spot& array, std::size_t from, std::size_t to);
+// Lets an element, which this change has written whole, outlive a concurrent erasure. It stays in its place,
+// unless a peer moves it. Does nothing if its predecessor was renewed, so renew from right to left.
+void renew_element(Sink& sink, const Spot& array, std::size_t position);
 
 // Returns whether each member of the object can have a leaf below this path.
 bool members_fit(const JsonNode& object, std::size_t path_bytes, std::size_t depth);

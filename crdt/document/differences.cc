@@ -43,6 +43,7 @@ struct Shifts {
   };
   std::vector<Shift> sorted;
   std::set<sequence::ElementId> added;
+  std::map<std::size_t, ElementDot> renewed;  // Where an element of `added` has kept its place, its old dot.
 };
 
 // Finds the shifts from the pages that changed and the new index, so the cost doesn't grow with the array.
@@ -65,6 +66,7 @@ class ShiftFinder {
     for (const auto& [dot, element] : removed_)
       element ? old_dots[element->id].add(*element) : void(lost_header = true);
     Shifts shifts;
+    std::map<std::size_t, std::size_t> removals;  // How many each position has.
     for (auto& [id, dots] : old_dots) {
       for (const ElementDot* const each : index.elements.dots_of(id))
         if (!added_.contains(each->dot)) dots.add(*each);
@@ -72,10 +74,16 @@ class ShiftFinder {
       if (was != nullptr && is != nullptr && was->dot == is->dot) continue;
       const auto gap = was != nullptr && !lost_header ? index.order.place_of(was->dot) : std::nullopt;
       if (was != nullptr && !gap) return std::nullopt;
-      if (gap) shifts.sorted.push_back({*gap, false});
-      if (const auto at = index.position_of(id))
-        shifts.sorted.push_back({*at, true}), shifts.added.insert(id);
+      const auto at = index.position_of(id);
+      if (gap) shifts.sorted.push_back({*gap, false}), ++removals[*gap];
+      if (at) shifts.sorted.push_back({*at, true}), shifts.added.insert(id);
+      if (at && gap == *at + 1) shifts.renewed.emplace(*at, *was);
     }
+    // An element has kept its place if nothing stood or stands between its new and its old position.
+    std::erase_if(shifts.renewed, [&](const auto& each) { return removals[each.first + 1] != 1; });
+    std::erase_if(shifts.sorted, [&](const Shifts::Shift& shift) {
+      return shifts.renewed.contains(shift.is_added ? shift.at : shift.at - 1);
+    });
     std::sort(shifts.sorted.begin(), shifts.sorted.end());
     return shifts;
   }
@@ -202,6 +210,9 @@ class PatchWriter {
       compare(array.element(before_, position), array.element(after_, position),
               below(pointer, std::to_string(*at)), its);
     });
+    for (const auto& [at, was] : shifts->renewed)
+      compare(array.element(before_, was), array.element(after_, at), below(pointer, std::to_string(at)),
+              keys);
     return true;
   }
 

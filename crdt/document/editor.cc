@@ -153,7 +153,7 @@ void Editor::begin_array(Steps steps) {
   if (const auto empty = parse("[]")) put(steps, empty->root());
 }
 
-std::string Editor::convert(Steps steps, Form form) {
+std::string Editor::convert(Steps steps, Form form, Conversion reason) {
   const Reach reached = reach(sink_, document_, steps);
   const Spot& spot = reached.spot;
   if (reached.rest.empty() && spot.form() == form && spot.depth() <= place_depth_max) return spot.content();
@@ -168,7 +168,7 @@ std::string Editor::convert(Steps steps, Form form) {
     refuse(Errc::wrong_type, steps,
            form == Form::text ? "there is no string" : "there is no integer of 64 bits");
   } else {
-    return convert_spot(sink_, spot, form, value);
+    return convert_spot(sink_, spot, form, value, has_edited(spot, steps) ? Conversion::edit : reason);
   }
   return spot.path();
 }
@@ -187,6 +187,17 @@ std::optional<JsonTree> Editor::parse(std::string_view json, std::string_view wh
   if (tree) return std::move(*tree);
   refuse(tree.error().code, {}, std::string(what) + tree.error().detail);
   return std::nullopt;
+}
+
+// Returns whether the running change has written the place. An empty value in a new object is only a default.
+bool Editor::has_edited(const Spot& spot, Steps steps) const {
+  const auto is_written = [this](const Spot& place) {
+    return place.write().counter != 0 && sink_.has_written(place.write());
+  };
+  if (!is_written(spot)) return false;
+  const bool is_empty = spot.held().bytes == "0" || spot.held().bytes == R"("")";
+  if (!is_empty || steps.empty() || spot.is_element()) return true;
+  return !is_written(reach(sink_, document_, steps.first(steps.size() - 1)).spot);
 }
 
 bool Editor::check_levels(Steps steps, const JsonNode& json) {

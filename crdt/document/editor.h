@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "crdt/document/calls.h"
+#include "crdt/document/creating.h"
 #include "crdt/document/layout.h"
 
 namespace syncline::document {
@@ -53,7 +54,7 @@ class Editor {
     name_elements(sink_, document_, steps, ElementNames::positions);
   }
   // Makes a place a text or a counter unless it is one. Returns the path of its content.
-  std::string convert(Steps steps, Form form);
+  std::string convert(Steps steps, Form form, Conversion reason);
 
   void refuse(Errc code, Steps steps, std::string_view why);
   // Fails the change and returns nothing unless the text is JSON.
@@ -64,6 +65,7 @@ class Editor {
   // `put_over_unseen` replaces a part of a value that the caller never saw, so the value becomes a conflict.
   enum class Edit { put, put_over_unseen, add, erase };
 
+  bool has_edited(const Spot& spot, Steps steps) const;
   bool check_levels(Steps steps, const JsonNode& json);
   bool replace_element(const Spot& spot, Steps steps, const JsonNode& json, const JsonNode* base = nullptr);
   void put_at(const Spot& spot, const JsonNode& json, const JsonNode* base = nullptr);

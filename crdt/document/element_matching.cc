@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <map>
 #include <set>
 
 #include "crdt/document/spelling.h"
@@ -63,9 +64,29 @@ std::vector<sequence::ElementOutline> outlines_of(Nodes elements, const ElementI
   return outlines;
 }
 
+// Returns whether a match by position would take a value that each state has once for another element. If a
+// value stands three times, the array is no list of distinct things.
+bool displaces_distinct_value(Nodes from, Nodes to) {
+  struct Uses {
+    std::size_t before = 0, after = 0;
+  };
+  std::map<std::string_view, Uses> uses;
+  for (const JsonNode& each : from) ++uses[each.text()].before;
+  for (const JsonNode& each : to) ++uses[each.text()].after;
+  bool displaces = false;
+  for (std::size_t at = 0; at < from.size(); ++at) {
+    if (from[at].text() == to[at].text()) continue;
+    const Uses &old = uses[from[at].text()], &fresh = uses[to[at].text()];
+    if (std::max({old.before, old.after, fresh.before, fresh.after}) >= 3) return false;
+    displaces = displaces || (old.before == 1 && old.after == 1);
+  }
+  return displaces;
+}
+
 // A row of cells, such as [0,0,1,0], has many equal values. There a match by content would shift cells that
-// the caller only set.
-bool is_row_of_cells(Nodes from, Nodes to, const ElementMatches& matches) {
+// the caller only set. `from` and `to` are the parts that differ, of the arrays `whole_from` and `whole_to`.
+bool is_row_of_cells(const Sink& sink, Nodes whole_from, Nodes whole_to, Nodes from, Nodes to,
+                     const ElementMatches& matches) {
   const auto is_object = [](const JsonNode& each) { return each.is_object(); };
   if (from.size() != to.size() || std::any_of(from.begin(), from.end(), is_object)) return false;
   std::size_t sets = 0, edits = to.size() - sequence::staying_elements(matches).size();
@@ -73,7 +94,10 @@ bool is_row_of_cells(Nodes from, Nodes to, const ElementMatches& matches) {
     if (from[at].text() != to[at].text()) ++sets;
     if (!matches[at] || from[*matches[at]].text() != to[at].text()) ++edits;  // An erasure, or a set.
   }
-  return sets <= edits;
+  if (sink.is_seed()) return sets <= edits;
+  // A value that goes to the next cell is two sets, but only one move.
+  if (has_blank_cells(whole_from) || has_blank_cells(whole_to)) return sets <= edits + 1;
+  return sets <= edits && !displaces_distinct_value(whole_from, whole_to);
 }
 
 ElementMatches matches_in_place(Nodes from, Nodes to) {
@@ -85,11 +109,17 @@ ElementMatches matches_in_place(Nodes from, Nodes to) {
 ElementMatches close_matches(Nodes from, Nodes to, const ElementIds& ids, Numbers numbers) {
   constexpr std::size_t elements_max = 600'000;  // An outline takes some hundred bytes.
   if (from.size() + to.size() > elements_max) return matches_in_place(from, to);
-  ElementMatches matches =
-      sequence::match_elements(outlines_of(from, ids, numbers), outlines_of(to, ids, numbers));
-  if (numbers == Numbers::as_written && is_row_of_cells(from, to, matches)) return matches_in_place(from, to);
-  return matches;
+  return sequence::match_elements(outlines_of(from, ids, numbers), outlines_of(to, ids, numbers));
 }
+
+// Elements that keep their order. A better chain is longer, or else has more elements at their old rank.
+struct Chain {
+  std::size_t length = 0;
+  std::size_t in_place = 0;
+  std::size_t last = 0;  // The new position of its last element.
+
+  friend auto operator<=>(const Chain&, const Chain&) = default;
+};
 
 }  // namespace
 
@@ -137,12 +167,54 @@ ElementMatches match(const Sink& sink, Nodes from, Nodes to, Numbers numbers) {
   for (std::size_t at = 1; at <= tail; ++at) matches[to.size() - at] = from.size() - at;
   if (olds.empty() || news.empty()) return matches;
   const ElementIds ids(sink, from, to);
-  const ElementMatches middle = close_matches(olds, news, ids, numbers);
+  ElementMatches middle = close_matches(olds, news, ids, numbers);
+  if (numbers == Numbers::as_written && is_row_of_cells(sink, from, to, olds, news, middle))
+    middle = matches_in_place(olds, news);
   const bool checks_ids = numbers == Numbers::as_written && !sink.is_seed();
   for (std::size_t at = 0; at < news.size(); ++at)
     if (middle[at] && !(checks_ids && ids.tell_apart(olds[*middle[at]], news[at])))
       matches[head + at] = head + *middle[at];
   return matches;
+}
+
+bool has_blank_cells(Nodes elements) {
+  std::size_t blanks = 0;
+  for (const JsonNode& each : elements) {
+    if (each.kind() == JsonKind::null || each.kind() == JsonKind::boolean) return true;
+    if ((each.text() == "0" || each.text() == R"("")") && ++blanks == 2) return true;
+  }
+  return false;
+}
+
+// A Fenwick tree over the old ranks finds the best chain that an element can continue.
+std::vector<bool> unmoved_elements(const Sink& sink, const ElementMatches& matches) {
+  std::vector<bool> stays(matches.size());
+  std::vector<std::size_t> olds;
+  for (const auto& old : matches)
+    if (old) olds.push_back(*old);
+  if (sink.is_seed() || std::is_sorted(olds.begin(), olds.end())) {
+    for (const std::size_t at : sequence::staying_elements(matches)) stays[at] = true;
+    return stays;
+  }
+  std::sort(olds.begin(), olds.end());
+  std::vector<Chain> tree(olds.size() + 1), before(matches.size());
+  const auto best_below = [&tree](std::size_t rank) {
+    Chain best;
+    for (; rank > 0; rank &= rank - 1) best = std::max(best, tree[rank]);
+    return best;
+  };
+  for (std::size_t at = 0, new_rank = 0; at < matches.size(); ++at) {
+    if (!matches[at]) continue;
+    const auto rank =
+        static_cast<std::size_t>(std::lower_bound(olds.begin(), olds.end(), *matches[at]) - olds.begin());
+    before[at] = best_below(rank);
+    const Chain chain{before[at].length + 1, before[at].in_place + (rank == new_rank++ ? 1 : 0), at};
+    for (std::size_t node = rank + 1; node < tree.size(); node = (node | (node - 1)) + 1)
+      tree[node] = std::max(tree[node], chain);
+  }
+  for (Chain chain = best_below(olds.size()); chain.length > 0; chain = before[chain.last])
+    stays[chain.last] = true;
+  return stays;
 }
 
 }  // namespace syncline::document

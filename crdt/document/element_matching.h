@@ -4,6 +4,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "crdt/document/json_tree.h"
 #include "crdt/document/leaves.h"
@@ -32,5 +33,12 @@ enum class Numbers { as_written, as_doubles };
 
 // Returns which old element each new one continues.
 sequence::ElementMatches match(const Sink& sink, Nodes from, Nodes to, Numbers numbers = Numbers::as_written);
+
+// Returns whether an array looks like a row of cells: it has a boolean, a null, or two of 0 and "".
+bool has_blank_cells(Nodes elements);
+
+// Returns for each new element whether it is matched and needs no move. As many as possible stay. A swap of
+// two elements never moves the one between them.
+std::vector<bool> unmoved_elements(const Sink& sink, const sequence::ElementMatches& matches);
 
 }  // namespace syncline::document

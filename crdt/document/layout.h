@@ -13,6 +13,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <span>
 #include <string>
@@ -40,6 +41,9 @@ inline constexpr std::size_t piece_bytes_max = std::size_t{16} * 1024;
 // A place this deep still has room for the leaves of a text.
 inline constexpr std::size_t place_depth_max = leaf_depth_max - 2;
 inline constexpr std::size_t path_bytes_max = std::size_t{12} * 1024;
+
+// The stamp of a write that yields to each concurrent one. Only a seed has less.
+inline constexpr std::uint64_t weakest_stamp = 1;
 
 // A payload of a register. It borrows its bytes.
 struct SYNCLINE_EXPORT Held {

@@ -171,7 +171,10 @@ class Renderer {
       Write write{pointer_, dot.dot, time.count() != 0 ? std::optional(time) : std::nullopt, {}, false};
       if (dot.bytes != winner.bytes || held.form == Form::value)
         Renderer(source_, write.json).add_held(path, below, held);
-      write.is_lost = dot.bytes != winner.bytes && !write.json.empty() &&
+      const bool is_default = dot.stamp == weakest_stamp && held.form != Form::value &&
+                              held.bytes.starts_with(derived_id_mark) &&
+                              (write.json == "0" || write.json == R"("")" || write.json == "[]");
+      write.is_lost = dot.bytes != winner.bytes && !write.json.empty() && !is_default &&
                       write.json != std::string_view(out_).substr(begin);
       survey_->writes.push_back(std::move(write));
     }

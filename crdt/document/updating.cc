@@ -71,7 +71,7 @@ void erase_member(Sink& sink, const Spot& member, const JsonNode& base, const Js
 
 // Without a base, the caller has created the object while a peer did. Such objects merge by member.
 void update_object(Sink& sink, const Spot& object, const Revision& revision) {
-  const auto [current, base, wanted, is_large] = revision;
+  const auto [current, base, wanted, is_large, was_absent] = revision;
   if (is_like(base, *wanted)) {
     for (const JsonNode& member : base->children()) {
       if (wanted->member(member.name()) != nullptr) continue;
@@ -110,15 +110,17 @@ bool update_inside(Sink& sink, const Spot& spot, Revision revision) {
   if (spot.form() == Form::object && members_fit(wanted, spot.path().size(), spot.depth()))
     return update_object(sink, spot, revision), true;
   // If a peer has begun this array or text since the base, the insertions of both count.
-  const bool was_absent = revision.base == nullptr || revision.base->kind() == JsonKind::null;
+  revision.was_absent = revision.base == nullptr || revision.base->kind() == JsonKind::null;
   std::optional<Result<JsonTree>> empty;
-  if (was_absent && !sink.is_seed())
+  if (revision.was_absent && !sink.is_seed())
     revision.base = &empty.emplace(JsonTree::parse(wanted.is_array() ? "[]" : R"("")"))->root();
   if (!is_like(revision.base, wanted)) revision.base = revision.current;
   if (spot.form() == Form::array) return update_array(sink, spot, revision), true;
   if (spot.form() != Form::text) return false;
   const std::string content = spot.content();
-  sequence::text_assign(sink, Place::at(content), wanted.string(), revision.base->string());
+  sequence::text_assign(sink, Place::at(content), wanted.string(), revision.base->string(),
+                        revision.was_absent ? sequence::EqualInsertions::are_one
+                                            : sequence::EqualInsertions::of_two_writers_count);
   return true;
 }
 

@@ -11,6 +11,7 @@ struct Revision {
   const JsonNode* base = nullptr;     // What the caller started from. Without a base, that is `current`.
   const JsonNode* wanted = nullptr;   // What the caller made of it. Never null.
   bool is_large = false;              // The change has no room to give leaves to what is one value now.
+  bool was_absent = false;            // The caller has created this array, and `base` is an empty one.
 };
 
 // Like update(), but replaces the whole value if its differences wouldn't fit into a change.

@@ -1,6 +1,7 @@
 // Finds few edits that turn one text or list into another.
 #pragma once
 
+#include <functional>
 #include <span>
 #include <string_view>
 #include <vector>
@@ -35,5 +36,10 @@ SYNCLINE_EXPORT std::vector<TextEdit> edits_between(std::string_view from, std::
 // differs in `current` stays, and an edit that it has already isn't repeated.
 SYNCLINE_EXPORT std::vector<TextEdit> rebased_edits(std::string_view base, std::string_view wanted,
                                                     std::string_view current);
+// Like rebased_edits() above, but repeats an insertion unless the caller has made it already. `is_own` says
+// whether the caller wrote the character at a position of `current`. An equal replacement stays one.
+SYNCLINE_EXPORT std::vector<TextEdit> rebased_edits(std::string_view base, std::string_view wanted,
+                                                    std::string_view current,
+                                                    const std::function<bool(std::size_t)>& is_own);
 
 }  // namespace syncline::sequence

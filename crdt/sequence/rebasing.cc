@@ -55,10 +55,23 @@ void repeat(const TextEdit& edit, const std::vector<Stretch>& kept, std::vector<
   if (!edit.inserted.empty()) edits.push_back({clamped(*first, edit.at), 0, edit.inserted});
 }
 
+// Returns the caller's characters of a text that stands at this position.
+std::string own_part(std::string_view text, std::size_t at, const std::function<bool(std::size_t)>& is_own) {
+  std::string own;
+  for (; !text.empty(); text.remove_prefix(unit_size(text.front())))
+    if (is_own(at++)) own.append(text.substr(0, unit_size(text.front())));
+  return own;
+}
+
 }  // namespace
 
 std::vector<TextEdit> rebased_edits(std::string_view base, std::string_view wanted,
                                     std::string_view current) {
+  return rebased_edits(base, wanted, current, [](std::size_t) { return true; });
+}
+
+std::vector<TextEdit> rebased_edits(std::string_view base, std::string_view wanted, std::string_view current,
+                                    const std::function<bool(std::size_t)>& is_own) {
   if (base == current) return edits_between(base, wanted);
   const std::vector<TextEdit> theirs = edits_of_base(base, current);
   const std::vector<TextEdit> mine = edits_of_base(base, wanted);
@@ -67,7 +80,13 @@ std::vector<TextEdit> rebased_edits(std::string_view base, std::string_view want
   for (auto edit = mine.rbegin(); edit != mine.rend(); ++edit) {
     const auto twin = std::partition_point(theirs.begin(), theirs.end(),
                                            [&](const TextEdit& each) { return each.at < edit->at; });
-    if (twin == theirs.end() || *twin != *edit) repeat(*edit, kept, edits);
+    bool is_done = twin != theirs.end() && *twin == *edit;
+    if (twin != theirs.end() && twin->at == edit->at && edit->erased == 0) {
+      const Stretch& before = kept[static_cast<std::size_t>(twin - theirs.begin())];
+      const std::size_t at = before.at + twin->at - before.in_base.begin;
+      is_done = twin->erased == 0 && own_part(twin->inserted, at, is_own) == edit->inserted;
+    }
+    if (!is_done) repeat(*edit, kept, edits);
   }
   return edits;
 }

@@ -29,7 +29,7 @@ class DocumentEditor {
   }
   void operator()(const MoveJson& move) { writer_.move(move.from, move.to); }
 
-  void operator()(const MakeText& /*make*/) { writer_.text(); }
+  void operator()(const MakeText& /*make*/) { writer_.declare_text(); }
   void operator()(const SpliceText& splice) {
     auto text = writer_.text();
     text.splice(splice.at ? *splice.at : text.size(), splice.erased, splice.inserted);

@@ -2,7 +2,10 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <array>
+
 #include "crdt/document.h"
+#include "sim/rng.h"
 #include "tests/crdt/writers.h"
 
 namespace syncline {
@@ -170,6 +173,92 @@ TEST(DocumentMerge, AnElementThatBothReplaceStaysOne) {
   EXPECT_EQ(merged("[[1.5,2.5]]", "[[1.6,2.5]]", "[[1.5,2.6]]"), "[[1.5,2.6]]");
 }
 
+TEST(DocumentMerge, AnUntouchedElementStaysOnceAndInItsPlace) {
+  EXPECT_EQ(merged(R"(["blurred","good"])", R"(["good"])", R"(["good","new"])"), R"(["good","new"])");
+  EXPECT_EQ(merged("[1,2,3]", "[1,3]", "[3,2,1]"), "[3,1]");
+  EXPECT_THAT(merged("[1,2,3]", "[2,3]", "[3,2,1]"), AnyOf("[3,2]", "[3,2,1]"));
+  EXPECT_EQ(merged("[20,20,50,10]", "[20,20,10]", "[20,20,10,30]"), "[20,20,10,30]");
+}
+
+TEST(DocumentMerge, CellsKeepTheirPositions) {
+  EXPECT_EQ(merged("[0,0,1,2]", "[0,0,2,3]", "[0,0,1,5]"), "[0,0,2,5]");
+  EXPECT_EQ(merged("[5,5,1,5]", "[5,1,7,5]", "[5,5,9,5]"), "[5,1,9,5]");
+  EXPECT_EQ(merged("[true,false]", "[false,true]", "[true,true]"), "[false,true]");
+}
+
+TEST(DocumentMerge, AReplacedElementOutlivesAnErasureAndFollowsAMove) {
+  EXPECT_EQ(merged(R"(["a","b"])", R"(["a","new"])", R"(["a"])"), R"(["a","new"])");
+  EXPECT_EQ(merged(R"(["a","b","c"])", R"(["c","a","b"])", R"(["a","b","new"])"), R"(["new","a","b"])");
+}
+
+// Each cell holds its column and a number. Three writers replace cells, and meet now and then.
+TEST(DocumentMerge, ReplacedElementsKeepTheirOrder) {
+  for (std::uint64_t seed = 0; seed < 40; ++seed) {
+    sim::Rng rng(seed);
+    Document first;
+    ASSERT_TRUE(first.update(a, 1, puts(R"(["a10","b10","c10"])")));
+    std::array copies{first, first, first};
+    for (std::uint64_t now = 11; now < 20; ++now) {
+      const auto who = static_cast<std::uint8_t>(rng.below(3));
+      Document& copy = copies.at(who);
+      if (rng.one_in(3)) copy.merge(copies.at(static_cast<std::size_t>(rng.below(3))));
+      std::string json = copy.json().value();
+      for (const std::size_t digits : {3U, 9U, 15U})
+        if (rng.one_in(2)) json.replace(digits, 2, std::to_string(now));
+      ASSERT_TRUE(copy.update(actor(static_cast<std::uint8_t>(who + 4)), now, puts(json)));
+    }
+    for (const Document& copy : copies) first.merge(copy);
+    EXPECT_THAT(first.json().value(), testing::MatchesRegex(R"(."a..","b..","c..".)")) << seed;
+  }
+}
+
+TEST(DocumentMerge, ANumberThatChangesOftenLeavesNothingBehind) {
+  Document sizes;
+  const auto bytes_after = [&](int first, int last) {
+    for (int number = first; number <= last; ++number)
+      EXPECT_TRUE(
+          sizes.update(a, static_cast<std::uint64_t>(number), puts("[1," + std::to_string(number) + "]")));
+    return sizes.to_bytes().size();
+  };
+  const std::size_t early = bytes_after(200, 400);
+  EXPECT_EQ(bytes_after(401, 600), early);
+}
+
+TEST(DocumentMerge, ADeclarationNeverBeatsAWrite) {
+  const DocumentEdit first = puts(R"({"notes":"Healthy.","stock":10})");
+  const DocumentEdit declares = [](auto& doc) {
+    doc.at("/notes").declare_text(), doc.at("/stock").declare_counter();
+  };
+  const std::string edited = R"({"notes":"Allergic.","stock":7})";
+  EXPECT_EQ(merged_document(first, puts(edited), declares).json(), edited);
+  const Document declared = merged_document(
+      first, [](auto&) {}, declares);
+  EXPECT_EQ(declared.view().typed_places().size(), 2U);
+}
+
+TEST(DocumentMerge, AnEmptyDefaultNeverBeatsAWriteAndIsNoConflict) {
+  const std::string edited = R"({"o":{"notes":"Allergic.","stock":7},"tags":["cat"]})";
+  const DocumentEdit defaults = [](auto& doc) {
+    doc.put(R"({"o":{"notes":""},"tags":[]})");
+    doc.at("/o/notes").declare_text(), doc.at("/o/stock").declare_counter();
+  };
+  const Document both = merged_document(puts("{}"), puts(edited), defaults);
+  EXPECT_EQ(both.json(), edited);
+  EXPECT_THAT(both.view().conflicts(), testing::IsEmpty());
+}
+
+TEST(DocumentMerge, AnEmptiedTextIsNoDefault) {
+  const DocumentEdit empties = [](auto& doc) { doc.put(R"({"n":""})"), doc.at("/n").declare_text(); };
+  EXPECT_EQ(merged_document(puts(R"({"n":"old"})"), puts(R"({"n":"new"})"), empties).json(), R"({"n":""})");
+}
+
+TEST(DocumentMerge, ADeclarationKeepsTheConflictsOfItsPlace) {
+  Document both = merged_document(puts("{}"), puts(R"({"n":"hers"})"), puts(R"({"n":"his"})"));
+  ASSERT_TRUE(both.update(a, 30, [](auto& doc) { doc.at("/n").declare_text(); }));
+  EXPECT_EQ(both.json(), R"({"n":"his"})");
+  EXPECT_THAT(both.view().conflicts(), testing::ElementsAre(DocumentConflict{"/n", R"("hers")", a, {}}));
+}
+
 TEST(DocumentMerge, TextsAndCountersTakeAllEdits) {
   const auto first = [](auto& doc) {
     doc.put(R"({"body":"tea","likes":1})");
@@ -207,6 +296,32 @@ TEST(DocumentBase, ArraysTakeBothSidesEdits) {
   EXPECT_EQ(rebased("null", "[1]", "[1,2]"), "[1,2]");
   EXPECT_EQ(rebased(R"([{"id":1},{"id":2}])", R"([{"id":2,"n":1}])", R"([{"id":1,"m":1},{"id":2,"m":2}])"),
             R"([{"id":2,"m":2,"n":1}])");
+}
+
+// Returns what Bob reads after Ada has saved, and then he, and then he again. All saves have one base.
+std::string saved_in_turn(const std::string& base, const std::string& hers, const std::string& his) {
+  Document document;
+  EXPECT_TRUE(document.update(a, 1, [&](auto& doc) {
+    doc.put(base);
+    if (base.front() == '"') doc.text();
+    doc.save(hers, base);
+  }));
+  for (const std::uint64_t now : {2U, 3U})
+    EXPECT_TRUE(document.update(b, now, [&](auto& doc) { doc.save(his, base); }));
+  return document.json().value_or("absent");
+}
+
+TEST(DocumentBase, OnlyAnIdOrARepeatMakesEqualAdditionsOne) {
+  EXPECT_EQ(saved_in_turn("[50]", "[50,20]", "[50,20]"), "[50,20,20]");
+  EXPECT_EQ(saved_in_turn("[]", R"([{"id":1}])", R"([{"id":1}])"), R"([{"id":1}])");
+  EXPECT_EQ(saved_in_turn(R"(["a","b"])", R"(["a"])", R"(["a","new"])"), R"(["a","new"])");
+  EXPECT_EQ(saved_in_turn(R"("é:")", R"("é:ü")", R"("é:ü")"), R"("é:üü")");
+  EXPECT_EQ(rebased(R"(["a","b"])", R"(["a","x"])", R"(["a","x","y"])"), R"(["a","x","y"])");
+}
+
+TEST(DocumentBase, EqualReplacementsAndCreationsAreOne) {
+  EXPECT_EQ(saved_in_turn(R"("a cat")", R"("a dog")", R"("a dog")"), R"("a dog")");
+  EXPECT_EQ(saved_in_turn("{}", R"({"size":[3,4]})", R"({"size":[3,4]})"), R"({"size":[3,4]})");
 }
 
 TEST(DocumentBase, TextsAndCountersTakeBothSidesEdits) {

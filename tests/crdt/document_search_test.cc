@@ -142,9 +142,10 @@ DocumentStory arrays_story() {
           }};
 }
 
-// No writer ever inserts into these arrays, so two creations must never add up.
+// No writer ever inserts into these arrays, so two creations must never add up. No value changes its place,
+// because from [2,1] to [1,3] is an erasure and an insertion.
 DocumentStory tuples_story() {
-  return {{"[1,2]", "[2,1]", "[1,[3,4]]", "[1,[3,5]]", "0"}, [](const JsonNode& record) {
+  return {{"[1,2]", "[6,7]", "[1,[3,4]]", "[1,[3,5]]", "0"}, [](const JsonNode& record) {
             const auto is_pair = [](const JsonNode& each) {
               return !each.is_array() || each.children().size() == 2;
             };

@@ -115,6 +115,15 @@ TEST_F(Documents, EventsNameThePlacesThatChanged) {
                   R"([{"op":"remove","path":"/l/1"}])", R"([{"op":"remove","path":""}])"));
 }
 
+TEST_F(Documents, AReplacedElementIsOneOperationOfAPatch) {
+  put(adas, R"(["a",{"t":"b"},"c"])");
+  std::vector<std::string> patches;
+  const Subscription watching = note_patches(adas, patches);
+  put(adas, R"(["x",{"t":"y"},"c"])");
+  EXPECT_THAT(patches, ElementsAre(R"([{"op":"replace","path":"/0","value":"x"},)"
+                                   R"({"op":"replace","path":"/1/t","value":"y"}])"));
+}
+
 TEST_F(Documents, AReplayGivesTheWholeDocument) {
   put(adas, R"({"a":1})");
   const Version since = adas.version();
