@@ -111,6 +111,9 @@ struct PinnedJson {
     const std::string pinned = place.pinned().value_or("");
     std::string text = R"({"pointer":)";
     append_string(text, pinned);
+    if (found->front() != '[' && found->front() != '{')
+      for (const auto& typed : place.typed_places())
+        text += typed.type == syncline::Type::text ? R"(,"kind":"text")" : R"(,"kind":"counter")";
     text += R"(,"arrays":{)";
     if (found->find('[') != std::string::npos) {
       for (const auto& array : place.arrays()) {

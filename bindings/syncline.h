@@ -200,7 +200,8 @@ sl_code sl_doc_peek(sl_update* update, sl_text key, sl_text pointer, sl_bytes* j
 // Like sl_doc_get(), but also returns the identities of elements, as {"pointer":...,"arrays":{...}}. In a
 // pointer, an identity names its element wherever that moves. "pointer" names this place with identities.
 // "arrays" maps the pointer of each array, from this place on, to the identities of its elements. An array
-// that is stored as one value has none. If the place is absent, both outputs have 0 bytes.
+// that is stored as one value has none. If the place is a text or a counter, "kind" says which. If the place
+// is absent, both outputs have 0 bytes.
 sl_code sl_doc_get_pinned(sl_keyspace* keyspace, sl_text key, sl_text pointer, sl_bytes* json,
                           sl_bytes* identities);
 // Like sl_doc_get_pinned(), but sees the writes of this update.

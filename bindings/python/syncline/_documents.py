@@ -5,15 +5,17 @@ from typing import Any
 
 from . import _native
 from ._block import Block
+from ._declaring import Declarations
 from ._editing import Origin, identified_by
 from ._errors import InvalidArgumentError
+from ._in_place import Remembering, save_difference
 from ._live_dict import LiveDict
 from ._live_list import LiveList
 from ._native import Handle, plain_json, sl_doc_put
 from ._seeding import read_in_seed
 from ._texts import DocumentText, Text
 from ._types import Bound
-from ._values import Marks, below, decode_json, document_place, encode_json
+from ._values import Marks, below, decode_json, document_place, encode_json, text_bytes
 from ._views import View, assign_view, read_view
 
 NOTHING: Any = object()
@@ -102,25 +104,22 @@ class Doc(Bound):
 
         def step(update: Handle, key: str, pointer: str, json: bytes, read: bytes) -> None:
             outcomes.append(_native.sl_doc_save(update, key, pointer, json, read))
-            if marks and not outcomes[-1]:  # A text or a counter would bring an erased place back, or fail.
-                marks[:] = [each for each in marks if _native.sl_doc_peek(update, key, pointer + each[0])]
 
         self._write(step, encoded, encode_json(base, []), marks=marks)
         return bool(outcomes[-1])
 
-    def _write(self, step: Callable[..., None], *json: str | bytes, marks: Marks | None = None) -> None:
+    def _write(self, step: Callable[..., None], *json: Any, marks: Marks | None = None) -> None:
+        """Runs a step with its JSON, which is a value and perhaps its base."""
         if not marks and not self._id_member:
             return step(self._target, self._key, self._pointer, *json)
+        declarations = Declarations(self._key, self._pointer, marks or [], *json)
 
         def write(update: Handle) -> None:
+            declarations.prepare(update)
             identified_by(update, self._id_member, lambda: step(update, self._key, self._pointer, *json))
-            self._make(update, self._pointer, marks or [])
+            declarations.finish(update)
 
         self._atomically(write)
-
-    def _make(self, update: Handle, pointer: str, marks: Marks) -> None:
-        for inner, kind in marks:
-            _native.sl_doc_make(update, self._key, pointer + inner, kind)
 
     def put_json(self, json: str | bytes) -> None:
         """Like put(), but takes JSON text, and keeps all digits of its numbers."""
@@ -151,7 +150,8 @@ class Doc(Bound):
         def write(update: Handle) -> None:
             size = _native.sl_peek_size(update, document_place(self._key), "document", self._pointer)
             _native.sl_doc_insert(update, self._key, self._pointer, at, encoded)
-            self._make(update, below(self._pointer, size if at is None else at), marks)
+            element = below(self._pointer, size if at is None else at)
+            Declarations(self._key, element, marks, encoded).finish(update)
 
         self._atomically(write)
 
@@ -195,6 +195,10 @@ class Doc(Bound):
         is_simple = type(name) is str and "/" not in name and "~" not in name and not self._id_member
         if is_simple and (plain := plain_json(value)):
             sl_doc_put(self._target, self._key, f"{self._pointer}/{name}", plain)
+        elif isinstance(value, Remembering):
+            child = self._child(name)
+            if not save_difference(value, self, text_bytes(self._key), child._pointer):
+                child.put(value)
         elif not isinstance(value, (LiveDict, LiveList)):
             self._child(name).put(value)
         elif not (self._is_update and isinstance(name, int) and self._move_here(name, value)):

@@ -30,6 +30,7 @@ class Stored(NamedTuple):
     value: Any
     pointer: str
     arrays: dict[str, list[str]]
+    kind: str = ""  # "text" or "counter" if the place is one.
 
 
 @dataclass
@@ -154,6 +155,11 @@ class Editor:
         if content.json[0] in b"[{":
             self._complete_removals(pointer)
         return self._finish(self._put(_native.sl_doc_set, pointer, content.json, base), content)
+
+    def set_default(self, pointer: str, content: Encoded) -> Stored:
+        """Sets an absent place. An empty text or counter is only declared, so that concurrent writes win."""
+        is_declared = content.marks and content.json in (b'""', b"0")
+        return self._finish(pointer, content) if is_declared else self.set(pointer, content)
 
     def erase(self, pointer: str) -> None:
         _native.sl_doc_erase(self._update, self._key, pointer)

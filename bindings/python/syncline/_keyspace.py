@@ -9,13 +9,15 @@ from . import _native
 from ._agreed import Lease
 from ._block import Block
 from ._calls import call, call_async, flag, in_ms, integer, named, subscribe, watch
+from ._declaring import Declarations
 from ._documents import NOTHING, Doc
 from ._errors import InvalidArgumentError, WrongTypeError
 from ._events import Batch, batch_of
 from ._files import Content, File, attach, use_files
+from ._in_place import Remembering, save_difference
 from ._library import in_thread
 from ._native import Handle
-from ._other_types import assign_other, read_other
+from ._other_types import LiveMap, assign_other, read_other
 from ._records import Delivery, Rejection, WaitingEdit, delivery_of, rejection_of, waiting_edit_of
 from ._rights import BoundedCounter
 from ._streams import QUEUE_BYTES, Mailbox, Stream
@@ -95,6 +97,10 @@ class Scope(Bound):
     def __setitem__(self, key: str, value: Any) -> None:
         if (plain := _native.plain_json(value)) and _native.sl_doc_try_put(self._target, key, plain):
             return
+        if isinstance(value, Remembering) and save_difference(value, self, text_bytes(key), ""):
+            return
+        if isinstance(value, LiveMap) and value._is_saved_at(self, key):
+            return
         if isinstance(value, View):
             assign_view(value, self, key, "", lambda: self._assign(key, value))
         else:
@@ -109,9 +115,12 @@ class Scope(Bound):
                 raise
             return self._atomically(lambda update: assign_other(update, key, value))
 
+        declarations = Declarations(key, "", marks, encoded)
+
         def write(update: Handle) -> None:
+            declarations.prepare(update)
             if _native.sl_doc_try_put(update, key, encoded):
-                Doc(self, key)._make(update, "", marks)
+                declarations.finish(update)
             else:
                 assign_other(update, key, value)
 

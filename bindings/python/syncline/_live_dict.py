@@ -7,7 +7,7 @@ from ._copies import DictEdits
 from ._editing import Editor, Stored
 from ._live_list import LiveList
 from ._values import below, encode_json
-from ._views import Adoption, View, base_of, detach, saving, unrounded
+from ._views import Adoption, View, base_of, detach, note_operator, saving, unrounded
 
 
 class LiveDict(View, DictEdits):
@@ -30,7 +30,7 @@ class LiveDict(View, DictEdits):
     @saving
     def __ior__(self, other: Any) -> Any:
         self.update(other)
-        self._note_operator()
+        note_operator(self)
         return self
 
     @saving
@@ -42,7 +42,7 @@ class LiveDict(View, DictEdits):
             def write(editor: Editor) -> tuple[Stored, Any]:
                 self._require_object(editor, [name])
                 found = editor.read(pointer)
-                return (found, None) if found else (editor.set(pointer, content), default)
+                return (found, None) if found else (editor.set_default(pointer, content), default)
 
             self._show_member(name, *self._edit(write))
         return self[name]

@@ -8,7 +8,7 @@ from ._editing import Editor, Stored
 from ._errors import InvalidArgumentError
 from ._splice import Splice
 from ._values import below
-from ._views import Adoption, View, detach, saving, unrounded
+from ._views import Adoption, View, detach, note_operator, saving, unrounded
 
 
 class LiveList(View, list[Any]):
@@ -46,13 +46,13 @@ class LiveList(View, list[Any]):
     @saving
     def __iadd__(self, values: Iterable[Any]) -> Any:
         self.extend(values)
-        self._note_operator()
+        note_operator(self)
         return self
 
     @saving
     def __imul__(self, times: Any) -> Any:
         self.extend(list(self) * (times - 1)) if operator.index(times) > 0 else self.clear()
-        self._note_operator()
+        note_operator(self)
         return self
 
     @saving

@@ -7,15 +7,29 @@ from . import _native
 from ._conversions import converted
 from ._copies import DictEdits, read_only
 from ._errors import WrongTypeError
+from ._in_place import Source, remembering
 from ._native import Handle
 from ._types import Bound
-from ._values import Marked, decode_json, encode_place, encode_value, objects_of, value_of
+from ._values import Marked, decode_json, encode_place, encode_value, objects_of, text_bytes, value_of
+from ._views import ends_operator, note_operator
+
+_COUNTERS = ("pn_counter", "g_counter", "bounded_counter")
 
 
 class LiveMap(DictEdits):
     """The fields of an lww_map at the moment of their reading. It saves each edit."""
 
     _home: tuple[Bound, bytes] | None = None  # None if code such as dataclasses.asdict() has built it.
+
+    def __ior__(self, other: Any) -> Any:  # type: ignore[misc]
+        self.update(other)
+        note_operator(self)
+        return self
+
+    def _is_saved_at(self, scope: Bound, key: str) -> bool:
+        """Returns whether assigning this map only ends `scope[key] |= fields`."""
+        is_home = self._home and self._home[0]._target is scope._target and self._home[1] == encode_place(key)
+        return bool(is_home) and ends_operator(self)
 
     def _change(self, assigned: dict[str, Any], removed: Iterable[str] = ()) -> None:
         if self._home:
@@ -42,12 +56,25 @@ def _field_writer(
     return write
 
 
+def _source_of(scope: Bound, key: str, kind: str) -> Source:
+    def save(base: Any, value: Any) -> None:
+        if kind == "text":
+            _native.sl_assign(scope._target, encode_place(key), value, base)
+        else:
+            _native.sl_add(scope._target, encode_place(key), kind, value - base)
+
+    return Source(scope._target, text_bytes(key), "", save)
+
+
 def read_other(scope: Bound, key: str) -> Any:
     place = encode_place(key)
     if not (objects := scope._objects(place)):
         raise KeyError(key)
-    if list(objects) != ["lww_map"]:
-        return read_only(objects_of(objects), " and ".join(objects))
+    kind = " and ".join(objects)
+    if kind in (*_COUNTERS, "text") and not scope._is_update:
+        return remembering(objects_of(objects), _source_of(scope, key, kind))
+    if kind != "lww_map":
+        return read_only(objects_of(objects), kind)
     fields = LiveMap(objects_of(objects))
     fields._home = scope, place
     return fields
@@ -59,7 +86,7 @@ def assign_other(update: Handle, key: str, value: Any) -> None:
     objects = decode_json(_native.sl_peek_objects(update, place))
     kind, old = " and ".join(objects), objects_of(objects)
     value = converted(value.value if isinstance(value, Marked) else value)
-    if kind in ("pn_counter", "g_counter", "bounded_counter") and type(value) is int:
+    if kind in _COUNTERS and type(value) is int:
         _native.sl_add(update, place, kind, value - old)
     elif kind == "lww_register" or (kind == "text" and isinstance(value, str)):
         _native.sl_put(update, place, kind, b"", encode_value(value))

@@ -3,6 +3,7 @@
 from typing import Literal, NamedTuple
 
 from . import _native
+from ._block import Block
 from ._native import Handle, sl_doc_splice, sl_splice
 from ._types import Bound, Object
 from ._values import Value, decode_json, encode_json, encode_place, encode_value, value_of
@@ -106,7 +107,9 @@ class DocumentText(Text):
         encoded = encode_json(whole)
 
         def write(update: Handle) -> None:
-            _native.sl_doc_make(update, self._key, self._pointer, "text")
+            if whole == base and not Block.of(update).is_seed:
+                return
+            sl_doc_splice(update, self._key, self._pointer, 0, 0, "")  # Converts a plain string.
             if base is None:
                 _native.sl_doc_put(update, self._key, self._pointer, encoded)
             else:

@@ -17,6 +17,7 @@ from . import _native
 from ._block import Reading
 from ._conversions import converted
 from ._editing import Editor, Origin, Stored
+from ._in_place import Source, remembering
 from ._types import Bound
 from ._values import HasDigits, below, decode_json, encode_json
 
@@ -100,8 +101,19 @@ class View(HasDigits):
         detach(self)
         Adoption(origin, stored).into(self, given)
 
-    def _note_operator(self) -> None:
-        _thread.last_operator = weakref.ref(self), _native.steps_of_thread()
+
+def note_operator(edited: object) -> None:
+    """Notes that an in-place operator has just saved its edit of this dict or list."""
+    _thread.last_operator = weakref.ref(edited), _native.steps_of_thread()
+
+
+def ends_operator(value: object) -> bool:
+    """Returns whether assigning this value is the last step of a statement such as `shop[key] += values`.
+
+    The operator has saved its edit. So the assignment could only undo the edits of peers and other threads.
+    """
+    edited, steps = vars(_thread).pop("last_operator", (None, 0))
+    return bool(edited and edited() is value and steps == _native.steps_of_thread())
 
 
 def saving(method: Method) -> Method:
@@ -214,6 +226,17 @@ def base_of(old: Any) -> bytes:
     return encode_json(old) if type(old) in (int, str) else b""
 
 
+def _source_of(origin: Origin, pinned: str) -> Source:
+    def save(base: Any, value: Any) -> None:
+        def write(editor: Editor) -> None:
+            editor.require(pinned)
+            editor.set(pinned, origin.encode(value), encode_json(base))
+
+        origin.edit(write)
+
+    return Source(origin._target, origin.key, origin.asked, save)
+
+
 def read_view(origin: Origin, absent: Any) -> Any:
     """Returns what the place holds, with views for its arrays and objects."""
     block = None if origin.asked or origin.id_member else origin.block()
@@ -221,6 +244,8 @@ def read_view(origin: Origin, absent: Any) -> Any:
         return root
     if not (stored := origin.read()):
         return absent
+    if stored.kind and not origin._is_update:  # In a block, no peer comes between a read and a write.
+        return remembering(stored.value, _source_of(origin, stored.pointer))
     if not isinstance(stored.value, (dict, list)):
         return stored.value
     reading = Reading(origin)
@@ -236,9 +261,7 @@ def assign_view(view: View, scope: Bound, key: str, pointer: str, put: Callable[
     origin = view._origin
     if not (origin and view._is_root and origin.asked == pointer and origin.has_document(scope, key)):
         return put()
-    # `shop[key] += values` saves its edit, and then assigns. That must not undo the edits of other threads.
-    edited, steps = vars(_thread).pop("last_operator", (None, 0))
-    if edited and edited() is view and steps == _native.steps_of_thread():
+    if ends_operator(view):
         return
     put()
     with origin.lock:  # The elements may be new ones now.

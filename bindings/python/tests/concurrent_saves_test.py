@@ -1,0 +1,182 @@
+"""What a peer writes between a read and a write stays, online and offline."""
+
+import copy
+import itertools
+import json
+import operator
+import pickle
+
+import syncline
+from support import Case, eventually
+
+INT_OPERATORS = "iadd isub imul ifloordiv imod ipow ilshift irshift iand ior ixor".split()
+
+
+class Peers(Case):
+    def setUp(self):
+        super().setUp()
+        self.other = self.open()
+        self.adas, self.bobs = self.shop, self.other.keyspace("shop")
+
+    def sync(self):
+        def exchange():
+            for source, target in [(there, back), (back, there)] * 4:
+                source.run()
+                while frame := source.send():
+                    target.receive(frame)
+            return self.adas.digest == self.bobs.digest
+
+        with self.db.connect() as there, self.other.connect() as back:
+            eventually(exchange)
+
+    def after_saves(self, cases, is_online):
+        """Each case has a base, what Ada saves, and what Bob saves later. Returns the documents."""
+        keys = [f"{is_online}/{number}" for number in range(len(cases))]
+        for key, (base, _, _) in zip(keys, cases, strict=True):
+            self.adas[key] = base
+        self.sync()
+        for key, (base, hers, _) in zip(keys, cases, strict=True):
+            self.assertTrue(self.adas.doc(key).save(hers, base))
+        if is_online:
+            self.sync()
+        for key, (base, _, his) in zip(keys, cases, strict=True):
+            self.assertTrue(self.bobs.doc(key).save(his, base))
+        self.sync()
+        return [self.adas.doc(key) for key in keys]
+
+
+class Forms(Peers):
+    def test_lists_keep_what_nobody_removed_and_each_addition(self):
+        base = ["a", "b", "c"]
+        edits = [[each for each in base if each != gone] for gone in [None, *base]]
+        pairs = itertools.product(edits, [[], ["x"]], edits, [[], ["y"]])
+        cases = [(base, hers + added, his + appended) for hers, added, his, appended in pairs]
+        for is_online in False, True:
+            for (_, hers, his), doc in zip(cases, self.after_saves(cases, is_online), strict=True):
+                expected = {each for each in hers + his if each not in base or (each in hers and each in his)}
+                found = doc.get() + [each["value"] for each in doc.conflicts()]
+                self.assertCountEqual(found, expected, (hers, his, is_online))
+
+    def test_a_declared_field_takes_the_edits_of_both_and_nothing_else(self):
+        texts = itertools.product(["b", "a b"], ["b", "b c"])
+        counts = itertools.product([10, 7], [10, 7, 11])
+        cases, expected = [], []
+        for (hers, his), (her_count, his_count) in itertools.product(texts, counts):
+            forms = [
+                {"text": syncline.text(text), "count": syncline.counter(count)}
+                for text, count in [(hers, her_count), (his, his_count)]
+            ]
+            cases.append(({"text": "b", "count": 10}, *forms))
+            expected.append({"text": hers + his[1:], "count": her_count + his_count - 10})
+        for is_online in False, True:
+            docs = self.after_saves(cases, is_online)
+            self.assertEqual([doc.get() for doc in docs], expected)
+            self.assertEqual([doc.conflicts() for doc in docs], [[]] * len(docs))
+
+    def test_a_default_leaves_what_a_peer_has_written(self):
+        kinds = [("Allergic", syncline.text), (7, syncline.counter)]
+        cases, expected = [], []
+        for base, (value, declare) in itertools.product([{}, {"field": None}], kinds):
+            for hers in value, declare(value):
+                cases.append((base, {"field": hers}, {"field": declare()}))
+                expected.append({"field": value})
+        for is_online in False, True:
+            self.assertEqual([doc.get() for doc in self.after_saves(cases, is_online)], expected)
+
+    def test_each_way_to_write_a_default_yields(self):
+        self.adas["k"] = {}
+        self.sync()
+        self.adas["k"] = {"put": "hers", "setdefault": "hers"}
+        self.bobs["k"] = {"put": syncline.text()}
+        self.bobs["k"].setdefault("setdefault", syncline.text())
+        self.assertEqual(self.bobs["k"], {"put": "", "setdefault": ""})
+        self.sync()
+        self.assertEqual(self.bobs["k"], {"put": "hers", "setdefault": "hers"})
+
+    def test_what_equals_its_base_writes_nothing(self):
+        base = self.adas["k"] = {"note": "Healthy", "stock": 10}
+        version, doc = self.adas.version, self.adas.doc("k")
+        doc.save({"note": syncline.text("Healthy"), "stock": syncline.counter(10)}, base)
+        doc.at("/note").text().assign("Healthy", base="Healthy")
+        self.assertEqual(self.adas.version, version)
+
+
+class InPlaceOperators(Peers):
+    def places(self, name, value):
+        """Makes a value of each kind. Returns for each how to reach its parent, and its name there."""
+        declare = syncline.text if isinstance(value, str) else syncline.counter
+        self.adas[f"{name} key"] = declare(value)
+        self.adas[name] = {"view": declare(value), "doc": declare(value), "list": [declare(value)]}
+        if isinstance(value, str):
+            self.adas.text(f"{name} type").append(value)
+        else:
+            self.adas.counter(f"{name} type").add(value)
+        return [
+            (lambda shop: shop, f"{name} key"),
+            (lambda shop: shop, f"{name} type"),
+            (lambda shop: shop[name], "view"),
+            (lambda shop: shop.doc(name), "doc"),
+            (lambda shop: shop[name]["list"], 0),
+        ]
+
+    def interleaved(self, name, value, operand, peers_value):
+        """Runs the steps of `parent[step] OP= operand`, with a peer's edit after the read."""
+        places = self.places(f"{name} {value}", value)
+        self.sync()
+        parents = [(reach(self.adas), step) for reach, step in places]
+        reads = [parent[step] for parent, step in parents]
+        for reach, step in places:
+            reach(self.bobs)[step] = peers_value
+        self.sync()
+        for (parent, step), read in zip(parents, reads, strict=True):
+            parent[step] = getattr(operator, name)(read, operand)
+        return [reach(self.adas)[step] for reach, step in places]
+
+    def test_a_counter_keeps_a_peers_addition(self):
+        for name in INT_OPERATORS:
+            expected = getattr(operator, name)(13, 3) + 100
+            self.assertEqual(self.interleaved(name, 13, 3, 113), [expected] * 5, name)
+
+    def test_a_text_keeps_what_a_peer_typed(self):
+        for name, operand, expected in ("iadd", "!", "tea %s!"), ("imod", "pot", "tea pot"):
+            self.assertEqual(self.interleaved(name, "tea %s", operand, "Hot tea %s"), ["Hot " + expected] * 5)
+        self.assertEqual(self.interleaved("imul", "la", 2, "Oh la"), ["Oh lala"] * 5)
+
+    def test_containers_keep_a_peers_edit(self):
+        self.adas.map("map")["a"] = 1
+        self.adas["dict"], self.adas["list"], self.adas["twice"] = {"a": 1}, [1], [1]
+        self.sync()
+        steps = [(key, "ior", {"c": 3}) for key in ("map", "dict")]
+        steps += [("list", "iadd", [3]), ("twice", "imul", 2)]
+        for key, name, operand in steps:
+            read, peers = self.adas[key], self.bobs[key]
+            peers.update(b=2) if name == "ior" else peers.insert(0, 2)
+            self.sync()
+            self.adas[key] = getattr(operator, name)(read, operand)
+        both = {"a": 1, "b": 2, "c": 3}
+        self.assertEqual([self.adas[key] for key, _, _ in steps], [both, both, [2, 1, 3], [2, 1, 1]])
+
+    def test_a_result_counts_once_and_only_at_its_own_place(self):
+        shop = self.shop
+        shop["a"], shop["b"] = syncline.counter(1), syncline.counter(50)
+        first = count = shop["a"]
+        for expected in 2, 3:
+            count += 1
+            shop["b"] = count
+            shop["a"] = count
+            shop["a"] = count
+            self.assertEqual((shop["a"], shop["b"]), (expected, expected))
+        shop["a"] = first
+        self.assertEqual(shop["a"], 1)
+
+    def test_a_read_value_works_like_a_plain_one(self):
+        self.shop.counter("count").add(5)
+        self.shop.text("note").append("é")
+        self.shop.counter("other").add(1)
+        for key, plain in ("count", 5), ("note", "é"):
+            read = self.shop[key]
+            self.assertEqual((repr(read), json.dumps(read)), (repr(plain), json.dumps(plain)))
+            for made in copy.deepcopy(read), pickle.loads(pickle.dumps(read)), self.shop.get(key):
+                self.assertEqual((type(made), made), (type(plain), plain))
+        self.shop["other"] = self.shop["count"]
+        self.assertEqual(self.shop.counter("other").get(), 5)
