@@ -30,6 +30,7 @@ export class Binding {
   #calls: DataCalls;
   #handle: number;
   #update: RunningUpdate | undefined;
+  #isSeeding = false;
   #ended: SynclineError | undefined;
 
   constructor(replica: ReplicaRef, name: string, host: KeyspaceHost) {
@@ -60,6 +61,11 @@ export class Binding {
   /** The update whose function is running, if any. */
   get runningUpdate(): RunningUpdate | undefined {
     return this.#update;
+  }
+
+  /** Whether the running update is a seed. Its id is a hash of its writes, so these must never change. */
+  get isSeeding(): boolean {
+    return this.#isSeeding;
   }
 
   // ---- the steps of a call: toRead() or toWrite(), the arguments, the call, and answer() or wrote() ----
@@ -119,13 +125,21 @@ export class Binding {
 
   seed(write: (update: RunningUpdate) => unknown): Change {
     this.outsideUpdate('seed()');
+    const seed = (update: RunningUpdate) => {
+      this.#isSeeding = true;
+      try {
+        return write(update);
+      } finally {
+        this.#isSeeding = false;
+      }
+    };
     try {
       this.toWrite();
     } catch (error) {
       if (!(error instanceof SynclineError) || error.code !== 'denied') throw error;
-      return this.#change(write, this.#calls.keyspace_find_seed); // Apps seed at every start.
+      return this.#change(seed, this.#calls.keyspace_find_seed); // Apps seed at every start.
     }
-    return this.#change(write, this.#calls.keyspace_seed);
+    return this.#change(seed, this.#calls.keyspace_seed);
   }
 
   /** Makes a call that may run `write` any number of times. The host hears of no change. Returns the call's status. */

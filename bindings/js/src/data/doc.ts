@@ -4,6 +4,7 @@ import { keepRaw } from '../core/kinds.js';
 import type { Binding, Scope } from './binding.js';
 import { type Address, atEnd, position } from './calls.js';
 import { Counter } from './counter.js';
+import { Declarations } from './declarations.js';
 import { DocumentJson } from './document-json.js';
 import { Text } from './text.js';
 import {
@@ -231,7 +232,7 @@ export class Doc<T = unknown> {
       isWhole = to.answer(status).flag();
       return status;
     };
-    return { change: this.#write(json, save), isWhole };
+    return { change: this.#write(json, save, mayBeOld ? { base: before } : {}), isWhole };
   }
 
   #merge(patch: unknown, needsExisting: boolean): Change {
@@ -250,27 +251,24 @@ export class Doc<T = unknown> {
         this.#input(to).text(json.text);
         return to.calls.document_insert(to.handle, this.#address.kind, at);
       },
-      () => this.#address.below(`/${at === atEnd ? this.length - 1 : at}`),
+      { inserted: () => this.#address.below(`/${at === atEnd ? this.length - 1 : at}`) },
     );
   }
 
-  // Makes the call that writes the JSON, and then converts its texts and counters in the same change.
+  // Makes the call that writes the JSON, and converts its texts and counters in the same change. `base` is the JSON
+  // that a save began with. `inserted` finds a new element afterwards.
   #write(
     json: DocumentJson,
     call: (to: Binding) => number,
-    placeOfJson = () => this.#writtenPlace(),
+    { base, inserted }: { base?: string; inserted?: () => Address } = {},
   ): Change {
     const to = this.#scope.toWrite();
     if (json.conversions.length === 0) return to.wrote(call(to));
     return to.update(() => {
+      const declarations = new Declarations(this.#scope, json.conversions, base);
+      if (!inserted) declarations.prepare(this.#address);
       to.wrote(call(to));
-      const root = placeOfJson();
-      for (const { pointer, toText } of json.conversions) {
-        // A peer may have erased the place since the base was read.
-        if (!new Doc(this.#scope, root.below(pointer)).exists()) continue;
-        root.below(pointer).writeTo(to.core.input());
-        to.wrote(to.calls.document_convert(to.handle, root.kind, toText));
-      }
+      declarations.finish(inserted?.() ?? this.#writtenPlace());
     });
   }
 

@@ -64,6 +64,8 @@ export function integer(value: number | bigint): number | bigint {
 /** @internal A place that must become a text or a counter after its JSON was written. */
 export interface Conversion {
   readonly pointer: string;
+  readonly steps: readonly (string | number)[];
+  readonly value: string | number | bigint;
   readonly toText: boolean;
   readonly isInArray: boolean;
 }
@@ -113,6 +115,8 @@ export class DocumentJson {
       const isInArray = this.#steps.some((step) => typeof step === 'number');
       this.conversions.push({
         pointer: pointer(...this.#steps),
+        steps: [...this.#steps],
+        value: value.toJSON(),
         toText: value instanceof NewText,
         isInArray,
       });

@@ -127,8 +127,10 @@ export class Text {
    */
   assign(content: string, base?: string): Change {
     const to = this.#scope.toWrite();
-    const input = this.#address.writeTo(to.core.input()).text(content);
     const hasBase = typeof base === 'string'; // forEach() passes an index.
+    // Converting a plain string would be a write, which beats a peer's.
+    if (hasBase && content === base && !to.isSeeding) return to.update(() => undefined);
+    const input = this.#address.writeTo(to.core.input()).text(content);
     if (hasBase) input.text(base);
     return to.wrote(to.calls.text_rewrite(to.handle, this.#address.kind, hasBase));
   }

@@ -1,0 +1,91 @@
+// Two users save forms with one base. What nobody touched stays, online and offline.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+
+import { Front, Keeper } from '../../dist/core/replication.js';
+import { counter, text } from '../../dist/data/index.js';
+import { Keyspace } from '../../dist/data/keyspace.js';
+import { newCore } from '../support/module.mjs';
+
+/** Returns two writers of one keyspace, and a function that exchanges their changes. */
+async function newPeers() {
+  const core = await newCore();
+  const keeper = Keeper.open(core, []);
+  const links = [];
+  const sync = () => {
+    for (let moved = 1; moved > 0;) {
+      moved = 0;
+      for (const [from, to] of links) {
+        for (const frame of from.takeFrames()) {
+          to.receive(frame);
+          ++moved;
+        }
+      }
+    }
+  };
+  const [adas, bobs] = [0, 1].map((slot) => {
+    const front = Front.open(core);
+    const [down, up] = [keeper.connectFront(slot), front.connect()];
+    front.borrow('shop', down.lend('shop'));
+    links.push([down, up], [up, down]);
+    sync();
+    return new Keyspace(front.replica, 'shop');
+  });
+  return { adas, bobs, sync };
+}
+
+/** Each case has a base, what Ada saves, and what Bob saves after her. Returns the documents. */
+async function afterSaves(cases, isOnline) {
+  const { adas, bobs, sync } = await newPeers();
+  cases.forEach(({ base }, at) => adas.doc(`${at}`).put(base));
+  sync();
+  cases.forEach(({ base, hers }, at) => assert.ok(adas.doc(`${at}`).save(hers, base)));
+  if (isOnline) sync();
+  cases.forEach(({ base, his }, at) => assert.ok(bobs.doc(`${at}`).save(his, base)));
+  sync();
+  return cases.map((_, at) => adas.doc(`${at}`));
+}
+
+const pairs = (ones, others = ones) => ones.flatMap((one) => others.map((other) => [one, other]));
+
+for (const isOnline of [false, true]) {
+  const when = isOnline ? 'online' : 'offline';
+
+  test(`${when}, a declared field takes the edits of both, and nothing else`, async () => {
+    const form = ([note, stock]) => ({ note: text(note), stock: counter(stock) });
+    const edits = pairs(pairs(['b', 'a b'], [10, 7]), pairs(['b', 'b c'], [10, 7, 11]));
+    const base = { note: 'b', stock: 10 };
+    const cases = edits.map(([hers, his]) => ({ base, hers: form(hers), his: form(his) }));
+    assert.deepEqual(
+      (await afterSaves(cases, isOnline)).map((doc) => [doc.get(), doc.conflicts()]),
+      edits.map(([hers, his]) => [{ note: hers[0] + his[0].slice(1), stock: hers[1] + his[1] - 10 }, []]),
+    );
+  });
+}
+
+test('online, a default leaves what a peer has written', async () => {
+  const written = { note: 'Allergic', stock: 7 };
+  const forms = [written, { note: text('Allergic'), stock: counter(7) }];
+  const his = { note: text(), stock: counter() };
+  const cases = pairs([{}, { note: null, stock: null }], forms).map(([base, hers]) => ({
+    base,
+    hers,
+    his,
+  }));
+  assert.deepEqual(
+    (await afterSaves(cases, true)).map((doc) => doc.get()),
+    cases.map(() => written),
+  );
+});
+
+test('what equals its base writes nothing', async () => {
+  const { adas, bobs, sync } = await newPeers();
+  const base = { note: 'Healthy', stock: 10 };
+  adas.doc('k').put(base);
+  sync();
+  adas.doc('k').put({});
+  bobs.doc('k').save({ note: text('Healthy'), stock: counter(10n) }, base);
+  bobs.doc('k').at('/note').text().assign('Healthy', 'Healthy');
+  sync();
+  assert.deepEqual(bobs.get('k'), {});
+});
