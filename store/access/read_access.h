@@ -14,15 +14,20 @@ namespace syncline {
 class ReadAccess {
  public:
   enum class View { newest, persisted };
+  // Any read of a file may change its cache. So it ends the reads without the lock, at once or by a later
+  // call of end_sharing_of_file().
+  enum class SharingEnds { at_once, later };
 
   // Takes the lock. A reader of what is on disk also gets in while a writer pauses. The replica may be
   // closed, and seems so if the gate is barred.
-  ReadAccess(ReplicaGate& gate, View view, FairLock::Claims claims = FairLock::no_claims)
+  ReadAccess(ReplicaGate& gate, View view, FairLock::Claims claims = FairLock::no_claims,
+             SharingEnds ends = SharingEnds::at_once)
       : gate_(gate),
         view_(view),
         reading_(gate.is_barred() ? Held()
                                   : Held(std::in_place, gate.mutex_.base(), claims | claims_of(view))) {
     enter();
+    if (ends == SharingEnds::at_once) end_sharing_of_file();
   }
   // Reads under the lock of `access`, which has the same view meanwhile.
   ReadAccess(const WriteAccess& access, View view)
@@ -46,6 +51,14 @@ class ReadAccess {
   // Keep the result while a function of the application runs.
   [[nodiscard]] Inside inside() const { return Inside(gate_.mutex_); }
 
+  bool is_file_shared() const {
+    return os::has_threads && gate_.mutex_.base().shared_readers().are_admitted() && is_open() &&
+           !engine_->is_in_memory();
+  }
+  void end_sharing_of_file() const {
+    if (is_file_shared()) gate_.mutex_.base().shared_readers().exclude();
+  }
+
  private:
   friend struct KeyspaceSlot;  // When a slot finds its keyspace, it turns on the events for its watchers.
   friend class LockedRead;
@@ -58,9 +71,6 @@ class ReadAccess {
   void enter() noexcept {
     if (!reading_) return static_cast<void>(gate_.turn_away());
     engine_ = gate_.engine_.get();
-    // Any read of a file may change its cache.
-    SharedReaders& shared = gate_.mutex_.base().shared_readers();
-    if (os::has_threads && shared.are_admitted() && is_open() && !engine_->is_in_memory()) shared.exclude();
     show_persisted(true);
   }
   Engine* engine_if_open() const { return engine_; }

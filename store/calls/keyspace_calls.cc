@@ -76,7 +76,14 @@ auto Keyspace::try_look(FairLock::Claims claims, Fn&& fn) const {
   using Answer = std::invoke_result_t<Fn, const ReadAccess&, Reader&>;
   using Outcome = std::optional<Result<Answer>>;
   if (state_->gate.is_barred()) return Outcome(tl::unexpected(state_->gate.refusal()));
-  ReadAccess reading(state_->gate, slot_->view, claims);
+  ReadAccess reading(state_->gate, slot_->view, claims, ReadAccess::SharingEnds::later);
+  if constexpr (std::is_void_v<Answer> && os::has_threads) {
+    // Sharing may have begun while this read waited. If it ended that, two threads would take turns for ever.
+    const bool may_share = claims == FairLock::no_claims && reading.is_file_shared();
+    if (may_share && try_without_lock([&](Reader& reader) { fn(reading, reader); }))
+      return Outcome(Result<void>());
+  }
+  reading.end_sharing_of_file();
   const KeyspaceState* keyspace = slot_->find(reading);
   if (keyspace == nullptr)
     return Outcome(tl::unexpected(reading.is_open() ? slot_->problem() : state_->gate.refusal()));
