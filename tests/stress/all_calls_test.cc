@@ -129,7 +129,10 @@ class AllCalls : public LinkedPair {
   void add_upkeep() {
     operators().add("trim and report", 60ms, [this](Random&) { trim_and_report(); });
     operators().add("back up", 800ms, [this](Random& random) { back_up(random); });
-    operators().add("purge and scrub", 2s, [this](Random&) {
+    // A purge drops the logs, so the hub may need a state transfer. Purges in a row would keep it behind.
+    operators().add("purge, or let the hub catch up", 1s, [this, has_purged = false](Random&) mutable {
+      if (std::exchange(has_purged, !has_purged))
+        return static_cast<void>(worked(banks_->confirm(banks_->version(), Quorum::hubs(1), unlimited)));
       worked(replica().purge());
       if (GetParam().is_file()) worked(replica().scrub());
     });
