@@ -4,11 +4,12 @@
 //
 // Each kind of work runs alone, and then beside threads that read a large map again and again. Half of them
 // export it, and the others loop over it. A row shows the longest wait as a share of what is allowed: three
-// times the work alone, plus one read. Fails if a share is above 1.
+// times the work alone, plus the longest read. Fails if a share is above 1.
 #include <algorithm>
 #include <chrono>
 #include <filesystem>
 #include <functional>
+#include <mutex>
 #include <string>
 #include <thread>
 #include <vector>
@@ -16,6 +17,7 @@
 #include "bench/record.h"
 #include "net/node.h"
 #include "store/replica.h"
+#include "store/system/machine.h"
 
 namespace syncline::bench {
 namespace {
@@ -40,18 +42,31 @@ class LongReaders {
  public:
   LongReaders(const Keyspace& large, int count) {
     for (int i = 0; i < count; ++i)
-      threads_.emplace_back([&large, i](const std::stop_token& stop) {
+      threads_.emplace_back([this, &large, i](const std::stop_token& stop) {
         while (!stop.stop_requested()) read(large, i % 2 == 0);
       });
   }
 
-  static void read(const Keyspace& large, bool exports) {
-    const auto go_on = [](std::string_view, const Value&) { return true; };
-    require(exports ? large.to_json().has_value() : large.map("all").for_each("", go_on).has_value(),
-            "it reads");
+  // Returns the processor time of the longest read so far, which leaves out its own waits.
+  double longest_ms() const {
+    const std::lock_guard guard(mutex_);
+    return longest_.count();
   }
 
  private:
+  using Millis = std::chrono::duration<double, std::milli>;
+
+  void read(const Keyspace& large, bool exports) {
+    const auto go_on = [](std::string_view, const Value&) { return true; };
+    const auto began = os::thread_time();
+    require(exports ? large.to_json().has_value() : large.map("all").for_each("", go_on).has_value(),
+            "it reads");
+    const std::lock_guard guard(mutex_);
+    longest_ = std::max<Millis>(longest_, os::thread_time() - began);
+  }
+
+  mutable std::mutex mutex_;
+  Millis longest_{};
   std::vector<std::jthread> threads_;
 };
 
@@ -90,8 +105,7 @@ double measure_waits(const std::string& path) {
     return time_ms([&] { require(shop.wait_for(version, 5min).has_value(), "the change arrives"); });
   };
   change_of_peer(10'000);
-  const double read_ms = times_ms([&] { return time_ms([&] { LongReaders::read(large, true); }); }).back();
-  fmt::print("{}, beside reads of {:.0f} ms\n", path.empty() ? "in memory" : "in a file", read_ms);
+  fmt::print("{}\n", path.empty() ? "in memory" : "in a file");
 
   double largest = 0;
   const auto measure = [&](const char* name, const std::function<double()>& timed_work) {
@@ -100,8 +114,9 @@ double measure_waits(const std::string& path) {
     for (const int count : {1, 8}) {
       const LongReaders readers(large, count);
       const double wait_ms = times_ms(timed_work).back() - alone_ms;
-      const double share = wait_ms / (3 * alone_ms + read_ms);
-      fmt::print("; {} readers add {:.0f} ms ({:.2f})", count, wait_ms, share);
+      const double share = wait_ms / (3 * alone_ms + readers.longest_ms());
+      fmt::print("; {} with reads of {:.0f} ms add {:.0f} ms ({:.2f})", count, readers.longest_ms(), wait_ms,
+                 share);
       largest = std::max(largest, share);
     }
     fmt::print("\n");
