@@ -4,7 +4,8 @@
 
 namespace syncline {
 
-// A lone thread never admits shared readers for its brief reads, because each that gives up wastes work.
+// In memory, a lone thread never admits shared readers for its brief reads, because each that gives up wastes
+// work.
 LockedRead::LockedRead(ReadAccess& access, FairLock::Claims claims)
     : access_(access), reading_(*access.reading_), is_brief_(claims == FairLock::no_claims) {
   if (!is_brief_ || reading_.has_waited()) share_memory();

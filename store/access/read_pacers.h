@@ -50,8 +50,7 @@ class LockedRead final : public detail::ReadPacer {
   LockedRead(ReadAccess& access, FairLock::Claims claims);
 
   bool has_given_up() const { return is_brief_ && steps_ > brief_steps_max; }
-  // Returns whether this read has met others, and leaves the lock free when it ends.
-  bool is_contended() const { return reading_.has_waited() && !reading_.is_guest(); }
+  bool is_guest() const { return reading_.is_guest(); }
   // Lets reads without the lock begin, until a thread takes the lock to change something that they use.
   void admit_shared_readers() { access_.gate_.mutex_.base().shared_readers().admit(); }
 

@@ -94,7 +94,7 @@ auto Keyspace::try_look(FairLock::Claims claims, Fn&& fn) const {
   // `fn` may destroy this handle.
   const auto checked = [&, &chores = state_->chores, &file = state_->file](Result<Answer> answer) -> Outcome {
     if (pacer.has_given_up()) return std::nullopt;
-    if (os::has_threads && pacer.is_contended() && file.store() && file.store()->take_run_of_hits())
+    if (os::has_threads && file.store() && !pacer.is_guest() && file.store()->take_run_of_hits())
       pacer.admit_shared_readers();
     if (inside.has_nested_call()) answer = tl::unexpected(inside_error());
     if (!reader.error()) return answer;
