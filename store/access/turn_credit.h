@@ -24,10 +24,10 @@ class TurnCredit {
     turns_ahead_ = static_cast<int>(waiters) + 1;
     return left_ > Clock::duration::zero();
   }
-  // After a wait at the back, the thread gets the average time of the turns before it. Among short turns,
+  // After a wait at the back, the thread gets the average time of the turns before it. Among shorter turns,
   // credit would only cost switches of threads.
   void end_wait(Clock::time_point now) {
-    constexpr std::chrono::milliseconds credit_min{1};
+    constexpr std::chrono::milliseconds credit_min{5};
     const Clock::duration average = (now - since_) / turns_ahead_;
     if (left_ <= Clock::duration::zero() && average >= credit_min) left_ = average;
     since_ = now;
