@@ -162,6 +162,7 @@ class BatchedKeyCursor final : public detail::KeyCursor {
 namespace detail {
 
 void KeyCursor::show_rendered(Reader& reader, std::string_view key, std::string_view json) {
+  if (!reader.step()) reader.pause();  // The loop's body may be slow, and reads no leaf of this document.
   reader.rendered_path_.assign(key).append(flat_path_end);
   reader.rendered_json_ = json;
 }

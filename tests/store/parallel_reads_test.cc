@@ -83,6 +83,22 @@ TEST_P(ParallelReads, AFunctionOfTheAppPassesALongReadOfTheLibraryButNoOtherFunc
   }));
 }
 
+// From its 511th document on, the loop has the next 256 at hand.
+TEST_P(ParallelReads, ALoopPausesBetweenDocumentsThatItHasReadAhead) {
+  must(flags.update([](Update& tx) {
+    for (int i = 1'000; i < 1'800; ++i) tx.doc("order/" + std::to_string(i)).put(R"({"paid":true})");
+  }));
+  std::future<void> lookup;
+  must(flags.read([&](Reader& reader) {
+    for (const auto& order : reader.docs({.prefix = "order/", .limit = 700})) {
+      if (order.key == "order/1520")
+        lookup = std::async(std::launch::async, [&] { EXPECT_EQ(must(shop.text("note").str()), "tea"); });
+      if (lookup.valid() && lookup.wait_for(100ms) == std::future_status::ready) break;
+    }
+    EXPECT_TRUE(has_returned(lookup));
+  }));
+}
+
 TEST_P(ParallelReads, AReadThatGetsLongBeginsAgainAndGivesTheWholeAnswer) {
   std::promise<void> given_up;
   std::future<void> other;
