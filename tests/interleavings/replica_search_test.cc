@@ -77,7 +77,7 @@ ReplicaOptions draw_options(Random& random, const std::string& folder) {
   if (random.chance(1, 4)) return options;
   options.path = folder + "shop.db";
   if (random.chance(1, 2)) options.durability = Durability::relaxed;
-  if (random.chance(1, 6)) options.commit_window = 3ms;
+  if (random.chance(1, 3)) options.commit_window = 30ms;
   return options;
 }
 

@@ -42,7 +42,7 @@ std::int64_t check_side(Reader& reader, const std::string& side, int its_fields)
 
 std::int64_t write_side(Update& tx, const std::string& side, int its_fields, bool aborts) {
   const std::int64_t number = tx.counter(side + "/count").total() + 1;
-  tx.text(side + "/text").insert(0, "x");
+  tx.text(side + "/text").insert(0, aborts ? "!" : "x");
   for (int i = 0; i < its_fields; ++i) {
     const std::string field = std::to_string(i);
     expect(number_of(tx.map(side + "/fields").find(field)) == number - 1, "an update reads an old value");
@@ -69,6 +69,7 @@ Shop::Shop(Replica& replica, Replica& peer, bool is_large)
       dropped_(replica.keyspace("cart")),
       hits_(replica.keyspace("stats"), "hits", 1ms) {
   succeeds(here_.update([is_large](Update& tx) {
+    tx.set("flags").insert("open");
     for (std::size_t i = 0; is_large && i <= brief_steps_max; ++i) tx.set("large").insert(i);
   }));
   update();
@@ -80,6 +81,7 @@ std::int64_t Shop::write(Update& tx, bool aborts) {
   const AppFunction function;
   const std::int64_t number = write_side(tx, "own", fields, aborts);
   expect(number > returned_, "an update misses an earlier one");
+  if (!aborts) written_ = number;
   return number;
 }
 
@@ -158,10 +160,13 @@ void Shop::wait_until() {
 
 // ---- reads through views ----
 
-// In a file, so many reads from the cache let them run without the lock.
 void Shop::read_fields() {
+  // In a file, so many answers from the cache let the next reads run without the lock.
+  for (int i = 0; i < 34; ++i)
+    if (const auto is_open = here_.set("flags").contains("open"); succeeds(is_open))
+      expect(*is_open, "an element is missing");
   std::int64_t least = 0;
-  for (int i = 0; i < 40; ++i) {
+  for (int i = 0; i < 6; ++i) {
     least = std::max(least, returned_);
     const auto found = here_.map("own/fields").find(std::to_string(i % 3));
     if (!succeeds(found)) return;
@@ -186,7 +191,9 @@ void Shop::read_pair() {
 void Shop::read_text() {
   const std::int64_t least = returned_;
   if (const auto text = here_.text("own/text").str(); succeeds(text))
-    expect(std::ssize(*text) >= least, "a text is old");
+    expect(
+        std::ssize(*text) >= least && std::ssize(*text) <= written_ && text->find('!') == std::string::npos,
+        "a text is old, or from an update that hasn't ended");
 }
 
 void Shop::export_all() {

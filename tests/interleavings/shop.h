@@ -73,6 +73,7 @@ class Shop {
 
   Keyspace here_, at_peer_, dropped_;
   GatheredCounter hits_;
+  std::int64_t written_ = 0;   // The number of the last update whose function has ended.
   std::int64_t returned_ = 0;  // The highest number of an update that has succeeded.
   std::int64_t arrived_ = 0;   // Like `returned_`, for the peer's updates that have arrived.
   std::int64_t added_ = 0;

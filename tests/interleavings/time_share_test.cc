@@ -114,6 +114,13 @@ TEST_P(BesideLongReaders, AnUpdateBehindAnImportWaitsForItAndOneRead) {
   EXPECT_LE(time_of([this] { write(100us); }), 200ms + long_read);
 }
 
+TEST_P(BesideLongReaders, AllWritersThatHaveWaitedForAReadGoBeforeTheNextOne) {
+  pass(long_read / 2);
+  repeat([this] { write(200ms), pass(1s); });
+  pass(100us);
+  EXPECT_LE(time_of([this] { write(100us); }), 200ms + long_read);
+}
+
 TEST_P(BesideLongReaders, BusyWritersStarveNoReader) {
   for (int i = 0; i < 3; ++i) repeat([this] { write(200us); });
   std::ranges::fill(reads_, 0);
