@@ -51,6 +51,21 @@ const pairs = (ones, others = ones) => ones.flatMap((one) => others.map((other) 
 for (const isOnline of [false, true]) {
   const when = isOnline ? 'online' : 'offline';
 
+  test(`${when}, a list keeps what nobody removed, and each addition`, async () => {
+    const base = ['a', 'b', 'c'];
+    const rests = [base, ...base.map((gone) => base.filter((each) => each !== gone))];
+    const edits = (added) => rests.flatMap((rest) => [rest, [...rest, added]]);
+    const cases = pairs(edits('x'), edits('y')).map(([hers, his]) => ({ base, hers, his }));
+    cases.push({ base, hers: [...base, 'x'], his: [...base, 'x'] });
+    const docs = await afterSaves(cases, isOnline);
+    cases.forEach(({ hers, his }, at) => {
+      const kept = base.filter((each) => hers.includes(each) && his.includes(each));
+      const added = [...hers, ...his].filter((each) => !base.includes(each));
+      const found = [...docs[at].get(), ...docs[at].conflicts().map(({ value }) => value)];
+      assert.deepEqual(found.sort(), [...kept, ...added], `${hers} and ${his}`);
+    });
+  });
+
   test(`${when}, a declared field takes the edits of both, and nothing else`, async () => {
     const form = ([note, stock]) => ({ note: text(note), stock: counter(stock) });
     const edits = pairs(pairs(['b', 'a b'], [10, 7]), pairs(['b', 'b c'], [10, 7, 11]));
@@ -61,21 +76,34 @@ for (const isOnline of [false, true]) {
       edits.map(([hers, his]) => [{ note: hers[0] + his[0].slice(1), stock: hers[1] + his[1] - 10 }, []]),
     );
   });
+
+  test(`${when}, a default leaves what a peer has written`, async () => {
+    const written = { note: 'Allergic', stock: 7 };
+    const forms = [written, { note: text('Allergic'), stock: counter(7) }];
+    const his = { note: text(), stock: counter() };
+    const cases = pairs([{}, { note: null, stock: null }], forms).map(([base, hers]) => ({
+      base,
+      hers,
+      his,
+    }));
+    assert.deepEqual(
+      (await afterSaves(cases, isOnline)).map((doc) => doc.get()),
+      cases.map(() => written),
+    );
+  });
 }
 
-test('online, a default leaves what a peer has written', async () => {
-  const written = { note: 'Allergic', stock: 7 };
-  const forms = [written, { note: text('Allergic'), stock: counter(7) }];
-  const his = { note: text(), stock: counter() };
-  const cases = pairs([{}, { note: null, stock: null }], forms).map(([base, hers]) => ({
-    base,
-    hers,
-    his,
-  }));
-  assert.deepEqual(
-    (await afterSaves(cases, true)).map((doc) => doc.get()),
-    cases.map(() => written),
-  );
+test('the default of a put() or merge() yields, also in a new record', async () => {
+  const { adas, bobs, sync } = await newPeers();
+  for (const key of ['put', 'merge']) adas.doc(key).put({});
+  sync();
+  const keys = ['put', 'merge', 'new'];
+  for (const key of keys) adas.doc(key).put({ note: 'Allergic' });
+  for (const key of keys) bobs.doc(key)[key === 'merge' ? 'merge' : 'put']({ note: text() });
+  sync();
+  for (const key of keys) {
+    assert.deepEqual([bobs.get(key), bobs.doc(key).conflicts()], [{ note: 'Allergic' }, []], key);
+  }
 });
 
 test('what equals its base writes nothing', async () => {
