@@ -119,10 +119,10 @@ bool Keyspace::try_without_lock(absl::FunctionRef<void(Reader&)> look_at) const 
   SharedRead shared(state_->gate);
   const KeyspaceState* const keyspace = shared.engine() != nullptr ? slot_->found(shared) : nullptr;
   if (keyspace == nullptr) return false;
-  const CachedLeaves cached(state_->file.store().get(), *keyspace, slot_->view);
+  const CachedLeaves cached(state_->file.store().get(), *keyspace);
   Reader reader(*shared.engine(), *keyspace);
   reader.pacer_ = &shared;
-  if (cached.are_usable()) reader.cached_ = &cached;
+  if (cached.are_usable(*shared.engine(), slot_->view)) reader.cached_ = &cached;
   if (reader.cached_ == nullptr && !shared.engine()->can_share_reads(*keyspace)) return false;
   look_at(reader);
   return !reader.error();

@@ -16,28 +16,26 @@ namespace syncline {
 class CachedLeaves final : public detail::LeafFinder {
  public:
   // `store` is null if the replica has none, or one of the app.
-  CachedLeaves(const SqliteStore* store, const KeyspaceState& keyspace, ReadAccess::View view)
-      : store_(store), keyspace_(keyspace), view_(view) {}
+  CachedLeaves(const SqliteStore* store, const KeyspaceState& keyspace)
+      : store_(store), keyspace_(keyspace) {}
 
   // Returns whether a read with the lock would go straight to the store, too.
-  bool are_usable() const {
+  bool are_usable(const Engine& engine, ReadAccess::View view) const {
+    if (store_ == nullptr) return false;
+    if (view == ReadAccess::View::newest && !engine.is_persisted(keyspace_)) return false;
     const LeafStore& leaves = keyspace_.leaves();
-    return store_ != nullptr && leaves.lost().empty() && !leaves.is_withheld_on_disk() &&
-           leaves.staging_area() == nullptr;
+    return leaves.lost().empty() && !leaves.is_withheld_on_disk() && leaves.staging_area() == nullptr;
   }
 
  private:
   std::optional<std::string_view> find(std::string_view leaf) const override {
-    const LeafStore& leaves = keyspace_.leaves();
-    if (view_ == ReadAccess::View::newest && leaves.has_pending(leaf)) return std::nullopt;
-    const auto value = store_->find_cached(leaves.keyspace(), leaf);
+    const auto value = store_->find_cached(keyspace_.leaves().keyspace(), leaf);
     return value && (value->empty() || is_leaf_value(*value, keyspace_.actors().size())) ? value
                                                                                          : std::nullopt;
   }
 
   const SqliteStore* store_;
   const KeyspaceState& keyspace_;
-  ReadAccess::View view_;
 };
 
 }  // namespace syncline
