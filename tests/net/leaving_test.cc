@@ -342,15 +342,17 @@ TEST(Ephemeral, HandsItsFilesOnThroughEachGeneration) {
 
 TEST(Ephemeral, NamesTheFilesThatNoHubTakes) {
   const Folder folder;
+  const FileLimits no_room{.disk_free_bytes_min = std::uint64_t{1} << 62};
   Replica hub =
-      Replica::open({.path = folder / "hub.db", .hold = {""}, .files = {.limits = {.file_bytes_max = 4}}})
-          .value();
+      Replica::open({.path = folder / "hub.db", .hold = {""}, .files = {.limits = no_room}}).value();
   const Node node = Node::start(hub, quick()).value();
   Peer instance(folder / "instance.db");
   instance.start(ephemeral({node.address()}));
-  instance.put("photo", instance.shop.attach("too large", "image/png").value());
+  instance.put("photo", instance.shop.attach("a photo", "image/png").value());
   ASSERT_TRUE(instance.node->wait_until_synced(patience));
-  EXPECT_THAT(to_string(instance.node->stop_within(0ms).error()), HasSubstr("attached files in \"shop\""));
+  const Result<void> stopped = instance.node->stop_within(0ms);
+  ASSERT_FALSE(stopped);
+  EXPECT_THAT(to_string(stopped.error()), HasSubstr("attached files in \"shop\""));
 }
 
 TEST(Ephemeral, IsForgottenOnlyByTheMajority) {
