@@ -72,12 +72,15 @@ class ShiftFinder {
         if (!added_.contains(each->dot)) dots.add(*each);
       const ElementDot *const was = dots.shown(id), *const is = index.elements.shown(id);
       if (was != nullptr && is != nullptr && was->dot == is->dot) continue;
-      const auto gap = was != nullptr && !lost_header ? index.order.place_of(was->dot) : std::nullopt;
-      if (was != nullptr && !gap) return std::nullopt;
       const auto at = index.position_of(id);
-      if (gap) shifts.sorted.push_back({*gap, false}), ++removals[*gap];
+      if (was != nullptr) {
+        if (lost_header) return std::nullopt;
+        const auto gap = index.order.place_of(was->dot);
+        if (!gap) return std::nullopt;
+        shifts.sorted.push_back({*gap, false}), ++removals[*gap];
+        if (at && *gap == *at + 1) shifts.renewed.emplace(*at, *was);
+      }
       if (at) shifts.sorted.push_back({*at, true}), shifts.added.insert(id);
-      if (at && gap == *at + 1) shifts.renewed.emplace(*at, *was);
     }
     // An element has kept its place if nothing stood or stands between its new and its old position.
     std::erase_if(shifts.renewed, [&](const auto& each) { return removals[each.first + 1] != 1; });

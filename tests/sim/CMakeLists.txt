@@ -51,7 +51,6 @@ target_link_libraries(syncline_fleet PUBLIC syncline::sim)
 target_compile_definitions(syncline_fleet PRIVATE SYNCLINE_NO_MISUSE_WARNINGS)
 syncline_private_flags(syncline_fleet)
 syncline_compile_together(syncline_fleet)
-syncline_precompile_library_headers(syncline_fleet)
 
 syncline_test(sim_test SOURCES sim_test.cc LINKS syncline_simulator TIMEOUT 900 SHARDS 4 DEEP)
 syncline_test(sim_devices_test SOURCES devices_test.cc LINKS syncline_simulator TIMEOUT 900 DEEP)

@@ -32,7 +32,11 @@ std::multiset<std::string> public_functions(std::string_view header, const std::
     if (std::string_view(")}]").find(next) != std::string_view::npos) --depth;
     if (next == '>' && code[at - 1] != '-') --depth;
     const bool continues = is_word(next) || next == '~' || (next == '=' && word == "operator");
-    word = continues ? word + next : "";
+    if (continues) {
+      word += next;
+    } else {
+      word.clear();
+    }
   }
   return names;
 }
