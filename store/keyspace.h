@@ -86,8 +86,8 @@ using ListView = List::View<KeyspaceHome>;
 
 // A handle on one keyspace. It is cheap to copy. Any thread may use it; one lock guards the replica. Reads
 // are local, see every update that has returned, and don't wait for a commit. A short read through a view
-// doesn't wait for a long read either. In memory, such reads run in parallel, except in texts and lists. In a
-// file, lookups of cached elements, fields of maps and registers do.
+// passes a long read between two of its leaves. In memory, such reads run in parallel, except in texts and
+// lists. In a file, lookups of cached elements, fields of maps and registers do.
 //
 // Calls fail with `storage` or `damaged` if the disk does, and with `closed` after the Replica was destroyed
 // or the keyspace dropped, and in a forked child. Calls that return no Result then behave as if the keyspace
@@ -96,7 +96,8 @@ using ListView = List::View<KeyspaceHome>;
 // Some functions that you pass in run under the lock: those of update(), read(), for_each(), for_each_key()
 // and wait_until(), and the first one of read_and_watch(). Inside them, a call on the replica that returns a
 // Result fails with `invalid_argument`. Any other call returns nothing, and makes the enclosing one fail so.
-// These functions may begin *_async() calls, and destroy any object.
+// These functions may begin *_async() calls, and destroy any object. They never overlap, so they may share a
+// mutex. A thread that holds that mutex elsewhere must not call the replica.
 class SYNCLINE_EXPORT Keyspace {
  public:
   // How many tokens of updates each replica remembers; see update().
