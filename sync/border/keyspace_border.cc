@@ -110,8 +110,8 @@ void KeyspaceBorder::before_merge(const ChangeView* delta) {
   if (may_bring_marks) before_marks_ = keyspace_.state.version();
 }
 
-// Removes the marks that the merge has brought. The same record has the removal, so this replica never shows
-// a state with such a mark.
+// Removes the marks that the merge has brought. One record stores both the merge and the removal, so this
+// replica never shows a state with such a mark.
 Result<void> KeyspaceBorder::after_merge(Time now) {
   if (!before_marks_) return {};
   const LocalVersion before = *std::exchange(before_marks_, std::nullopt);

@@ -49,7 +49,7 @@ class StoredLeaves {
     const auto kept = cache_.find(keyspace, leaf);
     return kept && kept->empty() && !damage_.is_none() ? std::nullopt : kept;
   }
-  // Returns whether the cache has answered all of many reads, and then counts them anew.
+  // Returns true if the cache has answered the last 32 reads. A true answer starts the count again.
   bool take_run_of_hits() {
     constexpr std::size_t hits_min = 32;
     return hits_ >= hits_min && std::exchange(hits_, 0) > 0;
