@@ -6,6 +6,7 @@ syncline_library(net UMBRELLA
     net.h
     node.h
     policy.h
+    profile.h
     security.h
   SOURCES
     admission/admission.cc
