@@ -46,11 +46,12 @@ inline ProfileOptions lasting_hub_options(const ServiceProfile& profile, std::st
 }
 
 // Returns the options of an instance. It is an ephemeral hub in memory, holds all keyspaces, and reuses
-// writers' ids. Without a lasting hub, it begins a cluster after it has found no data for 30 s.
+// writers' ids. Without a lasting hub, it begins a cluster after it has found no data for 90 s. In that time,
+// devices with an `idle_interval` of up to a minute bring what has outlived their hubs.
 inline ProfileOptions instance_options(const ServiceProfile& profile) {
   ProfileOptions options = lasting_hub_options(profile, {});
   options.node.ephemeral = true;
-  if (!profile.has_lasting_hub) options.node.bootstrap_after = std::chrono::seconds(30);
+  if (!profile.has_lasting_hub) options.node.bootstrap_after = std::chrono::seconds(90);
   return options;
 }
 
