@@ -5,3 +5,4 @@
 #include "keys.h"
 #include "logins.h"
 #include "node.h"
+#include "profile.h"

@@ -315,6 +315,7 @@ class SYNCLINE_EXPORT Node {
   //
   // Fails with `invalid_argument` for wrong options and files of `security`, `network` if it can't listen on
   // the address, and `wrong_cluster` if the replica belongs to another cluster. Also fails with `closed`.
+  // A new replica that would have waited for its cluster's data then isn't ready.
   static Result<Node> start(Replica& replica, NodeOptions options);
   Node(Node&&) noexcept;
   // Stops the node that this object held before.
@@ -359,6 +360,12 @@ class SYNCLINE_EXPORT Node {
   // Returns the "host:port" that peers should dial, or nothing if they can't.
   std::string address() const;
 
+  // Waits until the replica has its cluster's data, so that Replica::check_ready() succeeds. Fails with
+  // `timeout`, which says what is missing and what to do. Fails with `closed` if the node stops, with
+  // `invalid_argument` on the node's own thread, and like check_ready() if the store is at fault.
+  Result<void> wait_until_ready(std::chrono::milliseconds timeout);
+  // Like wait_until_ready(), but returns at once and gives the result to `done`. Works on every thread.
+  PendingCall wait_until_ready_async(std::chrono::milliseconds timeout, Completion<void> done);
   // Lets this new hub begin a cluster now, so that it and the new hubs around it become ready. Call it only
   // if no data exists anywhere. Returns false, and changes nothing, if the hub has its cluster's data or is
   // receiving it. Fails with `invalid_argument` on a device, and with `closed` after stop().

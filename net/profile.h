@@ -1,5 +1,11 @@
 // The profile for services: the options of instances that come and go, and of a lasting hub beside them.
-// docs/operate/instances.md has the reasons.
+// docs/operate/service.md takes such a service to production.
+//
+//   auto edge = syncline::start_instance({.cluster = "edge", .peers = {"peers.internal:7946"},
+//                                         .listen = "0.0.0.0:7946", .secret = "cluster.secret"});
+//   if (!edge || !edge->node.wait_until_ready(5min)) return 1;
+//   serve(edge->replica);
+//   return edge->node.stop_within(10s) ? 0 : 1;
 #pragma once
 
 #include <chrono>
@@ -53,6 +59,28 @@ inline ProfileOptions instance_options(const ServiceProfile& profile) {
   options.node.ephemeral = true;
   if (!profile.has_lasting_hub) options.node.bootstrap_after = std::chrono::seconds(90);
   return options;
+}
+
+// A replica and its running node.
+struct ServiceInstance {
+  Replica replica;
+  Node node;
+};
+
+// Like start_instance(), with options that the caller has changed.
+[[nodiscard]] inline Result<ServiceInstance> start_instance_with(ProfileOptions options) {
+  Result<Replica> replica = Replica::open(std::move(options.replica));
+  if (!replica) return tl::unexpected(std::move(replica.error()));
+  Result<Node> node = Node::start(*replica, std::move(options.node));
+  if (!node) return tl::unexpected(std::move(node.error()));
+  return ServiceInstance{std::move(*replica), std::move(*node)};
+}
+
+// Opens a replica with instance_options(), and starts its node. Doesn't wait for any peer, so call
+// Node::wait_until_ready() before the first read or write. That covers all keyspaces of the cluster, also
+// those that the app opens later. Fails like Replica::open() and Node::start().
+[[nodiscard]] inline Result<ServiceInstance> start_instance(const ServiceProfile& profile) {
+  return start_instance_with(instance_options(profile));
 }
 
 }  // namespace syncline

@@ -135,6 +135,7 @@ syncline_library(store UMBRELLA
     calls/native/lease_calls.cc
     calls/native/memory_calls.cc
     calls/native/promise_calls.cc
+    calls/native/ready_calls.cc
     calls/native/shared_replica_calls.cc
     calls/native/voter_admin_calls.cc
     calls/offer_calls.cc

@@ -98,6 +98,8 @@ struct Node::Impl final : Dependent, FindingSource {
   Result<void> hand_over(Departure& departure, std::chrono::milliseconds timeout);
   void hand_over_briefly(Departure& departure);
   void warn_of_leaving(const Result<void>& allowed) const;
+  void warn_of_last_copy() const;
+  Result<void> check_may_wait(const std::string& call) const;
   Result<void> stop_within(std::chrono::milliseconds timeout, std::optional<LeaveOptions> leaving);
   std::shared_ptr<UnsentWork> work_to_await(SyncOptions chosen) const {
     return chosen.strict ? std::make_shared<UnsentWork>(keyspaces) : nullptr;
@@ -176,11 +178,14 @@ Node& Node::operator=(Node&&) noexcept = default;
 Node::~Node() = default;
 
 Result<Node> Node::start(Replica& replica, NodeOptions options) {
-  auto good = checked(std::move(options));
-  if (!good) return tl::unexpected(std::move(good.error()));
-  auto impl = Dependent::launch<Impl>(SharedReplica(replica), std::move(*good));
-  if (!impl) return tl::unexpected(std::move(impl.error()));
-  return Node(std::move(*impl));
+  const bool expects_data = !options.join.empty() || !options.attach.empty() || options.bootstrap_after;
+  const SharedReplica shared(replica);
+  auto impl = checked(std::move(options)).and_then([&](NodeOptions good) {
+    return Dependent::launch<Impl>(shared, std::move(good));
+  });
+  if (impl) return Node(std::move(*impl));
+  if (expects_data && !shared.ended()) HealthAdmin(*shared).note_failed_start(impl.error());
+  return tl::unexpected(std::move(impl.error()));
 }
 
 Result<void> Node::Impl::start() {
@@ -323,6 +328,27 @@ Result<void> Node::leave_with(std::chrono::milliseconds timeout, LeaveOptions op
 std::uint16_t Node::port() const { return impl_ ? impl_->port : std::uint16_t{0}; }
 std::string Node::address() const { return impl_ ? impl_->address : std::string(); }
 
+Result<void> Node::Impl::check_may_wait(const std::string& call) const {
+  if (!host.is_loop_thread()) return check_outside();
+  return failure(Errc::invalid_argument,
+                 call + "() must not run on the node's own thread: use " + call + "_async()");
+}
+
+Result<void> Node::wait_until_ready(std::chrono::milliseconds timeout) {
+  return Dependent::with(impl_, [=](const Impl& node) {
+    return node.check_may_wait("wait_until_ready").and_then([&] {
+      return HealthAdmin(*node.replica()).wait_until_ready(node.entrance.session.node, timeout);
+    });
+  });
+}
+
+PendingCall Node::wait_until_ready_async(std::chrono::milliseconds timeout, Completion<void> done) {
+  return Dependent::with(impl_, std::move(done), [=](const Impl& node, Completion<void> taken) {
+    return HealthAdmin(*node.replica())
+        .wait_until_ready_async(node.entrance.session.node, timeout, std::move(taken));
+  });
+}
+
 Result<bool> Node::bootstrap() {
   return Dependent::with(impl_, [](const Impl& node) -> Result<bool> {
     if (node.is_device)
@@ -452,11 +478,7 @@ Result<void> Node::wait_until_synced(std::chrono::milliseconds timeout) {
 
 Result<void> Node::wait_until_synced_with(std::chrono::milliseconds timeout, SyncOptions options) {
   return Dependent::with(impl_, [=](const Impl& node) -> Result<void> {
-    if (node.host.is_loop_thread())
-      return failure(
-          Errc::invalid_argument,
-          "wait_until_synced() must not run on the node's own thread: use wait_until_synced_async()");
-    if (auto outside = node.check_outside(); !outside) return outside;
+    if (auto allowed = node.check_may_wait("wait_until_synced"); !allowed) return allowed;
     return HealthAdmin(*node.replica())
         .wait({node.entrance.session.node}, timeout, node.work_to_await(options));
   });

@@ -101,6 +101,9 @@ class SYNCLINE_EXPORT HealthAdmin {
   // Begins a transport, before its first link. If the store `is_new`, the replica may await its first
   // sync; see Joining::handle_transport().
   void begin_transport(const NodeName& node, Surroundings around, bool is_new) const;
+  // Notes that a transport which would have brought the cluster's data couldn't start. Until the next one
+  // does, a new store isn't ready.
+  void note_failed_start(const Error& why) const;
   // See Node::bootstrap().
   Result<bool> bootstrap() const;
   bool is_joining() const;
@@ -121,6 +124,12 @@ class SYNCLINE_EXPORT HealthAdmin {
   // Gives the linked hubs all spare ids, and each own id whose changes a peer has. Then ends the reuse.
   void hand_on_ids() const;
   IdFacts id_facts() const;
+
+  // ---- ready? ----
+  // Like Node::wait_until_ready() and its form with a completion.
+  Result<void> wait_until_ready(const NodeName& node, std::chrono::milliseconds timeout) const;
+  PendingCall wait_until_ready_async(const NodeName& node, std::chrono::milliseconds timeout,
+                                     Completion<void> done) const;
 
   // ---- in sync? ----
   // Like Replica::wait_until_synced() and its form with a completion. With `unsent`, the wait is strict.

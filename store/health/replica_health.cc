@@ -37,6 +37,14 @@ Result<void> ReplicaHealth::check_store() {
   return owned;
 }
 
+Result<void> ReplicaHealth::check_transport() const {
+  // The app may have a transport of its own, which doesn't say when the first sync ends.
+  if (!transports_.empty() || has_had_link_ || (!failed_start_ && !joining_.lacks_data())) return {};
+  return failure(Errc::no_peer, "this new replica hasn't received its cluster's data yet, and " +
+                                    (failed_start_ ? "its node has failed to start: " + failed_start_->detail
+                                                   : "has no node: start one"));
+}
+
 // With thousands of links, a hub looks less often, so that it stays idle.
 void ReplicaHealth::look_if_due(Time now) {
   EngineInternals::spare_ids(engine_).look(now.wall);
@@ -51,6 +59,7 @@ void ReplicaHealth::look_if_due(Time now) {
 
 void ReplicaHealth::handle_work(const Session& session, Time now) {
   remember_kind_of_hubs(engine_, links_, session);
+  has_had_link_ = true;
   doubts_.handle_work(session);
   summary_judge_.handle_work(session, now);
   id_census_.handle_work(session, now.monotonic);
@@ -86,6 +95,7 @@ void ReplicaHealth::handle_settled() {
 void ReplicaHealth::set_surroundings(const NodeName& node, std::optional<Surroundings> around, Time now) {
   if (around) {
     transports_[node] = std::move(*around);
+    failed_start_.reset();
     engine_.delivery_desk().note_transport();
     reach_.tend(now.monotonic);
   } else {

@@ -63,6 +63,9 @@ class ReplicaHealth final : public HealthViewer {
   Joining& joining() { return joining_; }
   // See Joining::bootstrap().
   bool bootstrap(Time now);
+  void handle_failed_start(Error why) { failed_start_ = std::move(why); }
+  // Fails with `no_peer` if no transport runs, although the replica needs one to get its cluster's data.
+  Result<void> check_transport() const;
   // Fails with `storage` if the database, its log or the folder of attached files is gone.
   Result<void> check_store();
 
@@ -108,6 +111,8 @@ class ReplicaHealth final : public HealthViewer {
   Transports transports_;
   Joining joining_;
   SharedDoubts doubts_{engine_, links_, transports_, joining_};
+  std::optional<Error> failed_start_;  // Until a transport begins.
+  bool has_had_link_ = false;
   PeerProgress progress_;
   PeerReach reach_{links_, transports_};
   FindingLog finding_log_;

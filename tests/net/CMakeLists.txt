@@ -27,6 +27,7 @@ syncline_test(net_node_test
     quiet_test.cc
     promptness_test.cc
     reunion_test.cc
+    profile_test.cc
   LINKS syncline_test_peers syncline_dep::uv)
 # Secrets, certificates and the rights of members.
 syncline_test(net_security_test

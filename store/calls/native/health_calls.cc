@@ -92,11 +92,13 @@ Result<void> Replica::check_ready() {
                    fmt::format("the disk hasn't answered for {}: check it", duration_text(*hang)));
   if (HealthAdmin(*this).is_joining())
     return failure(Errc::no_peer, "this new replica hasn't received its cluster's data yet");
-  if (auto lock = state_->gate.lock(); lock.is_open())
+  if (auto lock = state_->gate.lock(); lock.is_open()) {
+    if (auto started = state_->health->check_transport(); !started) return started;
     if (const auto names = state_->file.withheld(lock.open_access().engine()); !names.empty())
       return failure(Errc::damaged,
                      "this store was copied while it was written, and its data mixes several "
                      "states: connect a peer that has the data, or give the damage up");
+  }
   return check_writable();
 }
 
@@ -166,6 +168,12 @@ void HealthAdmin::begin_transport(const NodeName& node, Surroundings around, boo
     health.set_surroundings(node, std::move(around), access->now());
   }
   turn.finish();
+}
+
+void HealthAdmin::note_failed_start(const Error& why) const {
+  if (state_->gate.is_barred() || !is_new_store()) return;
+  if (const auto lock = state_->gate.lock(); lock.is_open() && state_->health->transports().empty())
+    state_->health->handle_failed_start(why);
 }
 
 Result<bool> HealthAdmin::bootstrap() const {

@@ -1,0 +1,92 @@
+// The profile for services, and the wait for readiness. tests/net/lives/stopping_test.cc has its stops.
+#include "net/profile.h"
+
+#include <gmock/gmock.h>
+
+#include <future>
+
+#include "tests/net/fixture.h"
+#include "tests/net/raw_peer.h"
+#include "tests/support/folder.h"
+
+namespace syncline::test::profile {
+namespace {
+
+using namespace std::chrono_literals;
+using testing::AllOf;
+using testing::HasSubstr;
+using testing::StartsWith;
+
+std::string text_of(const Result<void>& result) { return result ? "ok" : to_string(result.error()); }
+
+ServiceProfile joining(std::vector<std::string> peers) {
+  return {.cluster = "edge", .peers = std::move(peers), .listen = "127.0.0.1:0", .has_lasting_hub = true};
+}
+
+std::future<Result<void>> wait_async(Node& node, std::chrono::milliseconds timeout) {
+  const auto promise = std::make_shared<std::promise<Result<void>>>();
+  node.wait_until_ready_async(timeout, [promise](const Result<void>& ready) { promise->set_value(ready); });
+  return promise->get_future();
+}
+
+TEST(Profile, AReadyInstanceHasAKeyspaceThatItOpensLater) {
+  const Folder folder;
+  ServiceInstance hub = start_instance_with(lasting_hub_options(joining({}), folder / "hub.db")).value();
+  ServiceInstance first = start_instance(joining({hub.node.address()})).value();
+  auto waiting = wait_async(first.node, patience);
+  EXPECT_THAT(text_of(hub.node.wait_until_ready(1ms)), AllOf(StartsWith("timeout"), HasSubstr("bootstrap")));
+  ASSERT_TRUE(hub.node.bootstrap().value());
+  ASSERT_EQ(text_of(waiting.get()), "ok");
+  ASSERT_TRUE(first.replica.keyspace("tenant/42").update([](Update& tx) { tx.counter("visits").add(3); }));
+  ASSERT_EQ(text_of(first.node.stop_within(patience)), "ok");
+
+  ServiceInstance second = start_instance(joining({hub.node.address()})).value();
+  ASSERT_EQ(text_of(second.node.wait_until_ready(patience)), "ok");
+  EXPECT_EQ(second.replica.keyspace("tenant/42").counter("visits").total(), 3);
+}
+
+TEST(Profile, ATimeoutNamesTheSilentHubAndTheCause) {
+  const DeadPort dead;
+  ServiceInstance instance = start_instance(joining({dead.address()})).value();
+  const auto says_all = AllOf(StartsWith("timeout"), HasSubstr(dead.address()), HasSubstr("refused"));
+  EXPECT_TRUE(
+      eventually([&] { return testing::Value(text_of(instance.node.wait_until_ready(0ms)), says_all); }));
+  EXPECT_THAT(text_of(wait_async(instance.node, 1ms).get()), says_all);
+}
+
+TEST(Profile, AStopEndsTheWaitAndTheNodesThreadCannotBlock) {
+  ServiceInstance instance = start_instance(joining({})).value();
+  std::promise<Result<void>> on_loop;
+  instance.node.post([&] { on_loop.set_value(instance.node.wait_until_ready(patience)); });
+  EXPECT_THAT(text_of(on_loop.get_future().get()), HasSubstr("use wait_until_ready_async()"));
+  auto waiting = wait_async(instance.node, patience);
+  instance.node.stop();
+  EXPECT_THAT(text_of(waiting.get()), StartsWith("closed"));
+}
+
+TEST(Readiness, EndsForANewReplicaWhoseNodeHasFailedToStart) {
+  const Peer seed(quick());
+  Peer late;
+  NodeOptions options = quick({seed.address()});
+  options.listen = seed.address();
+  ASSERT_FALSE(Node::start(late.replica, options));
+  EXPECT_THAT(text_of(late.replica.check_ready()),
+              AllOf(StartsWith("no_peer"), HasSubstr("failed to start")));
+  late.start(quick({seed.address()}));
+  EXPECT_EQ(text_of(late.node->wait_until_ready(patience)), "ok");
+
+  late.put("route", "1");
+  late.node.reset();
+  ASSERT_FALSE(Node::start(late.replica, options));
+  EXPECT_EQ(text_of(late.replica.check_ready()), "ok") << "It has its cluster's data.";
+}
+
+TEST(Readiness, DoesNotBeginWithARestartBeforeTheFirstSync) {
+  const Folder folder;
+  ASSERT_TRUE(start_instance_with(lasting_hub_options(joining({}), folder / "hub.db")));
+  EXPECT_THAT(text_of(Replica::open({.path = folder / "hub.db"}).value().check_ready()),
+              HasSubstr("has no node"));
+}
+
+}  // namespace
+}  // namespace syncline::test::profile
