@@ -341,6 +341,10 @@ class SYNCLINE_EXPORT Node {
   // Like stop(), but waits up to `timeout`, also for a link. Succeeds if a hub has this replica's writes. An
   // ephemeral node needs the proof of leave_within().
   //
+  // Meanwhile, the node dials without its usual pauses. The last ephemeral hub waits for a successor if it
+  // joins a name or has `bootstrap_after`. A replica in memory that isn't ephemeral only logs a warning if it
+  // has the last copy.
+  //
   // Fails with `timeout`, with `no_peer` if no fit hub holds a keyspace, and with `denied` if the hubs refuse
   // changes. The node has stopped even then, and the replica still has the changes for a new node. Fails with
   // `closed` if it had stopped before.
@@ -349,9 +353,9 @@ class SYNCLINE_EXPORT Node {
   // wait_until_synced_async() or Replica::last_copies_async() has ended.
   Result<void> stop_within(std::chrono::milliseconds timeout);
   // Like stop_within(), but says goodbye for good if other hubs keep all that this replica has; see
-  // Replica::last_copies(). A hub waits for each linked hub. Also fails with `denied` if work is set aside,
-  // and with `invalid_argument` if the voters or the members would lose their majority. After a failure, the
-  // node has only stopped, and its peers expect it back.
+  // Replica::last_copies(). A hub waits for each linked hub that answers. Also fails with `denied` if work is
+  // set aside, and with `invalid_argument` if the voters or the members would lose their majority. After a
+  // failure, the node has only stopped, and its peers expect it back.
   Result<void> leave_within(std::chrono::milliseconds timeout);
   Result<void> leave_with(std::chrono::milliseconds timeout, LeaveOptions options);
 

@@ -369,6 +369,8 @@ syncline_library(store UMBRELLA
     health/joining.cc
     health/joining.h
     health/joining_state.h
+    health/lasting_copies.cc
+    health/lasting_copies.h
     health/member_findings.cc
     health/origin_words.cc
     health/peer_findings.cc

@@ -1,8 +1,10 @@
 #include "net/mesh/mesh.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "net/peers/check_options.h"
+#include "store/health/departure.h"
 
 namespace syncline {
 namespace {
@@ -291,6 +293,24 @@ void Mesh::block(std::set<std::string> addresses) {
   changed_ = true;
 }
 
+void Mesh::hurry() {
+  hurries_since_ = now();
+  topology_.hurry();
+  changed_ = true;
+}
+
+// The oldest link stays, because its hub may only be busy with what this device has sent.
+void Mesh::replace_silent_hub() {
+  const std::vector<TcpLink*> open = links_.open();
+  const auto is_silent = [this](const TcpLink* link) {
+    return link->peer().admitted && now() - std::max(link->peer().heard, *hurries_since_) >= Departure::silence_max;
+  };
+  if (open.size() < 2 || !std::ranges::all_of(open, is_silent)) return;
+  TcpLink& newest = **std::ranges::max_element(open, {}, [](const TcpLink* link) { return link->peer().link; });
+  const std::string reason = "the hub doesn't answer, and this device is about to stop";
+  if (topology_.put_last(newest.peer(), reason, links_.peers(), now())) dismiss(newest, reason, Milliseconds(0));
+}
+
 void Mesh::leave() {
   for (TcpLink* link : links_.open()) link->leave();
 }
@@ -347,6 +367,7 @@ void Mesh::handle_watch_timer() {
   keep_addresses();
   if (!topology_.is_device()) follow_first_sync();
   if (topology_.forget_absent(links_.peers(), now())) changed_ = true;
+  if (hurries_since_ && topology_.is_device() && state_ == State::running) replace_silent_hub();
   set_resting(topology_.is_device() && links_.are_quiet());
   if (is_resting_) review_peers();
   finish_event();

@@ -74,6 +74,9 @@ class Mesh final : private TcpLink::Owner {
   void resume();
   void block(std::set<std::string> addresses);
 
+  // The node is about to stop, and needs a hub soon. From now on, it dials without long pauses, and a device
+  // replaces a hub if all its hubs are silent.
+  void hurry();
   // Frees the port. A callback may call it.
   void stop_listening() {
     if (listener_) listener_->stop();
@@ -129,6 +132,7 @@ class Mesh final : private TcpLink::Owner {
   void choose_feeds();
   // Swaps the roles of the hubs of a device, replaces one, or leaves one that it no longer needs.
   void review_hubs();
+  void replace_silent_hub();
   // Leaves the hubs with which this hub has nothing in common, and visits them when that may have changed.
   void review_visits();
   void visit_hubs();
@@ -191,6 +195,7 @@ class Mesh final : private TcpLink::Owner {
   NetworkWatch network_;
   std::map<std::uint64_t, std::uint64_t> probes_;  // Of the last reconnect(), by the numbers of the links.
   bool is_resting_ = false;
+  std::optional<Milliseconds> hurries_since_;
   Credentials::Files files_seen_;  // At the last check of all links.
   State state_ = State::running;
   bool changed_ = false;  // Since the last event, addresses have changed, or which of them have a link.

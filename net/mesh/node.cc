@@ -57,6 +57,15 @@ Result<void> check_may_tag(const std::string& name, const NodeTags& tags) {
   return failure(Errc::denied, "hubs take no tags from the device of a user: use presence in a keyspace");
 }
 
+// A name may list a new hub at any time, and `bootstrap_after` says that new hubs come and look for data.
+bool may_get_successor(const NodeOptions& options) {
+  const auto is_name = [](const std::string& text) {
+    const auto address = parse_address(text);
+    return address && !numeric(*address) && address->host != "localhost";
+  };
+  return options.attach.empty() && (options.bootstrap_after || std::ranges::any_of(options.join, is_name));
+}
+
 }  // namespace
 
 struct Node::Impl final : Dependent, FindingSource {
@@ -75,6 +84,7 @@ struct Node::Impl final : Dependent, FindingSource {
   bool is_device = false;
   bool is_ephemeral = false;
   bool reuses_ids = false;
+  bool expects_successors = false;
   std::vector<std::string> keyspaces;
   std::atomic<bool> has_handed_over = false;
   std::atomic<bool> has_paused_intake = false;
@@ -93,7 +103,7 @@ struct Node::Impl final : Dependent, FindingSource {
 
   Result<void> start() override;
   Result<void> reload();
-  Departure plan_departure(bool leaves, std::chrono::milliseconds timeout, bool awaits_links) const;
+  Departure::Terms plan_departure(bool leaves, std::chrono::milliseconds timeout, bool awaits_links) const;
   Result<void> check_majorities() const;
   Result<void> hand_over(Departure& departure, std::chrono::milliseconds timeout);
   void hand_over_briefly(Departure& departure);
@@ -207,6 +217,7 @@ Result<void> Node::Impl::start() {
   const HealthAdmin health(*replica());
   is_ephemeral = options.ephemeral = options.ephemeral || health.is_ephemeral();
   if (is_ephemeral) host.leave();
+  expects_successors = is_ephemeral && may_get_successor(options);
 
   // A node that can't start must not bind the replica to its cluster. So the node first opens its address...
   const Result<Mesh*> opened = host.open(*replica(), std::move(options), board);
@@ -242,12 +253,12 @@ void Node::Impl::diagnose(Diagnosis& diagnosis) const {
   if (is_device) diagnose_stranded_votes(*board, diagnosis);
 }
 
-Departure Node::Impl::plan_departure(bool leaves, std::chrono::milliseconds timeout,
-                                     bool awaits_links) const {
+Departure::Terms Node::Impl::plan_departure(bool leaves, std::chrono::milliseconds timeout,
+                                            bool awaits_links) const {
   const bool can_wait = timeout.count() > 0 && !host.is_loop_thread() && !NetworkEvent::is_running_here() &&
                         !mailbox->is_abandoned();
-  return Departure({leaves || is_ephemeral ? Departure::Kind::leave : Departure::Kind::stop,
-                    entrance.session.node, keyspaces, awaits_links, can_wait});
+  return {leaves || is_ephemeral ? Departure::Kind::leave : Departure::Kind::stop, entrance.session.node,
+          keyspaces, awaits_links, can_wait};
 }
 
 Result<void> Node::Impl::check_majorities() const {
@@ -263,6 +274,8 @@ Result<void> Node::Impl::hand_over(Departure& departure, std::chrono::millisecon
   // Only a member can be removed.
   if (leaves && (is_ephemeral || health.is_in_memory()))
     static_cast<void>(replica()->remove_member(replica()->member_id()));
+  if (departure.terms().can_wait && departure.terms().awaits_links)
+    mailbox->post([this] { mesh->hurry(); });
   Result<void> proven =
       health.prove(departure, departure.terms().can_wait ? timeout : std::chrono::milliseconds(0));
   if (reuses_ids) health.hand_on_ids();
@@ -273,6 +286,20 @@ void Node::Impl::warn_of_leaving(const Result<void>& allowed) const {
   if (!allowed && allowed.error().code != Errc::closed)
     replica()->log(LogLevel::warning, "this node leaves without a proof",
                    {{"detail", allowed.error().detail}});
+}
+
+// Programs stop such replicas on purpose, so this is no error.
+void Node::Impl::warn_of_last_copy() const {
+  const HealthAdmin health(*replica());
+  Departure question({Departure::Kind::question, entrance.session.node, keyspaces, false, false});
+  static_cast<void>(health.decide(question, std::chrono::milliseconds(0)));
+  health.end(question, true);
+  const std::vector<LastCopy>& copies = question.last_copies();
+  if (const auto last = std::ranges::find(copies, LastCopy::Cause::unheld, &LastCopy::cause);
+      last != copies.end())
+    replica()->log(LogLevel::warning,
+                   "the last copy may end with this process: give the replica a path, or set ephemeral",
+                   {{"detail", last->reason}});
 }
 
 void Node::Impl::hand_over_briefly(Departure& departure) {
@@ -294,13 +321,16 @@ Result<void> Node::Impl::stop_within(std::chrono::milliseconds timeout, std::opt
     if (is_forced) warn_of_leaving(allowed);
     return is_forced ? Result<void>() : allowed;
   };
-  Departure departure = plan_departure(leaving.has_value(), timeout, true);
+  Departure::Terms terms = plan_departure(leaving.has_value(), timeout, true);
+  terms.awaits_successor = expects_successors && !is_forced;
+  Departure departure(std::move(terms));
   const Result<void> outside = check_outside();
   Result<void> done = outside;
   if (done && leaving) done = overrule(check_majorities());
   if (done) done = overrule(hand_over(departure, timeout));
   if (done && leaving) host.leave();
   const HealthAdmin health(*replica());
+  if (done && departure.terms().kind == Departure::Kind::stop && health.is_in_memory()) warn_of_last_copy();
   stop();
   if (outside) health.end(departure, false);
   return done;

@@ -14,6 +14,11 @@ bool is_hopeless(const Error& error) {
          error.code == Errc::invalid_argument;
 }
 
+// A peer that has refused this node would do so again.
+bool is_only_absent(const AddressBook::Entry& entry) {
+  return entry.last_error.empty() || entry.fault <= LinkFault::silent;
+}
+
 bool has_unknown_name(const AddressBook::Entry& entry) {
   return !entry.last_error.empty() && entry.fault == LinkFault::unknown_name;
 }
@@ -252,6 +257,8 @@ Topology::Dials Topology::take_due(const LinkPeers& links, Milliseconds now) {
     auto& [address, entry] = *one;
     if (is_looking() && entry.is_seed() && !entry.is_apart)
       entry.due = std::min(entry.due, now + resolve_soon_ticks * options_.tick_interval);
+    if (is_hurried_ && !entry.is_apart && is_only_absent(entry))
+      entry.due = std::min(entry.due, now + std::max(options_.tick_interval / 4, options_.backoff_min));
     if (holds_dial(address, entry)) ++running;
     if (holds_dial(address, entry) || links.is_greeting(address)) coming.push_back(&entry);
     if (!may_dial(address, entry, links)) continue;

@@ -123,6 +123,8 @@ class Topology {
   void handle_failure(const LinkPeer& peer, const LinkError& reason, const LinkPeers& links,
                       Milliseconds now);
 
+  // From now on, dials absent hubs four times a tick, and resolves joined names at each tick.
+  void hurry() { is_hurried_ = true; }
   // Doesn't dial the address for this long, because its server has asked for that.
   void postpone(const std::string& address, Milliseconds pause, Milliseconds now);
 
@@ -202,6 +204,7 @@ class Topology {
   RefusedLinks refused_;
   MetHubs met_;
   bool has_met_ephemeral_ = false;
+  bool is_hurried_ = false;
   FailedHandshakes failed_;
   HubChoice hub_choice_;
   HubRanking ranking_;

@@ -86,7 +86,7 @@ void Topology::add_due_lookups(Dials& dials, const LinkPeers& links, Millisecond
     if (may_dial(text, *entry, links) && !entry->is_apart) continue;
     const bool is_urgent = links.hubs().empty() || !reaches_all(text, links);
     // Some name servers give only a part of the records in each answer.
-    const int ticks = is_looking() ? 1 : is_urgent ? resolve_soon_ticks : resolve_ticks;
+    const int ticks = is_looking() || is_hurried_ ? 1 : is_urgent ? resolve_soon_ticks : resolve_ticks;
     const Milliseconds due = name.asked_at() + ticks * options_.tick_interval;
     if (due > now) {
       dials.next = std::min(dials.next.value_or(due), due);

@@ -125,6 +125,7 @@ void Replica::Link::Impl::close() const {
   CallTurn turn(state, link.get());
   turn->links.remove(link);
   turn->named_links.remove(*link);
+  if (link->session && turn.is_open()) turn->health->handle_closing(*link->session);
   if (link->session) link->end_session({Errc::closed, "the link was closed"});
   if (const auto access = turn.access()) turn->quorums.tend_devices(*access, link.get());
   if (const auto access = turn.access()) turn->files.handle_closed(*access, *link);

@@ -91,7 +91,7 @@ void Departure::tell_peers(Links& links, bool is_leaving) const {
 
 // A fixed seed of an ephemeral hub has often left, while a record may be its successor.
 bool Departure::expects_link(const SyncPoint::Facts& facts) const {
-  const std::vector<AskedPeer>& hubs = hubs_.all();
+  const std::vector<Hub>& hubs = hubs_.all();
   return terms_.awaits_links && std::ranges::any_of(facts.transports, [&](const auto& transport) {
            const Surroundings& around = transport.second;
            if (terms_.node && transport.first != *terms_.node) return false;
@@ -102,23 +102,53 @@ bool Departure::expects_link(const SyncPoint::Facts& facts) const {
          });
 }
 
+void Departure::Hub::listen(std::chrono::milliseconds now) {
+  const std::uint64_t bytes = session().metrics().bytes_in;
+  if (std::exchange(bytes_heard, bytes) != bytes || !heard_at) heard_at = now;
+  is_silent = now - *heard_at >= silence_max;
+}
+
+// Returns whether an ephemeral device needs no new proof: no hub can give one, and a lasting hub had all that
+// the device has.
+bool Departure::rests_on_last_words(const Parts& parts, const std::string& keyspace,
+                                    const Version& version) const {
+  Engine& engine = parts.access.engine();
+  if (!proof_ || terms_.kind != Kind::leave || engine.is_hub() || !engine.is_ephemeral()) return false;
+  bool was_kept = parts.lasting.has(keyspace, version);
+  for (const Hub& hub : hubs_.all()) {
+    const Session& session = hub.session();
+    if (session.lists_revision() == 0 || session.peer_excludes(keyspace) || says_it_leaves(hub)) continue;
+    if (!hub.is_silent) return false;
+    was_kept = was_kept || (LastingCopies::lasts(session) && session.peer_has(keyspace, version));
+  }
+  const KeyspaceState& state = *engine.find_keyspace(keyspace);
+  const HubDoubt doubt = doubt_about_hubs(engine, parts.facts.links, keyspace, parts.access.now());
+  const bool has_unsure_files = proof_->has_files(keyspace) &&
+                                (parts.lasting.has_met_fleeting() || !parts.files.unsent(keyspace).empty());
+  return was_kept && !engine.delivery_desk().knows_loss(state) && !has_unsure_files &&
+         (doubt == HubDoubt::none || doubt == HubDoubt::fleeting);
+}
+
 // ---- looking ----
 
 void Departure::judge(const Parts& parts, const std::string& keyspace, Goal& goal) {
   Engine& engine = parts.access.engine();
   const KeyspaceState* const state = engine.find_keyspace(keyspace);
-  const bool is_done =
-      state == nullptr || (!proof_ && (goal.best == Heir::heir || engine.pending(*state) == 0));
-  goal = {std::move(goal.version), is_done ? Heir::heir : Heir::absent};
-  goal.is_awaited = false;
+  const bool is_done = state == nullptr ||
+                       (!proof_ && (goal.best == Heir::heir || engine.pending(*state) == 0)) ||
+                       rests_on_last_words(parts, keyspace, goal.version);
+  goal = {.version = std::move(goal.version),
+          .best = is_done ? Heir::heir : Heir::absent,
+          .is_awaited = false,
+          .was_last = goal.was_last};
   if (is_done) return;
   bool has_straggler = false;
-  for (AskedPeer& peer : hubs_.all()) {
+  for (Hub& peer : hubs_.all()) {
     Session& hub = peer.session();
     const Heir found = proof_ ? proof_->judge(parts.access, peer.link(), keyspace, goal.version)
                               : CopyProof::reach(parts.access, hub, keyspace, goal.version);
     if (found == Heir::behind || found == Heir::unanswered) {
-      has_straggler = true;
+      has_straggler = has_straggler || !peer.is_silent;
       if (peer.probes() < probes_max && !peer.awaits_probe()) peer.probe();
     }
     if (found == Heir::refuses)
@@ -133,14 +163,19 @@ void Departure::judge(const Parts& parts, const std::string& keyspace, Goal& goa
     goal.best = Heir::refuses;
     goal.refusal = Obstacle::hub_lost_data;
   }
-  goal.may_arrive = goal.best > Heir::refuses || expects_link(parts.facts);
-  goal.is_awaited = goal.best == Heir::heir ? has_straggler && hands_over(parts) : goal.may_arrive;
+  // A name still lists the hubs that have left beside the last one, so its records then promise nothing.
+  const bool expects_hub = !(terms_.awaits_successor && goal.was_last) && expects_link(parts.facts);
+  goal.may_arrive = goal.best > Heir::refuses || expects_hub;
+  goal.was_last = goal.was_last || !goal.may_arrive;
+  goal.is_awaited = goal.best == Heir::heir ? has_straggler && hands_over(parts)
+                                            : goal.may_arrive || terms_.awaits_successor;
 }
 
 bool Departure::review(const Parts& parts, bool only_awaited) {
   hubs_.follow(parts.facts.links, [this](const LinkState& link) {
     return !link.error && link.session->is_to_hub() && (!terms_.node || link.own_node == *terms_.node);
   });
+  for (Hub& hub : hubs_.all()) hub.listen(parts.access.now().monotonic);
   bool waits = false;
   for (auto& [name, goal] : goals_) {
     if (goal.is_awaited || !only_awaited) judge(parts, name, goal);

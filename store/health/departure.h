@@ -23,6 +23,7 @@
 #include "store/commit/aside_list.h"
 #include "store/delivery.h"
 #include "store/dropping/copy_proof.h"
+#include "store/health/lasting_copies.h"
 #include "store/health/sync_point.h"
 #include "store/links/questions.h"
 
@@ -41,6 +42,7 @@ class SYNCLINE_EXPORT Departure {
     std::vector<std::string> keyspaces{};  // Empty if all count.
     bool awaits_links = true;              // It is worth waiting for a hub that has no link now.
     bool can_wait = true;                  // Otherwise, what the hubs said last must do.
+    bool awaits_successor = false;         // It is worth waiting for a hub that doesn't exist yet.
   };
   struct Parts {
     const WriteAccess& access;
@@ -48,7 +50,10 @@ class SYNCLINE_EXPORT Departure {
     FileConnector& files;
     AsideList& aside;
     ReplicaLog& log;
+    const LastingCopies& lasting;
   };
+  // A hub that has sent nothing for so long during a departure may be frozen or gone.
+  static constexpr std::chrono::milliseconds silence_max{2'000};
 
   explicit Departure(Terms terms) : terms_(std::move(terms)) {}
 
@@ -65,8 +70,8 @@ class SYNCLINE_EXPORT Departure {
 
   // Returns what decide() has found.
   const std::vector<LastCopy>& last_copies() const { return last_copies_; }
-  // Succeeds if there are no last_copies(). Fails with `timeout` if waiting may help, with `denied` if hubs
-  // refuse changes or work is set aside, and otherwise with `no_peer`.
+  // Succeeds if there are no last_copies(). Fails with `timeout` if a known hub may still take them, with
+  // `denied` if hubs refuse changes or work is set aside, and otherwise with `no_peer`.
   const Result<void>& verdict() const { return verdict_; }
 
  private:
@@ -79,6 +84,14 @@ class SYNCLINE_EXPORT Departure {
     std::optional<Obstacle> refusal{};
     bool may_arrive = false;
     bool is_awaited = true;
+    bool was_last = false;  // At some look, no known hub could take it.
+  };
+  struct Hub : AskedPeer {
+    std::uint64_t bytes_heard = 0;
+    std::optional<std::chrono::milliseconds> heard_at{};  // At the earliest, the first look at this hub.
+    bool is_silent = false;
+
+    void listen(std::chrono::milliseconds now);
   };
   // A peer tells what it got from third replicas only when it is asked, or at a tick.
   static constexpr int probes_max = 4;
@@ -88,6 +101,7 @@ class SYNCLINE_EXPORT Departure {
   void plan(const Parts& parts);
   void tell_peers(Links& links, bool is_leaving) const;
   bool expects_link(const SyncPoint::Facts& facts) const;
+  bool rests_on_last_words(const Parts& parts, const std::string& keyspace, const Version& version) const;
   bool review(const Parts& parts, bool only_awaited);
   void judge(const Parts& parts, const std::string& keyspace, Goal& goal);
   void add_last_copy(LastCopy copy, Errc code);
@@ -96,7 +110,7 @@ class SYNCLINE_EXPORT Departure {
   State state_ = State::planned;
   std::optional<CopyProof> proof_;  // From the first look on, unless the replica keeps its copy.
   std::map<std::string, Goal> goals_;
-  QuestionTable<> hubs_;  // Those that were linked at the last review.
+  QuestionTable<Hub> hubs_;  // Those that were linked at the last review.
   std::vector<LastCopy> last_copies_;
   Result<void> verdict_;
 };

@@ -8,6 +8,7 @@
 #include "store/links/hub_doubts.h"
 #include "store/reading/members.h"
 #include "store/system/machine.h"
+#include "store/system/thread.h"
 #include "sync/engine/engine_internals.h"
 #include "sync/parts/spare_ids.h"
 #include "sync/session/health_exchange.h"
@@ -59,6 +60,7 @@ void ReplicaHealth::look_if_due(Time now) {
 
 void ReplicaHealth::handle_work(const Session& session, Time now) {
   remember_kind_of_hubs(engine_, links_, session);
+  if (os::has_threads) lasting_copies_.handle_work(engine_, session);
   has_had_link_ = true;
   doubts_.handle_work(session);
   summary_judge_.handle_work(session, now);
@@ -71,6 +73,11 @@ void ReplicaHealth::handle_work(const Session& session, Time now) {
   // A device's link that has become equal may go quiet, so its gaps must close at once.
   if (looks && !engine_.is_hub() && (!stalled_.empty() || (progress_.has_gaps() && session.in_sync())))
     look_at_links(now);
+}
+
+// Only a node makes a replica ephemeral, and it needs threads.
+void ReplicaHealth::handle_closing(const Session& session) {
+  if (os::has_threads) lasting_copies_.handle_ending(engine_, session);
 }
 
 void ReplicaHealth::handle_closed(Time now) {

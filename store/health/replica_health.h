@@ -23,6 +23,7 @@
 #include "store/health/health_admin.h"
 #include "store/health/id_census.h"
 #include "store/health/joining.h"
+#include "store/health/lasting_copies.h"
 #include "store/health/peer_progress.h"
 #include "store/health/peer_reach.h"
 #include "store/health/shared_doubts.h"
@@ -43,6 +44,8 @@ class ReplicaHealth final : public HealthViewer {
   // ---- events; wake the links afterwards ----
   // Looks at what is due. Call it after a link has worked.
   void handle_work(const Session& session, Time now);
+  // Call the first before a link's session ends, and the second afterwards.
+  void handle_closing(const Session& session);
   void handle_closed(Time now);
   void handle_notice(const Notice& notice, Time now);
   // Looks at the store and at all links if that is due.
@@ -58,6 +61,7 @@ class ReplicaHealth final : public HealthViewer {
   void keep_probes(SyncPoint::Probes probes);
   SyncPoint::Probes take_probes();
   SummaryJudge& summary_judge() { return summary_judge_; }
+  const LastingCopies& lasting_copies() const { return lasting_copies_; }
 
   // ---- ready? ----
   Joining& joining() { return joining_; }
@@ -113,6 +117,7 @@ class ReplicaHealth final : public HealthViewer {
   SharedDoubts doubts_{engine_, links_, transports_, joining_};
   std::optional<Error> failed_start_;  // Until a transport begins.
   bool has_had_link_ = false;
+  LastingCopies lasting_copies_;
   PeerProgress progress_;
   PeerReach reach_{links_, transports_};
   FindingLog finding_log_;

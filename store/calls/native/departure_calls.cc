@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "fmt/core.h"
+#include "store/access/interruption.h"
 #include "store/async/shared_replica.h"
 #include "store/calls/replica_state.h"
 #include "store/health/departure.h"
@@ -14,7 +15,8 @@ namespace syncline {
 namespace {
 
 Departure::Parts parts_for_departure(const detail::ReplicaHandle& state, const WriteAccess& access) {
-  return {access, state->health->sync_facts(), state->files, state->aside, state->log};
+  return {access,     state->health->sync_facts(),    state->files, state->aside,
+          state->log, state->health->lasting_copies()};
 }
 
 // A device has no link to most voters and members, so it can't miss them.
@@ -102,8 +104,14 @@ Result<void> HealthAdmin::decide(Departure& departure, std::chrono::milliseconds
     return departure.look(parts_for_departure(state_, access)) ? std::optional(Error{Errc::timeout, {}})
                                                                : std::nullopt;
   };
-  if (waits)
-    static_cast<void>(state_->notifier.wait({nullptr, AwaitedState::Trigger::peers, why_not}, timeout));
+  // The silence of a hub wakes nobody, so the wait looks again by itself.
+  for (auto left = waits ? clamped_timeout(timeout) : std::chrono::milliseconds(0); left.count() > 0;) {
+    const auto began = std::chrono::steady_clock::now();
+    const Result<void> waited = state_->notifier.wait({nullptr, AwaitedState::Trigger::peers, why_not},
+                                                      std::min(left, Departure::silence_max / 2));
+    if (waited || waited.error().code != Errc::timeout || Interruption::has_come()) break;
+    left -= std::chrono::ceil<std::chrono::milliseconds>(std::chrono::steady_clock::now() - began);
+  }
   CallTurn ending(state_);
   if (!ending.is_open()) return ending.fail(ending.lock().refusal());
   return ending.finish(departure.decide(parts_for_departure(state_, ending.open_access())));

@@ -29,6 +29,7 @@ syncline_test(lives_test
     search_test.cc
     stories_test.cc
     ../virtual/world_test.cc
+    stopping_test.cc
     ../../demos/sessions/cloud.cc ../../demos/sessions/cloud.h ../../demos/sessions/lives_test.cc
   LINKS syncline::net syncline_dep::fmt syncline_dep::sqlite syncline_virtual
   TIMEOUT 600)

@@ -41,8 +41,15 @@ void Oracle::check_parting(const Parting& parting, const std::set<const Host*>& 
   Writes anywhere;
   Writes on_fit_kind;
   Writes on_heir;
+  // An ephemeral device goes by the last word of a lasting hub that is away.
+  const bool takes_last_words = parting.host->kind().is_ephemeral && !parting.host->kind().is_hub;
+  Writes promised;
   for (const auto& [store, other] : copies_) {
     Host& host = *other.host;
+    const bool is_away = !exists(store) || !host.runs() ||
+                         !site_.world().network().reaches(host.machine(), parting.host->machine()) ||
+                         !site_.world().network().reaches(parting.host->machine(), host.machine());
+    if (takes_last_words && is_away && host.kind().is_hub && host.kind().is_lasting()) promised |= other.had;
     if (!exists(store) || leaving.contains(&host)) continue;
     anywhere |= other.has;
     if (is_lasting ? !host.kind().is_lasting() : !host.kind().is_hub) continue;
@@ -52,7 +59,7 @@ void Oracle::check_parting(const Parting& parting, const std::set<const Host*>& 
                                      : host.is_on() && (other.when_ready || (host.runs() && host.is_ready()));
     if (is_sound) on_heir |= other.has;
   }
-  const Writes wanted = parting.writes & ~may_expire_;
+  const Writes wanted = parting.writes & ~may_expire_ & ~promised;
   const Writes nowhere = wanted & ~anywhere;
   const auto check = [&](const char* kind, const Writes& lacking, const char* text) {
     if (lacking.any())
