@@ -114,7 +114,10 @@ void Mesh::start() {
 
 void Mesh::start_timers() {
   start_timer<&Mesh::handle_watch_timer>(watch_timer_, links_.check_interval(), links_.check_interval());
-  start_timer<&Mesh::handle_roster_timer>(roster_timer_, options_.tick_interval, options_.tick_interval);
+  // Peers keep a device that has moved for only a few of their own ticks, so a slow hub must not tell later.
+  const Milliseconds pause =
+      topology_.is_device() ? options_.tick_interval : std::min(options_.tick_interval, Milliseconds(1'000));
+  start_timer<&Mesh::handle_roster_timer>(roster_timer_, pause, pause);
 }
 
 void Mesh::set_resting(bool is_resting) {

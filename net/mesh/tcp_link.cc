@@ -444,7 +444,10 @@ void TcpLink::check(std::chrono::milliseconds stalled) {
   switch (liveness_.check(now(), stalled, queued)) {
     case Liveness::State::alive:
       if (is_quiet() && queued == 0) shared_.to_check.erase(peer_.link);
-      return;
+      // On other links, the peer answers each tick.
+      if (pace_ != Pace::steady || !liveness_.take_question(now())) return;
+      link_->begin_probe();
+      return send_frames();
     case Liveness::State::never_greeted:
       return end(too_late("no greeting within", liveness_.step_limit(), LinkFault::no_greeting));
     case Liveness::State::silent:

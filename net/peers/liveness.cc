@@ -18,6 +18,10 @@ void Liveness::set_quiet(bool is_quiet, Milliseconds now) {
   if (std::exchange(is_quiet_, is_quiet) && !is_quiet) received_ = now;
 }
 
+bool Liveness::take_question(Milliseconds now) {
+  return greeted_ && now - received_ >= limits_.silence / 2 && !std::exchange(has_asked_, true);
+}
+
 void Liveness::note_buffered(std::uint64_t bytes, Milliseconds now) {
   if (limits_.read_bytes_per_second == 0) return;
   const auto time_for = [&](std::uint64_t size) {

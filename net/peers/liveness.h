@@ -29,7 +29,13 @@ class Liveness {
   void handle_step(Milliseconds now);
   // Returns how long the peer may take for the current step.
   Milliseconds step_limit() const { return steps_ == 0 ? limits_.greeting : 2 * limits_.greeting; }
-  void handle_received(Milliseconds now) { received_ = now; }
+  void handle_received(Milliseconds now) {
+    received_ = now;
+    has_asked_ = false;
+  }
+  // Returns true once when the peer has used half of its time for silence. It may only tick slowly, so the
+  // caller then asks it for an answer.
+  bool take_question(Milliseconds now);
   // While a link is quiet (Pace::quiet), its peer needn't send.
   void set_quiet(bool is_quiet, Milliseconds now);
   // Records how many bytes were written to the socket.
@@ -49,6 +55,7 @@ class Liveness {
   unsigned steps_ = 0;
   bool greeted_ = false;
   bool is_quiet_ = false;
+  bool has_asked_ = false;     // Since the last bytes came.
   Milliseconds opened_;        // When the current step of the handshake began.
   Milliseconds drained_;       // When the slowest peer has read what the kernel has taken.
   Milliseconds received_;      // When the last bytes came.

@@ -32,7 +32,6 @@ void PaceExchange::begin(const Hello& hello, Time now) {
 
 // On a slow link, the peer's tick waits behind its data. So it needs a sign of life without asking.
 void PaceExchange::handle_bytes(Time now) {
-  if (pace_ == Pace::steady) return;
   awaits_bytes_ = false;
   if (!heard_since_) heard_since_ = now.monotonic;
   if (now.monotonic - *heard_since_ >= std::chrono::seconds(1)) owes_summary_ = true;
@@ -45,11 +44,14 @@ void PaceExchange::handle_other(bool needs_answer) {
 
 void PaceExchange::handle(const Tick& tick, Time now) {
   const bool is_equal = shared_.compare(tick.hash, now);
-  if (pace_ != Pace::steady) {
-    owes_summary_ = true;
-  } else if (is_equal && !link_.is_outdated() && shared_.ticks().may_answer(now.monotonic)) {
-    shared_.send_tick(now);  // The peer doesn't know yet that both are equal.
-  }
+  owes_summary_ = pace_ != Pace::steady;
+  if (owes_summary_) return;
+  heard_since_.reset();
+  // Two ticks in a row show that the peer has a shorter interval, and so perhaps less patience.
+  const bool is_awaited = std::exchange(has_unanswered_tick_, true);
+  // After an equal tick, the peer doesn't know yet that both are equal.
+  const bool has_news = is_equal && shared_.ticks().may_answer(now.monotonic);
+  if (!link_.is_outdated() && (has_news || (is_awaited && shared_.is_ticking()))) shared_.send_tick(now);
 }
 
 Result<void> PaceExchange::handle(std::string_view body, Time now) {
@@ -121,6 +123,10 @@ bool PaceExchange::send(Time now) {
   if (std::exchange(owes_interval_, false))
     say(Kind::rounds, static_cast<std::uint64_t>(link_.options.push_interval.count()), now);
   overdue_at_.reset();
+  // A steady link has no summaries. A tick stands in, unless one is about to leave anyway.
+  if (pace_ == Pace::steady && std::exchange(owes_summary_, false) &&
+      shared_.ticks().due() > now.monotonic + std::chrono::seconds(1))
+    shared_.send_tick(now);
   if (pace_ == Pace::steady && !owes_joining_ && owed_answer_ == 0 && probes_.sent >= probes_.wanted)
     return link_.outbox.frames() > 0;
   const auto holds_status = [this](std::uint32_t number) {

@@ -45,7 +45,10 @@ class PaceExchange {
   bool is_overdue() const { return overdue_at_ && shared_.turns() >= *overdue_at_; }
   // Tells the peer DeliveryTracker::joining() if that has changed. Call it before the first list, too.
   void follow_joining(std::uint8_t stage, Time now);
-  void note_frame_sent() { heard_since_.reset(); }
+  void note_frame_sent() {
+    heard_since_.reset();
+    has_unanswered_tick_ = false;
+  }
   void handle_timeout(Time now);
   Millis due() const { return summary_ && *summary_ == shared_.hash() ? Millis(0) : rounds_.due(); }
   // Sets the pace and the next tick after an event. `needs_ticks` speaks for the other parts.
@@ -91,6 +94,7 @@ class PaceExchange {
   Millis pause_{0};  // Between the ticks of a quiet link.
   bool awaits_bytes_ = false;
   bool owes_summary_ = false;
+  bool has_unanswered_tick_ = false;   // This side has sent no frame since the peer's last tick.
   std::optional<Millis> heard_since_;  // When the first bytes came that this side hasn't answered.
   std::optional<Digest> summary_;      // The peer's hash, if that was its last message and isn't ours yet.
   Digest considered_;                  // Our hash at the last take_summary().
