@@ -229,6 +229,7 @@ syncline_library(store UMBRELLA
     expiry/keyspace_sweep.h
     expiry/keyspace_sweeps.cc
     expiry/keyspace_sweeps.h
+    expiry/lone_clock.h
     expiry/sweeper.cc
     expiry/sweeper.h
     file/backup_reader.cc

@@ -88,7 +88,7 @@ Result<void> KeyspaceSweep::sweep(const SweepRound& round) {
       (witnessed(marks).has_value() && unwitnessed <= least_mark(marks, now)) ||
       (needs_grace(marks) && remains_.oldest.renewable <= now - round.grace);
   calling_since_ = wants_roll_call_ ? std::optional(calling_since_.value_or(time.monotonic)) : std::nullopt;
-  const bool is_outnumbered = wants_roll_call_ && witnessed_.by_most == seconds::min();
+  const bool is_outnumbered = wants_roll_call_ && !is_last_hub_ && witnessed_.by_most == seconds::min();
   outnumbered_since_ =
       is_outnumbered ? std::optional(outnumbered_since_.value_or(time.monotonic)) : std::nullopt;
   describe(round, marks, time);
@@ -128,17 +128,24 @@ void KeyspaceSweep::handle_turnout(const SweepRound& round, const RollCall::Turn
   called_ = {seconds::min(), seconds::min()};
   witnessed_ = {};
   const auto found = turnouts.find(report_.keyspace);
-  lacks_witness_ = wants_roll_call_ && (found == turnouts.end() || found->second.answered == 0);
+  lacks_witness_ = wants_roll_call_;
+  is_last_hub_ = false;
   if (found == turnouts.end()) return;
   RollCall::Turnout turnout = found->second;
   // After a restart, a lasting hub hasn't met the hubs beyond a partition, but it dials them.
   if (!round.is_ephemeral && !turnout.has_ephemeral)
     turnout.silent = std::max(turnout.silent, round.unanswered);
-  const seconds clock = std::chrono::floor<seconds>(turnout.slowest_clock);
+  is_last_hub_ = turnout.answered + turnout.silent == 0;
+  lacks_witness_ = lacks_witness_ && turnout.answered == 0 && !is_last_hub_;
+  seconds clock = std::chrono::floor<seconds>(turnout.slowest_clock);
+  if (role_ == Role::unlisted && turnout.answered == 0) {
+    if (!round.lone_clock) return;
+    clock = std::min(clock, *round.lone_clock);
+  }
   if (turnout.has_half()) witnessed_.by_half = clock;
   if (!turnout.has_majority()) return;
   witnessed_.by_most = clock;
-  if (turnout.answered > 0 || (role_ != Role::unlisted && others_.empty())) called_.timed = clock;
+  if (turnout.answered > 0 || others_.empty()) called_.timed = clock;
   if (turnout.has_ephemeral || round.has_waited) called_.renewable = clock - round.grace;
 }
 
@@ -156,7 +163,8 @@ std::optional<seconds> KeyspaceSweep::witnessed(const ClockMarks& marks) const {
 }
 
 bool KeyspaceSweep::needs_grace(const ClockMarks& marks) const {
-  return role_ == Role::ephemeral || (role_ == Role::first_member && marks.has(ClockMarks::ephemeral));
+  return role_ == Role::ephemeral ||
+         ((role_ == Role::first_member || role_ == Role::unlisted) && marks.has(ClockMarks::ephemeral));
 }
 
 Times KeyspaceSweep::horizons(const ClockMarks& marks, seconds now) const {
@@ -287,7 +295,8 @@ void KeyspaceSweep::describe(const SweepRound& round, const ClockMarks& marks, c
   const auto is_renewable = [&](const ExpiryRule& rule) {
     return !rule.at.empty() && rule.covers(report_.keyspace);
   };
-  const bool is_unawaited = role_ == Role::unlisted || (role_ == Role::outsider && !round.is_ephemeral);
+  const bool is_unawaited =
+      (role_ == Role::unlisted && !needs_grace(marks)) || (role_ == Role::outsider && !round.is_ephemeral);
   const seconds oldest = std::min(remains_.oldest.renewable, remains_.oldest.timed);
   report_ = {.keyspace = report_.keyspace,
              .erased = report_.erased,

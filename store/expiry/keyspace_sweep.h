@@ -35,6 +35,7 @@ struct SweepRound {
   std::vector<std::string> hubs{};  // The stores of the other hubs that it has met, or has an address of.
   std::size_t unanswered = 0;       // The addresses that it dials in vain.
   bool has_transport = false;       // Otherwise there is no roll call.
+  std::optional<seconds> lone_clock{};  // See LoneClock::read().
 };
 
 class KeyspaceSweep {
@@ -103,7 +104,8 @@ class KeyspaceSweep {
   Witnessed witnessed_;
   bool knows_outsider_ = false;  // Another hub is no member, so no mark has its clock.
   bool wants_roll_call_ = false;
-  bool lacks_witness_ = false;  // No other hub has told its clock in the last roll call.
+  bool lacks_witness_ = false;  // No other hub has told its clock in the last roll call, but one should.
+  bool is_last_hub_ = false;    // The last roll call had no other hub to ask.
   // These are on the monotonic clock.
   std::chrono::milliseconds next_walk_ = std::chrono::milliseconds::min();
   std::chrono::milliseconds next_mark_ = std::chrono::milliseconds::min();

@@ -36,6 +36,7 @@ Result<void> Sweeper::start() {
   if (auto outside = host_.check_outside(); !outside) return outside;
   keyspaces_.emplace(host_, rules_);
   started_ = host_.now();
+  lone_clock_ = LoneClock(replica()->now().monotonic);
   due_ms_ = (started_ + round_pause).count();
   HealthAdmin(*replica()).add_source(std::shared_ptr<FindingSource>(shared_from_this(), this));
   if (host_.host_runs()) {
@@ -79,6 +80,10 @@ Result<std::uint64_t> Sweeper::sweep(bool may_rest) {
   std::vector<std::string> hubs = around.met;
   for (const NodeAddress& each : replica()->addresses())
     if (each.store != self) hubs.push_back(each.store);
+  const Time now = replica()->now();
+  if (!is_ephemeral && !around.met.empty())
+    for (const HealthFacts::LinkedHub& hub : health.facts().hubs)
+      if (hub.clock_lead) lone_clock_.hear(*hub.clock_lead, now);
   return sweep_all({.replica = *replica(),
                     .host = host_,
                     .rules = rules_,
@@ -92,7 +97,8 @@ Result<std::uint64_t> Sweeper::sweep(bool may_rest) {
                                   (is_ephemeral || around.unanswered.empty()),
                     .hubs = std::move(hubs),
                     .unanswered = around.unanswered.size(),
-                    .has_transport = transport.has_value()});
+                    .has_transport = transport.has_value(),
+                    .lone_clock = lone_clock_.read(now, around.forget_after)});
 }
 
 void Sweeper::call_roll(const SweepRound& round) {

@@ -16,6 +16,7 @@
 
 #include "store/dependents/dependent.h"
 #include "store/expiry/keyspace_sweeps.h"
+#include "store/expiry/lone_clock.h"
 #include "store/health/health_admin.h"
 #include "store/system/thread_waits.h"
 
@@ -56,6 +57,7 @@ class Sweeper : public Dependent, public Companion, public FindingSource {
   std::optional<RollCall> roll_call_;
   std::chrono::milliseconds next_roll_call_ = std::chrono::milliseconds::min();
   std::chrono::milliseconds started_{0};
+  LoneClock lone_clock_;
 
   mutable std::mutex mutex_;  // Guards everything below. Never take the replica's lock under it.
   std::condition_variable stopped_;
