@@ -18,6 +18,13 @@ bool is_listed(const SeedNames& names, const std::string& address) {
   });
 }
 
+// Returns the numeric addresses that an address of the book stands for.
+SeedNames::Records records_of(const SeedNames& names, const std::string& address) {
+  const auto name = names.all().find(address);
+  return name == names.all().end() || name->second.records().empty() ? SeedNames::Records{address}
+                                                                     : name->second.records();
+}
+
 }  // namespace
 
 void MetHubs::handle_greeted(const LinkPeer& hub, Milliseconds now) {
@@ -29,11 +36,28 @@ void MetHubs::handle_greeted(const LinkPeer& hub, Milliseconds now) {
                    .is_latecomer = is_latecomer};
   if (is_new) newcomer_at_ = now;
   ended_.erase(known->first);
+  for (const std::string& address : {hub.address, hub.dialled}) vacated_.erase(address);
 }
 
-void MetHubs::handle_left(const NodeId& node) {
+// If `join` names a lasting hub itself, the operator must still hear that it is gone.
+void MetHubs::handle_left(const NodeId& node, const AddressBook& book, const SeedNames& names) {
+  const auto hub = hubs_.find(store_of(node));
+  const bool is_ephemeral = hub != hubs_.end() && hub->second.is_ephemeral;
+  for (const auto& [address, entry] : book.entries())
+    if (entry.node == node && (is_ephemeral || (entry.is_record && !entry.joined)))
+      vacated_.merge(records_of(names, address));
   hubs_.erase(store_of(node));
   note_ended(store_of(node));
+}
+
+bool MetHubs::is_vacated(const std::string& address, const AddressBook::Entry& entry,
+                         const SeedNames& names) const {
+  using enum LinkFault;
+  // A wrong secret or cluster shows that a new hub is there. A failing name server may hide one.
+  if (vacated_.empty() || entry.fault > silent || entry.fault == unresolved || !entry.is_seed()) return false;
+  if (entry.node && contains(*entry.node)) return false;
+  return std::ranges::all_of(records_of(names, address),
+                             [this](const std::string& record) { return vacated_.contains(record); });
 }
 
 void MetHubs::note_ended(const std::string& store) {
@@ -82,6 +106,10 @@ bool MetHubs::has_surely_ended(const Hub& hub, const View& view) const {
 
 bool MetHubs::tend(const View& view, AddressBook& book, Milliseconds forget_after, Milliseconds now) {
   tended_at_ = now;
+  std::erase_if(vacated_, [&](const std::string& address) {
+    const AddressBook::Entry* const entry = book.find(address);
+    return !view.names.has_record(address) && (entry == nullptr || !entry->joined);
+  });
   for (auto& [store, hub] : hubs_) {
     hub.away_since =
         view.links.lead_to(hub.node) ? std::nullopt : std::optional(hub.away_since.value_or(now));

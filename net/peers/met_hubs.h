@@ -12,6 +12,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -36,7 +37,11 @@ class MetHubs {
   void handle_greeted(const LinkPeer& hub, Milliseconds now);
   // Records the end of the last link to a hub.
   void handle_lost(const NodeId& node, Milliseconds last_heard);
-  void handle_left(const NodeId& node);
+  // Call it while the book still has that node's addresses.
+  void handle_left(const NodeId& node, const AddressBook& book, const SeedNames& names);
+  // Returns whether `join` still leads to this address, although its last hub has left and none answers
+  // there.
+  bool is_vacated(const std::string& address, const AddressBook::Entry& entry, const SeedNames& names) const;
   // Returns whether this hub knows the other one, or knows that it has ended. Then a peer's word adds
   // nothing.
   bool knows_better(const NodeId& node) const { return contains(node) || ended_.contains(store_of(node)); }
@@ -95,6 +100,7 @@ class MetHubs {
   // The last stores that have left, or were ephemeral and are forgotten. The numbers give their order.
   std::map<std::string, std::uint64_t> ended_;
   std::uint64_t endings_ = 0;
+  std::set<std::string> vacated_;  // Numeric addresses, for as long as `join` leads to them.
 };
 
 }  // namespace syncline

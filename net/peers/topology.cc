@@ -192,7 +192,7 @@ Surroundings Topology::surroundings(const LinkPeers& links) const {
         held.insert(held.end(), entry.prefixes->all().begin(), entry.prefixes->all().end());
     } else if (entry.node && links.lead_to(*entry.node)) {
       around.linked.push_back(address);
-    } else if (!is_former(entry, links) && !needs_no_link(address, links)) {
+    } else if (!is_former(entry, links) && !needs_no_link(address, links) && !is_vacated(address, entry)) {
       around.has_unlinked = true;
       around.has_silent_record = around.has_silent_record || entry.is_record;
       if (around.why_unlinked.empty() && !entry.last_error.empty())
@@ -472,7 +472,7 @@ std::vector<PeerState> Topology::unlinked(const LinkPeers& links) const {
   std::vector<PeerState> states;
   for (const auto& [address, entry] : book_.entries()) {
     if ((entry.self && !entry.is_displaced()) || entry.is_apart || is_linked(address, entry, links) ||
-        is_former(entry, links) || needs_no_link(address, links))
+        is_former(entry, links) || needs_no_link(address, links) || is_vacated(address, entry))
       continue;
     states.push_back(
         {.address = address,

@@ -179,6 +179,7 @@ class Topology {
   void meet(const std::string& address, const LinkPeer& peer, bool reached, Milliseconds now);
   // topology_seeds.cc
   bool needs_no_link(const std::string& address, const LinkPeers& links) const;
+  bool is_vacated(const std::string& address, const AddressBook::Entry& entry) const;
   bool has_answered(const std::string& address, const LinkPeers& links) const;
   bool reaches_all(const std::string& name, const LinkPeers& links) const;
   MetHubs::View view_of(const LinkPeers& links) const;

@@ -212,8 +212,13 @@ bool Topology::add_missed(const MissedHub& hub, const NodeId& node, Milliseconds
 }
 
 void Topology::handle_left(const NodeId& node) {
+  if (!is_device()) met_.handle_left(node, book_, names_);
   book_.handle_left(node);
-  met_.handle_left(node);
+}
+
+// A new hub can't tell whether the next hub at that address has its cluster's data.
+bool Topology::is_vacated(const std::string& address, const AddressBook::Entry& entry) const {
+  return !is_joining_ && met_.is_vacated(address, entry, names_);
 }
 
 bool Topology::forget(const std::string& address) {
