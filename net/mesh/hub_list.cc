@@ -82,7 +82,8 @@ bool HubList::read(const LinkPeers& links, std::chrono::milliseconds now) {
     const bool is_known =
         listed_.contains(address) ||
         (entry != nullptr && (entry->reason != AddressBook::Reason::told || entry->is_ephemeral));
-    const bool is_own = address == topology_.address() || store == store_of(topology_.node());
+    const bool is_own = address == topology_.address() || store == store_of(topology_.node()) ||
+                        (entry != nullptr && entry->self);
     if (!is_known && !is_own && !forgotten_.contains(address))
       book.restore({{.address = address, .store = store}}, now);
   }

@@ -8,10 +8,12 @@ namespace syncline {
 void KeptAddresses::load(AddressBook& book, std::chrono::milliseconds now) {
   const std::vector<NodeAddress> kept = replica_.addresses();
   book.restore(kept, now);
+  // A backup or a copy has the view of another machine, where this machine's address was a peer's.
+  const bool is_own = replica_.health().origin.verdict < StoreOrigin::Verdict::copy;
   for (const NodeAddress& one : kept) {
     saved_.emplace(one.address, one);
     if (AddressBook::Entry* const entry = book.find(one.address))
-      entry->is_first_hand = entry->node.has_value();
+      entry->is_first_hand = is_own && entry->node.has_value();
   }
 }
 
