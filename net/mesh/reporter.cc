@@ -73,6 +73,9 @@ void Reporter::handle_closed(const LinkView& link, const Error& reason) {
 
 void Reporter::handle_failed(const LinkView& link, const LinkError& reason) {
   const LinkPeer& peer = link.peer;
+  // A peer hangs up like this if another of its dials was faster, and so does a probe of the port.
+  if (!peer.outbound() && !peer.node && reason.fault() == LinkFault::ended)
+    return handle_closed(link, reason);
   ++(peer.admitted ? news_.lost : news_.refusals);
   if (peer.admitted) {
     log(LogLevel::info, "peer lost", peer.shown(), to_string(reason));
