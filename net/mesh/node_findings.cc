@@ -19,7 +19,7 @@ const char* remedy_for_link(LinkFault fault) {
     case unresolved:
       return "Check the spelling of the host's name, and the name service of this machine.";
     case wrong_cluster:
-      return "Give both nodes the same cluster. A store stays with its first cluster.";
+      return "Give both nodes the same cluster. A store with data stays with its first cluster.";
     case other_protocol:
       return "The peer speaks another version of the protocol. Upgrade the older one.";
     case no_greeting:

@@ -52,7 +52,7 @@ const char* advice_for_link(LinkFault fault, bool was_dialled) {
     case LinkFault::wrong_cluster:
       return "Give both daemons the same --cluster, and if they have certificates, from the authority of "
              "that "
-             "cluster. A data folder stays with its first cluster.";
+             "cluster. A folder with data stays with its first cluster.";
     case LinkFault::answers_http:
       return "This is the peer's --http. Use the address of its --listen, usually port 7946.";
     case LinkFault::asks_http:

@@ -4,6 +4,7 @@
 
 #include "fmt/core.h"
 #include "store/calls/replica_state.h"
+#include "store/health/replica_health.h"
 #include "store/links/known_cluster.h"
 
 namespace syncline {
@@ -25,6 +26,15 @@ std::string_view take_until(std::string_view& text, char end) {
   const std::string_view part = text.substr(0, at);
   text.remove_prefix(at == std::string_view::npos ? text.size() : at + 1);
   return part;
+}
+
+// Returns whether the store has never got further than waiting for its cluster, so that its name may be
+// mistyped. New hubs with the same mistake may have listed each other.
+bool may_change_cluster(ReplicaHealth& health, const Links& links, Engine& engine) {
+  if (!health.joining().lacks_data() || !health.transports().empty() || !links.all().empty()) return false;
+  return std::ranges::all_of(engine.keyspace_names(), [&](const std::string& name) {
+    return name == hubs_keyspace || engine.version(*engine.find_keyspace(name)).empty();
+  });
 }
 
 }  // namespace
@@ -64,13 +74,15 @@ Result<void> Replica::bind_cluster(std::string_view cluster) {
   }
   CallTurn turn(state_);
   const KnownCluster& known = turn->committer.cluster();
-  auto access = known.name ? turn.access() : turn->committer.await_idle(turn.lock());
+  auto access = known.name == cluster ? turn.access() : turn->committer.await_idle(turn.lock());
   if (!access) return turn.fail(access.error());
-  if (!known.name) {
+  if (known.name != cluster &&
+      (!known.name || may_change_cluster(*turn->health, turn->links, access->engine()))) {
     Record record;
     record.cluster = cluster;
-    if (const auto bound = turn->committer.store_facts(std::move(*access), record); !bound)
-      return turn.fail(bound.error());
+    const auto bound = turn->committer.store_facts(std::move(*access), record);
+    // A node goes on after `disk_full`, which it can't under the former name.
+    if (!bound && !(known.name && bound.error().code == Errc::disk_full)) return turn.fail(bound.error());
   }
   return turn.finish(*known.name == cluster ? Result<void>() : tl::unexpected(known.refusal()));
 }
