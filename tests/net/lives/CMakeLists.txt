@@ -25,6 +25,7 @@ syncline_test(lives_test
     counting_test.cc
     dialling_test.cc
     links_test.cc
+    peers_test.cc
     registry_test.cc
     search_test.cc
     stories_test.cc
