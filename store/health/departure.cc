@@ -215,6 +215,10 @@ Result<void> Departure::decide(const Parts& parts) {
                   fmt::format("no other hub is known to have all {} in \"{}\"",
                               goal.best == Heir::lacks_files ? "attached files" : "changes", name),
                   std::string(remedy)};
+    if (goal.best == Heir::lacks_files)
+      if (const auto file = parts.files.exchange()->worst_unsent(name);
+          file && file->state == AttachmentState::refused)
+        copy.remedy = file_error(file->obstacle).detail;
     const bool is_refused = goal.best == Heir::refuses && goal.refusal;
     if (is_refused) {
       copy = {name, LastCopy::Cause::refused,

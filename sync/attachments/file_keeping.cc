@@ -235,13 +235,16 @@ Result<void> FileExchange::evict(const FileId& file, Time now) {
   if (self.held_.contains(file) && entry->takes_room())
     return failure(Errc::denied, "the file belongs to changes that were set aside: dismiss them first");
   const bool is_unused = !entry->is_referenced() && self.shelf(file.keyspace).searched_at;
-  const bool is_given_up = entry->is_erased || (is_unused && attaching::is_refusal(entry->obstacle));
+  const FileObstacle obstacle = self.status_of(*entry).obstacle;
+  const bool is_given_up = entry->is_erased || (is_unused && attaching::is_refusal(obstacle));
   if (entry->is_here() && !is_unused && self.surroundings_.has_refused_work(file.keyspace))
     return failure(Errc::no_peer,
                    "changes that no hub has may need the file: deliver them, or set them aside");
-  if ((entry->is_here() && !entry->record.is_safe && !is_given_up) || entry->landings > 0)
-    return failure(Errc::no_peer,
-                   "the file can't be evicted until two hubs, or the only one, have stored it");
+  if ((entry->is_here() && !entry->record.is_safe && !is_given_up) || entry->landings > 0) {
+    std::string why = "the file can't be evicted until two hubs, or the only one, have stored it";
+    if (attaching::is_refusal(obstacle)) why.append(", but ").append(file_error(obstacle).detail);
+    return failure(Errc::no_peer, std::move(why));
+  }
   self.remove(*entry);
   self.settle();
   return {};

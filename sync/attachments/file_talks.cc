@@ -104,6 +104,8 @@ bool FileExchange::handle_message(FileLinkId link, const FileMessage& message, T
     const Impl::Entry* const entry = self.find(message.file);
     const bool counts = right != FileRight::none || (entry != nullptr && entry->pulled_from == link);
     if (message.kind != Kind::stored && counts) self.handle_denial(*channel, message);
+    if (message.kind == Kind::stored && right != FileRight::none && self.role_ == Role::hub)
+      self.shelf(message.file.keyspace);
     if (message.kind == Kind::stored && right == FileRight::write) self.handle_stored(*channel, message);
   } else if (right == FileRight::none) {
     channel->refuse(message.file, FileObstacle::no_hub);
@@ -182,8 +184,9 @@ const attaching::Entry* FileExchange::Impl::next_sought(Channel& channel) {
 
 std::optional<FileMessage> FileExchange::Impl::next_question(Channel& channel) {
   while (const Entry* const entry = next_sought(channel)) {
-    if (entry->is_coming() || surroundings_.right_of(channel.id, entry->file().keyspace) != FileRight::write)
-      continue;
+    // A reader can't bring the file, but the question voids its receipt.
+    const FileRight needed = channel.peer.is_hub ? FileRight::write : FileRight::read;
+    if (entry->is_coming() || surroundings_.right_of(channel.id, entry->file().keyspace) < needed) continue;
     channel.questions.note_asked(entry->file());
     return FileMessage{FileMessage::Kind::want, entry->file()};
   }
@@ -258,7 +261,6 @@ void FileExchange::Impl::handle_question(Channel& channel, const FileId& file) {
 }
 
 void FileExchange::Impl::handle_stored(Channel& channel, const FileMessage& message) {
-  if (role_ == Role::hub) shelf(message.file.keyspace);
   Entry* const entry = find(message.file);
   if (entry == nullptr) return;
   Talk& with = talk(*entry, channel);
@@ -294,6 +296,10 @@ void FileExchange::Impl::handle_denial(Channel& channel, const FileMessage& mess
     channel.supply.cancel(message.file);
     stirred_channels_.insert(channel.id);
     if (channel.peer.is_hub) entry->obstacle = message.obstacle;
+    // A hub refuses a reader's offer only if it lacks the file.
+    const bool is_lacking = channel.peer.is_hub && message.obstacle == FileObstacle::no_access;
+    if (is_lacking && !entry->record.is_on_hub && entry->record.copies > 0)
+      withdraw_receipt(*entry, channel.id);
     if (entry->doubt == Entry::Doubt::offering) entry->doubt = Entry::Doubt::waiting;
     // A device can make this replica hash a file only once an hour.
     const bool may_check = channel.peer.is_hub || entry->check == Entry::Check::due;

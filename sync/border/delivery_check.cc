@@ -60,7 +60,7 @@ void DeliveryCheck::compare_first() {
     if (std::none_of(own.begin(), own.end(), is_same_writer) && facts.note_loss()) facts.note_changed();
   }
   FileExchange* const files = grants_.files();
-  if (has_less && files != nullptr && keyspace_.terms.here >= Access::write)
+  if (has_less && files != nullptr)
     files->withdraw_receipts(state.name(), files->confirmed_marks(state.name()));
 }
 

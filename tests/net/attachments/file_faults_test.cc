@@ -148,6 +148,49 @@ TEST(FileFaults, BeforeALogoutEachFileIsOnTheHubsDiskOrUnsent) {
       }
 }
 
+// Eve may only read, and has the last copy. `learns_late` says that the restored hub gets the reference only
+// after she has connected, as by an adoption.
+void restore_under_reader(bool keeps_records, bool learns_late, std::uint64_t seed) {
+  FileWorld world(seed);
+  FileWorld::Site &hub = world.hub(), &eve = world.device("eve");
+  eve.right = FileRight::read;
+  const FileId photo = world.attach(hub, "X-ray");
+  world.refer_to(photo);
+  world.link(eve, hub);
+  ASSERT_TRUE(eve->fetch(photo, {}, world.now()));
+  world.run(std::chrono::seconds(1));
+  ASSERT_EQ(words_of(eve->status(photo)), "here");
+
+  hub.disk.files.clear();
+  if (!keeps_records) hub.disk.records.clear();
+  if (learns_late) world.references.clear();
+  world.restart(hub);
+  world.link(eve, hub);
+  world.run(std::chrono::seconds(seed % 3));
+  world.refer_to(photo);
+  world.run(std::chrono::seconds(5));
+  EXPECT_EQ(words_of(eve->status(photo)), "refused no_access");
+  EXPECT_FALSE(eve->evict(photo, world.now()));
+
+  if (seed % 2 == 0) {
+    eve.right = FileRight::write;
+  } else {
+    world.attach(hub, "X-ray");
+  }
+  world.run(std::chrono::minutes(1));
+  EXPECT_EQ(words_of(eve->status(photo)), "here");
+  EXPECT_TRUE(hub.disk.files.contains(photo));
+}
+
+TEST(FileFaults, ARestoreEndsTheReceiptOfAReaderUntilTheHubHasTheFileAgain) {
+  for (const bool keeps_records : {false, true})
+    for (const bool learns_late : {false, true})
+      for (std::uint64_t seed = 1; seed <= 6; ++seed) {
+        SCOPED_TRACE(testing::Message() << keeps_records << learns_late << ", seed " << seed);
+        restore_under_reader(keeps_records, learns_late, seed);
+      }
+}
+
 TEST(FileFaults, EachFileReachesEachHubAndEachReader) {
   for (std::uint64_t seed = 1; seed <= scaled(1'000) && !HasFailure(); ++seed) {
     SCOPED_TRACE(testing::Message() << "seed " << seed);
