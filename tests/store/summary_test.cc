@@ -321,6 +321,19 @@ TEST_F(Screen, AKeyspaceThatHasNeverLoadedLeavesNoTime) {
   EXPECT_TRUE(device->summary().current_at);
 }
 
+TEST_F(Screen, AnEmptyKeyspaceIsAProblemOnlyIfTheAppAsksForIt) {
+  device->keyspace("foreign");
+  connect();
+  EXPECT_EQ(shown(), "safe current, delivery foreign:no_access");
+  start_device();
+  EXPECT_EQ(shown(), "safe stale");
+  connect();
+  EXPECT_EQ(shown(), "safe current");
+  put_in(*device, "foreign", "tea");
+  start_device();
+  EXPECT_EQ(shown(), "unsafe stale, delivery foreign:no_access");
+}
+
 TEST_F(Screen, AHubThatLacksWhatItHadIsUnsafeAtOnceButMayCatchUp) {
   Replica other = another_hub();
   put(*hub, "tea");
