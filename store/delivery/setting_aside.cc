@@ -8,6 +8,7 @@
 #include "store/links/hub_doubts.h"
 #include "sync/delivery/delivery_tracker.h"
 #include "sync/names/names.h"
+#include "sync/parts/known_grants.h"
 #include "sync/parts/refused_changes.h"
 
 namespace syncline {
@@ -45,6 +46,8 @@ Result<void> SettingAside::drop(WriteAccess access, std::string_view name, std::
   Delivery delivery = engine.delivery_desk().state_of(*engine.find_keyspace(name), now);
   if (cause || delivery.obstacle >= Obstacle::needs_login) delivery.obstacle = cause;
   if (cause) delivery.rule.clear();
+  if (engine.grants().refusal(engine, name))
+    delivery.rule = "the keyspace was deleted, or the user was removed from it";
   if (engine.refused_changes().overtaken().contains(names.front()))
     delivery.rule = "a copy of this device has delivered some or all of these changes";
   PackedWork work = engine.refused_changes().give_up(*engine.find_keyspace(name));

@@ -15,6 +15,7 @@
 #include "store/json/json.h"
 #include "store/reader.h"
 #include "sync/attachments/references.h"
+#include "sync/parts/known_grants.h"
 #include "sync/parts/refused_changes.h"
 
 namespace syncline {
@@ -194,6 +195,11 @@ Result<void> WorkMover::restore(WriteAccess access, std::uint64_t id, RestoreOpt
   SetAside& item = entry->item;
   if (auto possible = check_item(item, options); !possible && !has_only_files(item)) return possible;
   KeyspaceState* const keyspace = engine.find_keyspace(item.keyspace);
+  if (keyspace == nullptr && engine.grants().refusal(engine, item.keyspace))
+    return failure(Errc::no_peer,
+                   fmt::format("keyspace \"{}\" was deleted, or this user was removed from it: dismiss the "
+                               "item, or get a new role if the keyspace still exists",
+                               item.keyspace));
   if (keyspace == nullptr)
     return failure(
         Errc::no_peer,

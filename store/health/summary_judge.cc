@@ -32,6 +32,32 @@ SyncProblem problem_of(SyncProblem::Kind kind, const std::string& keyspace, Obst
           std::string(remedy_in(keyspace, obstacle))};
 }
 
+// A file's error has the form "reason: remedy". A device without write access can erase no reference.
+SyncProblem problem_of(const AttachmentStatus& file) {
+  const std::string words = file_error(file.obstacle).detail;
+  const std::size_t colon = words.find(": ");
+  const bool lacks_access = file.obstacle == FileObstacle::no_access;
+  std::string remedy = lacks_access ? "give the device write access" : words.substr(colon + 2);
+  if (file.state != AttachmentState::refused) {
+    remedy += ", so that it takes the file ";
+  } else if (!file.is_readable || file.is_unreferenced) {
+    remedy += "; or evict the file ";
+  } else {
+    remedy += lacks_access ? "; or drop the keyspace on the device, which sets aside the file "
+                           : "; or erase each reference to the file ";
+  }
+  return {SyncProblem::Kind::files, file.file.keyspace, std::nullopt,
+          lacks_access ? "no hub has a file, and the device may not upload it" : words.substr(0, colon),
+          remedy + file.reference};
+}
+
+const char* remedy_for_items(Engine& engine, const std::string& keyspace) {
+  if (keyspace.empty()) return "dismiss them";
+  if (engine.grants().refusal(engine, keyspace))
+    return "dismiss them; or restore them with a new role, unless the keyspace was deleted";
+  return "restore those that are restorable, or dismiss them";
+}
+
 // An empty name stands for the items that can't be read.
 SummaryJudge::Names keyspaces_with_items(Engine& engine, std::size_t count) {
   const std::vector<AsideHead> heads = read_aside_heads(engine).value_or(std::vector<AsideHead>());
@@ -196,10 +222,8 @@ SyncSummary SummaryJudge::summary(const AsideList& aside, Time now) {
     for (const std::string& name : exchange->keyspaces()) {
       const std::optional<AttachmentStatus> file = exchange->worst_unsent(name);
       if (file) summary.safe = false;
-      if (file && file->state == AttachmentState::refused)
-        summary.problems.push_back({SyncProblem::Kind::files, name, std::nullopt,
-                                    file_error(file->obstacle).detail,
-                                    "remove the file, or remove the cause"});
+      if (file && (file->state == AttachmentState::refused || file->obstacle == FileObstacle::older_hub))
+        summary.problems.push_back(problem_of(*file));
     }
   }
   // A list that can't be read may have items.
@@ -208,7 +232,7 @@ SyncSummary SummaryJudge::summary(const AsideList& aside, Time now) {
   summary.safe = false;
   for (const std::string& name : keyspaces_with_items(engine_, *aside_count_))
     summary.problems.push_back({SyncProblem::Kind::set_aside, name, std::nullopt,
-                                "unsent changes were set aside", "restore or dismiss them"});
+                                "unsent changes were set aside", remedy_for_items(engine_, name)});
   return summary;
 }
 
