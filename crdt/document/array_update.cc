@@ -24,10 +24,10 @@ bool is_replaced(const JsonNode& was, const JsonNode& is) {
 }
 
 // Returns whether the caller may have erased one element and inserted another, instead of editing it. Objects
-// of numbers only, and numbers with a fraction, are measurements that change in place.
+// of numbers only are measurements that change in place.
 bool may_be_new(const JsonNode& was, const JsonNode& is) {
   if (!is_replaced(was, is)) return false;
-  if (was.levels() == 0) return is.kind() != JsonKind::number || is.integer();
+  if (was.levels() == 0) return true;
   const auto is_string = [](const JsonNode& member) { return member.kind() == JsonKind::string; };
   return was.is_object() && is.is_object() && is.levels() == 1 &&
          std::any_of(is.children().begin(), is.children().end(), is_string);

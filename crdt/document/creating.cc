@@ -433,8 +433,9 @@ void renew_element(Sink& sink, const Spot& array, std::size_t position) {
   sequence::Editor<Sink> list(sink, Place::at(content), Type::list);
   if (!list.has(position, 1)) return;
   // All renewals of an element must stand between its first position and that of its predecessor. Otherwise
-  // concurrent renewals of two neighbours could swap them.
-  if (position > 0 && list.index().element_at(position - 1).stamp == weakest_stamp) return;
+  // concurrent renewals of two neighbours could swap them. Only the last element may go behind itself.
+  const bool goes_behind = position > 0 && list.index().element_at(position - 1).stamp == weakest_stamp;
+  if (goes_behind && position + 1 < list.index().size()) return;
   sequence::ElementDot dot = position_to_carry(sink, array, position);
   dot.stamp = dot.stamp > stamp_limit(sink) ? weakest_stamp : std::max(dot.stamp, weakest_stamp);
   std::vector<Dot> old_dots;
@@ -442,10 +443,10 @@ void renew_element(Sink& sink, const Spot& array, std::size_t position) {
     old_dots.push_back(each->dot);
   if (dot.kind == sequence::ElementDot::Kind::object) list.add_presence(dot.id);
   // The old position goes last. Otherwise the new one could land behind it.
-  list.place(position, std::move(dot));
+  list.place(goes_behind ? position + 1 : position, std::move(dot));
   if (sink.failed()) return;
   sequence::Index& index = sink.index(leaf_prefix(Place::at(content), Type::list));
-  index.order.erase(position + 1, 1);
+  index.order.erase(goes_behind ? position : position + 1, 1);
   for (const Dot& old : old_dots) {
     sink.remove(index.last_page.key(index.object, sequence::LeafKind::content, old.actor, old.counter), old,
                 1);

@@ -1,6 +1,7 @@
 #include "crdt/document/updating.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <set>
 
 #include "crdt/counter_logic.h"
@@ -97,6 +98,7 @@ bool update_counter(Sink& sink, const Spot& counter, const Revision& revision) {
   const auto from = (has_base ? revision.base : revision.current)->integer(), to = revision.wanted->integer();
   std::int64_t by = 0;
   if (!from || !to || __builtin_sub_overflow(*to, *from, &by)) return false;
+  if (*from == INT64_MAX || *from == INT64_MIN) return false;  // The sum may lie beyond what readers see.
   const std::string content = counter.content();
   counter_add(sink, Type::pn_counter, Place::at(content), by);
   return true;

@@ -191,6 +191,12 @@ TEST(DocumentMerge, AReplacedElementOutlivesAnErasureAndFollowsAMove) {
   EXPECT_EQ(merged(R"(["a","b","c"])", R"(["c","a","b"])", R"(["a","b","new"])"), R"(["new","a","b"])");
 }
 
+TEST(DocumentMerge, AnAppendedValueOutlivesTheErasureOfTheElementThatItFollowed) {
+  EXPECT_EQ(merged("[12.5,20.5]", "[12.5]", "[12.5,7.25]"), "[12.5,7.25]");
+  const DocumentEdit corrects = [](auto& doc) { doc.put(R"(["a","b"])"), doc.put(R"(["x","b"])"); };
+  EXPECT_EQ(merged_document(corrects, puts(R"(["x"])"), puts(R"(["x","new"])")).json(), R"(["x","new"])");
+}
+
 // Each cell holds its column and a number. Three writers replace cells, and meet now and then.
 TEST(DocumentMerge, ReplacedElementsKeepTheirOrder) {
   for (std::uint64_t seed = 0; seed < 40; ++seed) {
@@ -257,6 +263,14 @@ TEST(DocumentMerge, ADeclarationKeepsTheConflictsOfItsPlace) {
   ASSERT_TRUE(both.update(a, 30, [](auto& doc) { doc.at("/n").declare_text(); }));
   EXPECT_EQ(both.json(), R"({"n":"his"})");
   EXPECT_THAT(both.view().conflicts(), testing::ElementsAre(DocumentConflict{"/n", R"("hers")", a, {}}));
+}
+
+TEST(DocumentMerge, APutSetsACounterWhoseSumHasPassed64Bits) {
+  const DocumentEdit adds = [](auto& doc) { doc.counter().add(INT64_MAX - 5); };
+  Document both = merged_document(puts("0"), adds, adds);
+  ASSERT_EQ(both.json(), std::to_string(INT64_MAX));
+  ASSERT_TRUE(both.update(a, 30, puts("0")));
+  EXPECT_EQ(both.json(), "0");
 }
 
 TEST(DocumentMerge, TextsAndCountersTakeAllEdits) {
