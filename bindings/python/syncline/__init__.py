@@ -62,8 +62,11 @@ from ._texts import History, Span, Text
 from ._types import Counter, Item, List, Map, Register, Set
 from ._values import ItemId, Value, counter, text
 
+EMPTY_VERSION = "AA"  # The version of a keyspace without changes. A watch since then reports all data.
+
 __version__ = _native.sl_version()
 __all__ = [
+    "EMPTY_VERSION",
     "AbortedError",
     "Batch",
     "BoundedCounter",

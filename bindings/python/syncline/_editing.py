@@ -204,6 +204,12 @@ class Editor:
             elif element.content:
                 element.stored = self.set(f"{array}/{element.step}", element.content, element.base)
 
+    def exchange(self, array: str, one: str, other: str) -> None:
+        """Swaps two elements that exist, and moves none between them."""
+        low, high = sorted(self.position(array, step) or 0 for step in (one, other))
+        _native.sl_doc_move(self._update, self._key, array, high, low)
+        _native.sl_doc_move(self._update, self._key, array, low + 1, high)
+
     def _pinned(self, pointer: str) -> str:
         return str(decode_json(_native.sl_doc_locate(self._update, self._key, pointer)[0]))
 

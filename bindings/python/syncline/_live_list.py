@@ -8,7 +8,7 @@ from ._editing import Editor, Stored
 from ._errors import InvalidArgumentError
 from ._splice import Splice
 from ._values import below
-from ._views import Adoption, View, detach, note_operator, saving, unrounded
+from ._views import Adoption, View, base_of, detach, note_operator, saving, unrounded
 
 
 class LiveList(View, list[Any]):
@@ -17,12 +17,12 @@ class LiveList(View, list[Any]):
     _plain = list
     _steps: list[str] | None  # Name the elements. None if the array is stored as one value.
     _addresses: list[int]  # The id() of each element. They reveal edits that went around the methods.
+    _overwritten: tuple[str, Any] | None = None  # The step and former value of the scalar assigned last.
 
     @saving
     def __setitem__(self, at: Any, value: Any) -> None:
         if not isinstance(at, slice):
-            at = self._position(at)
-            return self._splice(at, at + 1, [value])
+            return self._assign(self._position(at), value)
         span, values = range(len(self))[at], list(value)
         if span.step != 1:
             whole = list(self)
@@ -98,6 +98,43 @@ class LiveList(View, list[Any]):
         if not -len(self) <= position < len(self):
             raise IndexError(f"the list has {len(self)} elements, and so no position {position}")
         return position % len(self)
+
+    def _assign(self, at: int, value: Any) -> None:
+        if (first := self._first_of_swap(at, value)) is not None:
+            return self._finish_swap(first, at, value)
+        old = self[at]
+        self._splice(at, at + 1, [value])
+        self._overwritten = (self._steps[at], old) if self._steps and type(old) in (str, int, float) else None
+
+    def _first_of_swap(self, at: int, value: Any) -> int | None:
+        """Returns `i` if this ends `view[i], view[at] = view[at], view[i]` for distinct scalars."""
+        step, old = self._overwritten or ("", None)
+        if not step or value is not old or not self._steps or step not in self._steps:
+            return None
+        first = self._steps.index(step)
+        if first == at or self[first] is not self[at] or list(map(id, self)) != self._addresses:
+            return None
+        others = [*self[:first], value, *self[first + 1 :]]
+        has_cells = any(each is None or type(each) is bool for each in others)
+        has_cells = has_cells or others.count(0) + others.count("") > 1
+        return None if has_cells or others.count(value) + others.count(self[at]) > 2 else first
+
+    def _finish_swap(self, first: int, second: int, value: Any) -> None:
+        """Gives the first element its value back, and moves both. A peer's edit then follows its element."""
+        assert self._steps
+        array, steps, moved = self._pointer, (self._steps[first], self._steps[second]), self[second]
+        content = self._source.encode(value)
+
+        def write(editor: Editor) -> None:
+            for step in steps:
+                editor.require(f"{array}/{step}")
+            editor.set(f"{array}/{steps[0]}", content, base_of(moved))
+            editor.exchange(array, *steps)
+
+        self._edit(write)
+        self._show_range(slice(first, first + 1), [moved], [steps[1]])
+        self._show_range(slice(second, second + 1), [value], [steps[0]])
+        self._overwritten = None
 
     def _select(self, positions: list[int]) -> None:
         self._splice(0, len(self), [self[at] for at in positions], dict(enumerate(positions)))

@@ -6,7 +6,7 @@ from typing import Any
 from . import _native
 from ._conversions import converted
 from ._copies import DictEdits, read_only
-from ._errors import WrongTypeError
+from ._errors import InvalidArgumentError, WrongTypeError
 from ._in_place import Source, remembering
 from ._native import Handle
 from ._types import Bound
@@ -80,6 +80,17 @@ def read_other(scope: Bound, key: str) -> Any:
     return fields
 
 
+def _assign_count(update: Handle, place: bytes, kind: str, old: int, value: int) -> None:
+    """A sum beyond 64 bits reads as the nearest limit, so it takes several steps, or raises."""
+    for _ in range(4):
+        _native.sl_add(update, place, kind, value - old)
+        if old not in (-(2**63), 2**63 - 1):
+            return
+        if (old := objects_of(decode_json(_native.sl_peek_objects(update, place)))) == value:
+            return
+    raise InvalidArgumentError("the counter's sum is too far beyond 64 bits: erase its key first")
+
+
 def assign_other(update: Handle, key: str, value: Any) -> None:
     """Makes the key's object read as the value. A document would only hide the object."""
     place = encode_place(key)
@@ -87,7 +98,7 @@ def assign_other(update: Handle, key: str, value: Any) -> None:
     kind, old = " and ".join(objects), objects_of(objects)
     value = converted(value.value if isinstance(value, Marked) else value)
     if kind in _COUNTERS and type(value) is int:
-        _native.sl_add(update, place, kind, value - old)
+        _assign_count(update, place, kind, old, value)
     elif kind == "lww_register" or (kind == "text" and isinstance(value, str)):
         _native.sl_put(update, place, kind, b"", encode_value(value))
     elif kind in ("ew_flag", "dw_flag") and isinstance(value, bool):

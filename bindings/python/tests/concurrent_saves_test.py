@@ -101,6 +101,37 @@ class Forms(Peers):
         self.assertEqual(self.adas.version, version)
 
 
+class Swaps(Peers):
+    def test_a_swap_in_a_view_loses_nothing_that_a_peer_has_kept(self):
+        base = ["a", "b", "c", "d"]
+        cases = list(itertools.product(itertools.permutations(range(4), 2), range(4)))
+        for number in range(len(cases)):
+            self.adas[str(number)] = base
+        self.sync()
+        for number, ((one, other), erased) in enumerate(cases):
+            del self.adas[str(number)][erased]
+            view = self.bobs[str(number)]
+            view[one], view[other] = view[other], view[one]
+            self.assertEqual(view, self.bobs[str(number)])
+        self.sync()
+        for number, ((one, other), erased) in enumerate(cases):
+            swapped = list(base)
+            swapped[one], swapped[other] = base[other], base[one]
+            allowed = [[each for each in swapped if each != base[erased]]]
+            allowed += [swapped] if erased in (one, other) else []  # A moved string outlives an erasure.
+            self.assertIn(self.adas[str(number)], allowed, cases[number])
+
+    def test_cells_keep_their_positions(self):
+        self.adas["row"] = [0, 0, 1, 2]
+        self.sync()
+        self.adas["row"][0] = 7
+        row = self.bobs["row"]
+        row[2], row[3] = row[3], row[2]
+        row[1], row[2] = row[2], row[1]
+        self.sync()
+        self.assertEqual(self.adas["row"], [7, 2, 0, 1])
+
+
 class InPlaceOperators(Peers):
     def places(self, name, value):
         """Makes a value of each kind. Returns for each how to reach its parent, and its name there."""
@@ -155,6 +186,18 @@ class InPlaceOperators(Peers):
             self.adas[key] = getattr(operator, name)(read, operand)
         both = {"a": 1, "b": 2, "c": 3}
         self.assertEqual([self.adas[key] for key, _, _ in steps], [both, both, [2, 1, 3], [2, 1, 1]])
+
+    def test_an_assignment_sets_a_counter_whose_sum_has_passed_64_bits(self):
+        self.adas["doc"] = syncline.counter(0)
+        self.sync()
+        for shop in self.adas, self.bobs:
+            shop.counter("type").add(2**63 - 5)
+            shop.doc("doc").add(2**63 - 5)
+        self.sync()
+        for key in "doc", "type":
+            self.assertEqual(self.adas[key], 2**63 - 1)
+            self.adas[key] = 0
+            self.assertEqual(self.adas[key], 0)
 
     def test_a_result_counts_once_and_only_at_its_own_place(self):
         shop = self.shop

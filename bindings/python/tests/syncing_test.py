@@ -35,6 +35,12 @@ class Watches(Case):
             batch = changes.next(10)
         self.assertEqual((batch.snapshot, [event.key for event in batch.events]), (True, ["b"]))
 
+    def test_a_watch_since_the_empty_version_begins_with_all_data(self):
+        self.assertEqual(self.shop.version, syncline.EMPTY_VERSION)
+        self.shop.register("b").set(1)
+        with self.shop.watch(since=syncline.EMPTY_VERSION, or_snapshot=True) as changes:
+            self.assertEqual([event.key for event in changes.next(10).events], ["b"])
+
     def test_a_watch_without_events_reports_small_and_large_changes(self):
         changes = self.shop.watch("site/", events=False)
         self.shop["other"] = 1
