@@ -29,6 +29,14 @@ export interface Conflict {
   readonly time?: number;
 }
 
+/** A place that a user edits and saves, perhaps many times. */
+export interface Form<T> {
+  /** What the form began with, or has saved last. It is undefined for a new record. */
+  readonly base: Frozen<T> | undefined;
+  /** Like save() of a document. The value then becomes the base. */
+  save(value: Written<T>): boolean;
+}
+
 const jsonPointer = /^(?:\/|$)/;
 const wrongEscape = /~(?![01])/;
 
@@ -129,6 +137,20 @@ export class Doc<T = unknown> {
    */
   save(value: Written<T>, base: Frozen<T> | T | undefined): boolean {
     return this.#save(new DocumentJson(value), base).isWhole;
+  }
+
+  /** Opens a form on the present value. It keeps its own base, so no later save repeats an edit. */
+  form(): Form<T> {
+    const form = {
+      base: this.get(),
+      save: (value: Written<T>) => {
+        const json = new DocumentJson(value);
+        const { isWhole } = this.#save(json, form.base);
+        form.base = parseJson(json.text) as Frozen<T>;
+        return isWhole;
+      },
+    };
+    return form;
   }
 
   /** Like put(), but takes JSON text, and keeps all digits of its numbers. */

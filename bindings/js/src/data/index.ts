@@ -4,7 +4,7 @@ export type { Value } from '../core/items.js';
 export type { BoundedCounter, Rights } from './bounded-counter.js';
 export type { FieldMap, ValueSet } from './collections.js';
 export type { Counter } from './counter.js';
-export type { Conflict, Doc } from './doc.js';
+export type { Conflict, Doc, Form } from './doc.js';
 export { counter, type NewCounter, type NewText, pointer, text } from './document-json.js';
 export type { Handles, ObjectMap, RegisterOptions, TypeOption } from './handles.js';
 export type { AnySchema, Keyspace, Transaction } from './keyspace.js';

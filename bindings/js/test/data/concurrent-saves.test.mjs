@@ -117,3 +117,17 @@ test('what equals its base writes nothing', async () => {
   sync();
   assert.deepEqual(bobs.get('k'), {});
 });
+
+test('a form keeps its own base, so its second save repeats no edit', async () => {
+  const { adas, bobs, sync } = await newPeers();
+  adas.doc('visit').put({ note: text('Ok.'), doses: counter(0), room: 1 });
+  sync();
+  const form = adas.doc('visit').form();
+  const edited = { ...form.base, note: 'Ok. Bties.', doses: 3 };
+  assert.ok(form.save(edited));
+  bobs.doc('visit').at('/room').set(2);
+  sync();
+  edited.note = 'Ok. Bites.';
+  assert.ok(form.save(edited));
+  assert.deepEqual(adas.get('visit'), { note: 'Ok. Bites.', doses: 3, room: 2 });
+});
