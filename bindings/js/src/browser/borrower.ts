@@ -3,7 +3,7 @@ import { SynclineError } from '../core/errors.js';
 import type { Front } from '../core/replication.js';
 import { Deferred } from '../link/deferred.js';
 import { errorOf, evictionOf } from '../link/problem.js';
-import type { Loss } from '../link/status.js';
+import { LOSSES } from '../link/summary.js';
 import { until } from '../link/until.js';
 import type { Workspace } from '../link/workspace.js';
 import type { WaitOptions } from '../linked/index.js';
@@ -11,12 +11,6 @@ import { KeeperLine } from './keeper-line.js';
 import { exchangeMarker } from './marker.js';
 import type { Hello, Lent, Loan, News, Question, ToFront, Versions, Wish } from './messages.js';
 import { RELEASE } from './release.js';
-
-const LOSSES: Record<Loss, string> = {
-  evicted: 'the browser removed the stored data',
-  damaged: 'the stored data was damaged',
-  copied: 'a copy of the stored data was used elsewhere',
-};
 
 // The keeper's timeout names the reason, so it should come first.
 const ANSWER_MS = 500;
@@ -204,7 +198,9 @@ export class Borrower {
     this.#store = store;
     const marked = exchangeMarker(this.#key, store);
     const loss = wasSalvaged ? 'damaged' : 'evicted';
-    if (wasSalvaged || (known ?? marked ?? store) !== store) this.#workspace.board.setLost(loss);
+    const { board } = this.#workspace;
+    if (wasSalvaged || (known ?? marked ?? store) !== store)
+      board.setLost(loss, known !== undefined && !this.#wasAway && board.status.summary.safe);
     if (known === undefined) return false;
     const error = new SynclineError('storage', `the change may be lost, because ${LOSSES[loss]}`);
     for (const { progress } of this.#workspace.keyspaces.values()) progress.noteLost('synced', error);

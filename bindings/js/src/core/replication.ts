@@ -109,6 +109,11 @@ abstract class Device {
     return this.core.answer().bytes();
   }
 
+  /** Returns whether the keyspace has no change. A version begins with the number of its writers. */
+  isEmpty(keyspace: string): boolean {
+    return this.version(keyspace)[0] === 0;
+  }
+
   /** Closes the replica and its links. Further calls of close() have no effect, and others throw `closed`. */
   close(): void {
     if (this.#isClosed) return;

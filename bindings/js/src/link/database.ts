@@ -8,7 +8,7 @@ import { whenUploaded } from '../files/uploads.js';
 import { Grants } from '../grants/grants.js';
 import type { LinkedKeyspace, WaitOptions } from '../linked/index.js';
 import { type HubLogin, listAtHub } from './hub-api.js';
-import { type Evidence, HUB_ANSWER_MS, lastCopiesOf, lossIn, UNANSWERED } from './last-copies.js';
+import { type Evidence, HUB_ANSWER_MS, lastCopiesOf, lossIn, remedyOf, UNANSWERED } from './last-copies.js';
 import type { SetAside } from './set-aside.js';
 import type { Status } from './status.js';
 import type { Backend, Workspace } from './workspace.js';
@@ -264,7 +264,12 @@ export class Database {
       count = await this.#countLosses();
     }
     const { unsynced, setAside, files, lost } = count;
-    let advice = lost[0]?.remedy ?? `wait for synced()${files > 0 ? ' and uploaded()' : ''}`;
+    const evidence = this.#evidence();
+    const remedy =
+      this.status.refused.length > 0
+        ? remedyOf(evidence, 'delivery', this.status.refused[0])
+        : remedyOf(evidence, 'files');
+    let advice = lost[0]?.remedy ?? remedy ?? `wait for synced()${files > 0 ? ' and uploaded()' : ''}`;
     if (setAside > 0) advice = 'dismiss what was set aside';
     if (unsynced > 0) {
       if (!confirm)
@@ -314,7 +319,11 @@ export class Database {
 
   #evidence(): Evidence {
     const { board } = this.#workspace;
-    return { grants: this.grants.mine(), hubLacks: (name) => board.workIn(name)?.hubLacks === true };
+    return {
+      grants: this.grants.mine(),
+      hubLacks: (name) => board.workIn(name)?.hubLacks === true,
+      problems: board.status.summary.problems,
+    };
   }
 
   // Opens, closes and drops a keyspace in the order of the calls. Never runs `work` at once, because the caller may be

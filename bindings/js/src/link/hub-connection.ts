@@ -94,7 +94,7 @@ export class HubConnection {
         return;
       }
       this.#failures = 0;
-      const message = "the hub didn't answer after sleep or a change of network";
+      const message = "the hub didn't answer, as after sleep or a change of network";
       this.#handleEnd({ kind: 'unreachable', problem: { code: 'network', message } });
     };
     clearTimeout(this.#retry);

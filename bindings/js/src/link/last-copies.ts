@@ -1,5 +1,5 @@
 // What would be lost with this device. This follows the states of delivery.
-import type { Delivery, Grant, LastCopy, SetAside } from '../core/records.js';
+import type { Delivery, Grant, LastCopy, SetAside, SyncProblem } from '../core/records.js';
 
 const ADOPT = "ask the hub's operator to adopt this device";
 
@@ -17,6 +17,12 @@ export interface Evidence {
   readonly grants: readonly Grant[];
   /** See Work.hubLacks. */
   readonly hubLacks: (keyspace: string) => boolean;
+  readonly problems: readonly SyncProblem[];
+}
+
+/** Returns the summary's remedy for this kind of problem, so that no call advises a wait that can't end. */
+export function remedyOf({ problems }: Evidence, kind: SyncProblem['kind'], keyspace?: string) {
+  return problems.find((each) => each.kind === kind && (keyspace ?? each.keyspace) === each.keyspace)?.remedy;
 }
 
 /** Returns why the hub may lack changes of a keyspace in which none of this device wait. */
@@ -66,14 +72,14 @@ export function lastCopiesOf(
       keyspace: '',
       cause: 'files',
       reason: 'no hub has some files',
-      remedy: 'wait for uploaded()',
+      remedy: remedyOf(evidence, 'files') ?? 'wait for uploaded()',
     });
   for (const keyspace of new Set(setAside.map((item) => item.keyspace)))
     copies.push({
       keyspace,
       cause: 'set_aside',
       reason: 'unsent changes were set aside',
-      remedy: 'restore or dismiss them',
+      remedy: remedyOf(evidence, 'set_aside', keyspace) ?? 'restore or dismiss them',
     });
   return copies;
 }

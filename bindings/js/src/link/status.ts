@@ -67,6 +67,8 @@ export interface Work {
   readonly delivery: Delivery;
   /** The hub lacks changes of other writers that it once had. `delivery` may not say so yet. */
   readonly hubLacks?: boolean;
+  /** The keyspace has no change. It is only given with `delivery.cause`. */
+  readonly isEmpty?: boolean;
   /** Why the first sync can't come at present. */
   readonly loadingProblem: Problem | null;
   /** The error of writes if the access is `read` because the keeper lacks the option `judged`. */
@@ -136,6 +138,8 @@ export class StatusBoard {
   #isLagging = false;
   #storageProblem: Problem | null = null;
   #lost: Loss | null = null;
+  /** Like #lost, but only if that may have cost changes. */
+  #costlyLoss: Loss | null = null;
   #persistent = false;
   #unsentFiles = 0;
   #setAside = 0;
@@ -253,8 +257,10 @@ export class StatusBoard {
     this.touch();
   }
 
-  setLost(lost: Loss): void {
+  /** `wasSafe` says that a hub had all that is gone. */
+  setLost(lost: Loss, wasSafe = false): void {
     this.#lost = lost;
+    if (!wasSafe) this.#costlyLoss = lost;
     this.touch();
   }
 
@@ -328,13 +334,17 @@ export class StatusBoard {
     const names = [...this.#open.keys(), ...this.#opening];
     const isDated = !names.some((name) => this.#awaitsFirstSync(name));
     const summary = isDated ? this.#summary : { ...this.#summary, current: false, current_at: null };
-    return { ...status, summary: summaryOf(summary, status, this.#hasAll(), former?.summary) };
+    const isUnused = (name: string) => !names.includes(name) && this.#work.get(name)?.isEmpty === true;
+    const tab = { hasAll: this.#hasAll(), loss: this.#costlyLoss, isUnused };
+    return { ...status, summary: summaryOf(summary, status, tab, former?.summary) };
   }
 
   #awaitsFirstSync(name: string): boolean {
     if (name.startsWith('votes/')) return false;
     const delivery = this.#work.get(name)?.delivery;
     if (!delivery) return true;
+    // The app may have created the keyspace. If a hub is known to have it, the keeper's summary has no time.
+    if (delivery.waiting > 0) return false;
     const isRefused = delivery.cause !== null && !LETS_CHANGES_LEAVE.has(delivery.cause);
     return !delivery.loaded && !isRefused && !this.#summary.current;
   }

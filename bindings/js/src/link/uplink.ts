@@ -110,8 +110,9 @@ export class Uplink {
     const begin = (calls: WaitCalls, timeout: number) => {
       if (keyspace !== undefined && !this.#keeper.keyspaces().includes(keyspace))
         throw new SynclineError('closed', `the keyspace "${keyspace}" was dropped`);
-      // The user waits, so the pause between two attempts ends.
+      // The user waits, so the pause between two attempts ends, and so does a link that has died in silence.
       if (this.#connection.state === 'connecting') this.#connection.setOnline(true);
+      else this.#connection.probe();
       replica.core.input().text(keyspace ?? '');
       return calls.keeper_catch_up(replica.handle, timeout);
     };

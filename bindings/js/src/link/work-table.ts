@@ -97,6 +97,7 @@ export class WorkTable {
       access: access === 'read' ? access : 'carry',
       delivery,
       hubLacks: this.#keeper.knowsLoss(keyspace),
+      isEmpty: delivery.cause !== null && this.#keeper.isEmpty(keyspace),
       loadingProblem: this.#loadingProblem(delivery),
       missingOption: access === 'read' ? problemIn(() => this.#keeper.checkJudged(keyspace)) : undefined,
     };

@@ -254,6 +254,7 @@ export class Workspace {
 
   #noteKeyspacesChanged(): void {
     ++this.#revision;
+    this.board.touch();
     for (const notify of this.#watchers) queueMicrotask(notify);
   }
 

@@ -51,6 +51,11 @@ test('a full quota is reported, and the change is saved when there is room again
   await until(() => fresh.hub.value('full', 'n'), 11);
 });
 
+async function verdict(page) {
+  const { safe, problems } = await status(page, 'summary');
+  return [safe, ...problems.map(({ kind }) => kind)];
+}
+
 test('an eviction under an open page is reported, and the data returns from the hub', async () => {
   const page = await tab('evicted');
   await add(page, 1, 'synced');
@@ -70,6 +75,19 @@ test('an eviction under an open page is reported, and the data returns from the 
   await add(page, 100, 'synced');
   await until(() => count(page), 101);
   assert.equal(await site.hub.value('evicted', 'n'), 101);
+  await until(() => verdict(page), [false, 'storage']);
+  await page.evaluate(() => window.db.close());
+  assert.equal(await tryOpen(page, 'evicted'), 'opened');
+  await until(() => verdict(page), [true]);
+});
+
+test('an eviction is no problem if the hub had all', async () => {
+  const page = await tab('harmless');
+  await add(page, 1, 'synced');
+  await until(() => verdict(page), [true]);
+  await evict(page);
+  await until(() => status(page, 'lost'), 'evicted');
+  await until(() => verdict(page), [true]);
 });
 
 test('an eviction between two visits is reported once', async () => {

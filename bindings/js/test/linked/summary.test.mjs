@@ -122,3 +122,23 @@ test('each tab has the records before it is current, or has caught up', async (t
   await tabs[0].evaluate(() => window.db.setOnline(true));
   for (const tab of tabs) assert.deepEqual(await tab.evaluate(() => window.counts), [300, 300]);
 });
+
+test('an empty keyspace without access is a problem only in the tabs that have it open', async (t) => {
+  const browser = await launch();
+  t.after(() => browser.close());
+  const problems = (tab) => tab.evaluate(() => window.db.status.summary.problems.map(({ cause }) => cause));
+  const tabs = [await openTab(browser, site, 'guest'), await openTab(browser, site, 'guest')];
+  for (const tab of tabs) await until(() => problems(tab), ['no_access']);
+  await tabs[0].evaluate(() => window.db.closeKeyspace('guest'));
+  assert.deepEqual(await Promise.all(tabs.map(problems)), [[], ['no_access']]);
+});
+
+test('a keyspace that is begun offline keeps the time of the others', async (t) => {
+  const [db] = await connect(t, 'ada', 'old');
+  await db.catchUp(patient);
+  db.setOnline(false);
+  const begun = await db.keyspace('begun');
+  assert.equal(db.status.summary.currentAt, null);
+  await begun.counter('n').add(1).saved();
+  await until(() => typeof db.status.summary.currentAt, 'number');
+});

@@ -45,29 +45,30 @@ test('changes travel both ways, and wait while the database is offline', async (
   await until(() => bob.digest(), ada.digest());
 });
 
-test('after a change of network, the database leaves a link that is dead', async (t) => {
-  const routes = [];
-  const relay = createServer((near) => {
-    const far = dial(Number(new URL(site.url).port), '127.0.0.1');
-    routes.push(near, far);
-    for (const end of [near, far]) end.on('error', () => undefined);
-    near.pipe(far).pipe(near);
-  });
-  await once(relay.listen(0, '127.0.0.1'), 'listening');
-  const hub = Object.assign(new URL(site.url), { hostname: '127.0.0.1', port: relay.address().port });
-  const [db, ada] = await connect(t, 'ada', 'moved', { hub, idleInterval: 3_600_000 });
-  t.after(() => (relay.close(), routes.forEach((end) => end.destroy())));
-  const [, bob] = await connect(t, 'bob', 'moved');
-  await ada.counter('n').add(1).synced();
-  const problems = [];
-  db.watchStatus(() => problems.push(db.status.error?.message));
+for (const call of ['setOnline', 'catchUp'])
+  test(`${call}() leaves a link that is dead`, async (t) => {
+    const routes = [];
+    const relay = createServer((near) => {
+      const far = dial(Number(new URL(site.url).port), '127.0.0.1');
+      routes.push(near, far);
+      for (const end of [near, far]) end.on('error', () => undefined);
+      near.pipe(far).pipe(near);
+    });
+    await once(relay.listen(0, '127.0.0.1'), 'listening');
+    const hub = Object.assign(new URL(site.url), { hostname: '127.0.0.1', port: relay.address().port });
+    const [db, ada] = await connect(t, 'ada', call, { hub, idleInterval: 3_600_000 });
+    t.after(() => (relay.close(), routes.forEach((end) => end.destroy())));
+    const [, bob] = await connect(t, 'bob', call);
+    await ada.counter('n').add(1).synced();
+    const problems = [];
+    db.watchStatus(() => problems.push(db.status.error?.message));
 
-  for (const end of routes) end.unpipe();
-  await bob.counter('n').add(1).synced();
-  db.setOnline(true);
-  await until(() => ada.get('n'), 2);
-  assert.match(problems.join(), /after sleep or a change of network/);
-});
+    for (const end of routes) end.unpipe();
+    await bob.counter('n').add(1).synced();
+    await (call === 'catchUp' ? db.catchUp({ timeout: 60_000 }) : db.setOnline(true));
+    await until(() => ada.get('n'), 2);
+    assert.match(problems.join(), /after sleep or a change of network/);
+  });
 
 test('an idle interval in seconds is refused', async (t) => {
   await assert.rejects(connect(t, 'ada', 'moved', { idleInterval: 50 }), /milliseconds/);
