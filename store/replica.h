@@ -482,7 +482,8 @@ class SYNCLINE_EXPORT Replica {
   Result<void> convert(int format);
 
   // Binds this store to a cluster. Later calls only compare the name, and fail with `wrong_cluster` if it
-  // differs. A name has 1 to 255 bytes.
+  // differs. But an empty store that still awaits its first sync takes another name while it has no node and
+  // no link. A name has 1 to 255 bytes.
   Result<void> bind_cluster(std::string_view cluster);
 
   // ---- for transports ----
