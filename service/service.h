@@ -22,7 +22,7 @@ class Service {
   // Fails like start() if the options or their files are wrong, and otherwise returns warnings about the
   // files. Opens no socket, and neither reads nor changes `folder`.
   static Result<std::vector<std::string>> check(ServiceOptions options);
-  // Stops both. Waits for calls that wait for peers, until their timeouts.
+  // Stops both. Running writes get two seconds, and then all waits end. Their callers still get answers.
   ~Service();
 
   Node& node();

@@ -25,10 +25,8 @@
 namespace syncline::service {
 namespace {
 
-// After this time the daemon ends without the calls that still wait for peers. All writes are on disk anyway.
+// After this time the daemon ends without the calls that still run. All writes are on disk anyway.
 constexpr std::chrono::seconds stopping_time{5};
-// Lets the answer to `syncline leave` get out before the server stops.
-constexpr std::chrono::seconds answering_time{1};
 
 // Tells systemd of a new state, as sd_notify(3) describes it.
 void notify_systemd(std::string_view state) {
@@ -184,7 +182,6 @@ int run_serve(const CommandLine& line) {
     std::this_thread::sleep_for(leaves ? stopping_time + Service::leaving_time : stopping_time);
     ::_exit(status);
   }).detach();
-  if (was_asked_to_leave) std::this_thread::sleep_for(answering_time);
   service.reset();
   return status;
 }

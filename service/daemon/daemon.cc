@@ -13,6 +13,11 @@
 namespace syncline::service {
 namespace {
 
+// At a stop, running writes get this time to finish, also with their confirmations.
+constexpr std::chrono::seconds finishing_time{2};
+// Then all waits end, and the responses get this time to leave.
+constexpr std::chrono::seconds answering_time{1};
+
 // The last hub of a cluster expects `no_peer`. But if connected hubs didn't take its writes, it wasn't the
 // last.
 Result<void> leave_at_stop(Replica& replica, Node& node, bool force) {
@@ -107,6 +112,7 @@ void Daemon::take_notices() {
 
 Result<void> Daemon::check_ready() {
   if (writes.is_closed()) return failure(Errc::closed, "this daemon is leaving");
+  if (writes.is_shut()) return failure(Errc::closed, "this daemon is stopping");
   if (auto ready = replica.check_ready(); !ready) return ready;
   if (const auto hub = grants();
       hub && gate.takes_logins() && hub->report().state == GrantReport::State::behind)
@@ -215,8 +221,10 @@ Result<std::vector<LastCopy>> Daemon::begin_leaving(std::chrono::milliseconds ti
     return std::max<std::chrono::milliseconds>(deadline - replica.now().monotonic, std::chrono::seconds(2));
   };
   Departure departure({.node = Entrance::of(*node).session.node});
-  const Interruption interruption(is_cancelled);
+  const auto gives_up = [&] { return ends_waits || is_cancelled(); };
+  const Interruption interruption(gives_up);
   const auto check_wanted = [&]() -> Result<void> {
+    if (ends_waits) return failure(Errc::closed, "this daemon is stopping, and hasn't left");
     if (is_cancelled()) return failure(Errc::aborted, "the caller has cancelled the request");
     return {};
   };
@@ -247,13 +255,16 @@ Result<std::vector<LastCopy>> Daemon::begin_leaving(std::chrono::milliseconds ti
 }
 
 void Daemon::stop() {
-  if (server) server->stop();
+  if (server) server->stop_accepting();
+  writes.shut(finishing_time);
+  ends_waits = true;
+  if (server) server->stop(answering_time);
   prober.stop();
   disk_workers.stop();
   read_workers.stop();
   small_writes.stop();
   journals.tick();
-  // The calls below may wait for minutes, and none of them can answer any more.
+  // The calls below may take minutes, such as a purge, and none of them can answer any more.
   if (leaves) bridges.stop();
   // After begin_leaving(), only the end of the membership is left to deliver.
   if (node && leaves) options.on_left(leave_at_stop(replica, *node, writes.is_closed()));

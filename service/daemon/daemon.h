@@ -37,7 +37,7 @@ struct Daemon {
   void tick();
   // Moves the replica's new notices to `notices`.
   void take_notices();
-  // Fails with the reason while the daemon has no data of its cluster yet, takes no writes, or leaves.
+  // Fails with the reason while the daemon has no data of its cluster yet, takes no writes, leaves or stops.
   Result<void> check_ready();
   // Like Replica::offered(), but first visits the hubs that are apart. May wait for two ticks.
   std::vector<std::string> offered() const;
@@ -66,12 +66,14 @@ struct Daemon {
   // what is lost, which is nothing without `force`. Fails with `aborted` once `is_cancelled` returns true.
   Result<std::vector<LastCopy>> begin_leaving(std::chrono::milliseconds timeout, LeaveOptions chosen,
                                               const std::function<bool()>& is_cancelled);
+  // Answers the running requests, which takes at most three seconds. Then hands the data over.
   void stop();
 
   const SharedReplica shared;  // Makes the daemon's watchers and completions run at once.
   Replica& replica = *shared;
   const ServiceOptions options;
   std::atomic<bool> leaves = options.node.ephemeral;
+  std::atomic<bool> ends_waits = false;  // Requests must stop waiting, because the daemon stops.
   Gate gate;
   WriteQuotas quotas;
   Journals journals;

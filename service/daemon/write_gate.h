@@ -1,4 +1,4 @@
-// Admits the requests that change data, until the daemon leaves. Any thread may call it.
+// Admits the requests that change data, until the daemon leaves or stops. Any thread may call it.
 #pragma once
 
 #include <chrono>
@@ -14,12 +14,15 @@ class WriteGate {
   // Keep it until the request is answered. It may outlive the gate.
   using Ticket = std::shared_ptr<void>;
 
-  // Throws a Refusal while the gate is closed.
+  // Throws a Refusal while the gate is closed or shut.
   Ticket admit();
   // Admits no more requests, and waits for those that are running. Returns false if some still are.
   bool close(std::chrono::milliseconds timeout);
   void open();
   bool is_closed() const;
+  // Like close(), but for good: open() doesn't undo it.
+  void shut(std::chrono::milliseconds timeout);
+  bool is_shut() const;
 
  private:
   struct Shared {
@@ -27,6 +30,7 @@ class WriteGate {
     std::condition_variable ended;
     std::size_t tickets = 0;
     bool is_closed = false;
+    bool is_shut = false;
   };
 
   const std::shared_ptr<Shared> shared_ = std::make_shared<Shared>();

@@ -21,10 +21,15 @@ Channel::Channel(ServerState& server, Room& room, AnySocket socket, asio::ssl::c
     SSL_set_fd(tls_.get(), socket_.native_handle());
     socket_.non_blocking(true);
   }
-  server_.metrics.connections = ++server_.channels;
+  server_.channels.insert(this);
+  server_.metrics.connections = server_.channels.size();
 }
 
-Channel::~Channel() { server_.metrics.connections = --server_.channels; }
+Channel::~Channel() {
+  owe_response(false);
+  server_.channels.erase(this);
+  server_.metrics.connections = server_.channels.size();
+}
 
 void Channel::start(std::function<void(ErrorCode)> done) {
   start_timeout();
@@ -139,6 +144,12 @@ void Channel::watch_timeout() {
   timer_.async_wait([weak = weak_from_this()](ErrorCode) {
     if (const auto self = weak.lock()) self->watch_timeout();
   });
+}
+
+void Channel::owe_response(bool is_owed) {
+  if (std::exchange(owes_response_, is_owed) == is_owed) return;
+  is_owed ? ++server_.responses_owed : --server_.responses_owed;
+  if (server_.responses_owed == 0 && server_.on_all_answered) server_.on_all_answered();
 }
 
 void Channel::close() {

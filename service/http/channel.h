@@ -5,6 +5,7 @@
 
 #include <functional>
 #include <memory>
+#include <unordered_set>
 #include <utility>
 // Boost 1.74 needs <utility> first.
 #include <boost/asio/generic/stream_protocol.hpp>
@@ -24,12 +25,17 @@ using AnySocket = asio::basic_stream_socket<asio::generic::stream_protocol, Exec
 using Timer = asio::basic_waitable_timer<std::chrono::steady_clock,
                                          asio::wait_traits<std::chrono::steady_clock>, Executor>;
 
+class Channel;
+
 // What all connections of a server share. It outlives them.
 struct ServerState {
   ServerOptions options;
   HeaderHandler handler;
   ServerMetrics metrics;
-  std::size_t channels = 0;
+  std::unordered_set<Channel*> channels;
+  bool is_stopping = false;
+  std::size_t responses_owed = 0;
+  std::function<void()> on_all_answered;  // May be empty.
 };
 
 class Channel : public std::enable_shared_from_this<Channel> {
@@ -71,6 +77,9 @@ class Channel : public std::enable_shared_from_this<Channel> {
   [[nodiscard]] bool take(Room::Use use, std::size_t amount);
   void release(Room::Use use) { seat_.hold(use, 0); }
 
+  // Notes whether the caller waits for a response, which a server that stops must still send.
+  void owe_response(bool is_owed);
+
   // Makes all operations fail.
   void close();
   // Tells the caller that nothing more comes, and drops what it still sends. If a socket with unread bytes
@@ -101,6 +110,7 @@ class Channel : public std::enable_shared_from_this<Channel> {
   Timer::time_point alive_at_ = Timer::time_point::min();
   Receiving receiving_ = Receiving::no;
   bool is_idle_ = false;
+  bool owes_response_ = false;
 };
 
 }  // namespace syncline::service

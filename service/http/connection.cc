@@ -132,6 +132,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
     }
     if (now_->part_handler) return hand_over_part(true, nullptr);
     channel_->stop_timeout();
+    channel_->owe_response(true);
     now_->request.body = std::move(parser.get().body());
     if (now_->request.method == "POST" && now_->request.body.empty()) {
       now_->request.has_hung_up = std::make_shared<std::atomic<bool>>(false);
@@ -149,6 +150,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   // Calls `go_on` when the handler wants more.
   void hand_over_part(bool is_last, void (Connection::*go_on)()) {
     channel_->stop_timeout();
+    channel_->owe_response(is_last);
     // All copies of the reply share one pointer and give it away, so the connection ends on the server's
     // thread.
     const auto held = std::make_shared<std::shared_ptr<Connection>>(shared_from_this());
@@ -245,11 +247,12 @@ class Connection : public std::enable_shared_from_this<Connection> {
       if (!is_read()) return channel_->close();
       response = overload_response();
     }
+    if (response.stream) channel_->owe_response(false);  // A stream may last for ever.
     if (response.status == Response::websocket)
       return serve_websocket(channel_, headers(), std::move(response));
     const bool is_http_11 = now_->parser.get().version() >= 11;
-    const bool stays_open =
-        is_http_11 && now_->parser.is_done() && now_->parser.keep_alive() && !response.stream;
+    const bool stays_open = is_http_11 && now_->parser.is_done() && now_->parser.keep_alive() &&
+                            !response.stream && !server_.is_stopping;
     std::string bytes = header_lines(response, stays_open);
     const bool streams = response.stream && !is_head();
     if (response.length || (!streams && response.status != 304))
@@ -260,6 +263,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
     bytes += "\r\n";
     if (!is_head()) bytes += response.body;
     channel_->write(std::move(bytes), [self = shared_from_this(), stays_open](ErrorCode error) {
+      // A server that stops also waits for the lingering, without which the caller may lose the response.
+      if (stays_open || !self->server_.is_stopping) self->channel_->owe_response(false);
       if (!error) stays_open ? self->begin_request(false) : self->channel_->linger();
     });
   }

@@ -10,6 +10,7 @@
 #include "net/crypto/key_files.h"
 #include "service/http/connection.h"
 // After our headers, which include what Boost needs.
+#include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/local/stream_protocol.hpp>
 #include <boost/asio/post.hpp>
@@ -60,6 +61,7 @@ struct HttpServer::Impl {
   std::shared_ptr<asio::ssl::context> tls;
   Entrance tcp{loop.get_executor(), tcp_room, false};
   Entrance local{loop.get_executor(), local_room, true};
+  Timer stop_timer{loop.get_executor()};
   std::thread thread;
   std::pair<dev_t, ino_t> own_socket;
 
@@ -90,8 +92,23 @@ struct HttpServer::Impl {
     accept(local);
   }
 
+  void close_entrances() {
+    state.is_stopping = true;
+    if (local.acceptor.is_open() && socket_at_path() == own_socket) ::unlink(state.options.socket.c_str());
+    ErrorCode ignored;
+    for (Entrance* const each : {&tcp, &local}) each->acceptor.close(ignored);
+  }
+
+  void stop_when_answered(milliseconds patience) {
+    if (state.responses_owed == 0) return loop.stop();
+    state.on_all_answered = [this] { loop.stop(); };
+    stop_timer.expires_after(patience);
+    stop_timer.async_wait([this](ErrorCode) { loop.stop(); });
+  }
+
   void accept(Entrance& entrance) {
     entrance.acceptor.async_accept([this, &entrance](ErrorCode error, AnySocket socket) {
+      if (state.is_stopping) return;
       if (!error) {
         admit(entrance, std::move(socket));
         return accept(entrance);
@@ -137,11 +154,7 @@ Result<void> HttpServer::check(const ServerOptions& options) {
 
 HttpServer::HttpServer(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 
-HttpServer::~HttpServer() {
-  stop();
-  if (impl_->local.acceptor.is_open() && impl_->socket_at_path() == impl_->own_socket)
-    ::unlink(impl_->state.options.socket.c_str());
-}
+HttpServer::~HttpServer() { stop(); }
 
 void HttpServer::start(HeaderHandler handler) {
   impl_->state.handler = std::move(handler);
@@ -150,6 +163,7 @@ void HttpServer::start(HeaderHandler handler) {
     sigemptyset(&pipe);
     sigaddset(&pipe, SIGPIPE);
     ::pthread_sigmask(SIG_BLOCK, &pipe, nullptr);  // A write by OpenSSL can raise SIGPIPE.
+    const auto work = asio::make_work_guard(impl_->loop);  // A reply may come after the last read.
     while (!impl_->loop.stopped()) {
       try {
         impl_->loop.run();
@@ -160,9 +174,21 @@ void HttpServer::start(HeaderHandler handler) {
   });
 }
 
-void HttpServer::stop() {
-  impl_->loop.stop();
-  if (impl_->thread.joinable()) impl_->thread.join();
+void HttpServer::stop_accepting() {
+  asio::post(impl_->loop, [this] { impl_->close_entrances(); });
+}
+
+void HttpServer::stop(milliseconds patience) {
+  if (impl_->thread.joinable()) {
+    asio::post(impl_->loop, [this, patience] {
+      impl_->close_entrances();
+      impl_->stop_when_answered(patience);
+    });
+    impl_->thread.join();
+  }
+  impl_->state.on_all_answered = nullptr;
+  impl_->close_entrances();
+  for (Channel* const each : impl_->state.channels) each->close();
 }
 
 Result<void> HttpServer::reload(const std::function<Result<void>()>& along) {

@@ -64,12 +64,16 @@ class HttpServer {
   static Result<std::unique_ptr<HttpServer>> open(ServerOptions options);
   // Fails like open() if the certificate is unusable. Binds nothing.
   static Result<void> check(const ServerOptions& options);
-  // Calls stop(), and closes all connections.
+  // Calls stop().
   ~HttpServer();
 
   void start(HeaderHandler handler);
-  // Ends the thread. Afterwards the server calls no handler and no stream, and ignores replies.
-  void stop();
+  // Stops listening. Open connections go on, but end with their next response.
+  void stop_accepting();
+  // Stops listening, and waits at most `patience` until each request that a handler has got is answered. Then
+  // closes all connections, and ends the thread. Afterwards the server calls no handler and no stream, and
+  // ignores replies.
+  void stop(milliseconds patience = {});
   // Reads the certificate again, for new connections. If it is good, calls `along` to reload what must
   // change together with it. If either fails, the old certificate stays.
   Result<void> reload(const std::function<Result<void>()>& along = {});

@@ -16,6 +16,7 @@
 #include "service/reports/reports.h"
 #include "service/restore/restore_report.h"
 #include "service/status/wording.h"
+#include "store/access/interruption.h"
 #include "sync/grants/peer_roles.h"
 
 namespace syncline::service {
@@ -310,16 +311,27 @@ Response for_browsers(Response response, const Gate& gate, const Request& reques
   return response;
 }
 
+// Returns what to say instead of a timeout that a stop has brought forward.
+Refusal cut_short(const Refusal& refusal, const Request& request) {
+  if (request.method == "GET" || request.path == "/v1/query")
+    return {Errc::closed, "this daemon is stopping: try again, or ask another one"};
+  return {refusal.status, refusal.error,
+          fmt::format("this daemon is stopping, so the wait has ended early: {}", refusal.what())};
+}
+
 // Returns the response of `handle`, or the one for what it throws.
 Response guarded(const Call& call, absl::FunctionRef<Response()> handle) {
   const auto refuse = [&](const Refusal& refusal) {
     return response_to(call.caller.is_user() ? for_user(refusal) : refusal, call.request);
   };
+  const auto is_stopping = [&] { return call.daemon.ends_waits.load(); };
+  const Interruption interruption(is_stopping);
   Response response;
   try {
     response = handle();
   } catch (const Refusal& refusal) {
-    response = refuse(refusal);
+    const bool is_early = Interruption::has_come() || (refusal.status == 504 && is_stopping());
+    response = refuse(is_early ? cut_short(refusal, call.request) : refusal);
   } catch (const Json::exception& error) {
     response = response_to(invalid(error.what()), call.request);
   } catch (const std::exception& error) {
@@ -368,7 +380,7 @@ void write_small(const Route& route, const std::shared_ptr<std::pair<Call, Reply
   daemon.small_writes.note_answered();
 }
 
-// Returns what a daemon that leaves waits for, or throws a Refusal once it does so.
+// Returns what a daemon that leaves or stops waits for, or throws a Refusal once it does so.
 WriteGate::Ticket ticket_for(const Route& route, Daemon& daemon) {
   constexpr std::array harmless = {post_query,  post_rules_check, post_leave,         post_backup,
                                    post_reload, post_scrub,       post_deletion_pause};
