@@ -1618,7 +1618,7 @@ paths:
       summary: Hand the data to the other hubs, and stop the daemon for good
       description: >-
         The hub also ends its membership, and takes no more writes. If the request fails, the daemon goes on.
-        A caller that closes its connection cancels the request.
+        A caller that closes its connection cancels the request, but not one that only stops sending.
         Without a timeout, it waits as long as another hub may need to check the data.
       parameters:
         - $ref: '#/components/parameters/timeout'

@@ -171,7 +171,7 @@ Response put_tags(Call& call) {
 Response post_leave(Call& call) {
   const bool is_forced = is_flag_set(call, "force");
   auto left = call.daemon.begin_leaving(patience_to_prove(call), {.force = is_forced}, [&call] {
-    return call.request.has_hung_up && call.request.has_hung_up->load();
+    return call.request.has_hung_up && call.request.has_hung_up();
   });
   if (!left && !is_forced && left.error().code != Errc::closed && left.error().code != Errc::unsupported)
     left.error().detail += "; to leave anyway, add --force";

@@ -51,17 +51,19 @@ void Channel::write_some(asio::const_buffer buffer, Done done) {
             std::move(done));
 }
 
-void Channel::watch_hang_up(std::weak_ptr<std::atomic<bool>> flag) {
-  socket_.async_wait(
-      AnySocket::wait_read, [weak = weak_from_this(), flag = std::move(flag)](ErrorCode error) {
-        const std::shared_ptr<Channel> self = weak.lock();
-        const std::shared_ptr<std::atomic<bool>> has_hung_up = flag.lock();
-        if (error || !self || !has_hung_up) return;
-        char next = 0;
-        const ssize_t peeked = ::recv(self->socket_.native_handle(), &next, 1, MSG_PEEK | MSG_DONTWAIT);
-        if (peeked < 0 && (errno == EAGAIN || errno == EINTR)) return self->watch_hang_up(flag);
-        *has_hung_up = peeked <= 0;
-      });
+bool Channel::write_now(char byte) {
+  if (!socket_.is_open()) return false;
+  if (tls_) return SSL_write(tls_.get(), &byte, 1) == 1;
+  return ::send(socket_.native_handle(), &byte, 1, MSG_DONTWAIT) == 1;
+}
+
+bool Channel::is_readable() {
+  char next = 0;
+  return ::recv(socket_.native_handle(), &next, 1, MSG_PEEK | MSG_DONTWAIT) >= 0;
+}
+
+bool Channel::is_broken() {
+  return ::send(socket_.native_handle(), "", 0, MSG_DONTWAIT) < 0 && errno != EAGAIN && errno != EINTR;
 }
 
 // Repeats a call of OpenSSL whenever the socket is ready for it, until it succeeds or fails.

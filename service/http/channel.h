@@ -54,8 +54,12 @@ class Channel : public std::enable_shared_from_this<Channel> {
   // Writes all bytes. Closes the channel if the caller reads them too slowly.
   void write(std::string bytes, std::function<void(ErrorCode)> done);
 
-  // Sets the flag if the caller closes the connection before it sends more. Doesn't keep the channel alive.
-  void watch_hang_up(std::weak_ptr<std::atomic<bool>> flag);
+  // Writes one byte without waiting, and returns whether it did. No other write may be under way.
+  bool write_now(char byte);
+  // Returns whether a read wouldn't wait, because the caller has sent more or has closed its sending half.
+  bool is_readable();
+  // Returns whether the caller is known to read no more. Over TCP, that shows only after a write.
+  bool is_broken();
 
   // Closes the channel after ServerOptions::timeout, unless one of these two is called before.
   void start_timeout();

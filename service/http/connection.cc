@@ -54,6 +54,8 @@ struct Exchange {
   BodyHandler handler;
   PartHandler part_handler;
   std::size_t header_bytes = 0;
+  std::shared_ptr<std::atomic<bool>> has_hung_up;  // Null once the response begins.
+  bool has_sent_first_byte = false;                // Of the response.
 
   bool is_accepted() const { return handler || part_handler; }
 };
@@ -134,10 +136,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
     channel_->stop_timeout();
     channel_->owe_response(true);
     now_->request.body = std::move(parser.get().body());
-    if (now_->request.method == "POST" && now_->request.body.empty()) {
-      now_->request.has_hung_up = std::make_shared<std::atomic<bool>>(false);
-      channel_->watch_hang_up(now_->request.has_hung_up);
-    }
+    if (now_->request.method == "POST" && now_->request.body.empty())
+      now_->request.has_hung_up = watch_hang_up();
     now_->handler(std::move(now_->request), [self = shared_from_this()](Response response) mutable {
       const Executor executor = self->channel_->executor();
       // Gives `self` away, so that the connection always ends on the server's thread.
@@ -145,6 +145,24 @@ class Connection : public std::enable_shared_from_this<Connection> {
         self->respond(std::move(response));
       });
     });
+  }
+
+  std::function<bool()> watch_hang_up() {
+    now_->has_hung_up = std::make_shared<std::atomic<bool>>(false);
+    return [weak = weak_from_this(), executor = channel_->executor(), flag = now_->has_hung_up] {
+      asio::post(executor, [weak, flag] {
+        if (const auto self = weak.lock(); self && self->now_->has_hung_up == flag) self->look_at_caller();
+      });
+      return flag->load();
+    };
+  }
+
+  // TCP shows no difference between a caller that has closed and one that only sends no more. But the first
+  // answers a byte with a reset, and all responses begin with the same one.
+  void look_at_caller() {
+    if (!is_local_ && !now_->has_sent_first_byte && channel_->is_readable())
+      now_->has_sent_first_byte = channel_->write_now('H');
+    if (channel_->is_broken()) *now_->has_hung_up = true;
   }
 
   // Calls `go_on` when the handler wants more.
@@ -240,6 +258,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
 
   void respond(Response response) {
     now_->part_handler = nullptr;
+    now_->has_hung_up = nullptr;
     std::string().swap(now_->parser.get().body());
     channel_->release(Room::Use::body);
     if (!channel_->take(Room::Use::response, response.body.size())) {
@@ -253,7 +272,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
     const bool is_http_11 = now_->parser.get().version() >= 11;
     const bool stays_open = is_http_11 && now_->parser.is_done() && now_->parser.keep_alive() &&
                             !response.stream && !server_.is_stopping;
-    std::string bytes = header_lines(response, stays_open);
+    std::string bytes = header_lines(response, stays_open).erase(0, now_->has_sent_first_byte ? 1 : 0);
     const bool streams = response.stream && !is_head();
     if (response.length || (!streams && response.status != 304))
       bytes += fmt::format("Content-Length: {}\r\n", response.length.value_or(response.body.size()));

@@ -1,7 +1,6 @@
 // Requests and responses, as the HTTP server and the API exchange them.
 #pragma once
 
-#include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <functional>
@@ -28,8 +27,9 @@ struct Request {
   bool is_local = false;                  // The request came over the local socket.
   bool is_head = false;                   // `method` is GET, but the server sends no body.
   std::optional<std::uint64_t> length{};  // Of the body, unless it comes in chunks.
-  // For a POST without a body: becomes true if the caller closes its connection before the response.
-  std::shared_ptr<std::atomic<bool>> has_hung_up{};
+  // Set for a POST without a body. Returns whether the caller has closed its connection, and not only its
+  // sending half. Call it now and then, on any thread: each call makes the server look, for a later one.
+  std::function<bool()> has_hung_up{};
 
   // Returns the value of a header, or an empty text if there is none.
   std::string_view header(std::string_view name) const;

@@ -2,10 +2,12 @@
 
 import collections
 import contextlib
+import http.client
 import json
 import os
 import shutil
 import signal
+import socket
 import threading
 import unittest
 from pathlib import Path
@@ -95,6 +97,40 @@ class Leaving(Case):
             eventually(call_again)
         eventually(lambda: not is_leaving())
         b.cli("put", "shop", "k", "8")
+
+    def test_only_a_whole_close_cancels_a_leave(self):
+        a, tokens = self.secured_daemon("* * carry\n", ["ops"])
+        keys = "--authority authority.pem --certificate localhost.pem --key localhost.key".split()
+        access = "--tokens tokens.txt --policy policy.txt".split()
+        b = Daemon(self, "b", "--join", a.address, *keys, *access)
+        b.cli("put", "shop", "k", "7")
+        b.cli("status", "--wait-equal", "50s")
+        a.process.send_signal(signal.SIGSTOP)
+        self.addCleanup(a.process.send_signal, signal.SIGCONT)
+
+        def ask(caller, timeout):
+            target = f"/v1/leave?timeout={timeout} HTTP/1.1\r\nHost: localhost\r\nConnection: close"
+            caller.sendall(f"POST {target}\r\nAuthorization: Bearer {tokens['ops']}\r\n\r\n".encode())
+            return caller
+
+        def answer_after_half_close(caller, timeout):
+            with ask(caller, timeout):
+                socket.socket.shutdown(caller, socket.SHUT_WR)  # Beneath TLS, which goes on reading.
+                with contextlib.closing(http.client.HTTPResponse(caller)) as response:
+                    response.begin()
+                    return response.status, response.read().decode()
+
+        def is_leaving():
+            return "leaving already" in answer_after_half_close(b.connect(), "0s")[1]
+
+        with contextlib.ExitStack() as callers:  # A call is refused if it meets one of is_leaving().
+            eventually(lambda: callers.enter_context(ask(b.connect(), "10m")) and is_leaving())
+        eventually(lambda: not is_leaving())
+        self.assertEqual(answer_after_half_close(b.connect(), "300ms")[0], 504)
+        a.process.send_signal(signal.SIGCONT)
+        b.cli("status", "--wait-equal", "50s")
+        self.assertEqual(answer_after_half_close(LocalConnection(b).sock, "50s")[0], 200)
+        self.assertEqual(b.process.wait(PATIENCE), 0)
 
 
 class Ephemeral(Case):
