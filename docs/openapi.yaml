@@ -1293,7 +1293,7 @@ paths:
           schema: {type: string}
         - name: strict
           in: query
-          description: Changes that a hub refuses keep `mark_reached` false.
+          description: Changes that a hub refuses, and own changes that no peer has, keep `mark_reached` false.
           schema: {$ref: '#/components/schemas/Flag'}
       responses:
         '200':

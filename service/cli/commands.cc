@@ -223,7 +223,7 @@ std::span<const Option> all_options() {
       {"log-level", "LEVEL", "Log from debug, info, warning or error on (default info)"},
       {"log-format", "FORMAT", "Log as text, as plain text without times, or as json (default text)"},
       {"wait-equal", "DURATION", "Wait so long for all peers to catch up, like 10s"},
-      {"strict", "", "Let --wait-equal fail while a hub refuses work"},
+      {"strict", "", "Let --wait-equal also fail for changes that no peer takes"},
       {"ready", "", "Only ask whether the daemon can serve, as a health check"},
       {"prefix", "TEXT", "Only the keyspaces that begin so"},
       {"writes", "", "Show who wrote each part, and which concurrent write won"},

@@ -124,10 +124,11 @@ std::string summary_text(const Json& status) { return printable(status.value("su
 // Says how a wait has ended, and what it leaves open, such as refused work.
 std::string mark_text(const Json& status, bool has_succeeded) {
   const bool is_outdated = !has_succeeded && status.at("equal");
-  std::string text = is_outdated ? "That is from the last comparison: a peer hasn't answered in time.\n"
-                                 : summary_text(status);
-  if (!has_succeeded && status.contains("mark_cause"))
-    text += "The wait has failed: " + printable(status.value("mark_cause", "")) + ".\n";
+  std::string text = is_outdated ? "That is from the last comparison.\n" : summary_text(status);
+  if (is_outdated || (!has_succeeded && status.contains("mark_cause")))
+    text +=
+        "The wait has failed: " + printable(status.value("mark_cause", "a peer hasn't answered in time")) +
+        ".\n";
   if (!has_succeeded) return text;
   if (!status.at("equal"))
     text += "All that existed when this command began has arrived, unless a hub refuses it.\n";

@@ -12,6 +12,7 @@
 #include "service/health/shown_findings.h"
 #include "service/restore/restore_report.h"
 #include "store/agreed/voter_admin.h"
+#include "store/health/unsent_work.h"
 #include "sync/names/names.h"
 
 namespace syncline::service {
@@ -176,6 +177,13 @@ PointTerms Health::terms_of_mark() const {
   return terms;
 }
 
+// Returns null unless the mark is strict, and covers any keyspace.
+std::shared_ptr<UnsentWork> Health::work_of_mark() const {
+  if (!call_.has("strict")) return nullptr;
+  std::vector<std::string> names = call_.readable(daemon_.replica.keyspaces());
+  return names.empty() ? nullptr : std::make_shared<UnsentWork>(std::move(names));
+}
+
 Result<void> Health::check_mark() const {
   const std::string mark = call_.required("mark");
   if (mark.empty() || mark.size() > Marks::id_bytes_max) throw invalid("a mark has 1 to 64 bytes");
@@ -185,8 +193,8 @@ Result<void> Health::check_mark() const {
   const bool is_user = call_.caller.is_user();
   Marks& marks = is_user ? daemon_.marks_of_users : daemon_.marks;
   const SyncScope::Asks asks = is_user ? SyncScope::Asks::hubs : SyncScope::Asks::all_peers;
-  if (auto synced =
-          marks.check(id, daemon_.replica, {.asks = asks, .terms = terms_of_mark(), .needs_peer = false});
+  if (auto synced = marks.check(
+          id, daemon_.replica, {.asks = asks, .terms = terms_of_mark(), .needs_peer = false}, work_of_mark());
       !synced)
     return synced;
   // Maintenance must not go on to the next hub while a voter is about to return.
@@ -197,7 +205,7 @@ Result<void> Health::check_mark() const {
       return failure(
           Errc::timeout,
           fmt::format("a voter of \"{}\" runs without its vote: see syncline doctor", report.keyspace()));
-  // The library's wait leaves out a keyspace that the hub denies altogether.
+  // Unlike the library, a hub also answers for the changes of its devices.
   if (call_.has("strict") && !survey_.refused_work.empty())
     return failure(Errc::timeout, refusal_text(survey_.refused_work.front()));
   if (call_.has("strict") && !diagnosis_.undelivered().empty())

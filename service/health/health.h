@@ -6,6 +6,7 @@
 
 #include <deque>
 #include <map>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -35,7 +36,7 @@ class Health {
   // Returns whether all peers have equal data, and all hubs equal files.
   bool is_equal() const;
   // Like Node::wait_until_synced() since the request's mark. Also needs each known hub, and the attached
-  // files. Excuses refused work, unless the request is strict.
+  // files. Excuses refused work and own changes that no peer takes, unless the request is strict.
   Result<void> check_mark() const;
   // Returns one sentence about the peers.
   std::string summary() const;
@@ -59,6 +60,7 @@ class Health {
   std::string reservation() const;
   bool is_attaching() const;
   PointTerms terms_of_mark() const;
+  std::shared_ptr<UnsentWork> work_of_mark() const;
   bool is_excused(const Survey::Peer& peer) const;
 
   const Call& call_;

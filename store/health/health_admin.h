@@ -137,8 +137,9 @@ class SYNCLINE_EXPORT HealthAdmin {
                     const std::shared_ptr<UnsentWork>& unsent = {}) const;
   PendingCall wait_async(SyncScope scope, std::chrono::milliseconds timeout, Completion<void> done,
                          const std::shared_ptr<UnsentWork>& unsent = {}) const;
-  // Looks at a point once. Fails like SyncPoint::why_not().
-  Result<void> check(SyncPoint& point) const;
+  // Looks at a point once. Fails like SyncPoint::why_not(), and like UnsentWork::why_not() if there is
+  // `unsent`.
+  Result<void> check(SyncPoint& point, UnsentWork* unsent = nullptr) const;
   // Waits while that may help, and then calls Departure::decide(). Without time, it only looks.
   Result<void> decide(Departure& departure, std::chrono::milliseconds timeout) const;
   // Like decide(), and returns Departure::verdict().

@@ -259,6 +259,25 @@ class Misspelt(Case):
             daemon.stop()
             self.assertEqual(files_with(daemon.folder, b"shpo"), [])
 
+    def test_a_strict_wait_fails_for_a_write_that_only_this_hub_has(self):
+        a = Daemon(self, "first")
+        b = Daemon(self, "second", "--join", a.address)
+        for name in "shop", "other":
+            a.cli("put", name, "k", "1")
+        a.cli("status", "--wait-equal", "50s", "--strict")
+        eventually(lambda: syncline("--data", b.folder, "drop", "shop", "--really", "shop").returncode == 0)
+        a.cli("put", "shop", "k", "2")
+        a.cli("status", "--wait-equal", "50s")
+        a.cli("status", "--wait-equal", "50s", "--strict", "--prefix", "other")
+
+        def cause():
+            return a.ask("GET", "/v1/status", mark="m", strict="").body["mark_cause"]
+
+        eventually(lambda: 'no peer has the changes in "shop"' in cause())
+        a.cli("status", "--wait-equal", "100ms", "--strict", status=1)
+        b.cli("fetch", "shop")
+        a.cli("status", "--wait-equal", "50s", "--strict")
+
     def test_no_refused_request_leaves_a_keyspace(self):
         Path("all.json").write_text('{"keyspaces":"sh*","tables":{"t":{"prefix":"","columns":["x"]}}}')
         a = Daemon(self, "a", "--tables", "all.json")

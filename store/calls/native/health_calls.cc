@@ -269,10 +269,11 @@ PendingCall HealthAdmin::wait_async(SyncScope scope, std::chrono::milliseconds t
   return promise.await({{nullptr, AwaitedState::Trigger::peers, look}}, timeout);
 }
 
-Result<void> HealthAdmin::check(SyncPoint& point) const {
+Result<void> HealthAdmin::check(SyncPoint& point, UnsentWork* unsent) const {
   CallTurn turn(state_);
+  if (!turn.is_open()) return turn.fail(turn.lock().refusal());
   const std::optional<Error> why =
-      turn.is_open() ? why_not_synced(point, *turn->health) : turn.lock().refusal();
+      why_not_delivered(point, unsent, turn.open_access(), *turn->health, turn->aside);
   return why ? turn.fail(*why) : turn.finish(Result<void>());
 }
 
