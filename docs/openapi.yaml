@@ -1293,7 +1293,7 @@ paths:
           schema: {type: string}
         - name: strict
           in: query
-          description: Changes that a hub refuses, and own changes that no peer has, keep `mark_reached` false.
+          description: Changes that a hub refuses, or that no peer takes, keep `mark_reached` false.
           schema: {$ref: '#/components/schemas/Flag'}
       responses:
         '200':
@@ -1918,7 +1918,7 @@ paths:
         - name: force
           in: query
           allowEmptyValue: true
-          description: Makes it although this new daemon hasn't received its cluster's data yet.
+          description: Makes it although this new daemon has neither its cluster's data nor own writes.
           schema: {$ref: '#/components/schemas/Flag'}
       responses:
         '200':
@@ -3056,6 +3056,9 @@ components:
         cluster: {type: string}
         address: {type: string}
         ready: {type: boolean}
+        data:
+          enum: [cluster, own, none]
+          description: Before its first sync, a new daemon has `none`, or `own` once it has taken a write.
         equal: {type: boolean, description: Whether all peers have the same data as this daemon.}
         healthy: {type: boolean, description: Whether no finding is a warning or an error.}
         checks:

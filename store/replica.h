@@ -57,7 +57,7 @@ enum class Durability {
 
 // For Replica::backup().
 struct BackupOptions {
-  bool force = false;  // Also copies a new replica that hasn't received its cluster's data yet.
+  bool force = false;  // Also copies a new replica that has neither its cluster's data nor own writes.
 };
 
 // The result of Replica::purge().
@@ -459,7 +459,7 @@ class SYNCLINE_EXPORT Replica {
   // If pages of the store are lost or a keyspace is withheld, saves the rest, and then fails with `damaged`.
   //
   // A new replica that awaits its first sync lacks its cluster's data. So it makes no backup, and fails with
-  // `no_peer`, unless `options` force it.
+  // `no_peer`, unless it has writes of its own or `options` force it.
   Result<void> backup(const std::string& path);
   Result<void> backup_with(const std::string& path, const BackupOptions& options);
   // Like backup(), but first checks the whole store, and returns what is damaged in the copy.

@@ -89,7 +89,7 @@ inline void add_health_calls(CallTable& table) {
       {"ready", "Returns whether this replica has its cluster's data, and takes writes.", {}, "bool"},
       [](const Call& call) { return Result<bool>(call.replica().check_ready().has_value()); });
   table.answer({"backup",
-                "Copies the replica to a new file. Before its first sync, that needs `force`.",
+                "Copies the replica to a new file. Before its first sync or write, that needs `force`.",
                 {{"path"}, {"force", Takes::flag, "false"}}},
                [](const Call& call) {
                  return call.replica().backup_with(call.text("path"), {.force = call.flag("force")});

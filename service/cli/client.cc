@@ -160,6 +160,19 @@ Failure Client::unreachable(const Error& error, Method method) const {
           fmt::format("the daemon at {} didn't answer: {}{}", place, reason, advice_for_url(url_, reason))};
 }
 
+std::string held_data_of(const CommandLine& line) {
+  Client client(line);
+  try {
+    client.ask({Client::Method::get, "/readyz"});
+  } catch (const Failure& failure) {
+    if (failure.is_unreachable()) throw;
+    // The status of an older daemon doesn't tell why it waits for a peer.
+    if (failure.error == name(Errc::no_peer))
+      return client.ask({Client::Method::get, "/v1/status"}).value("data", "none");
+  }
+  return "cluster";
+}
+
 Fields with_options(Fields query, const CommandLine& line, std::initializer_list<const char*> options) {
   for (const char* const option : options)
     if (line.has(option)) query[option] = line.option(option);

@@ -61,4 +61,7 @@ class Client {
 // Returns `query` with those of these options that are set.
 Fields with_options(Fields query, const CommandLine& line, std::initializer_list<const char*> options);
 
+// Returns `data` of the daemon's status: "cluster", "own" or "none". Throws like Client::ask().
+std::string held_data_of(const CommandLine& line);
+
 }  // namespace syncline::service

@@ -89,18 +89,14 @@ std::string writes_text(const Json& form) {
   return table_text(table);
 }
 
-// An export also rescues the data of a daemon whose disk has failed, so only this cause of unreadiness
-// counts.
-void check_has_cluster_data(const CommandLine& line) {
-  try {
-    Client(line).ask({Client::Method::get, "/readyz"});
-  } catch (const Failure& failure) {
-    if (failure.is_unreachable()) throw;
-    if (failure.error != name(Errc::no_peer)) return;
-    throw Failure(
-        failure.exit, failure.error,
-        "this new daemon hasn't received its cluster's data yet: wait until it is ready, or add --force");
-  }
+// An export also rescues the data of a daemon that isn't ready for another cause, such as a failed disk.
+void check_has_data(const CommandLine& line) {
+  const std::string held = held_data_of(line);
+  if (held == "own") tell("warning: this export has the daemon's own writes, but not yet its cluster's data");
+  if (held != "none") return;
+  throw Failure(
+      failed, name(Errc::no_peer),
+      "this new daemon hasn't received its cluster's data yet: wait until it is ready, or add --force");
 }
 
 }  // namespace
@@ -145,7 +141,7 @@ int run_update(const CommandLine& line) {
 }
 
 int run_export(const CommandLine& line) {
-  if (!line.has("force") && !line.has("from-backup")) check_has_cluster_data(line);
+  if (!line.has("force") && !line.has("from-backup")) check_has_data(line);
   std::size_t keys = 0;
   try {
     print_exported_keys(line, {{"types", ""}, {"formats", ""}}, keys);

@@ -159,7 +159,12 @@ int run_backup(const CommandLine& line) {
   std::string text;
   const auto copy_store = [&] {
     std::string damage;
+    const bool is_partial = !line.has("force") && held_data_of(line) == "own";
     const std::size_t size = write_backup(line, damage);
+    if (is_partial) {
+      answer["data"] = "own";
+      tell("warning: this backup has the daemon's own writes, but not yet its cluster's data");
+    }
     answer["bytes"] = size;
     text = fmt::format("Wrote {} kB to {}.\n", size / 1000, printable(line.argument(0)));
     if (!damage.empty())

@@ -135,6 +135,10 @@ Json checks_to_json(const Health& health) {
   return checks;
 }
 
+const char* held_data_name(HeldData held) {
+  return held == HeldData::cluster ? "cluster" : held == HeldData::own ? "own" : "none";
+}
+
 Json caller_to_json(const Caller& caller) {
   if (caller.proof.name.empty()) return nullptr;
   const auto& prefix = caller.proof.rules.writer().bytes;
@@ -215,6 +219,7 @@ Response get_status(Call& call) {
                   {"address", call.caller.is_user() ? std::string() : daemon.node->address()},
                   {"caller", caller_to_json(call.caller)},
                   {"ready", is_ready},
+                  {"data", held_data_name(HealthAdmin(daemon.replica).held_data())},
                   {"equal", health.is_equal()},
                   {"healthy", health.is_well()},
                   {"checks", checks_to_json(health)},

@@ -74,6 +74,13 @@ struct HealthFacts {
   std::vector<std::string> withheld{};           // See ScrubbedFile::withheld().
 };
 
+// What a backup or an export of a replica is worth.
+enum class HeldData {
+  none,     // The replica awaits its first sync, and has written nothing.
+  own,      // It awaits its first sync, but may have the only copy of its own writes.
+  cluster,  // It awaits nothing.
+};
+
 class SYNCLINE_EXPORT HealthAdmin {
  public:
   // A commit that takes so long shows that the disk hangs.
@@ -166,6 +173,7 @@ class SYNCLINE_EXPORT HealthAdmin {
   // Returns for how long a commit has waited for the disk, if that is `disk_patience` or more. Takes no lock.
   std::optional<std::chrono::milliseconds> disk_hang() const;
   HealthFacts facts() const;
+  HeldData held_data() const;
   // See PeerReach::find().
   std::vector<Reach> reach(const std::vector<std::string>& names) const;
   // Returns the peers that were neither equal nor advancing at the last look, sorted.

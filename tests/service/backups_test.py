@@ -54,6 +54,32 @@ class Backups(Case):
         self.assertEqual((state_of("shelf"), os.stat("shelf").st_mtime_ns), before)
         self.assertEqual(select.select([peer], [], [], 0)[0], [])
 
+    def test_only_a_new_daemon_without_own_writes_is_refused(self):
+        hub = Daemon(self, "hub")
+        hub.stop()
+        for way in "attach", "join":
+            with self.subTest(way):
+                new = Daemon(self, way, "--" + way, hub.address)
+                new.cli("update", "shop", "--seed", stdin='[{"reg":"currency","set":"EUR"}]')
+                new.cli("backup", "refused.db", status=2)
+                new.cli("export", "shop", status=2)
+                new.cli("put", "shop", "sale", "3")
+                for run in "first", "killed", "restored":
+                    file = f"{way}-{run}.db"
+                    for words in ("backup", file), ("export", "shop"):
+                        done = syncline("--data", way, *words)
+                        self.assertEqual(done.returncode, 0, (run, done))
+                        self.assertIn("not yet its cluster's data", done.stderr)
+                    self.assertEqual(json.loads(done.stdout)["sale"]["value"], 3)
+                    self.assertEqual(self.look(file, "get", "shop", "sale"), "3\n")
+                    self.assertEqual(new.ask("GET", "/readyz").status, 503)
+                    new.kill()
+                    if run == "killed":
+                        shutil.rmtree(way)
+                        os.mkdir(way)
+                        shutil.copy(file, f"{way}/replica.db")
+                    new.start()
+
     def test_each_older_format_is_read_and_stays_as_it_is(self):
         shutil.copytree(ROOT / "tests/store/golden", "golden")
         before = state_of("golden")

@@ -359,6 +359,7 @@ class ThreeHubs(Case):
         a.restore()
         self.assertEqual([a.write("ada"), a.write("ada", "shop")], [503, 200])
         self.assertIn("hasn't caught up with the grants", findings(a))
+        self.assertEqual(answer_of(a, "export", "shop")["by"]["value"], "ada")
         bob = a.device("bob")
         bob.cli("put", PLANS, "k", "1")
         b.start()

@@ -10,6 +10,7 @@
 #include "store/chores/record_backup.h"
 #include "store/commit/told_store.h"
 #include "store/file/sqlite_backup.h"
+#include "store/health/health_admin.h"
 #include "store/health/replica_health.h"
 #include "sync/grants/told_facts.h"
 
@@ -108,10 +109,14 @@ Result<MadeBackup> back_up(const std::shared_ptr<Turns>& turns, Committer& commi
 }
 
 // A full or failed disk also ends readiness. But that replica has the data, and a backup rescues it.
-Result<void> check_may_back_up(const detail::ReplicaHandle& state, const BackupOptions& options) {
+Result<void> prepare_backup(const detail::ReplicaHandle& state, const BackupOptions& options) {
   if (state->gate.is_barred()) return tl::unexpected(state->gate.refusal());
-  const auto lock = state->gate.lock();
-  if (options.force || !lock.is_open() || !state->health->joining().lacks_data()) return {};
+  write_gathered(state);
+  const HeldData held = options.force ? HeldData::cluster : HealthAdmin(state).held_data();
+  if (held == HeldData::own)
+    state->log.write_now(LogLevel::warning,
+                         "the backup has this replica's own writes, but not yet its cluster's data", {});
+  if (held != HeldData::none) return {};
   return failure(Errc::no_peer,
                  "no backup was made, because this new replica hasn't received its cluster's data yet: wait "
                  "until it is ready, or force the backup");
@@ -133,7 +138,6 @@ void store_readiness(const detail::ReplicaHandle& state) {
 }
 
 Result<MadeBackup> make_backup(const detail::ReplicaHandle& state, const std::string& path) {
-  write_gathered(state);
   store_readiness(state);
   // A backup must rescue the data even if this fails.
   if (const auto swept = sweep_hidden_leaves(turns_of(state), state->committer, state->links, state->log);
@@ -181,7 +185,7 @@ Result<MadeBackup> make_backup(const detail::ReplicaHandle& state, const std::st
 Result<void> Replica::backup(const std::string& path) { return backup_with(path, {}); }
 
 Result<void> Replica::backup_with(const std::string& path, const BackupOptions& options) {
-  if (auto allowed = check_may_back_up(state_, options); !allowed) return allowed;
+  if (auto allowed = prepare_backup(state_, options); !allowed) return allowed;
   const auto made = make_backup(state_, path);
   if (!made) return tl::unexpected(made.error());
   if (made->has_mixed)
@@ -198,8 +202,7 @@ Result<void> Replica::backup_with(const std::string& path, const BackupOptions& 
 Result<DamagedData> Replica::checked_backup(const std::string& path) { return checked_backup_with(path, {}); }
 
 Result<DamagedData> Replica::checked_backup_with(const std::string& path, const BackupOptions& options) {
-  if (const auto allowed = check_may_back_up(state_, options); !allowed)
-    return tl::unexpected(allowed.error());
+  if (const auto allowed = prepare_backup(state_, options); !allowed) return tl::unexpected(allowed.error());
   // A backup must rescue the data even if this fails.
   if (const auto checked = state_->chores.scrub_all(turns_of(state_));
       !checked && checked.error().code != Errc::unsupported)

@@ -17,6 +17,7 @@
 #include "store/health/words.h"
 #include "sync/names/holding.h"
 #include "sync/names/names.h"
+#include "sync/names/seed_id.h"
 #include "sync/session/health_exchange.h"
 
 namespace syncline {
@@ -59,6 +60,18 @@ void add_linked_hubs(const Links& links, const NodeName& own, HealthFacts& facts
     facts.hubs.push_back({peer_label(session), store, told != nullptr ? told->clock_lead() : std::nullopt,
                           is_on_member(own, store)});
   }
+}
+
+// Seeds don't count, because each new replica of an app writes them.
+bool has_own_writes(Engine& engine, const std::string& name, Time now) {
+  const KeyspaceState& keyspace = *engine.find_keyspace(name);
+  const std::optional<ActorId> self = engine.own_actor(keyspace);
+  // Changes that wait may have an earlier id, as after a restore.
+  const bool has_waiting = engine.delivery_desk().state_of(keyspace, now).waiting > 0;
+  const Version version = engine.version(keyspace);
+  return std::ranges::any_of(version.entries(), [&](const Version::Entry& each) {
+    return each.first == self || (has_waiting && !has_seed_mark(each.first));
+  });
 }
 
 std::shared_ptr<UnsentWork> work_to_await(SyncOptions options) {
@@ -320,6 +333,16 @@ std::optional<std::chrono::milliseconds> HealthAdmin::disk_hang() const {
   if (state_->gate.is_barred()) return std::nullopt;
   const std::chrono::milliseconds length = state_->committer.disk_wait().length();
   return length >= disk_patience ? std::optional(length) : std::nullopt;
+}
+
+HeldData HealthAdmin::held_data() const {
+  auto lock = state_->gate.lock();
+  if (!lock.is_open() || !state_->health->joining().lacks_data()) return HeldData::cluster;
+  const WriteAccess access = lock.open_access();
+  const auto is_written = [&](const std::string& name) {
+    return has_delivery(name) && has_own_writes(access.engine(), name, access.now());
+  };
+  return std::ranges::any_of(access.engine().keyspace_names(), is_written) ? HeldData::own : HeldData::none;
 }
 
 HealthFacts HealthAdmin::facts() const {

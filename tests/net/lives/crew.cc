@@ -179,7 +179,7 @@ bool Crew::back_up(Host& host, const BackupOptions& options) {
   copy_attached_files(host.files(), folder + "/replica.db-files");
   last_backup_ = folder;
   options.force ? oracle_.observe() : oracle_.check_backup(host);
-  is_backup_of_ready_ = !options.force || oracle_.was_ready(host) || oracle_.is_damaged(host);
+  is_backup_of_ready_ = oracle_.was_ready(host) || oracle_.is_damaged(host);
   return true;
 }
 
