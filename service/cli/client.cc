@@ -8,6 +8,7 @@
 #include "net/crypto/tokens.h"
 #include "net/text/words.h"
 #include "service/data/exact_json.h"
+#include "sync/names/names.h"
 
 namespace syncline::service {
 namespace {
@@ -123,7 +124,18 @@ void Client::stream(const Ask& ask, absl::FunctionRef<void(std::string_view)> ta
   const auto answer = http_.send(request, take_body, take_header);
   if (thrown) std::rethrow_exception(thrown);
   if (!answer) throw unreachable(answer.error(), ask.method);
-  if (!is_good) throw failure_of(answer->status, refusal);
+  if (is_good) return;
+  Failure failure = failure_of(answer->status, refusal);
+  if (failure.error == name(Errc::timeout) && has_asked_only_hubs(ask)) failure.exit = failed;
+  throw failure;
+}
+
+// Scripts expect `failed` from a fresh read without members, but `uncertain` if the members are silent.
+bool Client::has_asked_only_hubs(const Ask& read) {
+  if (!read.query.contains("fresh") || !read.query.contains("keyspace") ||
+      is_agreed(read.query.at("keyspace")))
+    return false;
+  return ask({Client::Method::get, "/v1/members"}).at("members").empty();
 }
 
 Json Client::ask(const Ask& ask) {

@@ -49,6 +49,7 @@ class Client {
 
  private:
   std::string url_of(const Ask& ask) const;
+  bool has_asked_only_hubs(const Ask& read);
   Failure unreachable(const Error& error, Method method) const;
 
   const std::string url_;     // Empty if the daemon is called over...

@@ -69,6 +69,7 @@ class OverTcp(Case):
         eventually(lambda: phone.ask("GET", "/v1/delivery").body["summary"]["current"])
         self.hub.stop()
         self.assertRefused(phone.ask("GET", "/v1/data", fresh="50ms"), 504, "timeout")
+        phone.cli("get", "shop", "price", "--fresh", "50ms", status=2)
         phone.stop()
         phone.start()
         summary = phone.ask("GET", "/v1/delivery").body["summary"]
