@@ -127,6 +127,9 @@ bool Importer::write_in_pieces(const Entry& entry) {
 }
 
 void Importer::send_pieces(const Entry& entry, std::vector<std::string> updates) {
+  for (const std::string& each : updates)
+    if (each.size() > import_body_bytes_max)
+      throw Failure(failed, "too_large", "a value may have 16 MiB: split it, or attach it as a file");
   for (std::size_t i = 0; i < updates.size(); ++i) {
     show_progress(fmt::format(", and {} of {} pieces of a large key", i, updates.size()));
     send(std::move(updates[i]));
@@ -181,7 +184,10 @@ Failure Importer::stopped_by(const Failure& failure) {
   if (failure.exit == uncertain) text += ", and perhaps some more";
   if (partial_key_)
     text += fmt::format("; the key {} has only a part of its new value", shown_key(*partial_key_));
-  return {uncertain, failure.error, text + "; the import is safe to repeat"};
+  const bool needs_correction = is_about_content(failure) || failure.error == "malformed";
+  text +=
+      needs_correction ? "; correct the cause, and then repeat the import" : "; the import is safe to repeat";
+  return {uncertain, failure.error, text};
 }
 
 }  // namespace syncline::service

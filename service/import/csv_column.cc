@@ -46,6 +46,16 @@ bool is_exponent(std::string_view rest, bool needs_sign) {
 
 bool is_boolean_cell(std::string_view cell) { return is_any_of(ascii_lower(cell), {"true", "false"}); }
 
+// Recognises how accountants write a negative number: (89.2) or 89.2-.
+bool is_booked_negative(std::string_view cell) {
+  const bool has_brackets = cell.starts_with('(') && cell.ends_with(')');
+  if (!has_brackets && !cell.ends_with('-')) return false;
+  cell.remove_prefix(has_brackets ? 1 : 0);
+  cell.remove_suffix(1);
+  cell = without_padding(cell);
+  return number_in_cell(cell, '.') || number_in_cell(cell, ',');
+}
+
 }  // namespace
 
 std::optional<CellNumber> number_in_cell(std::string_view cell, char decimal_mark) {
@@ -76,6 +86,10 @@ void CsvColumn::see(std::string_view cell, std::size_t line) {
   const auto keep_first = [&](Example& example) {
     if (example.line == 0) example = {std::string(cell), line};
   };
+  if (is_booked_negative(cell)) {
+    ++booked_negatives_;
+    keep_first(booked_negative_);
+  }
   for (const char mark : {'.', ','}) {
     Reading& seen = mark == '.' ? with_point_ : with_comma_;
     const std::optional<CellNumber> number = number_in_cell(cell, mark);
@@ -130,7 +144,12 @@ void CsvColumn::settle(const Marks& marks, ImportNotes& notes) {
   };
   if (!fits(mark_)) {
     const bool is_code = has_only(chosen.misfit.cell, ascii_digits);
-    if (!is_code && 2 * std::max(with_point_.numbers, with_comma_.numbers) >= cells_)
+    const std::size_t numbers = std::max(with_point_.numbers, with_comma_.numbers);
+    if (booked_negatives_ > 0 && 2 * (numbers + booked_negatives_) >= cells_)
+      return note(booked_negative_,
+                  "isn't read as a number, so the whole column stays text; if it is negative, write a minus "
+                  "in front");
+    if (!is_code && 2 * numbers >= cells_)
       note(chosen.misfit, "isn't read as a number, so the whole column stays text; see --null and --decimal");
     return;
   }

@@ -65,6 +65,8 @@ class CsvColumn {
   std::size_t cells_ = 0;
   bool has_only_booleans_ = true;
   Reading with_point_, with_comma_;
+  std::size_t booked_negatives_ = 0;  // Cells like (89.2) and 89.2-.
+  Example booked_negative_;
   Type type_ = Type::text;
   char mark_ = '.';
 };

@@ -64,7 +64,7 @@ bool ImportReader::is_table() {
 }
 
 void ImportReader::open_table() {
-  text_.settle_encoding(notes_);
+  text_.settle_encoding(CsvRows::row_bytes_max, notes_);
   const bool is_called_csv =
       options_.format == ImportFormat::csv || ending_of_file(options_.file_name) == ".csv";
   CsvLayout layout = find_csv_layout(text_, options_.csv, is_called_csv, notes_);
@@ -113,7 +113,9 @@ RecordReader ImportReader::read_export() {
   text_.rewind(true);
   return {[this] { return text_.read(); },
           RecordReader::Input::members,
-          {.record_bytes_max = document::JsonTree::bytes_max, .values_max = SIZE_MAX}};
+          {.record_bytes_max = document::JsonTree::bytes_max,
+           .values_max = SIZE_MAX,
+           .string_bytes_max = INT64_MAX}};
 }
 
 std::optional<ImportReader::Keyed> ImportReader::next() {

@@ -13,7 +13,15 @@ namespace {
 void refuse_binary_format(std::string_view head) {
   if (head.starts_with("PK\x03\x04") || head.starts_with("\xd0\xcf\x11\xe0"))
     throw invalid("this is a workbook or a ZIP archive: save the sheet as CSV, or unpack the archive");
-  if (head.starts_with("\x1f\x8b")) throw invalid("this file is compressed: unpack it with gunzip");
+  constexpr std::pair<std::string_view, std::string_view> unpackers[] = {
+      {"\x1f\x8b", "gunzip"},  {"\x28\xb5\x2f\xfd", "unzstd"}, {"\x50\x2a\x4d\x18", "unzstd"},
+      {"\xfd\x37zXZ", "unxz"}, {"\x04\x22\x4d\x18", "unlz4"},  {"7z\xbc\xaf\x27\x1c", "7z x"}};
+  const auto refuse_packed = [](std::string_view program) {
+    throw invalid(fmt::format("this file is compressed: unpack it with {}", program));
+  };
+  for (const auto& [mark, program] : unpackers)
+    if (head.starts_with(mark)) refuse_packed(program);
+  if (head.starts_with("BZh") && head.ends_with("1AY&SY")) refuse_packed("bunzip2");
 }
 
 // Judges the words of a text that have bytes beyond ASCII.
@@ -26,6 +34,7 @@ class EncodingSigns {
     if ((!is_letter && !is_high(c)) || (word_.size() >= word_bytes_max && may_cut)) end_word();
     if (is_letter || is_high(c)) word_ += c;
     if (c == '\r' || (c == '\n' && last_ != '\r')) ++line_;
+    line_bytes_ = c == '\r' || c == '\n' ? 0 : line_bytes_ + 1;
     last_ = c;
   }
   // Returns the bytes beyond ASCII of the words that aren't UTF-8, each once.
@@ -34,6 +43,8 @@ class EncodingSigns {
   const std::vector<std::string>& examples() const { return examples_; }
   // Returns the line of the first example.
   std::size_t example_line() const { return example_line_; }
+  // Returns how long the last line is so far.
+  std::size_t line_bytes() const { return line_bytes_; }
   bool is_western() const { return is_western_; }
 
  private:
@@ -80,6 +91,7 @@ class EncodingSigns {
   std::string word_;
   char last_ = '\0';
   std::size_t line_ = 1;
+  std::size_t line_bytes_ = 0;
   std::string letters_;
   std::vector<std::string> examples_;
   std::size_t example_line_ = 0;
@@ -89,13 +101,13 @@ class EncodingSigns {
 }  // namespace
 
 ImportText::ImportText(ImportBytes& bytes, const std::string& encoding) : bytes_(bytes) {
-  constexpr std::size_t head_bytes = 4;
+  constexpr std::size_t head_bytes = 10;
   std::string head;
   for (std::string_view part; head.size() < head_bytes && !(part = bytes_.read()).empty();)
     head += part.substr(0, head_bytes - head.size());
   refuse_binary_format(head);
-  if (head == std::string_view("\xff\xfe\0\0", head_bytes)) convert_from("UTF-32LE");
-  if (head == std::string_view("\0\0\xfe\xff", head_bytes)) convert_from("UTF-32BE");
+  if (head.starts_with(std::string_view("\xff\xfe\0\0", 4))) convert_from("UTF-32LE");
+  if (head.starts_with(std::string_view("\0\0\xfe\xff", 4))) convert_from("UTF-32BE");
   if (!encoding.empty()) convert_from(encoding);
   rewind();
 }
@@ -148,16 +160,17 @@ void ImportText::rewind(bool is_last) {
   has_ended_ = false;
 }
 
-void ImportText::settle_encoding(ImportNotes& notes) {
+void ImportText::settle_encoding(std::size_t line_bytes_max, ImportNotes& notes) {
   if (converter_) return;
   rewind();
   EncodingSigns signs;
   for (std::string_view part; !(part = read()).empty();) {
     const std::size_t zero = part.find('\0');  // No reader gets past it.
     for (const char c : part.substr(0, zero)) signs.see(c);
-    if (zero != std::string_view::npos || (!signs.is_western() && !signs.examples().empty())) break;
+    if (zero != std::string_view::npos || signs.line_bytes() > line_bytes_max) break;
+    if (!signs.is_western() && !signs.examples().empty()) break;
   }
-  signs.see('\n');
+  if (signs.line_bytes() <= line_bytes_max) signs.see('\n');  // Otherwise the last character may be cut.
   if (signs.examples().empty()) return;
   if (!signs.is_western())
     throw wrong_line(signs.example_line(),

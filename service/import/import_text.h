@@ -32,8 +32,9 @@ class ImportText {
   // Like the calls of ImportBytes. What doesn't fit the encoding becomes a zero, or stays invalid UTF-8.
   std::string_view read();
   void rewind(bool is_last = false);
-  // Reads all of the text. If it isn't Unicode, chooses Windows-1252 where that gives plausible words.
-  void settle_encoding(ImportNotes& notes);
+  // Reads the text, up to a line that is too long. If it isn't Unicode, chooses Windows-1252 where that gives
+  // plausible words.
+  void settle_encoding(std::size_t line_bytes_max, ImportNotes& notes);
 
  private:
   void convert_from(const std::string& encoding);

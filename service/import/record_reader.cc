@@ -21,23 +21,30 @@ bool is_json_space(char c) { return c == ' ' || c == '\t' || c == '\n' || c == '
 class ValueScanner {
  public:
   bool is_outside() const { return state_ == State::between && open_.empty(); }
+  // Returns how many bytes the open string has at least, without its escapes.
+  std::int64_t string_bytes() const { return string_bytes_; }
 
   // Sees the bytes at the front of `text` that are inside the value and on this line, and that are no
   // brackets. Returns their number. It is faster than see() for each.
   std::size_t see_ordinary(std::string_view text) {
-    if (open_.empty() || state_ == State::escaped) return 0;
+    if (is_outside() || state_ == State::escaped) return 0;
+    if (open_.empty()) text = text.substr(0, text.find('"'));  // The value ends with this string.
     bool is_in_string = state_ == State::in_string;
     char last = last_;
+    std::int64_t string_bytes = string_bytes_;
     std::size_t size = 0;
     for (const char c : text) {
       if (static_cast<unsigned char>(c) < ' ' || c == '\\') break;
       if (!is_in_string) {
         if (c == '{' || c == '}' || c == '[' || c == ']') break;
         if (c != ' ') last = c;
+        string_bytes = -1;
       }
       is_in_string = is_in_string != (c == '"');
+      ++string_bytes;
       ++size;
     }
+    string_bytes_ = is_in_string ? string_bytes : 0;
     state_ = is_in_string ? State::in_string : State::between;
     last_ = last;
     return size;
@@ -46,10 +53,13 @@ class ValueScanner {
   // Returns false if the value is broken here, so that it doesn't swallow the lines after it.
   bool see(char c) {
     if (state_ != State::between) {
+      if (c != '\\' || state_ == State::escaped)
+        string_bytes_ += state_ == State::escaped && c == 'u' ? -3 : 1;
       state_ = state_ == State::escaped ? State::in_string
                : c == '\\'              ? State::escaped
                : c == '"'               ? State::between
                                         : State::in_string;
+      if (state_ == State::between) string_bytes_ = 0;
       return static_cast<unsigned char>(c) >= ' ';
     }
     if (is_json_space(c)) return true;
@@ -71,6 +81,7 @@ class ValueScanner {
   enum class State { between, in_string, escaped };
 
   State state_ = State::between;
+  std::int64_t string_bytes_ = 0;
   std::string open_;  // The brackets that must still close.
   char last_ = '\0';  // The last character outside of strings that isn't white space.
 };
@@ -266,6 +277,8 @@ std::string RecordReader::take_value(bool is_member, bool keeps_text) {
   const std::size_t first_line = line_;
   std::string record = is_member ? "{" : "";
   for (ValueScanner scanner; has_bytes(1);) {
+    if (keeps_text && scanner.string_bytes() > limits_.string_bytes_max)
+      throw wrong_line(line_, "a string may have 16 MiB: split it, or attach it as a file", Errc::too_large);
     const std::size_t room = limits_.record_bytes_max - std::min(record.size(), limits_.record_bytes_max);
     if (const std::size_t size = scanner.see_ordinary(std::string_view(text_).substr(at_, room)); size > 0) {
       if (keeps_text) record.append(text_, at_, size);

@@ -35,6 +35,7 @@ class RecordReader {
   struct Limits {
     std::size_t record_bytes_max = std::size_t{1} << 30;
     std::size_t values_max = 16'000'000;
+    std::int64_t string_bytes_max = std::int64_t{16} << 20;  // A longer one fits into no change.
   };
 
   RecordReader(Source source, Input input, Limits limits)

@@ -1,8 +1,10 @@
 """`syncline import` reads tables and wrapped JSON as other programs save them, or says why it can't."""
 
+import bz2
 import csv
 import io
 import json
+import lzma
 import random
 import subprocess
 import unittest
@@ -33,6 +35,10 @@ class Tables(Files):
     def column(self, cells, *options, **more):
         text = "id;a\n" + "".join(f"{i};{cell}\n" for i, cell in enumerate(cells))
         return [record["a"] for record in self.read(text, *options, **more).values()]
+
+    def test_the_negative_numbers_of_accountants_get_a_note(self):
+        for cells in ["(89.2)"], ["12", "89.2-", "1.234,5-"]:
+            self.assertEqual(self.column(cells, note="89.2.* write a minus in front"), cells)
 
     def test_each_way_to_save_a_table_gives_the_same_records(self):
         plain = "id,name,price\n1,Müller,1234.5\n2,Zoë,-0.25\n"
@@ -209,6 +215,19 @@ class Guesses(Files):
 
 
 class Limits(Files):
+    def test_a_compressed_file_names_its_program(self):
+        table = b"id,a\n1,2\n"
+        self.assertStops(b"\x28\xb5\x2f\xfd\x20\x09\x49\x00\x00" + table, "compressed: unpack it with unzstd")
+        self.assertStops(lzma.compress(table), "unxz")
+        self.assertStops(bz2.compress(table), "bunzip2")
+        self.assertEqual(self.read("BZh9,id\nx,1\n"), {"1": {"BZh9": "x", "id": 1}})
+
+    def test_nothing_is_read_beyond_a_string_or_a_row_that_is_too_long(self):
+        long = b"x" * (17 << 20)
+        self.assertStops(b'[{"id":1},\n{"id":2,"a":"' + long + b"\0", "line 2: a string may have 16 MiB")
+        table = b"id,a\n1," + long + b"\n2,\xcf\xf0\xe8\xe2\n"
+        self.assertStops(table, "line 2: a row may have", "--separator=,")
+
     def test_a_file_of_zeros_is_not_read_to_its_end(self):
         with open("zeros.csv", "w") as file:
             file.truncate(1 << 38)

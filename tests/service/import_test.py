@@ -126,13 +126,21 @@ class LargeKeys(ImportCase):
         done = self.run_import(json.dumps(keys))
         self.assertEqual(done.returncode, 3)
         self.assertRegex(done.stderr, '1 keys were imported, up to the key "first"; ')
-        self.assertRegex(done.stderr, 'the key "k+ has only a part')
+        self.assertRegex(done.stderr, 'the key "k+ has only a part.*; correct the cause, and then repeat')
         inner["z"] = typed("lww_register", "x")
         self.assertRestores(keys)
 
     def test_a_single_value_that_is_too_large_changes_nothing(self):
         done = self.run_import(json.dumps({"k": {"type": "lww_map", "value": {"a": 1, "z": "x" * 70_000}}}))
         self.assertEqual((done.returncode, self.daemon.keys()), (2, {}))
+
+    @unittest.skipIf(IS_SMALL, "the scale is small")
+    def test_a_string_that_fits_into_no_request_leaves_no_part_of_its_key(self):
+        record = {"a": 1, "z": "x" * (17 << 20)}
+        for content in [record | {"id": "k"}], {"k": {"type": "document", "value": record}}:
+            done = self.run_import(json.dumps(content))
+            self.assertEqual((done.returncode, self.daemon.keys()), (2, {}))
+            self.assertRegex(done.stderr, "may have 16 MiB.*nothing was imported")
 
     def test_a_piece_is_refused_if_its_positions_are_out_of_date(self):
         self.daemon.update({"text": "note", "assign": "tea"})
