@@ -3,7 +3,9 @@
 #include <absl/strings/str_replace.h>
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <map>
+#include <vector>
 
 #include "service/cli/commands.h"
 #include "service/data/refusal.h"
@@ -33,6 +35,29 @@ against the file. A reload reads secrets, certificates, tokens and the policy ag
 restart. The Debian package uses /etc/syncline/syncline.toml.
 )";
 
+// The sections of the help. A word such as "doc" stands for its whole group. The last section has those that
+// are left.
+struct HelpSection {
+  std::string_view title;
+  std::vector<std::string_view> commands;
+};
+
+std::vector<HelpSection> help_sections() {
+  return {
+      {"commands",
+       {"serve", "status", "doctor", "doc", "watch", "query", "import", "backup", "completion", "help"}},
+      {"keys of any type", {"get", "list", "put", "add", "erase", "update", "export", "hold"}},
+      {"attached files", {"file"}},
+      {"keyspaces", {"keyspaces", "fetch", "drop", "hand-over", "erase-by", "purge"}},
+      {"the cluster", {"join", "forget", "bootstrap", "leave", "last-copies", "members", "voters"}},
+      {"devices", {"delivery", "load", "set-aside", "restore-work", "dismiss", "start-over"}},
+      {"users and roles",
+       {"grant", "grants", "invite", "accept", "invitations", "uninvite", "delete-keyspace", "delete-user"}},
+      {"PostgreSQL", {"postgres", "edits", "verdict", "rejections", "dismiss-rejection"}},
+      {"the program and its configuration", {"config", "rules", "reload", "convert", "manual", "version"}},
+      {"repairs and restores", {}}};
+}
+
 std::string roff(std::string_view text) {
   return absl::StrReplaceAll(std::string(text), {{"-", "\\-"}, {"'", "\\(aq"}});
 }
@@ -56,6 +81,26 @@ bool is_one_word(const Command& command) { return command.name.find(' ') == std:
 
 void print_summary(const Command& command) {
   fmt::print("  {:32} {}\n", fmt::format("{} {}", command.name, command.arguments), command.help);
+}
+
+void print_sections() {
+  std::vector<const Command*> left;
+  for (const Command& each : all_commands()) left.push_back(&each);
+  const auto print_and_take = [&](const auto& is_meant) {
+    for (const Command* const each : left)
+      if (is_meant(each)) print_summary(*each);
+    std::erase_if(left, is_meant);
+  };
+  for (const HelpSection& section : help_sections()) {
+    fmt::print("\n{}\n", section.title);
+    if (section.commands.empty()) print_and_take([](const Command*) { return true; });
+    for (const std::string_view word : section.commands) {
+      const bool is_command = std::ranges::count(all_commands(), word, &Command::name) > 0;
+      print_and_take([&](const Command* each) {
+        return is_command ? each->name == word : each->name.starts_with(fmt::format("{} ", word));
+      });
+    }
+  }
 }
 
 // The script must work in bash 3.2, which macOS has.
@@ -133,8 +178,8 @@ _arguments -C '--data:folder:_files' '--url:url:' '1:command:->command' '*::argu
 
 int run_help(const CommandLine& line) {
   if (line.arguments().empty()) {
-    fmt::print("syncline: {}\n\n{}\ncommands\n", purpose, first_steps);
-    for (const Command& each : all_commands()) print_summary(each);
+    fmt::print("syncline: {}\n\n{}", purpose, first_steps);
+    print_sections();
     fmt::print("\nexit status\n{}\n{}", exit_statuses, environment);
     return done;
   }

@@ -19,8 +19,8 @@ ARGUMENTS = {"KEYSPACE": "shop", "SOURCE": "shop", "JSON": "1", "NUMBER": "1", "
 
 def commands():
     """Returns the name, the words of the usage, and the help of each command."""
-    listed = syncline("help").stdout.split("\ncommands\n")[1].split("\n\n")[0].splitlines()
-    names = [re.match(r"  ([a-z-]+(?: [a-z-]+(?= ))?)", line)[1] for line in listed]
+    listed = syncline("help").stdout.split("\ncommands\n")[1].split("\nexit status\n")[0]
+    names = re.findall(r"^  ([a-z-]+(?: [a-z-]+(?= ))?)", listed, re.M)
     assert {"status", "doc get", "completion", "help"} <= set(names), names
     helps = {name: syncline("help", *name.split()).stdout for name in names}
     return [(name, text.split("\n")[0].split(name, 1)[1].split(), text) for name, text in helps.items()]
@@ -34,6 +34,15 @@ def arguments_for(usage, values):
 
 def run(*words):
     return subprocess.run(["syncline", *words], input=b"", capture_output=True, timeout=PATIENCE)
+
+
+class Help(Case):
+    def test_it_begins_with_the_daily_commands_and_has_each_command_once(self):
+        first = syncline("--help").stdout.split("\ncommands\n")[1].split("\n\n")[0]
+        self.assertLess(len(first.splitlines()), 15)
+        self.assertIn("doc put", first)
+        in_manual = re.findall(r"^\\fB([a-z][a-z -]*)\\fR", syncline("manual").stdout, re.M)
+        self.assertCountEqual([name for name, _, _ in commands()], in_manual)
 
 
 class OneDocument(Case):
