@@ -1,18 +1,21 @@
 // Lets a thread give up its waits for peers early, for example because its user pressed Ctrl-C.
 //
-// Internal to store/ and bindings/.
+// Internal to the library, bindings/ and service/.
 #pragma once
 
 #include <chrono>
 #include <utility>
 
 #include "absl/functional/function_ref.h"
+#include "crdt/export.h"
 
 namespace syncline {
 
 // While this exists, the thread's waits for versions, members, voters and leases call `is_wanted` once in a
 // `period`, without the replica's lock. After it has returned true, they end as if their timeout had come.
-class Interruption {
+//
+// It is exported so that all shared libraries see the same innermost one.
+class SYNCLINE_EXPORT Interruption {
  public:
   using Clock = std::chrono::steady_clock;
   static constexpr std::chrono::milliseconds period{50};
