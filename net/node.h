@@ -112,10 +112,11 @@ struct NodeInfo {
 
 struct NodeEvent {
   enum class Kind {
-    appeared,      // The node is connected to the cluster.
-    moved,         // The device gets all changes from another hub than before.
-    left,          // The node said goodbye, or its last link closed four to five ticks ago, or timed out.
-    tags_changed,  // The node has other tags than in its last event.
+    appeared,  // The node is connected to the cluster.
+    moved,     // The device gets all changes from another hub than before.
+    left,      // The node said goodbye, or its last link closed four to five ticks ago, or timed out.
+    // The node has other tags than in its last event. The attribute lets a `switch` leave this kind out.
+    tags_changed [[maybe_unused]],
   };
   Kind kind{};
   NodeInfo node;

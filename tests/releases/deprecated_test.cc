@@ -307,5 +307,27 @@ TEST_F(Deprecated, ANewReplicaJoinsWithTheOptionsThatHaveNoEffect) {
   EXPECT_EQ(first->refusals(), 0U);
 }
 
+#if defined(__clang__) || __GNUC__ >= 13
+#pragma GCC diagnostic push
+#pragma GCC diagnostic error "-Wswitch"
+int change_in_nodes(NodeEvent::Kind kind) {
+  switch (kind) {
+    case NodeEvent::Kind::appeared:
+      return 1;
+    case NodeEvent::Kind::left:
+      return -1;
+    case NodeEvent::Kind::moved:
+      break;
+  }
+  return 0;
+}
+#pragma GCC diagnostic pop
+
+TEST_F(Deprecated, ASwitchOverNodeEventsMayLeaveTagsOut) {
+  EXPECT_EQ(change_in_nodes(NodeEvent::Kind::appeared), 1);
+  EXPECT_EQ(change_in_nodes(NodeEvent::Kind::tags_changed), 0);
+}
+#endif
+
 }  // namespace
 }  // namespace syncline
