@@ -17,6 +17,17 @@ int Network::side(const Machine& machine) const {
 void Network::heal() {
   sides_.clear();
   cuts_.clear();
+  rates_.clear();
+}
+
+std::size_t Network::rate(const Machine& machine) const {
+  const auto found = rates_.find(machine.number());
+  return found == rates_.end() ? 0 : found->second;
+}
+
+Micros Network::distance(const Machine& machine) const {
+  const auto found = distances_.find(machine.number());
+  return found == distances_.end() ? Micros(0) : found->second;
 }
 
 std::vector<std::shared_ptr<Socket>> Network::sockets_of(const Process& process) {
@@ -57,6 +68,8 @@ Micros Network::draw_delay() const {
 
 Machine* Network::machine_at(const std::string& ip, Machine& asker) const {
   if (ip.starts_with("127.") || ip == "::1") return &asker;
+  if (const auto behind = balancers_.find(ip); behind != balancers_.end())
+    return behind->second.empty() ? nullptr : behind->second[Scheduler::get().draw(behind->second.size())];
   const auto found = machines_.find(ip);
   return found == machines_.end() ? nullptr : found->second;
 }

@@ -35,10 +35,20 @@ class Network {
   int side(const Machine& machine) const;
   // Drops the packets of one direction.
   void cut(const Machine& from, const Machine& to) { cuts_.emplace(from.number(), to.number()); }
-  // Ends all cuts, and puts all machines on side 0.
+  // Ends all cuts and rates, and puts all machines on side 0.
   void heal();
   // Drops all packets of this family between machines.
   void set_dead_family(std::optional<Family> family) { dead_family_ = family; }
+  // Lets the machine receive only so many bytes a second on each connection. With 0, there is no limit.
+  void set_rate(const Machine& machine, std::size_t bytes) { rates_[machine.number()] = bytes; }
+  std::size_t rate(const Machine& machine) const;
+  // Adds this to the delay of the bytes that the machine sends.
+  void set_distance(const Machine& machine, Micros delay) { distances_[machine.number()] = delay; }
+  Micros distance(const Machine& machine) const;
+  // Passes each connection to this address on to one of the machines, at random. It keeps its source.
+  void set_balancer(const std::string& ip, std::vector<Machine*> machines) {
+    balancers_[ip] = std::move(machines);
+  }
   // Resets the connections of the process, as a firewall does that has lost its state.
   void reset_connections(const Process& process);
   // Closes the sockets of the process, as its kernel does when it ends.
@@ -53,7 +63,8 @@ class Network {
   std::shared_ptr<Socket> open(Process& process);
   bool passes(const Machine& from, const Machine& to, Family family) const;
   Micros draw_delay() const;
-  // Returns null if no machine has this address.
+  bool is_balancer(const std::string& ip) const { return balancers_.contains(ip); }
+  // Returns null if no machine has this address. For a balancer, it chooses one.
   Machine* machine_at(const std::string& ip, Machine& asker) const;
   // Returns false if another socket listens on that port.
   bool add_listener(const Machine& machine, std::uint16_t port, const std::shared_ptr<Socket>& socket);
@@ -67,7 +78,10 @@ class Network {
   Micros delay_{400};
   std::map<unsigned, int> sides_;  // By the numbers of the machines, like the cuts.
   std::set<std::pair<unsigned, unsigned>> cuts_;
+  std::map<unsigned, std::size_t> rates_;
+  std::map<unsigned, Micros> distances_;
   std::optional<Family> dead_family_;
+  std::map<std::string, std::vector<Machine*>> balancers_;
   std::map<std::string, Machine*> machines_;  // By their addresses.
   std::map<std::pair<unsigned, std::uint16_t>, std::weak_ptr<Socket>> listeners_;
   std::map<const Process*, std::vector<std::weak_ptr<Socket>>> sockets_;

@@ -9,6 +9,7 @@ namespace syncline::virt {
 namespace {
 
 constexpr std::size_t window_bytes = 256 << 10;
+constexpr std::size_t packet_bytes = 1'400;  // Only a narrow link needs packets.
 // The pauses before a lost packet is sent again. They double, as those of Linux do.
 constexpr std::chrono::seconds first_syn_pause{1};
 constexpr std::chrono::milliseconds first_data_pause{200};
@@ -57,7 +58,8 @@ void Socket::connect(Endpoint remote) {
   remote_ = std::move(remote);
   family_ = remote_.family();
   peer_machine_ = network_.machine_at(remote_.ip, machine);
-  local_ = {peer_machine_ == &machine ? remote_.ip : machine.ip(family_), machine.take_port()};
+  const bool is_local = peer_machine_ == &machine && !network_.is_balancer(remote_.ip);
+  local_ = {is_local ? remote_.ip : machine.ip(family_), machine.take_port()};
   schedule(network_.draw_delay(), [](Socket& self) { self.send_syn(first_syn_pause); });
 }
 
@@ -68,7 +70,7 @@ void Socket::send_syn(Micros pause) {
       !network_.passes(*peer_machine_, machine, family_))
     return schedule(pause, [pause](Socket& self) { self.send_syn(2 * pause); });
   const auto listener = network_.listener(*peer_machine_, remote_.port);
-  if (!listener || !listener->takes(remote_))
+  if (!listener || !listener->takes(target()))
     return schedule(network_.draw_delay(), [](Socket& self) { self.fail(ECONNREFUSED); });
   peer_ = listener->admit(*this);
   schedule(network_.draw_delay(), [](Socket& self) {
@@ -76,6 +78,10 @@ void Socket::send_syn(Micros pause) {
     self.state_ = State::open;
     self.notify();
   });
+}
+
+Endpoint Socket::target() const {
+  return network_.is_balancer(remote_.ip) ? Endpoint{peer_machine_->ip(family_), remote_.port} : remote_;
 }
 
 bool Socket::takes(const Endpoint& dialled) const {
@@ -87,7 +93,7 @@ std::shared_ptr<Socket> Socket::admit(Socket& client) {
   const std::string mapping = client.family_ != local_.family() ? "::ffff:" : "";
   auto server = network_.open(process_);
   server->state_ = State::open;
-  server->local_ = {mapping + client.remote_.ip, client.remote_.port};
+  server->local_ = {mapping + client.target().ip, client.remote_.port};
   server->remote_ = {mapping + client.local_.ip, client.local_.port};
   server->family_ = client.family_;
   server->peer_ = client.weak_from_this();
@@ -103,7 +109,9 @@ std::shared_ptr<Socket> Socket::admit(Socket& client) {
 std::size_t Socket::send(std::string_view bytes) {
   bytes = bytes.substr(0, window_bytes - unread_);
   unread_ += bytes.size();
-  if (!bytes.empty()) transmit({Segment::Kind::data, std::string(bytes)});
+  const std::size_t step = bytes.empty() || network_.rate(*peer_machine_) == 0 ? window_bytes : packet_bytes;
+  for (std::size_t at = 0; at < bytes.size(); at += step)
+    transmit({Segment::Kind::data, std::string(bytes.substr(at, step))});
   return bytes.size();
 }
 
@@ -133,8 +141,13 @@ void Socket::reset() {
 }
 
 void Socket::transmit(Segment segment) {
-  const Micros delay = network_.draw_delay();
-  segment.arrival = Scheduler::get().now() + delay;
+  const Micros now = Scheduler::get().now();
+  Micros delay = network_.draw_delay() + network_.distance(process_.machine());
+  if (const std::size_t rate = network_.rate(*peer_machine_); rate > 0) {
+    if (!wire_.empty()) delay = std::max(delay, wire_.back().arrival - now);
+    delay += Micros(static_cast<Micros::rep>(segment.bytes.size() * 1'000'000 / rate));
+  }
+  segment.arrival = now + delay;
   wire_.push_back(std::move(segment));
   if (wire_.size() == 1) schedule(delay, [](Socket& self) { self.deliver(first_data_pause); });
 }

@@ -60,6 +60,8 @@ class Socket : public std::enable_shared_from_this<Socket> {
   // Runs a step of this socket after `wait`.
   void schedule(Micros wait, std::function<void(Socket&)> step);
   void send_syn(Micros pause);
+  // Returns where the connection arrives, which a balancer decides.
+  Endpoint target() const;
   bool takes(const Endpoint& dialled) const;
   std::shared_ptr<Socket> admit(Socket& client);
   void transmit(Segment segment);
