@@ -17,13 +17,17 @@
 #include <unistd.h>
 #endif
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <csignal>
 #include <cstdint>
+#include <cstdio>
 #include <cstdlib>
+#include <cstring>
 #include <filesystem>
 #include <memory>
+#include <sstream>
 
 #include "store/system/authority_bundle.h"
 
@@ -110,6 +114,54 @@ std::vector<std::string> authority_files([[maybe_unused]] const std::string& usu
 #endif
   return files;
 }
+
+#ifdef __GLIBC__
+
+namespace {
+
+// Without that file or its line, glibc asks DNS.
+bool has_dns_as_source() {
+  const std::unique_ptr<std::FILE, int (*)(std::FILE*)> file(std::fopen("/etc/nsswitch.conf", "re"),
+                                                             std::fclose);
+  std::array<char, 1'024> buffer{};
+  while (file && std::fgets(buffer.data(), sizeof buffer, file.get()) != nullptr) {
+    std::string line(buffer.data(), std::strcspn(buffer.data(), "#"));
+    std::ranges::replace_if(
+        line, [](char each) { return each == ':' || each == '['; }, ' ');
+    std::istringstream words(line);
+    std::string word;
+    if (!(words >> word) || word != "hosts") continue;
+    while (words >> word)
+      if (word == "dns" || word == "resolve") return true;
+    return false;
+  }
+  return true;
+}
+
+}  // namespace
+
+// glibc reports the outcome of the last source in nsswitch.conf, such as `myhostname`. That hides a failure
+// of DNS. Before glibc 2.34, res_search() has another name and a library of its own.
+bool confirms_unknown_name(const std::string& name) {
+  using Search = int (*)(const char*, int, int, unsigned char*, int);
+  constexpr int internet = 1;
+  constexpr int ipv4_address = 1;
+  static const auto search = [] {
+    void* const library = ::dlopen("libresolv.so.2", RTLD_LAZY);
+    void* const found = ::dlsym(library, "res_search");
+    return reinterpret_cast<Search>(found != nullptr ? found : ::dlsym(library, "__res_search"));
+  }();
+  if (search == nullptr || !has_dns_as_source()) return true;
+  std::array<unsigned char, 512> answer{};
+  return search(name.c_str(), internet, ipv4_address, answer.data(), sizeof answer) < 0 &&
+         (h_errno == HOST_NOT_FOUND || h_errno == NO_DATA);
+}
+
+#else
+
+bool confirms_unknown_name(const std::string& /*name*/) { return true; }
+
+#endif
 
 #ifdef _WIN32
 

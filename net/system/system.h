@@ -41,6 +41,10 @@ std::vector<std::string> authority_files(const std::string& usual_file);
 // DER, its own first. Other systems say no.
 bool trusts_server(const std::vector<std::string>& chain, const std::string& host);
 
+// Asks DNS about a name that getaddrinfo() has called unknown, and may wait as long. Returns true if DNS
+// agrees, or the system doesn't use it.
+bool confirms_unknown_name(const std::string& name);
+
 // Keeps a write to a closed socket from ending the process, if this thread makes that write.
 void block_sigpipe_here();
 

@@ -4,6 +4,7 @@
 #include <cstring>
 #include <string>
 
+#include "net/system/system.h"
 #include "net/tcp/handle.h"
 #include "store/system/thread.h"
 
@@ -27,6 +28,9 @@ NameLookup::Found look_up(const Address& address) {
                                     std::to_string(address.port).c_str(), &hints);
   uv_loop_close(&loop);
   const bool is_unknown = status == UV_EAI_NONAME || status == UV_EAI_NODATA;
+  if (is_unknown && !os::confirms_unknown_name(address.host))
+    return tl::unexpected(
+        LinkError(Errc::network, "resolving: the name server has failed to answer", LinkFault::unresolved));
   if (status != 0)
     return tl::unexpected(LinkError(uv_failure(status, "resolving"),
                                     is_unknown ? LinkFault::unknown_name : LinkFault::unresolved));
