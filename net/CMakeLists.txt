@@ -128,6 +128,7 @@ syncline_library(net UMBRELLA
     peers/address_book.h
     peers/adoptions.cc
     peers/adoptions.h
+    peers/balancers.h
     peers/check_options.cc
     peers/check_options.h
     peers/expiry_watch.h

@@ -367,6 +367,8 @@ syncline_library(store UMBRELLA
     health/health_admin.h
     health/id_census.cc
     health/id_census.h
+    health/hub_offers.cc
+    health/hub_offers.h
     health/joining.cc
     health/joining.h
     health/joining_state.h

@@ -68,7 +68,7 @@ TcpLink& TcpLinks::add(Connected connected, const std::string& dialled, const We
   const std::uint64_t number = shared_.admission->next_link();
   auto made = std::make_unique<TcpLink>(
       owner_, shared_, Socket(std::move(connected.handle)), std::move(session),
-      LinkPeer{.link = number, .dialled = dialled, .remote = connected.remote}, route);
+      LinkPeer{.link = number, .dialled = dialled, .remote = connected.remote, .is_local = connected.is_local}, route);
   TcpLink& link = *open_.emplace(number, std::move(made)).first->second;
   peers_.add(link.peer());
   ++shared_.links;

@@ -40,7 +40,7 @@ Mesh::Mesh(Replica& replica, NodeOptions options, uv_loop_t* loop, std::shared_p
       loop_(loop),
       listener_(std::move(listener)),
       mailbox_(std::move(mailbox)),
-      topology_(draw_node_id(replica.member_id()), address_of(options_, listener_.get()), options_),
+      topology_(draw_node_id(replica.member_id()), address_of(options_, listener_.get()), options_, listener_ ? listener_->address().port : 0),
       stored_{KeptAddresses(replica), HubList(replica, options_, topology_)},
       reporter_(replica, options_, topology_, std::move(board)),
       links_(*this, replica, options_, loop, mailbox_, topology_, std::move(tls)),
@@ -159,7 +159,11 @@ void Mesh::keep_addresses() {
 }
 
 void Mesh::follow_first_sync() {
-  if (topology_.is_joining() && !reporter_.health().is_joining()) topology_.handle_settled();
+  if (topology_.is_joining()) {
+    const JoiningState state = reporter_.health().joining_state();
+    if (state == JoiningState::settled) topology_.handle_settled();
+    if (topology_.set_loading(state == JoiningState::loading)) changed_ = true;
+  }
   inherit_doubts();
 }
 

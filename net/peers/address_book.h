@@ -122,7 +122,7 @@ class AddressBook {
   // the cause, so the book waits for `backoff_max`. May remove the entry.
   void handle_failure(const std::string& address, const std::string& reason, bool hopeless,
                       std::chrono::milliseconds now);
-  // Records that this node itself answered there, so that it never dials the address again. If another store
+  // Records that this node itself answered there, so that it isn't due again. If another store
   // than that of `own` was met there, the entry stays until that store is met elsewhere.
   void note_self(const std::string& address, const std::optional<NodeId>& own = std::nullopt);
   // Records that another cluster answered there. From now on, the book treats the address like one that a

@@ -35,6 +35,7 @@ struct LinkPeer {
   bool is_guest = false;  // The peer is on a WebSocket of the daemon, so `remote` is unknown.
   bool is_ephemeral = false;
   std::chrono::milliseconds heard{0};  // When bytes last arrived.
+  bool is_local = false;               // We have dialled an address of this machine.
 
   bool outbound() const { return !dialled.empty(); }
   bool is_device() const { return role == PeerState::Role::device; }

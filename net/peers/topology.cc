@@ -25,9 +25,10 @@ bool has_unknown_name(const AddressBook::Entry& entry) {
 
 }  // namespace
 
-Topology::Topology(const NodeId& node, std::string address, const NodeOptions& options)
+Topology::Topology(const NodeId& node, std::string address, const NodeOptions& options, std::uint16_t port)
     : node_(node),
       address_(std::move(address)),
+      port_(port),
       options_(options),
       book_({.backoff_min = options.backoff_min,
              .backoff_max = options.backoff_max,
@@ -36,6 +37,7 @@ Topology::Topology(const NodeId& node, std::string address, const NodeOptions& o
              .seed = options.seed,
              .keeps_ephemeral = options.attach.empty()}),
       slow_(options.handshake_timeout),
+      balancers_({.first = options.backoff_min, .looking = options.tick_interval, .usual = resolve_ticks * options.tick_interval}),
       is_joining_(options.attach.empty()),
       refused_(options.backoff_max + 2 * options.handshake_timeout),
       hub_choice_(options.tick_interval, options.dead_after),
@@ -147,7 +149,7 @@ bool Topology::is_founder(const LinkPeers& links) const {
   if (options_.join.empty() || !links.hubs().empty()) return false;
   const auto& known = book_.entries();
   const auto first = known.find(shortest_form(options_.join.front()).value_or(""));
-  return first != known.end() && first->second.self &&
+  return first != known.end() && first->second.self && !balancers_.is_untried(first->first) &&
          std::all_of(known.begin(), known.end(), [](const auto& one) {
            return one.second.self || (!one.second.node && has_unknown_name(one.second));
          });
@@ -172,8 +174,8 @@ Surroundings Topology::surroundings(const LinkPeers& links) const {
                       .seed_patience = options_.seed_patience,
                       .is_attaching = is_attaching(links),
                       .bootstrap_after = is_device() ? std::nullopt : options_.bootstrap_after,
-                      .is_searching = !unresolved_.empty(),
-                      .refusal = refused_.any(),
+                      .lacks_names = !unresolved_.empty(),
+                      .refusal = refusal(links),
                       .met = met_.stores(view),
                       .is_cut_off = (options_.ephemeral || met_.has_ephemeral()) && !met_.has_majority(view),
                       .forget_after = options_.forget_after,
@@ -181,8 +183,11 @@ Surroundings Topology::surroundings(const LinkPeers& links) const {
   std::vector<std::string> held;
   for (const auto& [address, entry] : book_.entries()) {
     // A name server that is later than usual may be about to fail.
-    if (entry.joined && slow_.contains(address)) around.is_searching = true;
-    if (entry.self) {
+    if (entry.joined && slow_.contains(address)) around.lacks_names = true;
+    if (entry.self && is_joining_ && balancers_.is_untried(address)) {
+      around.unanswered.push_back(address);
+      around.is_searching = true;
+    } else if (entry.self) {
       around.is_seed = around.is_seed || entry.is_seed();
     } else if (entry.is_apart) {
       if (!entry.has_listed) continue;
@@ -281,6 +286,7 @@ Topology::Dials Topology::take_due(const LinkPeers& links, Milliseconds now) {
     one->second.dialling = true;
     dials.due.push_back(one->first);
   }
+  add_due_balancers(dials, links, now);
   add_due_lookups(dials, links, now);
   for (const std::string& address : dials.due)
     if (!numeric(book_.find(address)->address)) slow_.handle_begun(address, now);
@@ -316,6 +322,7 @@ void Topology::handle_dial_failure(const std::string& address, const LinkError& 
     unresolved_.insert(address);
   // A failed lookup says nothing about a hub that has answered.
   if (entry == nullptr || was_refresh) return;
+  balancers_.handle_failure(address);
   if (is_joining_) refused_.handle_failure(address, true, reason, now);
   entry->fault = reason.fault();
   book_.handle_failure(address, to_string(reason), reason.code == Errc::invalid_argument, now);
@@ -338,7 +345,7 @@ void Topology::meet(const std::string& address, const LinkPeer& peer, bool reach
                          !on_same_store(*entry->node, *peer.node);
   if (is_tenant) {
     entry->tenant = peer.node;
-  } else if (peer.is_ephemeral || (is_alias && entry != nullptr && entry->is_record && !entry->joined)) {
+  } else if (peer.is_ephemeral || balancers_.is_balancer(address) || (is_alias && entry != nullptr && entry->is_record && !entry->joined)) {
     book_.meet_in_passing(address, *peer.node, peer.is_ephemeral && !is_alias, now);
   } else {
     book_.meet(address, *peer.node, reached, now);
@@ -347,12 +354,12 @@ void Topology::meet(const std::string& address, const LinkPeer& peer, bool reach
 
 std::optional<std::string> Topology::handle_greeted(const LinkPeer& peer, Milliseconds now) {
   if (*peer.node == node_) {
-    book_.note_self(peer.dialled, node_);  // For a name, that lasts until its records change.
+    note_answer(peer, now);
     return "that is this node itself";
   }
   for (const std::string& each : {peer.dialled, peer.address, host_of(peer.remote)}) refused_.forget(each);
   if (!peer.address.empty() && peer.address != address_) meet(peer.address, peer, false, now);
-  if (peer.outbound()) meet(peer.dialled, peer, true, now);
+  note_answer(peer, now);
   if (!peer.is_device()) {
     has_met_ephemeral_ = has_met_ephemeral_ || peer.is_ephemeral;
     if (!is_device()) met_.handle_greeted(peer, now);
@@ -429,6 +436,7 @@ void Topology::handle_failure(const LinkPeer& peer, const LinkError& reason, con
   if (peer.node && !peer.is_device() && !links.lead_to(*peer.node)) met_.handle_lost(*peer.node, peer.heard);
   if (is_device()) ranking_.shun(peer, peer.node && now - peer.greeted >= options_.backoff_max, now);
   if (reason.code == Errc::wrong_cluster) book_.handle_stranger(peer.dialled);
+  balancers_.handle_failure(peer.dialled);
   if (peer.outbound()) note_failure(peer.dialled, peer, reason, links, now);
   if (!peer.address.empty() && peer.address != peer.dialled) {
     note_failure(peer.address, peer, reason, links, now);

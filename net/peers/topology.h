@@ -15,6 +15,7 @@
 
 #include "net/node.h"
 #include "net/peers/address_book.h"
+#include "net/peers/balancers.h"
 #include "net/peers/failed_handshakes.h"
 #include "net/peers/hub_needs.h"
 #include "net/peers/hub_ranking.h"
@@ -42,8 +43,8 @@ class Topology {
   static constexpr int resolve_soon_ticks = 3;
 
   // `node` and `address` are those of this node. The address is empty if it can't be dialled. `options` must
-  // outlive the topology.
-  Topology(const NodeId& node, std::string address, const NodeOptions& options);
+  // outlive the topology. `port` is the one on which the node listens.
+  Topology(const NodeId& node, std::string address, const NodeOptions& options, std::uint16_t port = 0);
 
   // Returns whether this node is a device, which only dials, and keeps two links to each group of hubs.
   bool is_device() const { return !options_.attach.empty(); }
@@ -141,6 +142,9 @@ class Topology {
   // NodeOptions::bootstrap_after it dials and resolves more often.
   void handle_settled() { is_joining_ = false; }
   bool is_joining() const { return is_joining_; }
+  // Records whether the replica has found a hub with data. Until it has, a hub dials balancers more often.
+  // Returns whether that is news.
+  bool set_loading(bool is_loading) { return std::exchange(is_loading_, is_loading) != is_loading; }
   // Takes over the doubts of a hub from which the replica has loaded. Call forget_absent() afterwards.
   void inherit(const HubDoubts& told, Milliseconds now);
 
@@ -178,6 +182,9 @@ class Topology {
   bool may_dial(const std::string& address, const AddressBook::Entry& entry, const LinkPeers& links) const;
   void meet(const std::string& address, const LinkPeer& peer, bool reached, Milliseconds now);
   // topology_seeds.cc
+  void note_answer(const LinkPeer& peer, Milliseconds now);
+  void add_due_balancers(Dials& dials, const LinkPeers& links, Milliseconds now);
+  std::optional<RefusedLink> refusal(const LinkPeers& links) const;
   bool needs_no_link(const std::string& address, const LinkPeers& links) const;
   bool is_vacated(const std::string& address, const AddressBook::Entry& entry) const;
   bool has_answered(const std::string& address, const LinkPeers& links) const;
@@ -194,6 +201,7 @@ class Topology {
 
   const NodeId node_;
   const std::string address_;
+  const std::uint16_t port_;
   const NodeOptions& options_;
   AddressBook book_;
   std::set<std::string> blocked_;
@@ -201,7 +209,9 @@ class Topology {
   std::set<std::string> refreshing_;  // Names whose running dial is only a lookup.
   std::set<std::string> unresolved_;  // Joined names whose name server has failed at the last lookup.
   SlowLookups slow_;
+  Balancers balancers_;
   bool is_joining_;
+  bool is_loading_ = true;
   RefusedLinks refused_;
   MetHubs met_;
   bool has_met_ephemeral_ = false;

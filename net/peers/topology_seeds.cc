@@ -19,7 +19,7 @@ bool Topology::handle_resolved(const std::string& name, std::vector<std::string>
   if (entry != nullptr && entry->joined) slow_.handle_answer(name, now);
   slow_.handle_ended(name);
   if (is_device() || entry == nullptr || !entry->joined) return true;
-  refreshing_.erase(name);
+  const bool was_refresh = refreshing_.erase(name) > 0;
   unresolved_.erase(name);
   records.resize(std::min(records.size(), options_.peers_max));
   const bool has_changed = names_.handle_records(name, {records.begin(), records.end()}, now);
@@ -28,7 +28,9 @@ bool Topology::handle_resolved(const std::string& name, std::vector<std::string>
   if (names_.is_pool(name) || (has_changed && !stands_for_one_hub)) book_.start_over(name);
   book_.set_records(names_.records_of_pools(), now);
   book_.note_self(address_, node_);
-  return !names_.is_pool(name) && !entry->self && entry->due <= now && !is_linked(name, *entry, links);
+  if (names_.is_pool(name)) return false;
+  if (!was_refresh && balancers_.due(name, true)) return true;
+  return !entry->self && entry->due <= now && !is_linked(name, *entry, links);
 }
 
 void Topology::arrange(const std::string& name, DialOrder& records, const LinkPeers& links,
@@ -96,6 +98,69 @@ void Topology::add_due_lookups(Dials& dials, const LinkPeers& links, Millisecond
       dials.due.push_back(text);
     }
   }
+}
+
+// ---- answers ----
+
+void Topology::note_answer(const LinkPeer& peer, Milliseconds now) {
+  AddressBook::Entry* const entry = book_.find(peer.dialled);
+  const bool is_seed = entry != nullptr && entry->is_seed() && !is_device();
+  const std::string remote = is_seed ? to_string(peer.remote) : std::string();
+  if (*peer.node == node_) {
+    // For a name, this lasts until its records change.
+    if (!is_seed || remote == address_ || (peer.is_local && entry->address.port == port_))
+      return book_.note_self(peer.dialled, node_);
+    balancers_.handle_detour_to_self(peer.dialled, remote, now);
+    entry->reason = AddressBook::Reason::told;
+    entry->node.reset();
+    return book_.note_self(peer.dialled);
+  }
+  if (is_seed) {
+    balancers_.handle_answer(peer.dialled, remote, *peer.node, now);
+    entry->self = false;
+  }
+  if (peer.outbound()) meet(peer.dialled, peer, true, now);
+  if (peer.is_device() || is_device()) return;
+  for (const auto& [address, known] : book_.entries())
+    if (known.node == peer.node && numeric(known.address)) balancers_.handle_address(*peer.node, address);
+}
+
+// An address without a link is dialled anyway.
+void Topology::add_due_balancers(Dials& dials, const LinkPeers& links, Milliseconds now) {
+  balancers_.forget_if([this](const std::string& address) {
+    const AddressBook::Entry* const entry = book_.find(address);
+    return entry == nullptr || !entry->is_seed() || names_.is_pool(address);
+  });
+  const bool is_looking = is_joining_ && !is_loading_;
+  for (auto* const one : book_.in_turn()) {
+    auto& [address, entry] = *one;
+    const std::optional<Milliseconds> due = balancers_.due(address, is_looking);
+    if (!due || entry.dialling || links.is_greeting(address) || blocked_.contains(address) ||
+        may_dial(address, entry, links))
+      continue;
+    if (*due > now) {
+      dials.next = std::min(dials.next.value_or(*due), *due);
+    } else {
+      entry.dialling = true;
+      balancers_.handle_dial(address, now);
+      dials.due.push_back(address);
+    }
+  }
+}
+
+// A name may list a stray record for a while. So other clusters refuse only if their answers are at least as
+// many.
+std::optional<RefusedLink> Topology::refusal(const LinkPeers& links) const {
+  if (!is_joining_ || refused_.any()) return refused_.any();
+  std::optional<RefusedLink> stranger;
+  std::size_t strangers = 0;
+  for (const auto& [address, entry] : book_.entries()) {
+    if (!entry.is_seed() || entry.last_error.empty() || entry.fault != LinkFault::wrong_cluster) continue;
+    if (entry.node && links.lead_to(*entry.node)) continue;
+    stranger = {address, entry.last_error, entry.fault};
+    ++strangers;
+  }
+  return strangers >= links.hubs().size() ? stranger : std::nullopt;
 }
 
 // ---- the order of dials ----

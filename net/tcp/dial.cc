@@ -24,6 +24,14 @@ bool met_itself(const uv_tcp_t* handle) {
          to_string(here) == to_string(there);
 }
 
+// The kernel gives a connection to one of its own addresses that address as its source.
+bool leads_to_this_machine(const uv_tcp_t* handle, const sockaddr_storage& remote) {
+  sockaddr_storage here{};
+  int size = sizeof here;
+  return is_loopback(remote) ||
+         (uv_tcp_getsockname(handle, reinterpret_cast<sockaddr*>(&here), &size) == 0 && host_of(here) == host_of(remote));
+}
+
 }  // namespace
 
 Dial::Dial(uv_loop_t* loop, const Result<Address>& address, Timeouts timeouts, bool may_leave_machine,
@@ -130,7 +138,9 @@ void Dial::handle_connected(const uv_stream_t* handle, int status) {
     return advance();
   }
   attempt->second.handle->data = nullptr;
-  finish(Connected{std::move(attempt->second.handle), candidates_[attempt->first]});
+  const sockaddr_storage& remote = candidates_[attempt->first];
+  const bool is_local = leads_to_this_machine(attempt->second.handle.get(), remote);
+  finish(Connected{std::move(attempt->second.handle), remote, is_local});
 }
 
 void Dial::note_failure(std::size_t candidate, LinkError error) {

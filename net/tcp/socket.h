@@ -23,6 +23,7 @@ namespace syncline {
 struct Connected {
   Handle<uv_tcp_t> handle;
   sockaddr_storage remote;  // The peer's address.
+  bool is_local = false;    // It was dialled, and that address belongs to this machine.
 };
 
 class Socket {

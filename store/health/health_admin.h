@@ -113,7 +113,8 @@ class SYNCLINE_EXPORT HealthAdmin {
   void note_failed_start(const Error& why) const;
   // See Node::bootstrap().
   Result<bool> bootstrap() const;
-  bool is_joining() const;
+  bool is_joining() const { return joining_state() != JoiningState::settled; }
+  JoiningState joining_state() const;
   // See SharedDoubts::take_inherited(). Call set_surroundings() afterwards, unless the result is empty.
   std::vector<HubDoubts> take_inherited_doubts() const;
   // Has no effect after end_transport().

@@ -10,10 +10,8 @@
 #include "sync/delivery/delivery_tracker.h"
 #include "sync/engine/engine_internals.h"
 #include "sync/grants/told_facts.h"
-#include "sync/names/holding.h"
 #include "sync/names/names.h"
 #include "sync/parts/spare_ids.h"
-#include "sync/session/health_exchange.h"
 #include "sync/session/session_internals.h"
 
 namespace syncline {
@@ -24,14 +22,6 @@ constexpr std::string_view joining_fact = "joining";
 bool any_transport(const Transports& transports, bool Surroundings::*fact) {
   return std::any_of(transports.begin(), transports.end(),
                      [&](const auto& each) { return each.second.*fact; });
-}
-
-// Hubs with narrower prefixes or fewer keyspaces have only a part of this hub's data, and a silent hub may
-// have the rest. With `bootstrap_after`, the owner has said how long to wait for it.
-bool may_miss_other_parts(const Transports& transports) {
-  return std::ranges::any_of(transports, [](const auto& each) {
-    return each.second.bootstrap_after && !each.second.unanswered.empty();
-  });
 }
 
 bool has_mark_file(const std::string& path) { return !path.empty() && os::exists(path); }
@@ -48,40 +38,77 @@ void set_mark_file(const std::string& path, bool is_set) {
 
 }  // namespace
 
-Joining::Joining(Engine& engine, Links& links, const Transports& transports, ReplicaLog& log,
-                 const std::string& store_path)
+Joining::Joining(Engine& engine, Links& links, const Transports& transports, const PeerProgress& progress,
+                 ReplicaLog& log, const std::string& store_path)
     : engine_(engine),
       links_(links),
       transports_(transports),
       log_(log),
       store_path_(store_path),
       joining_mark_(store_path.empty() ? "" : HealthAdmin::joining_mark(store_path)),
-      joined_mark_(side_file("-joined")) {}
+      joined_mark_(side_file("-joined")),
+      offers_(engine, links, progress) {}
 
 // ---- the rules ----
 
-// Returns the state of a replica that lacks its cluster's data.
-Joining::State Joining::assess(const Company& company, Millis now) {
-  search_.looked += std::min(now - std::exchange(looked_at_, now).value_or(now), look_pause_max);
-  if (!engine_.is_hub() || transports_.empty() || company.awaits_data) return State::loading;
+bool Joining::has_data(Millis now) const {
+  if (offers_.has(Offer::coming) || any_transport(transports_, &Surroundings::is_attaching)) return false;
+  if (!whole_since_) return has_all_parts();
+  // The first hub to answer is often the one with the least data. A device keeps only two hubs.
+  const bool is_dialling =
+      any_transport(transports_, &Surroundings::is_searching) && (engine_.is_hub() || offers_.links() < 2);
+  return now >= *whole_since_ + dial_patience || !(is_dialling || offers_.has(Offer::unknown));
+}
+
+// Returns whether no hub is left that could have the rest. Without `bootstrap_after`, silent hubs don't
+// count.
+bool Joining::has_all_parts() const {
+  const bool has_part = offers_.has(Offer::part);
+  if (expects_data() || !(has_part || offers_.has(Offer::opened))) return false;
+  if (!engine_.is_hub() || transports_.empty()) return has_part;
+  return offers_.is_introduced() && (unanswered().empty() || (has_part && !around().bootstrap_after));
+}
+
+bool Joining::expects_data() const {
+  return whole_since_ || offers_.has(Offer::coming) || offers_.has(Offer::stalled);
+}
+
+// Returns the state of a replica that lacks its cluster's data. The first row that fits counts.
+Joining::State Joining::assess(Millis now) {
   const auto is_refused = [](const auto& each) { return each.second.refusal.has_value(); };
+  if (!engine_.is_hub() || transports_.empty() || expects_data()) return State::loading;
   if (std::ranges::any_of(transports_, is_refused)) return State::refused;
   const std::optional<Millis> after = around().bootstrap_after;
-  if (!after) return waits_for_seeds(company, now) ? State::awaits_seeds : State::agreeing;
+  if (!after) return waits_for_seeds(now) ? State::awaits_seeds : State::agreeing;
   if (after == Millis::max()) return State::awaits_operator;
-  if (search_.looked < *after || around().is_searching) return State::looking;
-  // A name, or a list with this hub on it, says which hubs exist. A minority of them is probably cut off.
-  const std::size_t silent = around().is_seed ? around().unanswered.size() : around().unanswered_records;
-  if (silent > company.new_hubs + 1) return State::awaits_seeds;
+  if (!has_looked_for(*after, now)) return State::looking;
+  if (is_outnumbered()) return State::awaits_seeds;
   return waits_for_devices(now) ? State::gathering : State::agreeing;
 }
 
+// A failed lookup starts the time again, and a first dial holds it.
+bool Joining::has_looked_for(Millis time, Millis now) {
+  if (around().lacks_names) search_ = {};
+  const std::optional<Millis> last = std::exchange(search_.looked_at, std::nullopt);
+  if (around().lacks_names || around().is_searching) return false;
+  search_.looked += std::min(now - last.value_or(now), look_pause_max);
+  search_.looked_at = now;
+  return search_.looked >= time;
+}
+
+// A name, or a list with this hub on it, says which hubs exist. A minority of them is probably cut off.
+bool Joining::is_outnumbered() const {
+  const std::size_t silent = around().is_seed ? around().unanswered.size() : around().unanswered_records;
+  return silent > offers_.count(Offer::fellow) + 1;
+}
+
 // A hub that stays down may have the cluster's data. So only as many new hubs may go on without it.
-bool Joining::waits_for_seeds(const Company& company, Millis now) {
+bool Joining::waits_for_seeds(Millis now) {
   std::size_t missing = 0;
   for (const auto& [node, each] : transports_) missing += each.is_founder ? 0 : each.unanswered.size();
-  const std::size_t present = company.new_hubs + (any_transport(transports_, &Surroundings::is_seed) ? 1 : 0);
-  if (missing == 0 || (present < missing && !company.has_doubtful)) {
+  const std::size_t present =
+      offers_.count(Offer::fellow) + (any_transport(transports_, &Surroundings::is_seed) ? 1 : 0);
+  if (missing == 0 || (present < missing && !offers_.has(Offer::opened) && !offers_.has(Offer::unproven))) {
     search_.outnumbers_since.reset();
     return missing > 0;
   }
@@ -97,6 +124,7 @@ bool Joining::waits_for_devices(Millis now) {
       return link.session->established() && link.session->is_attached();
     };
     search_.devices.follow(links_, is_device);
+    search_.has_met_device = !search_.devices.all().empty();
     for (AskedPeer& device : search_.devices.all()) device.begin_point(device.probe());
   }
   const PointTerms terms{.counts = std::not_fn(has_votes), .excuses_refusals = true, .only_receives = true};
@@ -128,52 +156,57 @@ void Joining::handle_transport(const Surroundings& first, bool is_new) {
   if (is_awaited() || (!is_new && !is_marked())) return;
   set_mark_file(joining_mark_, true);
   state_ = State::loading;
-  sources_.clear();
+  offers_.forget_sources();
   beginning_.reset();
   passed_over_.clear();
   tell(1);
 }
 
+void Joining::look(Millis now) {
+  offers_.look(now);
+  if (!whole_since_ && offers_.has(Offer::whole)) whole_since_ = now;
+  if (offers_.has_old_hub()) has_agreed_ = false;
+}
+
 bool Joining::tend(Millis now) {
   if (!is_awaited()) return false;
-  const Company company = look_at_hubs(now);
-  if (has_data(company)) {
+  look(now);
+  if (has_data(now)) {
     if (waits_for_ids(now)) return false;
-    if (search_.has_agreed) passed_over_ = unanswered();
+    if (has_agreed_) passed_over_ = unanswered();
     settle();
     return true;
   }
-  state_ = assess(company, now);
-  if (state_ == State::refused) search_ = {};
-  if (state_ != State::agreeing || !company.is_introduced) {
+  state_ = assess(now);
+  if (state_ == State::loading || state_ == State::refused) search_ = {};
+  if (state_ == State::refused) has_agreed_ = false;
+  if (state_ != State::agreeing || !offers_.is_introduced()) {
     tell(1);
     return false;
   }
-  search_.has_agreed = true;
-  if (company.lowest_stage < last_stage) {
-    tell(static_cast<std::uint8_t>(company.lowest_stage + 1));
+  has_agreed_ = true;
+  if (const std::uint8_t lowest = offers_.lowest_stage().value_or(last_stage); lowest < last_stage) {
+    tell(static_cast<std::uint8_t>(lowest + 1));
     return false;
   }
-  // With no hub left to wait for, even a doubtful one is the cluster.
-  if (company.has_doubtful && unanswered().empty()) {
-    settle();
-  } else {
-    begin_cluster({.at = now, .passed_over = unanswered()});
-  }
+  // With no hub left to wait for, even an unproven one is the cluster.
+  offers_.has(Offer::unproven) && unanswered().empty() ? settle() : begin_cluster(false, now);
   return true;
 }
 
 bool Joining::bootstrap(Millis now) {
   if (!is_awaited()) return false;
-  const Company company = look_at_hubs(now);
-  if (company.awaits_data || company.has_whole) return false;
-  if (company.has_part && !may_miss_other_parts(transports_)) return false;
-  begin_cluster({.at = now, .was_ordered = true, .passed_over = unanswered()});
+  look(now);
+  if (expects_data() || has_all_parts()) return false;
+  begin_cluster(true, now);
   return true;
 }
 
-void Joining::begin_cluster(ClusterBeginning begun) {
-  ReplicaLog::Fields fields{{"reason", begun.was_ordered ? "it was told to" : "it has found no data"}};
+void Joining::begin_cluster(bool was_ordered, Millis now) {
+  using enum ClusterBeginning::Reason;
+  const bool has_seen_data = !offers_.sources().empty() || search_.has_met_device;
+  ClusterBeginning begun{now, was_ordered ? ordered : has_seen_data ? too_little : no_data, unanswered()};
+  ReplicaLog::Fields fields{{"reason", std::string(begun.reason_text())}};
   if (!begun.passed_over.empty()) fields.emplace_back("without", absl::StrJoin(begun.passed_over, ", "));
   log_.add(begun.passed_over.empty() ? LogLevel::info : LogLevel::warning, "this hub began a cluster",
            std::move(fields));
@@ -183,14 +216,15 @@ void Joining::begin_cluster(ClusterBeginning begun) {
 }
 
 void Joining::settle() {
-  const bool was_ordered = beginning_ && beginning_->was_ordered;
+  const bool was_ordered = beginning_ && beginning_->reason == ClusterBeginning::Reason::ordered;
   if (is_awaited() && !transports_.empty() && (was_ordered || around().bootstrap_after)) set_joined(true);
   set_mark_file(joining_mark_, false);
   engine_.told().set(joining_fact, {});
   state_ = State::settled;
-  hubs_ = {};
-  looked_at_.reset();
+  offers_.end();
+  whole_since_.reset();
   search_ = {};
+  has_agreed_ = false;
   tell(0);
 }
 
@@ -227,81 +261,6 @@ std::vector<std::string> Joining::unanswered() const {
   for (const auto& [node, each] : transports_)
     all.insert(all.end(), each.unanswered.begin(), each.unanswered.end());
   return all;
-}
-
-Joining::Company Joining::look_at_hubs(Millis now) {
-  Company company;
-  hubs_.follow(links_, [](const LinkState& link) { return link.session->is_to_hub(); });
-  for (Hub& hub : hubs_.all()) look_at(hub, now, company);
-  return company;
-}
-
-void Joining::look_at(Hub& hub, Millis now, Company& company) {
-  const Session& session = hub.session();
-  const Millis listed_at = hub.listed_at.emplace(hub.listed_at.value_or(now));
-  if (session.lists_revision() == 0) {
-    hub.listed_at = now;
-    company.is_introduced = false;
-    return;
-  }
-  const KeyspacePrefixes& own = engine_.holding().prefixes();
-  const KeyspacePrefixes theirs(session.peer_prefixes().value_or(std::vector<std::string>()));
-  const bool is_foreign = engine_.is_hub() && own.is_narrow() && theirs.is_narrow() && !own.overlaps(theirs);
-  if (theirs.is_narrow() && now < listed_at + introduction_time) company.is_introduced = false;
-  if (!session.peer_vouches()) {
-    company.lowest_stage = std::min(company.lowest_stage, session.peer_joining());
-    hub.was_new = true;
-    if (!is_foreign) ++company.new_hubs;
-    return;
-  }
-  if (is_foreign) return;  // It has no data for this hub. It only tells whether this group has other hubs.
-  if (!hub.has_point()) {
-    search_.has_agreed = search_.has_agreed && hub.was_new;
-    sources_.insert(session.peer_node());
-    hub.begin_point(hub.probe());
-  }
-  const PointTerms terms{.counts = std::not_fn(has_votes), .only_receives = true};
-  hub.has_arrived = hub.has_arrived || !hub.shortfall(terms);
-  const auto is_held = [&](const std::string& prefix) { return theirs.covers(prefix); };
-  // A hub without prefixes has only what its app has opened.
-  const bool holds_all = theirs.is_narrow() ? !own.empty() && std::ranges::all_of(own.all(), is_held)
-                                            : !theirs.empty() || !engine_.is_hub() || !hub.has_arrived ||
-                                                  lists_open_keyspaces(session);
-  // A hub before 0.6 tells neither a stage nor its clock.
-  const bool is_older = session.health() == nullptr || !session.health()->clock_lead();
-  const bool is_doubtful = engine_.is_hub() && hub.has_arrived &&
-                           ((theirs.empty() && !own.empty()) || (is_older && !has_foreign_changes(session)));
-  if (is_doubtful) {
-    company.has_doubtful = true;
-  } else {
-    (!hub.has_arrived ? company.awaits_data : holds_all ? company.has_whole : company.has_part) = true;
-  }
-}
-
-bool Joining::lists_open_keyspaces(const Session& session) const {
-  return std::ranges::all_of(engine_.keyspace_names(), [&](const std::string& name) {
-    return !has_delivery(name) || session.peer_lists(name);
-  });
-}
-
-// Returns whether the peer has changes that this replica hasn't made in this run.
-bool Joining::has_foreign_changes(const Session& session) const {
-  return std::ranges::any_of(engine_.keyspace_names(), [&](const std::string& name) {
-    const std::optional<PeerCopy> copy = has_delivery(name) ? session.peer_copy(name) : std::nullopt;
-    if (!copy || !copy->version) return false;
-    const KeyspaceState& keyspace = *engine_.find_keyspace(name);
-    if (EngineInternals::spare_ids(engine_).is_inherited(keyspace) && !copy->version->empty()) return true;
-    const std::optional<ActorId> self = engine_.own_actor(keyspace);
-    return std::ranges::any_of(copy->version->entries(),
-                               [&](const Version::Entry& each) { return each.first != self; });
-  });
-}
-
-bool Joining::has_data(const Company& company) const {
-  const bool is_attaching = any_transport(transports_, &Surroundings::is_attaching);
-  const bool has_all_parts = company.has_part && !company.awaits_data && !is_attaching;
-  if (!engine_.is_hub()) return (company.has_whole && !is_attaching) || has_all_parts;
-  return company.has_whole || (has_all_parts && company.is_introduced && !may_miss_other_parts(transports_));
 }
 
 }  // namespace syncline

@@ -1,7 +1,7 @@
 // Decides when a new replica has its cluster's data. Until then, it isn't ready, and vouches for nothing.
 //
-// The wait ends when the replica has all that a hub had which itself awaits nothing. A hub that finds no such
-// hub may begin a cluster instead. But silence doesn't prove that no data exists, so assess() has rules.
+// hub_offers.h says what each linked hub has, and has_data() whether that is enough. A hub that finds too
+// little may begin a cluster instead. But silence doesn't prove that no data exists, so assess() has rules.
 //
 // New hubs begin a cluster together. For that, each tells the others a *stage*:
 //
@@ -17,12 +17,12 @@
 #include <chrono>
 #include <cstdint>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "store/access/replica_log.h"
+#include "store/health/hub_offers.h"
 #include "store/health/joining_state.h"
 #include "store/health/surroundings.h"
 #include "store/links/questions.h"
@@ -35,8 +35,8 @@ class Joining {
   using State = JoiningState;
 
   // Files beside the store at `store_path` keep the state through a restart. An empty path means none.
-  Joining(Engine& engine, Links& links, const Transports& transports, ReplicaLog& log,
-          const std::string& store_path);
+  Joining(Engine& engine, Links& links, const Transports& transports, const PeerProgress& progress,
+          ReplicaLog& log, const std::string& store_path);
 
   // Begins the wait if the store is new, or was waiting when it was last open. Without a hub to dial and
   // without `bootstrap_after`, there is none. Call it before `first` is among the transports.
@@ -60,55 +60,41 @@ class Joining {
   // Returns the addresses of the hubs that may have data, and have no link.
   std::vector<std::string> unanswered() const;
   // Returns whether this replica has loaded from that hub during its wait.
-  bool is_source(const NodeName& hub) const { return sources_.contains(hub); }
+  bool is_source(const NodeName& hub) const { return offers_.sources().contains(hub); }
   // Returns the addresses that were silent when this hub began a cluster, or agreed that another one did.
   const std::vector<std::string>& passed_over() const { return passed_over_; }
   const std::optional<ClusterBeginning>& beginning() const { return beginning_; }
 
  private:
   static constexpr std::uint8_t last_stage = 4;
-  // A hub names the other hubs of the cluster within this time after its first list.
-  static constexpr Millis introduction_time{1'000};
   // A longer time between two looks means that the process was stopped, so it doesn't count as looking.
   static constexpr Millis look_pause_max{5'000};
+  // How long a replica that has the data of one hub still waits for first dials. Those hubs may have more.
+  static constexpr Millis dial_patience{1'000};
 
-  // Its point begins when the hub vouches.
-  struct Hub : AskedPeer {
-    std::optional<Millis> listed_at{};
-    bool has_arrived = false;  // This replica has all that the hub had.
-    bool was_new = false;
-  };
-  // What the linked hubs allow.
-  struct Company {
-    bool has_whole = false;     // The data of a hub has arrived that holds all that this replica does.
-    bool has_part = false;      // The data of another hub has arrived.
-    bool has_doubtful = false;  // The data of a hub has arrived that may not be the cluster's; see look_at().
-    bool awaits_data = false;   // More is on its way.
-    bool is_introduced = true;
-    std::size_t new_hubs = 0;
-    std::uint8_t lowest_stage = last_stage;
-  };
-  // The progress of a hub that finds no data. A refusal starts it again.
+  // The progress of a hub that finds no data. Data or a refusal starts it again.
   struct Search {
-    Millis looked{0};
+    Millis looked{0};                   // The time with good evidence.
+    std::optional<Millis> looked_at{};  // Nothing if the evidence was bad at the last look.
     std::optional<Millis>
         outnumbers_since{};  // Since when the new hubs have been as many as the silent ones.
     std::optional<Millis> gathers_since{};
     QuestionTable<> devices{};  // Those whose data is still arriving.
-    bool has_agreed = false;    // It was `agreeing`, and has met only new hubs since.
+    bool has_met_device = false;
   };
 
-  Company look_at_hubs(Millis now);
-  void look_at(Hub& hub, Millis now, Company& company);
-  bool lists_open_keyspaces(const Session& session) const;
-  bool has_foreign_changes(const Session& session) const;
-  bool has_data(const Company& company) const;
-  State assess(const Company& company, Millis now);
-  bool waits_for_seeds(const Company& company, Millis now);
+  void look(Millis now);
+  bool has_data(Millis now) const;
+  bool has_all_parts() const;
+  bool expects_data() const;
+  State assess(Millis now);
+  bool has_looked_for(Millis time, Millis now);
+  bool is_outnumbered() const;
+  bool waits_for_seeds(Millis now);
   bool waits_for_devices(Millis now);
   bool waits_for_ids(Millis now);
   const Surroundings& around() const { return transports_.begin()->second; }
-  void begin_cluster(ClusterBeginning begun);
+  void begin_cluster(bool was_ordered, Millis now);
   bool is_marked() const;
   void settle();
   void set_joined(bool is_set);
@@ -123,10 +109,10 @@ class Joining {
   const std::string joined_mark_;   // See has_joined().
   State state_ = State::settled;
   bool has_joined_ = false;
-  QuestionTable<Hub> hubs_;
-  std::set<NodeName> sources_;
-  std::optional<Millis> looked_at_;
+  HubOffers offers_;
+  std::optional<Millis> whole_since_;  // When the first whole offer arrived. Its link may have ended.
   Search search_;
+  bool has_agreed_ = false;  // It was `agreeing`, and has met only new hubs since.
   std::optional<ClusterBeginning> beginning_;
   std::vector<std::string> passed_over_;
 };

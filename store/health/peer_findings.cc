@@ -109,7 +109,10 @@ void Diagnosis::check_joining() {
     add(Code::joining, Level::warning, {},
         fmt::format("{}, and begins no cluster, because a link with {} was refused ({})", lack, link.peer,
                     quote(Code::joining, link.reason)),
-        "Give this hub keys that the other nodes accept." + way_out)
+        (link.fault == LinkFault::wrong_cluster
+             ? "Correct the name of this hub's cluster, or the addresses that it joins."
+             : "Give this hub keys that the other nodes accept.") +
+            way_out)
         .cause = link.fault;
   } else if (facts_.joining == awaits_operator) {
     add(Code::joining, Level::warning, {}, lack + ", and never begins a cluster by itself", wait + way_out);
@@ -122,8 +125,7 @@ void Diagnosis::check_joining() {
   const std::chrono::milliseconds age = replica_.now().monotonic - begun.at;
   if (age >= std::chrono::hours(1)) return;
   add(Code::cluster_begun, Level::notice, {},
-      fmt::format("This hub began a cluster {} ago, because it {}{}", duration_text(age),
-                  begun.was_ordered ? "was told to" : "found no data",
+      fmt::format("This hub began a cluster {} ago, because {}{}", duration_text(age), begun.reason_text(),
                   begun.passed_over.empty() ? "" : ", without " + absl::StrJoin(begun.passed_over, ", ")),
       "If the cluster had data before, connect a replica that has it.");
 }
@@ -141,7 +143,7 @@ void Diagnosis::check_doubts() {
   }
   for (const std::string& address : facts_.passed_over)
     add(Code::seed_missing, Level::warning, address,
-        fmt::format("The cluster has begun without {}, which never answered, and may have other data",
+        fmt::format("The cluster has begun without {}, which doesn't answer, and may have other data",
                     address),
         "Start that hub, and its data will be merged. If it is gone for good, forget its address.");
   for (const HealthFacts::LinkedHub& hub : facts_.hubs) {

@@ -131,6 +131,14 @@ std::vector<Stall> PeerProgress::stalls() const {
   return all;
 }
 
+bool PeerProgress::stalls_receiving(const Session& session) const {
+  auto each = gaps_.lower_bound({session.peer_name(), session.peer_node(), {}, {}});
+  for (; each != gaps_.end() && std::get<Node>(each->first) == session.peer_node(); ++each)
+    if (std::get<PeerGap::Kind>(each->first) != PeerGap::Kind::behind && each->second.timer.is_overdue())
+      return true;
+  return false;
+}
+
 void PeerProgress::forget_unlinked() {
   std::erase_if(gaps_, [this](const auto& each) { return each.second.look != looks_; });
 }

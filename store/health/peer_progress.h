@@ -92,6 +92,8 @@ class PeerProgress {
   bool has_gaps() const { return !gaps_.empty(); }
   // Returns the result of the last look, sorted by peer.
   std::vector<Stall> stalls() const;
+  // Returns whether what the peer has, or its word on that, has stalled on the way to this replica.
+  bool stalls_receiving(const Session& session) const;
   void forget_unlinked();
 
   // Returns how a peer stands in a keyspace. Without a session, the peer is away, and `last` is what it had.

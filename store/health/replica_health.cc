@@ -23,7 +23,8 @@ ReplicaHealth::ReplicaHealth(Engine& engine, const ScrubbedFile& file, const Fil
       files_(files),
       links_(links),
       waits_(waits),
-      joining_(engine, links, transports_, log, file.store() ? store_path_of(file) : std::string()) {
+      joining_(engine, links, transports_, progress_, log,
+               file.store() ? store_path_of(file) : std::string()) {
   engine.delivery_desk().follow(*this);
 }
 

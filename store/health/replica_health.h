@@ -113,12 +113,12 @@ class ReplicaHealth final : public HealthViewer {
   Links& links_;
   OpenWaits& waits_;
   Transports transports_;
+  PeerProgress progress_;
   Joining joining_;
   SharedDoubts doubts_{engine_, links_, transports_, joining_};
   std::optional<Error> failed_start_;  // Until a transport begins.
   bool has_had_link_ = false;
   LastingCopies lasting_copies_;
-  PeerProgress progress_;
   PeerReach reach_{links_, transports_};
   FindingLog finding_log_;
   Store store_ = Store::running;

@@ -97,10 +97,10 @@ TEST_F(TopologyTest, AHubThatLooksForDataResolvesItsNameAtEachTick) {
   topology_.join("peers.test:1", now_);
   ASSERT_THAT(topology_.take_due(links_, now_).due, ElementsAre("peers.test:1"));
   topology_.handle_dial_failure("peers.test:1", {Errc::timeout, "no answer", LinkFault::unresolved}, now_);
-  EXPECT_TRUE(topology_.surroundings(links_).is_searching);
+  EXPECT_TRUE(topology_.surroundings(links_).lacks_names);
   topology_.handle_resolved("peers.test:1", {"10.0.0.5:1"}, links_, now_);
   topology_.book().note_self("peers.test:1");
-  EXPECT_FALSE(topology_.surroundings(links_).is_searching);
+  EXPECT_FALSE(topology_.surroundings(links_).lacks_names);
   EXPECT_THAT(topology_.take_due(links_, seconds(1)).due, ElementsAre("peers.test:1"));
 }
 

@@ -195,9 +195,9 @@ Result<bool> HealthAdmin::bootstrap() const {
   return turn.finish(Result<bool>(turn->health->bootstrap(turn->keeper.now())));
 }
 
-bool HealthAdmin::is_joining() const {
+JoiningState HealthAdmin::joining_state() const {
   const auto lock = state_->gate.lock();
-  return lock.is_open() && state_->health->joining().is_awaited();
+  return lock.is_open() ? state_->health->joining().state() : JoiningState::settled;
 }
 
 std::vector<HubDoubts> HealthAdmin::take_inherited_doubts() const {
