@@ -7,6 +7,7 @@ syncline_test(lives_test
     counting.cc counting.h
     crew.cc crew.h
     disk_faults.cc disk_faults.h
+    drawn_options.cc drawn_options.h drawn_options_test.cc
     ending.cc ending.h
     host.cc host.h
     keyring.cc keyring.h

@@ -12,6 +12,7 @@
 
 #include "tests/net/lives/alarms.h"
 #include "tests/net/lives/counting.h"
+#include "tests/net/lives/drawn_options.h"
 #include "tests/net/lives/registry.h"
 #include "tests/net/lives/spread.h"
 #include "tests/support/random.h"
@@ -57,10 +58,13 @@ class Author {
 
   void choose_subjects() {
     const std::vector<Subject> all = {
-        &Author::deploy,    &Author::deploy, &Author::scale,     &Author::crash,   &Author::replace,
-        &Author::split,     &Author::split,  &Author::freeze,    &Author::retire,  &Author::retire,
-        &Author::confuse,   &Author::rekey,  &Author::set_clock, &Author::count,   &Author::vote,
-        &Author::use_files, &Author::save,   &Author::damage,    &Author::restrict};
+        &Author::deploy,      &Author::deploy,      &Author::scale,      &Author::crash,
+        &Author::replace,     &Author::split,       &Author::split,      &Author::freeze,
+        &Author::retire,      &Author::retire,      &Author::confuse,    &Author::rekey,
+        &Author::set_clock,   &Author::count,       &Author::vote,       &Author::use_files,
+        &Author::save,        &Author::damage,      &Author::restrict,   &Author::upgrade,
+        &Author::load_slowly, &Author::fall_behind, &Author::lose_names, &Author::mistype,
+        &Author::lose_hubs};
     for (std::size_t left = 1 + random_.below(3); left > 0; --left) subjects_.push_back(pick(all));
     // The first of each pair shows its faults mostly together with the second.
     const std::vector<std::pair<Subject, Subject>> pairs = {
@@ -80,9 +84,10 @@ class Author {
     if (has(&Author::rekey)) links = "secret";
     if (has(&Author::restrict)) links = "certificates";
     set("links", links, "plain");
-    set("join", join_ = any({"name", "name", "name", "addresses", "addresses", "pods"}), "name");
-    if (random_.chance(1, 6)) add("set", {"families", any({"ipv6", "both", "dead-ipv4", "dead-ipv6"})});
-    set("bootstrap", any({"unset", "30s", "never"}), "unset");
+    set("join", join_ = any({"name", "name", "name", "name", "addresses", "addresses", "pods", "balancer"}),
+        "name");
+    if (join_ != "balancer" && random_.chance(1, 6))
+      add("set", {"families", any({"ipv6", "both", "dead-ipv4", "dead-ipv6"})});
     set("delay", any({"1ms", "1ms", "10ms", "80ms"}), "1ms");
     set("writes", any({"single", "single", "single", "steady"}), "single");
     if (has(&Author::set_clock)) set("expiry", "on", "off");
@@ -91,7 +96,12 @@ class Author {
                                        {"lasting"},
                                        {"lasting", "lasting", "ephemeral", "memory", "ephemeral-file"}};
     const bool needs_disks = has(&Author::vote) || has(&Author::damage) || has(&Author::save);
+    if (random_.chance(1, 2)) {
+      hub_kinds_ = fleets[needs_disks ? 1 + random_.below(2) : random_.below(2)];
+      return add("set", {"profile", hub_kinds_.size() == 1 && !needs_disks ? "instances" : "lasting-hubs"});
+    }
     hub_kinds_ = fleets[needs_disks ? 2 + random_.below(2) : random_.below(4)];
+    set("bootstrap", any({"unset", "30s", "30s", "never"}), "unset");
   }
 
   void open() {
@@ -100,9 +110,10 @@ class Author {
     if (has(&Author::split) || has(&Author::set_clock)) hubs += 2;
     if (join_ == "pods") hubs = 3;
     for (std::size_t i = 0; i < hubs; ++i) start_hub();
-    const bool needs_device = has(&Author::restrict) || has(&Author::damage);
+    const bool needs_device = has(&Author::restrict) || has(&Author::damage) || has(&Author::lose_hubs);
     if (needs_device || random_.chance(1, 3)) start_device();
-    if (setting(story_, "bootstrap", "unset") != "unset" && random_.chance(9, 10)) {
+    if ((setting(story_, "bootstrap", "unset") != "unset" || setting(story_, "profile", "none") != "none") &&
+        random_.chance(9, 10)) {
       add("wait", {"100ms"});
       on(hub(), "bootstrap");
     }
@@ -221,6 +232,67 @@ class Author {
     const std::string name = random_.chance(2, 3) ? next_name() : running();
     if (!name.empty()) add("dns", {name, any({"slow", "partial", "partial", "stale", "absent", "right"})});
     if (name == next_name()) random_.chance(3, 4) ? start_hub() : start_device();
+  }
+
+  // The new version has a further keyspace, and its first hub is far away.
+  void upgrade() {
+    add("upgrade");
+    const std::string first = start_hub();
+    for (const char* const verb : {"await", "flag", "serve-tenant"}) on(first, verb);
+    on(first, "distance", "30ms");
+    on(start_hub(), "await");
+  }
+
+  void load_slowly() {
+    on(hub(), "fill");
+    const std::string name = next_name();
+    on(name, "throttle", "2000");
+    random_.chance(5, 6) ? start_hub() : start_device();
+    for (std::size_t left = 1 + random_.below(2); left > 0; --left) {
+      add("wait", {any({"13s", "32s", "45s"})});
+      on(name, "reset");
+    }
+    pause();
+    on(name, "throttle", "0");
+  }
+
+  void fall_behind() {
+    const std::string ahead = hub();
+    for (const std::string& other : hubs())
+      if (other != ahead) add("cut", {ahead, other});
+    on(ahead, "write");
+    on(ahead, "distance", "30ms");
+    on(random_.chance(3, 4) ? start_hub() : start_device(), "await");
+    add("heal");
+    far_side_.clear();
+  }
+
+  void lose_names() {
+    std::string name = next_name();
+    const bool replaces_founder = join_ == "pods" && random_.chance(1, 2);
+    if (replaces_founder) end(name = "a", "wipe");
+    on(name, "outage", any({"failing", "failing", "masked"}));
+    replaces_founder ? resume(name) : static_cast<void>(start_hub());
+    add("wait", {any({"6s", "32s", "45s"})});
+    on(name, "outage", "over");
+    on(name, "await");
+  }
+
+  // A certificate names its cluster, so such a hub wouldn't start.
+  void mistype() {
+    const std::string name = next_name();
+    if (name.empty()) return;
+    const bool has_certificate = setting(story_, "links", "plain") == "certificates";
+    add("option", {name, has_certificate || random_.chance(1, 4) ? "join" : "cluster", "wrong"});
+    on(start_hub(), "await");
+    on(name, "correct");
+  }
+
+  // Only the devices have the data then.
+  void lose_hubs() {
+    add("wait", {"6s"});
+    for (std::string name = first_hub(); !name.empty(); name = first_hub()) end(name, "lose");
+    on(start_hub(), "await");
   }
 
   void rekey() {
@@ -360,6 +432,9 @@ class Author {
   void on(const std::string& name, const std::string& verb) {
     if (!name.empty()) add(verb, {name});
   }
+  void on(const std::string& name, const std::string& verb, const std::string& word) {
+    if (!name.empty()) add(verb, {name, word});
+  }
   void set(const std::string& name, const std::string& value, const std::string& usual) {
     if (value != usual) add("set", {name, value});
   }
@@ -387,6 +462,7 @@ Story make_story(std::uint64_t seed) {
     add_registry_steps(story, seed);
     add_counting(story, seed);
   }
+  draw_options(story, seed);
   return story;
 }
 

@@ -119,6 +119,17 @@ void Crew::restart(Host& host, const std::function<void()>& meanwhile) {
   start(host);
 }
 
+void Crew::correct(Host& host) {
+  if (!site_.correct_names(host)) return;
+  oracle_.observe();
+  const bool was_on = host.is_on();
+  const bool has_other_data =
+      !host.store().empty() && host.plan().node.cluster != Keyring::cluster && oracle_.was_ready(host);
+  host.close();
+  if (has_other_data) host.wipe();
+  if (was_on) start(host);
+}
+
 // ---- giving up a keyspace ----
 
 void Crew::hand_over(Host& host) {
@@ -129,7 +140,7 @@ void Crew::hand_over(Host& host) {
   plan.replica.hold = {"other"};
   launch(host, plan, false);
   host.begin_stop();
-  const Writes writes = oracle_.look_at(host) & ~oracle_.ledger().of(Ledger::Sort::order);
+  const Writes writes = oracle_.look_at(host) & oracle_.ledger().in("app");
   const auto dropped =
       host.call([](Replica& replica, Node& /*node*/) { return replica.hand_over("app", patience); });
   site_.tell(host.name() + ": " + (dropped ? "succeeds" : to_string(dropped.error())));

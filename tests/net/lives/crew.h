@@ -18,7 +18,9 @@ class Crew {
   Crew(Site& site, Oracle& oracle) : site_(site), oracle_(oracle) {}
 
   // The host must have a kind. A store that doesn't open is replaced by an empty one.
-  void start(Host& host) { launch(host, site_.plan_for(host), false); }
+  void start(Host& host) {
+    if (!host.is_on()) launch(host, site_.plan_for(host), false);
+  }
   // Stops the hosts at the same time. Only lasting ones keep their data.
   void stop(const std::vector<Host*>& hosts) { part(hosts, false); }
   // Lets the hosts leave at the same time, and wipes them. A lasting one that fails starts again.
@@ -30,6 +32,9 @@ class Crew {
   bool bootstrap(Host& host);
   // Stops a lasting host that runs, calls `meanwhile`, and starts it again.
   void restart(Host& host, const std::function<void()>& meanwhile);
+  // Starts a host again whose options have a wrong name, with the right one. It loses the data of another
+  // cluster.
+  void correct(Host& host);
   // Restarts a lasting hub in another group, and lets it hand "app" over. It then returns to its group.
   void hand_over(Host& host);
   // These apply only to devices.

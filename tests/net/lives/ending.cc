@@ -12,7 +12,7 @@ namespace syncline::lives {
 void Ending::run(bool has_successor) {
   using std::chrono::seconds;
   constexpr seconds round_time{10};  // The operator looks so often.
-  constexpr int rounds_max = 24;
+  const auto rounds_max = 24 + 2 * site_.lag() / round_time;
   end_faults();
   const auto is_missed = [](const Host* each) {
     return each->kind().is_hub && !each->kind().is_ephemeral && !each->is_on();
@@ -30,7 +30,7 @@ void Ending::run(bool has_successor) {
     // The daily scrub would end the check that new peers can load, so it comes after that.
     const auto is_ready = [this](const Host* host) { return oracle_.was_ready(*host); };
     const bool is_time = round >= 3 && (std::ranges::all_of(site_.running(), is_ready) ||
-                                        round * round_time > Oracle::load_time + round_time);
+                                        round * round_time > Oracle::load_time + site_.lag() + round_time);
     if (is_time && !std::exchange(has_scrubbed, true)) scrub_damaged();
     remedies.follow();
   }
@@ -47,8 +47,10 @@ void Ending::end_faults() {
   site_.keyring().set_secrets({site_.keyring().newest_secret()});
   site_.keyring().set_policy("device/* app write\ndevice/* orders write\n");
   site_.reload_all();
-  for (Host* const host : site_.hosts())
+  for (Host* const host : site_.hosts()) {
+    crew_.correct(*host);
     if (!host->store().empty()) crew_.start(*host);
+  }
   if (site_.running_hubs().empty()) {
     Host& added = site_.host("successor");
     added.set_kind(Kind::named("lasting"));
@@ -62,7 +64,7 @@ void Ending::await_end_of_doubt() {
     return std::ranges::count(hub->findings(), Finding::Code::cut_off, &Finding::code) > 0;
   };
   const std::vector<Host*> hubs = site_.running_hubs();
-  const Micros end = site_.world().age() + Site::forget_after + Oracle::health_time;
+  const Micros end = site_.world().age() + Site::forget_after + Oracle::health_time + site_.lag();
   while (site_.world().age() < end) {
     if (std::ranges::none_of(hubs, is_cut_off)) return;
     site_.world().pass_time(std::chrono::seconds(2));
@@ -94,11 +96,11 @@ std::optional<Violation> Ending::find_trouble() {
         return Violation{fmt::format("end/{}", to_string(each.code)), host->name() + ": " + each.what};
     if (!host->is_ready()) return Violation{"end/not-ready", host->name() + " isn't ready"};
   }
-  Host& hub = *site_.running_hubs().at(0);
   for (Host* const other : hosts) {
-    if (other == &hub) continue;
-    if (other->linked_stores().empty()) return Violation{"end/no-link", other->name() + " has no link"};
-    if (auto difference = find_difference(hub, *other)) return difference;
+    if (hosts.size() > 1 && other->linked_stores().empty())
+      return Violation{"end/no-link", other->name() + " has no link"};
+    for (Host* const hub : site_.running_hubs())
+      if (auto difference = hub == other ? std::nullopt : find_difference(*hub, *other)) return difference;
   }
   return std::nullopt;
 }
@@ -110,17 +112,21 @@ std::optional<Violation> Ending::find_difference(Host& hub, Host& other) {
       return keyspace && !keyspace->version().empty() ? std::optional(keyspace->digests()) : std::nullopt;
     });
   };
-  for (const char* const name : {"app", "orders", "agreed/jobs"}) {
+  Writes common;
+  for (const char* const name : {"app", "orders", "flags", "tenant/1", "agreed/jobs"}) {
+    const auto ours = digests(hub, name);
     const auto theirs = digests(other, name);
-    if ((theirs || other.kind().is_hub) && theirs != digests(hub, name))
+    if ((!ours && !hub.wants(name)) || (!theirs && !other.wants(name))) continue;
+    if (theirs != ours)
       return Violation{"end/unequal", fmt::format("{} and {} differ in {}", hub.name(), other.name(), name)};
+    common |= ledger_.in(name);
   }
   const Writes ours = ledger_.held_by(hub);
   const Writes theirs = ledger_.held_by(other);
   const Writes files = ledger_.of(Ledger::Sort::file);
-  // Only hubs need all files and all keyspaces.
-  const Writes optional = other.kind().is_hub ? Writes() : files | ledger_.of(Ledger::Sort::order);
-  const Writes wanted = ~files | ledger_.files_named_by(ours);
+  // Only hubs need all files.
+  const Writes optional = other.kind().is_hub ? Writes() : files;
+  const Writes wanted = common & (~files | ledger_.files_named_by(ours));
   const Writes different = ((theirs & ~ours) | (ours & ~theirs & ~optional)) & wanted;
   if (different.none()) return std::nullopt;
   return Violation{"end/other-values", fmt::format("{} and {} have equal digests, but differ in {}",

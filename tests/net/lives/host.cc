@@ -2,9 +2,12 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <stdexcept>
 #include <utility>
+
+#include "sync/names/keyspace_prefixes.h"
 
 namespace syncline::lives {
 
@@ -26,6 +29,17 @@ Host::Host(virt::World& world, std::string name, std::string folder, bool prints
       prints_log_(prints_log),
       machine_(world.add_machine()) {}
 
+bool Host::wants(const std::string& keyspace) const {
+  const auto covers = [&](const std::string& prefix) { return keyspace.starts_with(prefix); };
+  return std::ranges::count(plan_.keyspaces, keyspace) > 0 || std::ranges::any_of(plan_.replica.hold, covers);
+}
+
+bool Host::is_of_other_group(const Host& other) const {
+  const KeyspacePrefixes ours(plan_.replica.hold);
+  const KeyspacePrefixes theirs(other.plan_.replica.hold);
+  return ours.is_narrow() && theirs.is_narrow() && !ours.overlaps(theirs);
+}
+
 void Host::wipe() {
   kill();
   std::filesystem::remove_all(folder_);
@@ -38,6 +52,7 @@ Result<void> Host::start(Plan plan) {
   process_ = &world_.start_process(machine_);
   app_ = new App();
   log_.clear();
+  plan_ = plan;
   Result<void> opened = world_.as(*process_, [&] { return open(std::move(plan)); });
   state_ = State::running;
   if (!opened) close();
@@ -55,7 +70,7 @@ Result<void> Host::open(Plan plan) {
   if (!replica) return tl::unexpected(replica.error());
   app_->replica = std::move(*replica);
   store_ = app_->replica->member_id();
-  app_->replica->keyspace("app");
+  for (const std::string& name : plan.keyspaces) app_->replica->keyspace(name);
   if (!plan.expiry_rules.empty()) app_->expiry = Expiry::start(*app_->replica, plan.expiry_rules).value();
   auto node = Node::start(*app_->replica, std::move(plan.node));
   if (!node) return tl::unexpected(node.error());

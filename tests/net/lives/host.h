@@ -34,7 +34,8 @@ class Host {
   struct Plan {
     ReplicaOptions replica{};
     NodeOptions node{};
-    std::string expiry_rules{};  // Empty if no key expires.
+    std::string expiry_rules{};                 // Empty if no key expires.
+    std::vector<std::string> keyspaces{"app"};  // The app opens them before it starts the node.
   };
 
   Host(virt::World& world, std::string name, std::string folder, bool prints_log);
@@ -51,6 +52,12 @@ class Host {
   State state() const { return state_; }
   bool runs() const { return state_ == State::running; }
   bool is_on() const { return state_ != State::off; }
+  // Returns the options of its last start.
+  const Plan& plan() const { return plan_; }
+  // Returns whether it holds the keyspace, or opens it at its start.
+  bool wants(const std::string& keyspace) const;
+  // Returns whether both hold only some prefixes, and none in common. Each such group begins by itself.
+  bool is_of_other_group(const Host& other) const;
 
   // ---- the disk ----
   const std::string& folder() const { return folder_; }
@@ -71,6 +78,7 @@ class Host {
   void kill();
   void freeze();
   void thaw();
+  void reset_connections() { world_.network().reset_connections(*process_); }
 
   // Calls work(Replica&, Node&) in the process, which must be on and not frozen. Returns the result.
   template <class Work>
@@ -114,6 +122,7 @@ class Host {
   virt::Machine& machine_;
   std::optional<Kind> kind_;
   State state_ = State::off;
+  Plan plan_;
   std::string store_;
   virt::Process* process_ = nullptr;
   App* app_ = nullptr;  // A kill abandons it.

@@ -44,7 +44,8 @@ Writes Ledger::commit(Host& host, std::optional<std::size_t> number) const {
     const auto change = [&](Update& tx) {
       entry.sort == Sort::session ? tx.doc(entry.key).put(entry.value) : tx.reg(entry.key).set(entry.value);
     };
-    return replica.keyspace(entry.keyspace()).update(change).has_value();
+    Keyspace keyspace = replica.keyspace(entry.keyspace());
+    return keyspace.update(change) && (host.plan().replica.commit_window.count() == 0 || keyspace.flush());
   });
   return Writes().set(*number, is_written);
 }
@@ -60,6 +61,18 @@ Writes Ledger::write(Host& host, Sort sort) {
 
 Writes Ledger::write_at(Host& host, const std::string& key) {
   return commit(host, add({Sort::value, key, next_value()}));
+}
+
+void Ledger::fill(Host& host) {
+  const auto change = [](Update& tx) {
+    std::string bytes(4'000, '\0');
+    for (int i = 0; i < 30; ++i) {
+      virt::Scheduler::get().fill(bytes.data(), bytes.size());
+      tx.reg(fmt::format("bulk/{}", i)).set(Blob{bytes});
+    }
+  };
+  host.call(
+      [&](Replica& replica, Node& /*node*/) { static_cast<void>(replica.keyspace("app").update(change)); });
 }
 
 void Ledger::attach(Host& host) {
@@ -98,10 +111,13 @@ Writes Ledger::held_by(Host& host) const {
     return is_read;
   };
   host.call([&](Replica& replica, Node& /*node*/) {
-    for (const char* const name : {"app", "orders"}) {
-      const std::optional<Keyspace> keyspace = replica.find_keyspace(name);
-      if (!keyspace || read(*keyspace, 0, entries_.size())) continue;
-      for (std::size_t i = 0; i < entries_.size(); ++i) read(*keyspace, i, i + 1);
+    for (const char* const name : keyspaces) {
+      std::optional<Keyspace> keyspace = replica.find_keyspace(name);
+      if (!keyspace) continue;
+      if (!read(*keyspace, 0, entries_.size()))
+        for (std::size_t i = 0; i < entries_.size(); ++i) read(*keyspace, i, i + 1);
+      // A kill would lose what is only in memory.
+      if (host.plan().replica.commit_window.count() > 0) static_cast<void>(keyspace->flush());
     }
   });
   if (of(Sort::file).none()) return held;
@@ -131,6 +147,19 @@ Writes Ledger::of(Sort sort) const {
   Writes found;
   for (std::size_t i = 0; i < entries_.size(); ++i) found[i] = entries_[i].sort == sort;
   return found;
+}
+
+Writes Ledger::in(std::string_view keyspace) const {
+  Writes found;
+  for (std::size_t i = 0; i < entries_.size(); ++i) found[i] = entries_[i].keyspace() == keyspace;
+  return found;
+}
+
+Writes Ledger::wanted_by(const Host& host) const {
+  Writes wanted;
+  for (const char* const name : keyspaces)
+    if (host.wants(name)) wanted |= in(name);
+  return wanted;
 }
 
 std::string Ledger::describe(const Writes& writes) const {

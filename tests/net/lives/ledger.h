@@ -1,6 +1,7 @@
 // All writes of a life. Each has a key and a value of its own, so a read shows which ones a replica has.
 #pragma once
 
+#include <array>
 #include <bitset>
 #include <cstddef>
 #include <optional>
@@ -19,15 +20,21 @@ class Ledger {
   enum class Sort {
     value,    // A register in "app".
     order,    // A register in "orders". A policy denies that keyspace to devices until the faults end.
+    flag,     // A register in "flags". Only the second version of the app opens that keyspace.
+    tenant,   // A register in "tenant/1", which the app opens at its first use.
     file,     // The bytes of an attached file. Its reference is a `value`.
     timed,    // A key with its deadline in its name. No life lasts until then.
     session,  // A document with such a deadline.
   };
 
+  static constexpr std::array<const char*, 4> keyspaces = {"app", "orders", "flags", "tenant/1"};
+
   // Writes on the host. Returns the new write, or none if the replica has refused it.
   Writes write(Host& host, Sort sort);
   // Like write(), but uses a key that exists already.
   Writes write_at(Host& host, const std::string& key);
+  // Writes so much that a first sync over a narrow link takes a minute.
+  static void fill(Host& host);
   // Attaches a file, and writes its reference.
   void attach(Host& host);
   // Attaches the bytes of these files, as an operator does from a backup.
@@ -38,6 +45,9 @@ class Ledger {
   Writes set_aside_by(Host& host) const;
 
   Writes of(Sort sort) const;
+  Writes in(std::string_view keyspace) const;
+  // Returns the writes in the keyspaces that the host wants.
+  Writes wanted_by(const Host& host) const;
   Writes expiring() const { return of(Sort::timed) | of(Sort::session); }
   // Returns the files whose references are among these writes.
   Writes files_named_by(const Writes& writes) const { return (writes >> 1) & of(Sort::file); }
@@ -50,7 +60,9 @@ class Ledger {
     std::string key;  // For a file, its hash.
     std::string value;
 
-    const char* keyspace() const { return sort == Sort::order ? "orders" : "app"; }
+    const char* keyspace() const {
+      return keyspaces.at(sort <= Sort::tenant ? static_cast<std::size_t>(sort) : 0);
+    }
   };
 
   // A write takes its place before the call, because several fibers write.

@@ -30,10 +30,11 @@ class Life {
   void take(const Step& step) {
     site_.tell("== " + text_of(step));
     const std::size_t hubs = hubs_on();
-    if (!take_pause(step) && !take_request(step) && !registry_.take(step)) {
-      if (!take_operation(step) && !take_fault(step))
+    if (!take_pause(step) && !take_request(step) && !take_plan(step) && !registry_.take(step)) {
+      const bool is_hiccup = take_hiccup(step);
+      if (!is_hiccup && !take_operation(step) && !take_fault(step))
         throw std::invalid_argument("a story can't have the step \"" + text_of(step) + "\"");
-      oracle_.handle_change();
+      is_hiccup ? oracle_.handle_hiccup() : oracle_.handle_change();
       alarms_.handle_change();
     }
     if (hubs_on() < hubs) has_successor_ = false;
@@ -64,7 +65,9 @@ class Life {
       oracle_.observe();
       oracle_.check_health();
     } else if (step.verb == "await") {
-      site_.world().wait_until([&] { return is_ready(&host_of(step)); }, 2 * Site::seed_patience);
+      const auto after = host_of(step).plan().node.bootstrap_after.value_or(NodeOptions::never);
+      const auto looking = after == NodeOptions::never ? Site::seed_patience : after;
+      site_.world().wait_until([&] { return is_ready(&host_of(step)); }, looking + Site::seed_patience);
     } else if (step.verb == "settle") {
       site_.world().wait_until([&] { return std::ranges::all_of(site_.hosts(), is_ready); },
                                2 * Site::seed_patience);
@@ -73,6 +76,9 @@ class Life {
       watch_spreading(site_, oracle_);
     } else if (step.verb == "expect-healthy" || step.verb == "expect-warning") {
       oracle_.expect_health(host_of(step), step.verb == "expect-healthy");
+    } else if (step.verb == "expect-ready" || step.verb == "expect-unready") {
+      if (Host& host = host_of(step); host.runs() && host.is_ready() != (step.verb == "expect-ready"))
+        oracle_.report("story/ready", host.name() + (host.is_ready() ? " is ready" : " isn't ready"));
     } else if (step.verb == "calm") {
       is_over_ = true;
       Ending(site_, ledger_, oracle_, crew_).run(has_successor_);
@@ -104,6 +110,12 @@ class Life {
     const std::map<std::string, std::function<void(Host&)>> requests = {
         {"write", [this](Host& host) { ledger_.write(host, value); }},
         {"order", [this](Host& host) { ledger_.write(host, order); }},
+        {"flag",
+         [this](Host& host) {
+           if (host.plan().keyspaces.size() > 1) ledger_.write(host, flag);
+         }},
+        {"serve-tenant", [this](Host& host) { ledger_.write(host, tenant); }},
+        {"fill", [](Host& host) { Ledger::fill(host); }},
         {"revoke", [this](Host& host) { ledger_.write(host, timed); }},
         {"expire-at-once", [this](Host& host) { alarms_.write_brief_key(host); }},
         {"log-in", [this](Host& host) { ledger_.write(host, session); }},
@@ -148,6 +160,13 @@ class Life {
 
   // ---- the operator ----
 
+  // These concern only later starts.
+  bool take_plan(const Step& step) {
+    if (step.verb == "option") site_.set_option(host_of(step), step.words.at(1), step.words.at(2));
+    if (step.verb == "upgrade") site_.upgrade();
+    return step.verb == "option" || step.verb == "upgrade";
+  }
+
   bool take_operation(const Step& step) {
     const std::map<std::string, std::function<void()>> operations = {
         {"start", [&] { start(step); }},
@@ -155,6 +174,7 @@ class Life {
         {"leave", [&] { crew_.leave(hosts_of(step)); }},
         {"discard", [&] { crew_.discard(host_of(step)); }},
         {"bootstrap", [&] { crew_.bootstrap(host_of(step)); }},
+        {"correct", [&] { crew_.correct(host_of(step)); }},
         {"drop", [&] { crew_.drop(host_of(step)); }},
         {"evict", [&] { crew_.evict(host_of(step)); }},
         {"restart", [&] { crew_.restart(host_of(step), [] {}); }},
@@ -204,6 +224,19 @@ class Life {
 
   // ---- the world ----
 
+  // These faults are no excuse for beginning a cluster beside its hubs.
+  bool take_hiccup(const Step& step) {
+    using enum virt::NameServer::Answers;
+    if (step.verb == "reset" && host_of(step).is_on()) reset(host_of(step));
+    if (step.verb != "outage") return step.verb == "reset";
+    virt::NameServer& names = site_.world().names();
+    const virt::Machine& machine = host_of(step).machine();
+    const auto answers = choice<virt::NameServer::Answers>(
+        step.words.at(1), {{"failing", failing}, {"masked", masked}, {"over", right}});
+    if (names.answers(machine) == right || names.is_down_for(machine)) names.set_answers(machine, answers);
+    return true;
+  }
+
   bool take_fault(const Step& step) {
     virt::Network& network = site_.world().network();
     const auto mute = [&](std::size_t from, std::size_t to) {
@@ -223,6 +256,8 @@ class Life {
         {"mute", [&] { mute(0, 1); }},
         {"cut", [&] { mute(0, 1), mute(1, 0); }},
         {"heal", [&] { network.heal(); }},
+        {"throttle", [&] { network.set_rate(host_of(step).machine(), std::stoul(step.words.at(1))); }},
+        {"distance", [&] { network.set_distance(host_of(step).machine(), duration_of(step.words.at(1))); }},
         {"clock", [&] { host_of(step).machine().set_clock_lead(duration_of(step.words.at(1))); }},
         {"dns", [&] { set_answers(host_of(step), step.words.at(1)); }},
         {"lose-files", [&] { disks_.lose_files(host_of(step)); }},
@@ -233,6 +268,14 @@ class Life {
     const auto fault = faults.find(step.verb);
     if (fault != faults.end()) fault->second();
     return fault != faults.end();
+  }
+
+  // The network works again after a moment.
+  void reset(Host& host) {
+    host.reset_connections();
+    constexpr std::chrono::milliseconds moment{1'500};
+    site_.world().network().interrupt(host.machine(), moment);
+    site_.world().pass_time(moment);
   }
 
   void lose(Host& host) {

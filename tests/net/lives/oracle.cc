@@ -32,7 +32,7 @@ Writes Oracle::comparable() const { return ~(ledger_.of(Ledger::Sort::file) | le
 bool Oracle::is_new_again(Host& host) {
   const Copy& copy = copy_of(host);
   return host.kind().is_hub && copy.when_ready && copy.had.none() && !copy.is_damaged &&
-         !site_.bootstrap_after() && !copy.was_bootstrapped && !host.is_ready();
+         !host.plan().node.bootstrap_after && !copy.was_bootstrapped && !host.is_ready();
 }
 
 void Oracle::handle_start(Host& host, bool is_restored) {
@@ -41,6 +41,11 @@ void Oracle::handle_start(Host& host, bool is_restored) {
   copy.host = &host;
   copy.started_at = site_.world().age();
   if (!std::exchange(copy.keeps_count, false) || !host.is_ready()) copy.met.clear();
+  std::vector<Host*> hubs = site_.hosts();
+  std::erase_if(hubs, [](const Host* each) { return !each->kind().is_hub || !each->is_on(); });
+  copy.began_beside_pair = !host.kind().is_hub && hubs.size() == 2 && site_.can_link(*hubs[0], *hubs[1]) &&
+                           std::ranges::count(hubs[0]->linked_stores(), hubs[1]->store()) > 0 &&
+                           std::ranges::count(hubs[1]->linked_stores(), hubs[0]->store()) > 0;
   if (is_restored) copy.when_ready = ledger_.held_by(host);
   if (!is_new) {
     if (!is_new_again(host)) return;
@@ -124,8 +129,7 @@ void Oracle::check_synced(Host& host, const std::vector<std::string>& peers, con
     // The wait covers only the keyspaces that both sides list, and a drop takes one off the list for a
     // moment.
     if (peer.dropped_at && site_.world().age() - *peer.dropped_at < std::chrono::seconds(1)) continue;
-    Writes lacking = writes & comparable() & ~peer.has;
-    if (!peer.host->kind().is_hub) lacking &= ~ledger_.of(Ledger::Sort::order);
+    const Writes lacking = writes & comparable() & ledger_.wanted_by(*peer.host) & ~peer.has;
     if (lacking.any())
       report(check, fmt::format("{} is synced, but {} lacks {}", host.name(), peer.host->name(),
                                 ledger_.describe(lacking)));

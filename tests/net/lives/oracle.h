@@ -16,6 +16,8 @@ namespace syncline::lives {
 
 class Oracle {
  public:
+  // Site::lag() comes on top of these times.
+  //
   // Health must be true once the world has been unchanged for this long.
   static constexpr std::chrono::seconds health_time{30};
   // A new replica must have loaded after this time, unless its hub reports a fault.
@@ -48,7 +50,9 @@ class Oracle {
   }
   void handle_bootstrap(const Host& host) { copy_of(host).was_bootstrapped = true; }
   // Notes that the operator or the world has changed something.
-  void handle_change() { changed_at_ = site_.world().age(); }
+  void handle_change() { changed_at_ = moved_at_ = site_.world().age(); }
+  // Notes a fault that changes no hub's reach.
+  void handle_hiccup() { changed_at_ = site_.world().age(); }
   // Notes that the host's store may lose writes from now on.
   void handle_damage(const Host& host) { copy_of(host).is_damaged = true; }
   // Notes that the replica has given up data on request.
@@ -97,6 +101,7 @@ class Oracle {
     std::optional<Writes> when_ready{};
     std::map<std::string, Writes> others_at_start{};  // What the stores had that were ready then.
     std::set<std::string> gone_at_start{};
+    bool began_beside_pair = false;  // Only two hubs were on at its start, and they were linked.
     bool was_bootstrapped = false;
     bool is_damaged = false;
     bool keeps_count = false;  // It was cut off before its restart.
@@ -116,7 +121,10 @@ class Oracle {
   void handle_ready(Host& host);
   bool has_what_another_had(const Copy& copy) const;
   void check_beginning(Host& host);
+  bool can_find(Host& host, Host& hub);
+  void check_best_source(Host& host);
   void check_overlooked(Host& hub, Host& other);
+  void check_devices_awaited(Host& hub, Host& device);
   void inherit_doubt(Host& host);
   void check_parting(const Parting& parting, const std::set<const Host*>& leaving);
 
@@ -135,6 +143,7 @@ class Oracle {
   std::set<std::string> retired_;
   Writes may_expire_;  // Most clocks that some hub could know were past their deadlines.
   Micros changed_at_{0};
+  Micros moved_at_{0};  // Like `changed_at_`, without the hiccups.
 };
 
 }  // namespace syncline::lives

@@ -8,7 +8,7 @@
 namespace syncline::lives {
 
 void Oracle::check_health() {
-  if (site_.world().age() - changed_at_ < health_time) return;
+  if (site_.world().age() - changed_at_ < health_time + site_.lag()) return;
   for (Host* const hub : site_.running_hubs()) {
     const bool says_healthy = is_healthy(hub->findings());
     check_partition(*hub, says_healthy);
@@ -45,8 +45,8 @@ bool Oracle::seems_replaced(Host& hub, const Host& absent, Micros linked_at) {
            (other.host == &hub || copy_of(hub).greeted.contains(each.first));
   });
   if (!absent.kind().is_ephemeral || !has_successor) return false;
-  if (site_.seeds() == Site::Seeds::addresses)
-    return site_.world().age() - linked_at >= Site::forget_after - std::chrono::seconds(2);
+  if (!site_.has_names())
+    return site_.world().age() - linked_at >= hub.plan().node.forget_after - std::chrono::seconds(2);
   const bool has_name = site_.seeds() == Site::Seeds::name || absent.name() <= "c";
   return !has_name || site_.world().names().answers(hub.machine()) != virt::NameServer::Answers::right;
 }
@@ -68,7 +68,7 @@ void Oracle::check_partition(Host& hub, bool is_healthy) {
   // A majority forgets the ephemeral hubs that stay away.
   std::erase_if(met, [&](const auto& each) {
     return copies_.at(each.first).host->kind().is_ephemeral &&
-           site_.world().age() - each.second >= Site::forget_after;
+           site_.world().age() - each.second >= hub.plan().node.forget_after;
   });
 }
 
@@ -96,7 +96,8 @@ bool Oracle::awaits_damaged_hub(Host& hub) {
         hub.call([](Replica& replica, Node& /*node*/) { return replica.keyspace("app").version(); });
     const auto missing = static_cast<std::int64_t>(other->call(
         [&](Replica& replica, Node& /*node*/) { return replica.keyspace("app").lag_of(ours).changes; }));
-    return missing > 0 && site_.world().age() - changed_at_ < health_time + seconds(60 + 3 * missing);
+    return missing > 0 &&
+           site_.world().age() - changed_at_ < health_time + site_.lag() + seconds(60 + 3 * missing);
   });
 }
 
@@ -118,11 +119,13 @@ void Oracle::check_majorities(Host& hub) {
 }
 
 void Oracle::check_loads(Host& hub) {
-  if (site_.world().age() - changed_at_ < load_time) return;
+  if (site_.world().age() - changed_at_ < load_time + site_.lag()) return;
   for (Host* const peer : site_.running()) {
     if (was_ready(*peer) || !copy_of(*peer).greeted.contains(hub.store()) || !site_.can_link(hub, *peer))
       continue;
-    if (is_damaged(*peer)) continue;
+    if (is_damaged(*peer) || peer->is_of_other_group(hub) ||
+        site_.world().network().rate(peer->machine()) > 0)
+      continue;
     report("healthy/no-peer-loads",
            fmt::format("{} is healthy, but {} doesn't get its data", hub.name(), peer->name()));
   }

@@ -3,12 +3,25 @@
 
 #include <algorithm>
 
+#include "tests/net/lives/drawn_options.h"
 #include "tests/net/lives/oracle.h"
 
 namespace syncline::lives {
 namespace {
 
 bool has_begun_cluster(const Host& host) { return host.has_logged("this hub began a cluster"); }
+
+bool has_only_part_for(const Host& source, const Host& hub) {
+  const auto is_wanted = [&](const std::string& name) { return source.wants(name); };
+  const auto is_held = [&](const std::string& prefix) { return source.wants(prefix + "any"); };
+  return !std::ranges::all_of(hub.plan().keyspaces, is_wanted) ||
+         !std::ranges::all_of(hub.plan().replica.hold, is_held);
+}
+
+// Returns the least `bootstrap_after` with which the manual promises that a new hub waits for this device.
+std::chrono::milliseconds time_for_devices(const NodeOptions& device) {
+  return device.idle_interval + device.dead_after + device.handshake_timeout + device.backoff_max;
+}
 
 }  // namespace
 
@@ -36,6 +49,8 @@ void Oracle::handle_ready(Host& host) {
   } else if (!has_what_another_had(copy)) {
     report(host.kind().is_hub ? "ready/hub" : "ready/device",
            host.name() + " is ready, but began no cluster, and lacks writes of each replica that was ready");
+  } else {
+    check_best_source(host);
   }
   inherit_doubt(host);
   if (host.kind().is_hub) excuse_by_clocks(host);
@@ -49,57 +64,116 @@ bool Oracle::has_what_another_had(const Copy& copy) const {
     const auto then = copy.others_at_start.find(each.first);
     if (then == copy.others_at_start.end() && copy.gone_at_start.contains(each.first)) return false;
     const Writes had = then != copy.others_at_start.end() ? then->second : *other.when_ready;
-    Writes lacking = had & other.has & comparable() & ~copy.has;
-    if (!copy.host->kind().is_hub) lacking &= ~ledger_.of(Ledger::Sort::order);
+    const Writes lacking = had & other.has & comparable() & ledger_.wanted_by(*copy.host) & ~copy.has;
     return lacking.none() || copy.is_damaged;
   });
+}
+
+// Returns whether the host's first dials lead to that hub.
+bool Oracle::can_find(Host& host, Host& hub) {
+  const Host::Plan& plan = host.plan();
+  const std::vector<std::string>& seeds = host.kind().is_hub ? plan.node.join : plan.node.attach;
+  const bool is_listed = site_.seeds() == Site::Seeds::name &&
+                         seeds != std::vector<std::string>{unknown_name} &&
+                         site_.world().names().answers(host.machine()) == virt::NameServer::Answers::right;
+  return is_listed || std::ranges::count(seeds, site_.address_of(hub)) > 0;
+}
+
+// The first hub that answers may be behind, or lack a keyspace.
+void Oracle::check_best_source(Host& host) {
+  const Copy& copy = copy_of(host);
+  if (changed_at_ > copy.started_at || copy.is_damaged || site_.world().network().rate(host.machine()) > 0)
+    return;
+  for (Host* const hub : site_.running_hubs()) {
+    // A device has only two hubs, and learns of the second from the first.
+    if (!host.kind().is_hub && !copy.greeted.contains(hub->store()) && !copy.began_beside_pair) continue;
+    if (copy_of(*hub).dropped_at) continue;  // After a hand-over of all its data, it is new again.
+    const auto had = copy.others_at_start.find(hub->store());
+    if (had == copy.others_at_start.end() || is_damaged(*hub) || !can_find(host, *hub) ||
+        !site_.can_link(host, *hub) || !site_.keyring().admits(host, *hub))
+      continue;
+    const Writes lacking =
+        had->second & copy_of(*hub).has & comparable() & ledger_.wanted_by(host) & ~copy.has;
+    if (lacking.any())
+      report((lacking & ledger_.in("app")).any() ? "ready/behind" : "ready/without-keyspace",
+             fmt::format("{} is ready without {}, which {} had", host.name(), ledger_.describe(lacking),
+                         hub->name()));
+  }
 }
 
 void Oracle::check_beginning(Host& host) {
   const Copy& copy = copy_of(host);
   if (copy.was_bootstrapped) return;
   const Micros age = site_.world().age();
-  const auto after = site_.bootstrap_after();
+  const auto after = host.plan().node.bootstrap_after;
   if (after == NodeOptions::never)
     return report("ready/never", host.name() + " has begun a cluster without the operator");
   if (after && age - copy.started_at < *after)
     return report("ready/early", host.name() + " has begun a cluster before `bootstrap_after`");
   // Otherwise it may not have had the time to find the others.
-  if (changed_at_ > copy.started_at && age - changed_at_ < finding_time) return;
-  for (Host* const other : site_.running())
-    if (other != &host && was_ready(*other)) check_overlooked(host, *other);
+  if (moved_at_ > copy.started_at && age - moved_at_ < finding_time + site_.lag()) return;
+  const virt::Network& network = site_.world().network();
+  for (Host* const other : site_.running()) {
+    // A replica that has just begun, too, has no data of the cluster.
+    if (other == &host || !was_ready(*other) || !copy.others_at_start.contains(other->store()) ||
+        !network.reaches(host.machine(), other->machine()) ||
+        !network.reaches(other->machine(), host.machine()))
+      continue;
+    other->kind().is_hub ? check_overlooked(host, *other) : check_devices_awaited(host, *other);
+  }
 }
 
 void Oracle::check_overlooked(Host& hub, Host& other) {
-  using enum virt::NameServer::Answers;
-  const virt::Network& network = site_.world().network();
-  if (site_.seeds() != Site::Seeds::name || !network.reaches(hub.machine(), other.machine()) ||
-      !network.reaches(other.machine(), hub.machine()))
-    return;
-  const auto answers = [this](const Host& each) { return site_.world().names().answers(each.machine()); };
-  const bool looks = site_.bootstrap_after().has_value();
+  const virt::NameServer& names = site_.world().names();
+  const NodeOptions& options = hub.plan().node;
   const auto complain = [&](const char* check, const char* what) {
     report(check, fmt::format("{} has begun a cluster, although {} {}", hub.name(), other.name(), what));
   };
-  if (other.kind().is_hub) {
-    const bool is_listed = answers(hub) == right || (looks && answers(hub) == partial);
-    // A hub that has just begun, too, has no data of the cluster.
-    if (!is_listed || !copy_of(hub).others_at_start.contains(other.store())) return;
-    site_.keyring().admits(hub, other) ? complain("ready/hub-in-reach", "is ready and in reach")
-                                       : complain("ready/refused", "refuses it");
+  const auto is_in_reach = [&](const Host* each) {
+    return each == &hub || !each->kind().is_hub || !each->is_on() || site_.can_link(hub, *each);
+  };
+  if (options.join == std::vector<std::string>{unknown_name} || other.plan().node.cluster != Keyring::cluster)
+    return;
+  // A hub may begin without a silent one, or begin its own group, once it has the other's part of the data.
+  if (has_only_part_for(other, hub) && copy_of(hub).greeted.contains(other.store())) {
+    const Writes had = copy_of(hub).others_at_start.at(other.store()) & copy_of(other).has;
+    if (site_.can_link(hub, other) && !is_damaged(other) && !is_damaged(hub) &&
+        (had & comparable() & ledger_.wanted_by(hub) & ~copy_of(hub).has).any())
+      complain("ready/without-part", "has a part of its data");
     return;
   }
-  // Under a policy, a hub takes only a device's own writes. A device that has other hubs needn't come.
+  if (names.is_down_for(hub.machine())) {
+    if (site_.seeds() == Site::Seeds::name || (site_.seeds() == Site::Seeds::pods && other.name() <= "c"))
+      complain("ready/in-outage", "is in a name that it can't look up");
+  } else if (site_.seeds() == Site::Seeds::balancer) {
+    if (options.bootstrap_after >= std::chrono::seconds(30) &&
+        std::ranges::all_of(site_.hosts(), is_in_reach))
+      complain("ready/behind-balancer", "is behind the balancer");
+  } else if (can_find(hub, other) || (site_.seeds() == Site::Seeds::name && options.bootstrap_after &&
+                                      names.answers(hub.machine()) == virt::NameServer::Answers::partial)) {
+    if (options.cluster != Keyring::cluster)
+      return complain("ready/other-cluster", "answers for another one");
+    if (!site_.keyring().admits(hub, other)) return complain("ready/refused", "refuses it");
+    complain(copy_of(hub).greeted.contains(other.store()) ? "ready/after-data" : "ready/hub-in-reach",
+             "is ready and in reach");
+  }
+}
+
+// Under a policy, a hub takes only a device's own writes. A device that has other hubs needn't come.
+void Oracle::check_devices_awaited(Host& hub, Host& device) {
   const auto is_other_hub = [&](const Host* each) {
     return each != &hub && each->kind().is_hub && each->is_on();
   };
-  if (!looks || answers(other) != right || site_.keyring().links() == Keyring::Links::certificates ||
-      !site_.keyring().admits(other, hub) || std::ranges::any_of(site_.hosts(), is_other_hub))
+  if (site_.seeds() != Site::Seeds::name || !can_find(device, hub) || !site_.can_link(device, hub) ||
+      site_.keyring().links() == Keyring::Links::certificates || !site_.keyring().admits(device, hub) ||
+      std::ranges::any_of(site_.hosts(), is_other_hub) || is_damaged(device) ||
+      hub.plan().node.bootstrap_after < time_for_devices(device.plan().node))
     return;
-  const auto had = copy_of(hub).others_at_start.find(other.store());
-  if (had != copy_of(hub).others_at_start.end() && !is_damaged(other) &&
-      (had->second & copy_of(other).has & comparable() & ~copy_of(hub).has).any())
-    complain("ready/data-on-device", "has data for it");
+  const Writes lacking = copy_of(hub).others_at_start.at(device.store()) & copy_of(device).has &
+                         comparable() & ~copy_of(hub).has;
+  if (lacking.any())
+    report("ready/data-on-device",
+           fmt::format("{} has begun a cluster, although {} has data for it", hub.name(), device.name()));
 }
 
 // A hub that loads from hubs that are cut off must count the hubs that these miss.

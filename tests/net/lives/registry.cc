@@ -78,10 +78,11 @@ std::set<const Host*> Registry::prompt_hubs(Host& host) {
   if (oracle_.is_damaged(host) ||
       (!host.kind().is_hub && site_.keyring().links() == Keyring::Links::certificates))
     return hubs;
+  const virt::Network& network = site_.world().network();
   for (const PeerState& peer : connected_hubs_of(host)) {
     for (const Host* const hub : site_.running_hubs())
       if (hub->store() == peer.store && peer.in_sync && site_.can_link(host, *hub) &&
-          !oracle_.is_damaged(*hub))
+          !oracle_.is_damaged(*hub) && network.rate(hub->machine()) + network.rate(host.machine()) == 0)
         hubs.insert(hub);
   }
   return hubs;

@@ -47,9 +47,11 @@ bool Remedies::follow(Host& host, const Finding& finding, bool has_lasted) {
           [&](Replica& /*replica*/, Node& node) { return node.forget(finding.subject).has_value(); });
     case joining:
       // A hub with a duration begins by itself, once the operator has forgotten the hubs that are gone.
-      return ((site_.bootstrap_after() == NodeOptions::never || has_lasted) &&
+      return ((host.plan().node.bootstrap_after == NodeOptions::never || has_lasted) &&
               bootstrap_if_none_is_ready(host)) ||
              forget_gone_hubs(host);
+    case keyspace_unheld:
+      return has_lasted && add_lasting_hub("holder");
     case cut_off:
       return forget_gone_hubs(host);
     case member_away:
@@ -96,7 +98,9 @@ bool Remedies::follow(Host& host, const Finding& finding, bool has_lasted) {
 }
 
 bool Remedies::bootstrap_if_none_is_ready(Host& host) {
-  const auto is_ready = [this](const Host* hub) { return oracle_.was_ready(*hub); };
+  const auto is_ready = [&](const Host* hub) {
+    return oracle_.was_ready(*hub) && !hub->is_of_other_group(host);
+  };
   if (std::ranges::any_of(site_.running_hubs(), is_ready) || !crew_.bootstrap(host)) return false;
   oracle_.observe();
   return true;
@@ -109,9 +113,15 @@ void Remedies::replace(Host& hub) {
     return oracle_.was_ready(*each) && std::ranges::count(linked, each->store()) > 0;
   };
   if (std::ranges::any_of(site_.running_hubs(), is_heir)) return crew_.leave({&hub});
-  Host& added = site_.host("heir");
+  add_lasting_hub("heir");
+}
+
+bool Remedies::add_lasting_hub(const std::string& name) {
+  Host& added = site_.host(name);
+  if (added.is_on()) return false;
   added.set_kind(Kind::named("lasting"));
   crew_.start(added);
+  return true;
 }
 
 // ---- addresses ----
@@ -135,7 +145,9 @@ bool Remedies::forget_gone_hubs(Host& host) {
 // No finding can name a hub that neither the options nor a peer have ever named.
 bool Remedies::correct_seeds(Host& host) {
   const std::vector<Host*> hubs = site_.running_hubs();
-  if (site_.seeds() == Site::Seeds::name || hubs.empty() || hubs.front() == &host) return false;
+  if (site_.seeds() == Site::Seeds::name || site_.seeds() == Site::Seeds::balancer || hubs.empty() ||
+      hubs.front() == &host)
+    return false;
   return host.call([&](Replica& /*replica*/, Node& node) {
     const auto is_first_hub = [&](const PeerState& peer) {
       return site_.host_at(peer.address) == hubs.front();
@@ -160,12 +172,7 @@ bool Remedies::remove_gone_members(Host& host) {
 bool Remedies::mend_voters(Host& host, bool has_lasted) {
   std::vector<Host*> hubs = site_.running_hubs();
   std::erase_if(hubs, [](const Host* each) { return !each->kind().is_lasting(); });
-  if (hubs.empty()) {
-    Host& added = site_.host("voter");
-    added.set_kind(Kind::named("lasting"));
-    crew_.start(added);
-    return true;
-  }
+  if (hubs.empty()) return add_lasting_hub("voter");
   if (&host != hubs.front() && first_seen_.contains({hubs.front()->store(), Finding::Code::voters_missing}))
     return false;
   if (std::ranges::any_of(hubs, [&](Host* hub) { return crew_.name_voters(*hub); })) return true;

@@ -23,6 +23,7 @@ class Remedies {
   bool follow(Host& host, const Finding& finding, bool has_lasted);
   bool bootstrap_if_none_is_ready(Host& host);
   void replace(Host& hub);
+  bool add_lasting_hub(const std::string& name);
   bool forget_if_gone(const std::string& address);
   bool forget_gone_hubs(Host& host);
   bool correct_seeds(Host& host);

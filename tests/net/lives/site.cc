@@ -2,14 +2,18 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <utility>
 
+#include "net/profile.h"
 #include "tests/net/lives/choice.h"
+#include "tests/net/lives/drawn_options.h"
 
 namespace syncline::lives {
 namespace {
 
 constexpr const char* name_of_all_hubs = "peers.test";
+constexpr const char* balancer_ip = "10.9.9.9";
 constexpr const char* port_suffix = ":7946";
 
 std::string pod_name(const std::string& host) { return host + ".pods.test"; }
@@ -20,8 +24,13 @@ Site::Site(const Story& story, std::string folder, bool prints_log)
     : world_(std::stoull(setting(story, "seed", "1"))),
       folder_(std::move(folder)),
       prints_log_(prints_log),
-      seeds_(choice<Seeds>(setting(story, "join", "name"),
-                           {{"name", Seeds::name}, {"addresses", Seeds::addresses}, {"pods", Seeds::pods}})),
+      seeds_(choice<Seeds>(setting(story, "join", "name"), {{"name", Seeds::name},
+                                                            {"addresses", Seeds::addresses},
+                                                            {"pods", Seeds::pods},
+                                                            {"balancer", Seeds::balancer}})),
+      profile_(choice<Profile>(setting(story, "profile", "none"), {{"none", Profile::none},
+                                                                   {"instances", Profile::instances},
+                                                                   {"lasting-hubs", Profile::lasting_hubs}})),
       has_expiry_(setting(story, "expiry", "off") == "on"),
       watches_nodes_(setting(story, "nodes", "own") == "watched"),
       reuses_ids_(setting(story, "ids", "fresh") == "reuse"),
@@ -87,13 +96,14 @@ std::string Site::address_of(const Host& host) const {
 
 bool Site::can_link(const Host& one, const Host& other) {
   const virt::Network& network = world_.network();
-  return one.runs() && other.runs() && network.reaches(one.machine(), other.machine()) &&
-         network.reaches(other.machine(), one.machine()) &&
+  return one.runs() && other.runs() && one.plan().node.cluster == other.plan().node.cluster &&
+         network.reaches(one.machine(), other.machine()) && network.reaches(other.machine(), one.machine()) &&
          (keyring_.admits(one, other) || keyring_.admits(other, one));
 }
 
 std::vector<std::string> Site::seeds_for(const Host& host) {
   if (seeds_ == Seeds::name) return {std::string(name_of_all_hubs) + port_suffix};
+  if (seeds_ == Seeds::balancer) return {std::string(balancer_ip) + port_suffix};
   std::vector<std::string> existing;
   if (seeds_ == Seeds::pods) {
     for (const char* const pod : {"a", "b", "c"}) existing.push_back(pod_name(pod) + port_suffix);
@@ -108,22 +118,46 @@ std::vector<std::string> Site::seeds_for(const Host& host) {
   return existing;
 }
 
+bool Site::correct_names(const Host& host) {
+  auto& options = options_[host.name()];
+  return options.erase("cluster") + options.erase("join") > 0;
+}
+
 Host::Plan Site::plan_for(const Host& host) {
-  Host::Plan plan;
-  plan.node.cluster = Keyring::cluster;
+  Host::Plan plan = usual_plan_for(host);
+  for (const auto& [name, value] : options_[host.name()])
+    apply_option(name, value, address_of(host), host.kind(), plan);
+  lag_ = std::max(lag_, lag_of(plan.node));
+  return plan;
+}
+
+Host::Plan Site::profile_for(const Host& host) {
+  const ServiceProfile profile{.cluster = Keyring::cluster,
+                               .has_lasting_hub = profile_ == Profile::lasting_hubs};
+  const ProfileOptions options =
+      host.kind().is_ephemeral ? instance_options(profile) : lasting_hub_options(profile, host.database());
+  return {.replica = options.replica, .node = options.node};
+}
+
+Host::Plan Site::usual_plan_for(const Host& host) {
+  Host::Plan plan{
+      .replica = {.hold = host.kind().is_hub ? std::vector<std::string>{""} : std::vector<std::string>()},
+      .node = {.cluster = Keyring::cluster,
+               .ephemeral = host.kind().is_ephemeral,
+               .bootstrap_after = bootstrap_after_,
+               .reuse_ids = reuses_ids_}};
+  if (host.kind().is_hub && profile_ != Profile::none) plan = profile_for(host);
   plan.node.security = keyring_.issue(host);
   plan.node.insecure_plaintext = keyring_.links() == Keyring::Links::plain;
-  plan.node.ephemeral = host.kind().is_ephemeral;
-  plan.node.reuse_ids = reuses_ids_;
   plan.node.forget_after = forget_after;
-  plan.node.bootstrap_after = bootstrap_after_;
   plan.node.seed_patience = seed_patience;
   plan.node.watch_nodes = watches_nodes_;
   (host.kind().is_hub ? plan.node.join : plan.node.attach) = seeds_for(host);
   if (!host.kind().is_hub) return plan;
   plan.node.listen =
       std::string(families_ == std::vector{virt::Family::ipv4} ? "0.0.0.0" : "[::]") + port_suffix;
-  plan.replica.hold = {""};
+  if (seeds_ == Seeds::balancer) plan.node.advertise = address_of(host);
+  if (is_upgraded_) plan.keyspaces.emplace_back("flags");
   if (has_expiry_)
     plan.expiry_rules =
         R"({"app": {"expire": {"session/*": {"at": "/until"}, "revoked/{time}/*": {"after": "1s"}}}})";
@@ -132,15 +166,19 @@ Host::Plan Site::plan_for(const Host& host) {
 
 void Site::publish_names(const Host* starting) {
   std::vector<std::string> all;
+  std::vector<virt::Machine*> machines;
   for (const Host* const each : hosts()) {
     std::vector<std::string> own;
-    for (const virt::Family family : families_)
-      if (each->kind().is_hub && (each->is_on() || each == starting))
-        own.push_back(each->machine().ip(family));
+    if (each->kind().is_hub && (each->is_on() || each == starting)) {
+      for (const virt::Family family : families_) own.push_back(each->machine().ip(family));
+      machines.push_back(&each->machine());
+    }
+    world_.names().set_own_name(each->machine(), pod_name(each->name()));
     all.insert(all.end(), own.begin(), own.end());
     world_.names().set_records(pod_name(each->name()), own);
   }
   world_.names().set_records(name_of_all_hubs, all);
+  world_.network().set_balancer(balancer_ip, machines);
 }
 
 void Site::reload_all() {

@@ -20,6 +20,13 @@ class Site {
     name,       // One name, which lists the hubs that are on.
     addresses,  // The addresses of the other hubs that exist at the start.
     pods,       // The names of the machines a, b and c. Each exists only while that machine is on.
+    balancer,   // One address, which passes each connection on to any hub that is on.
+  };
+  // Which hubs take their options from net/profile.h.
+  enum class Profile {
+    none,
+    instances,     // All do. The instances know of no lasting hub.
+    lasting_hubs,  // All do, and the instances know of one.
   };
   // These are shorter than the defaults, so that lives are cheap.
   static constexpr std::chrono::seconds forget_after{60};
@@ -32,7 +39,9 @@ class Site {
   Keyring& keyring() { return keyring_; }
   bool has_expiry() const { return has_expiry_; }
   Seeds seeds() const { return seeds_; }
-  std::optional<std::chrono::milliseconds> bootstrap_after() const { return bootstrap_after_; }
+  bool has_names() const { return seeds_ == Seeds::name || seeds_ == Seeds::pods; }
+  // Returns how much longer than with the defaults a node may need to notice a loss, and to dial again.
+  std::chrono::milliseconds lag() const { return lag_; }
   const std::string& folder() const { return folder_; }
 
   // Prints a line with the time, if the logs are printed.
@@ -50,6 +59,14 @@ class Site {
   // Returns whether both are on, and the network and their secrets allow a link.
   bool can_link(const Host& one, const Host& other);
 
+  // Sets an option of drawn_options() for the later starts of the host.
+  void set_option(const Host& host, const std::string& name, const std::string& value) {
+    options_[host.name()][name] = value;
+  }
+  // Takes the wrong names out of its options. Returns whether there were any.
+  bool correct_names(const Host& host);
+  // Lets the hubs that start from now on open "flags", too.
+  void upgrade() { is_upgraded_ = true; }
   // Returns the options for a start now.
   Host::Plan plan_for(const Host& host);
   // Lets the names list the hubs that are on now, and `starting`.
@@ -59,16 +76,22 @@ class Site {
 
  private:
   std::vector<std::string> seeds_for(const Host& host);
+  Host::Plan usual_plan_for(const Host& host);
+  Host::Plan profile_for(const Host& host);
 
   virt::World world_;
   const std::string folder_;
   const bool prints_log_;
   const Seeds seeds_;
+  const Profile profile_;
   const bool has_expiry_;
   const bool watches_nodes_;
   const bool reuses_ids_;
   std::optional<std::chrono::milliseconds> bootstrap_after_;
-  std::vector<virt::Family> families_{virt::Family::ipv4};  // That names list. The last one works.
+  std::vector<virt::Family> families_{virt::Family::ipv4};             // That names list. The last one works.
+  std::map<std::string, std::map<std::string, std::string>> options_;  // By the names of the hosts.
+  std::chrono::milliseconds lag_{0};
+  bool is_upgraded_ = false;
   Keyring keyring_;
   std::map<std::string, Host> hosts_;
 };

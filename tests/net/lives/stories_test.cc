@@ -38,6 +38,105 @@ TEST(Stories, APartialAnswerIsNotTheLastWord) {
       "start b ephemeral; await b; calm");
 }
 
+TEST(Stories, ANewHubWaitsForTheKeyspaceOfItsVersion) {
+  for (const std::string hold : {"tenant/", "nothing", "all"})
+    expect_to_pass("option a hold " + hold + "; option b hold " + hold + "; option c hold " + hold +
+                   "; start a lasting; await a; upgrade; start b ephemeral; await b; flag b; wait 2s; "
+                   "distance b 30ms; start c ephemeral; await c");
+}
+
+TEST(Stories, AnOrderThatIsNotComparedYetIsNoStall) {
+  expect_to_pass(
+      "set delay 80ms; start a lasting; voters a; restart a; upgrade; start b lasting; await b; flag b; "
+      "serve-tenant b; distance b 30ms; start c lasting; await c");
+}
+
+TEST(Stories, ANewGroupBeginsWithTheKeyspacesThatBothHaveOpened) {
+  expect_to_pass(
+      "option a hold app; option b hold tenant/; start a lasting; settle; write a; fill a; throttle b 20000; "
+      "start b ephemeral; await b");
+}
+
+TEST(Stories, AHubThatIsBehindMakesNoOtherReady) {
+  expect_to_pass(
+      "start a lasting; start b lasting; settle; cut a b; write b; distance b 30ms; start c lasting; await "
+      "c");
+  expect_to_pass(
+      "start a lasting; start b lasting; settle; wait 2s; fill b; throttle a 2000; fill b; write b; "
+      "distance b 30ms; start c device; await c");
+}
+
+TEST(Stories, AHubWhoseChangesStallHoldsNoOtherUpForEver) {
+  expect_to_pass(
+      "start a lasting; start b lasting; settle; write a; wait 1s; cut a b; write b; lose-write b; "
+      "start c ephemeral; wait 110s; expect-ready c");
+}
+
+TEST(Stories, AResetDuringALongFirstSyncBeginsNoCluster) {
+  expect_to_pass(
+      "set bootstrap 30s; start a ephemeral; bootstrap a; write a; fill a; throttle b 2000; "
+      "start b ephemeral; wait 32s; reset b; await b; calm");
+}
+
+TEST(Stories, AHubThatHasSeenDataLooksAgain) {
+  expect_to_pass(
+      "set bootstrap 30s; start a ephemeral; bootstrap a; fill a; isolate b; "
+      "start b ephemeral; wait 28s; heal; throttle b 2000; wait 13s; lose a; wait 32s; expect-unready b; "
+      "wait 20s; expect-ready b");
+}
+
+TEST(Stories, AnOutageOfNamesBeginsNoCluster) {
+  for (const std::string answers : {"failing", "masked"}) {
+    expect_to_pass("set bootstrap 30s; start a ephemeral; bootstrap a; write a; outage b " + answers +
+                   "; start b ephemeral; wait 120s; outage b over; await b; calm");
+    expect_to_pass(
+        "set join pods; start a ephemeral; start b ephemeral; start c ephemeral; settle; write b; "
+        "isolate a; wipe a; wait 32s; heal; outage a " +
+        answers + "; start a ephemeral; wait 6s");
+  }
+}
+
+TEST(Stories, AFailedLookupStartsTheTimeToLookAgain) {
+  expect_to_pass(
+      "set bootstrap 30s; start a ephemeral; wait 20s; outage a masked; wait 3s; outage a over; wait 20s; "
+      "expect-unready a; wait 13s; expect-ready a");
+}
+
+TEST(Stories, AHubStillBeginsIfItsNameDoesNotExist) {
+  expect_to_pass("set bootstrap 30s; option a join wrong; start a ephemeral; wait 32s; expect-ready a");
+}
+
+TEST(Stories, ANewHubWaitsForQuietDevicesWithTheProfile) {
+  expect_to_pass(
+      "set profile instances; option b idle_interval 50s; start a ephemeral; start b ephemeral-device; "
+      "bootstrap a; settle; write a; wait 6s; lose a; start c ephemeral; await c; calm");
+}
+
+TEST(Stories, ABalancerMayLeadElsewhereNextTime) {
+  for (int seed = 1; seed <= 6; ++seed)
+    expect_to_pass("set seed " + std::to_string(seed) +
+                   "; set join balancer; set bootstrap 30s; start a lasting; bootstrap a; write a; "
+                   "start b ephemeral; start c ephemeral; await b; await c; calm");
+}
+
+TEST(Stories, TwoClustersBehindABalancerBecomeOne) {
+  expect_to_pass(
+      "set join balancer; set bootstrap 30s; start a lasting; await a; write a; isolate b; start b lasting; "
+      "await b; write b; calm");
+}
+
+TEST(Stories, AHubWithAMistypedClusterBeginsNone) {
+  expect_to_pass(
+      "set bootstrap 30s; start a ephemeral; bootstrap a; write a; option b cluster wrong; "
+      "option c cluster wrong; start b lasting; start c ephemeral; wait 80s; expect-unready b; calm");
+}
+
+TEST(Stories, ALastingHubNeedsNoOperatorBesideHubsWithoutPrefixes) {
+  expect_to_pass(
+      "option a hold nothing; option b bootstrap_after never; start a ephemeral; await a; write a; "
+      "start b lasting; wait 6s; expect-ready b; stop a; calm");
+}
+
 TEST(Stories, ABeginningIsVisible) {
   expect_to_pass("start a lasting; settle; write a; stop a; start b lasting; wait 1s; calm");
 }

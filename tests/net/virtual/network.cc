@@ -20,6 +20,10 @@ void Network::heal() {
   rates_.clear();
 }
 
+void Network::interrupt(const Machine& machine, Micros length) {
+  interrupted_until_[machine.number()] = Scheduler::get().now() + length;
+}
+
 std::size_t Network::rate(const Machine& machine) const {
   const auto found = rates_.find(machine.number());
   return found == rates_.end() ? 0 : found->second;
@@ -59,7 +63,12 @@ std::shared_ptr<Socket> Network::open(Process& process) {
 }
 
 bool Network::passes(const Machine& from, const Machine& to, Family family) const {
-  return &from == &to || (family != dead_family_ && reaches(from, to));
+  const auto is_interrupted = [this](const Machine& each) {
+    const auto until = interrupted_until_.find(each.number());
+    return until != interrupted_until_.end() && Scheduler::get().now() < until->second;
+  };
+  return &from == &to ||
+         (family != dead_family_ && reaches(from, to) && !is_interrupted(from) && !is_interrupted(to));
 }
 
 Micros Network::draw_delay() const {

@@ -39,6 +39,8 @@ class Network {
   void heal();
   // Drops all packets of this family between machines.
   void set_dead_family(std::optional<Family> family) { dead_family_ = family; }
+  // Drops the machine's packets for a moment, which reaches() doesn't show.
+  void interrupt(const Machine& machine, Micros length);
   // Lets the machine receive only so many bytes a second on each connection. With 0, there is no limit.
   void set_rate(const Machine& machine, std::size_t bytes) { rates_[machine.number()] = bytes; }
   std::size_t rate(const Machine& machine) const;
@@ -80,6 +82,7 @@ class Network {
   std::set<std::pair<unsigned, unsigned>> cuts_;
   std::map<unsigned, std::size_t> rates_;
   std::map<unsigned, Micros> distances_;
+  std::map<unsigned, Micros> interrupted_until_;
   std::optional<Family> dead_family_;
   std::map<std::string, std::vector<Machine*>> balancers_;
   std::map<std::string, Machine*> machines_;  // By their addresses.
