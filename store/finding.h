@@ -119,8 +119,8 @@ struct Finding {
     // Remedy: Wait, or check the links to the other hubs. If no data exists anywhere, or this hub has all
     // that is left, run `syncline bootstrap`. See docs/operate/bootstrap.md.
     joining,
-    // Warning: The cluster has begun without a hub that `join` names. That hub has never answered, and may
-    // have other data.
+    // Warning: The cluster has begun without a hub that `join` names. That hub doesn't answer, and may have
+    // other data.
     // Remedy: Start that hub, and its data will be merged. If it is gone for good, run `syncline forget
     // ADDRESS`. See docs/operate/bootstrap.md.
     seed_missing,
