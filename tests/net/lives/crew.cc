@@ -25,6 +25,7 @@ void Crew::launch(Host& host, Host::Plan plan, bool is_restored) {
   site_.publish_names(&host);
   plan.node.on_peer = [this, &host](const PeerState& peer) {
     if (peer.state == PeerState::State::connected) oracle_.handle_link(host, peer.store);
+    if (peer.last_error.starts_with("timeout")) oracle_.check_timeout(host, peer);
   };
   const bool may_fail = std::filesystem::exists(host.folder()) &&
                         (host.store().empty() ? !is_restored : oracle_.is_damaged(host));

@@ -59,6 +59,12 @@ void set_bootstrap_after(Host::Plan& plan, const std::string& value, const std::
     plan.node.bootstrap_after = value == "never" ? NodeOptions::never : duration_of(value);
 }
 
+// Site sets the options in the order of their names, so `dead_after` has its value.
+void set_tick_interval(Host::Plan& plan, const std::string& value, const std::string& /*own_address*/) {
+  plan.node.tick_interval = duration_of(value);
+  plan.node.dead_after = std::max(plan.node.dead_after, 2 * plan.node.tick_interval);
+}
+
 const std::vector<OptionRow>& option_rows() {
   using enum Takers;
   using N = NodeOptions;
@@ -74,7 +80,7 @@ const std::vector<OptionRow>& option_rows() {
       {"push_interval", devices, {"250ms", "1s"}, field(&N::push_interval)},
       {"rebalance_interval", devices, {"0s", "10s"}, field(&N::rebalance_interval)},
       {"watch_nodes", devices, {"on"}, field(&N::watch_nodes)},
-      {"tick_interval", all, {"2s", "4s"}, field(&N::tick_interval), 2},
+      {"tick_interval", all, {"2s", "4s", "12s"}, set_tick_interval, 2},
       {"dead_after", all, {"8s", "25s"}, field(&N::dead_after), 2},
       {"handshake_timeout", all, {"2s", "8s"}, field(&N::handshake_timeout)},
       {"backoff_min", all, {"20ms", "500ms"}, field(&N::backoff_min)},

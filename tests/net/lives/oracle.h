@@ -87,6 +87,8 @@ class Oracle {
   void check_confirmed(Host& host, const Writes& write, std::size_t held_by);
   // Asks each hub whether it is healthy. Does nothing until `health_time` has passed without a change.
   void check_health();
+  // Call it when a link has ended because its peer seemed dead.
+  void check_timeout(const Host& host, const PeerState& peer);
   // For stories that know whether the replica must warn.
   void expect_health(Host& host, bool must_be_healthy);
 

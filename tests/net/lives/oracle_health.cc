@@ -19,6 +19,17 @@ void Oracle::check_health() {
   }
 }
 
+void Oracle::check_timeout(const Host& host, const PeerState& peer) {
+  const Host* const other = site_.host_at(peer.address);
+  const virt::Network& network = site_.world().network();
+  if (peer.state == PeerState::State::connected || other == nullptr || !site_.can_link(host, *other) ||
+      network.rate(host.machine()) + network.rate(other->machine()) > 0 ||
+      site_.world().age() - changed_at_ < health_time + site_.lag())
+    return;
+  report("alarm/sound-link-ends",
+         fmt::format("{} drops {}: {}", host.name(), other->name(), peer.last_error));
+}
+
 void Oracle::expect_health(Host& host, bool must_be_healthy) {
   if (host.runs() && is_healthy(host.findings()) != must_be_healthy)
     report("story/health", host.name() + (must_be_healthy ? " isn't healthy" : " is healthy"));

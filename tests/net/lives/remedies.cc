@@ -40,11 +40,7 @@ bool Remedies::follow(Host& host, const Finding& finding, bool has_lasted) {
     case hub_away:
     case seed_missing:
       if (finding.subject.empty()) return forget_gone_hubs(host);
-      if (forget_if_gone(finding.subject)) return true;
-      if (site_.host_at(finding.subject) != &host) return false;
-      // The hub misses a store that had this address before.
-      return host.call(
-          [&](Replica& /*replica*/, Node& node) { return node.forget(finding.subject).has_value(); });
+      return forget_if_gone(finding.subject);
     case joining:
       // A hub with a duration begins by itself, once the operator has forgotten the hubs that are gone.
       return ((host.plan().node.bootstrap_after == NodeOptions::never || has_lasted) &&
