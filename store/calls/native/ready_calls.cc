@@ -14,10 +14,10 @@ namespace syncline {
 namespace {
 
 // Peers end these two obstacles. All others need the operator, so the wait doesn't outlast them.
-AwaitedState data_from_peers(ReplicaState& state, const NodeName& node) {
-  const auto why_not = [&state, node](const WriteAccess& access) -> std::optional<Error> {
-    if (!state.health->transports().contains(node)) return Error{Errc::closed, "the node was stopped"};
-    if (state.health->joining().is_awaited() || !state.file.withheld(access.engine()).empty())
+AwaitedState data_from_peers(const detail::ReplicaHandle& replica, const NodeName& node) {
+  const auto why_not = [state = replica.get(), node](const WriteAccess& access) -> std::optional<Error> {
+    if (!state->health->transports().contains(node)) return Error{Errc::closed, "the node was stopped"};
+    if (state->health->joining().is_awaited() || !state->file.withheld(access.engine()).empty())
       return Error{Errc::timeout, {}};
     return std::nullopt;
   };
@@ -50,14 +50,14 @@ Result<void> readiness_after(const Result<void>& waited, Replica& replica) {
 
 Result<void> HealthAdmin::wait_until_ready(const NodeName& node, std::chrono::milliseconds timeout) const {
   const SharedReplica replica(state_);
-  return readiness_after(state_->notifier.wait(data_from_peers(*state_.get(), node), timeout), *replica);
+  return readiness_after(state_->notifier.wait(data_from_peers(state_, node), timeout), *replica);
 }
 
 PendingCall HealthAdmin::wait_until_ready_async(const NodeName& node, std::chrono::milliseconds timeout,
                                                 Completion<void> done) const {
   const Promise<void> promise(detail::ReplicaHandle(state_, detail::ReplicaHandle::User::app),
                               std::move(done));
-  promise->await(data_from_peers(*state_.get(), node), promise->end_after(timeout),
+  promise->await(data_from_peers(state_, node), promise->end_after(timeout),
                  [promise, state = state_](const Result<void>& waited) {
                    promise.finish(readiness_after(waited, *SharedReplica(state)));
                  });
