@@ -69,4 +69,15 @@ void Options::finish() const {
   if (!unread_.empty()) refuse("there is no option `" + unread_.begin().key() + "`: docs/c.md lists all");
 }
 
+ProfileOptions read_profile(Options& given, bool has_facts) {
+  std::string name;
+  given.read("profile", name);
+  if (name.empty()) return {};
+  if (name != "instance") refuse("there is no profile `" + name + "`: choose instance");
+  ServiceProfile profile;
+  if (has_facts) given.read("peers", profile.peers);
+  if (has_facts) given.read("has_lasting_hub", profile.has_lasting_hub);
+  return instance_options(profile);
+}
+
 }  // namespace syncline::bindings

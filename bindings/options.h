@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "bindings/json.h"
+#include "net/profile.h"
 
 namespace syncline::bindings {
 
@@ -36,5 +37,9 @@ class Options {
 
   Json unread_;
 };
+
+// Reads the option "profile", and returns the options that it stands for. Without it, returns the defaults.
+// Only a node's options have the profile's facts.
+ProfileOptions read_profile(Options& given, bool has_facts);
 
 }  // namespace syncline::bindings

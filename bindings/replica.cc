@@ -13,7 +13,7 @@ using namespace syncline::bindings;
 namespace {
 
 ReplicaOptions parse_replica_options(Options& given) {
-  ReplicaOptions options;
+  ReplicaOptions options = read_profile(given, false).replica;
   std::string durability = "durable";
   given.read("path", options.path);
   given.read("durability", durability);

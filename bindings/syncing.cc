@@ -62,8 +62,8 @@ std::optional<std::chrono::milliseconds> parse_bootstrap_after(Options& given) {
 }
 
 NodeOptions parse_node_options(sl_text text) {
-  NodeOptions options;
   Options given(text);
+  NodeOptions options = read_profile(given, true).node;
   given.read("cluster", options.cluster);
   given.read("listen", options.listen);
   given.read("advertise", options.advertise);
@@ -79,7 +79,7 @@ NodeOptions parse_node_options(sl_text text) {
   given.read("ephemeral", options.ephemeral);
   given.read("reuse_ids", options.reuse_ids);
   given.read("forget_after_ms", options.forget_after);
-  options.bootstrap_after = parse_bootstrap_after(given);
+  if (const auto after = parse_bootstrap_after(given)) options.bootstrap_after = after;
   given.read("wants_offers", options.session.wants_offers);
   given.read("tags", options.tags);
   given.read("watch_nodes", options.watch_nodes);
@@ -133,6 +133,32 @@ sl_code sl_node_start_with(sl_replica* replica, sl_text options, sl_trust_check 
     const auto started = std::make_shared<Node>(take(Node::start(unwrap(replica), std::move(given))));
     out = new sl_node{replica->replica, started, replica->nodes.add(started)};
   });
+}
+
+sl_code sl_instance_start(sl_text options, sl_replica** replica, sl_node** node) {
+  std::string for_replica;
+  std::string for_node;
+  sl_code code = call([&] {
+    required(replica, "replica");
+    required(node, "node");
+    Json all = parse(options);
+    if (!all.is_object()) refuse_text(options, "a JSON object with options");
+    Json own = all.value("replica", Json::object());
+    if (!own.is_object()) refuse("the option `replica` must be an object with options of sl_open()");
+    all.erase("replica");
+    all["profile"] = own["profile"] = "instance";
+    for_replica = dump(own);
+    for_node = dump(all);
+  });
+  sl_replica* opened = nullptr;
+  if (code == sl_ok) code = sl_open({for_replica.data(), for_replica.size()}, &opened);
+  if (code == sl_ok) code = sl_node_start(opened, {for_node.data(), for_node.size()}, node);
+  if (code == sl_ok) {
+    *replica = opened;
+  } else {
+    sl_close(opened);
+  }
+  return code;
 }
 
 void sl_node_stop(sl_node* node) {

@@ -675,6 +675,11 @@ typedef size_t (*sl_proxy_choice)(void* context, sl_text url, char* proxy, size_
 // library. After a refusal, the node sets the peer's "last_error", and dials again later.
 sl_code sl_node_start_with(sl_replica* replica, sl_text options, sl_trust_check check_trust,
                            sl_proxy_choice choose_proxy, void* context, sl_node** node);
+// Opens a replica in memory and starts its node, as an instance of a service; see docs/operate/service.md.
+// `options` is a JSON object with "cluster", "peers" (an array), "listen", "secret" and "has_lasting_hub".
+// Other options of sl_node_start() override the profile, and so do those of sl_open() in the object
+// "replica". Fails like those functions, and then returns no handle. Next, make the call "node_wait_ready".
+sl_code sl_instance_start(sl_text options, sl_replica** replica, sl_node** node);
 // Delivers waiting frames for up to a second, stops the node and frees it.
 void sl_node_stop(sl_node* node);
 // Returns a JSON object with the node's own "address" and its "peers". Each peer has "address", "name",

@@ -106,6 +106,14 @@ inline void add_node_calls(CallTable& table) {
       [](const Call& call, const Done& done) {
         return call.node().wait_until_synced_with_async(call.timeout(), {call.flag("strict")}, done);
       });
+  table.wait(
+      {"node_wait_ready",
+       "Waits until this replica has its cluster's data. A timeout says what is missing.",
+       {node}},
+      [](const Call& call) { return call.node().wait_until_ready(call.timeout()); },
+      [](const Call& call, const Done& done) {
+        return call.node().wait_until_ready_async(call.timeout(), done);
+      });
   table.answer({"node_log_in", "Gives the device of a user a new token.", {node, {"token"}}},
                [](const Call& call) { return call.node().log_in(call.text("token")); });
   table.answer({"needs_login", "Returns whether this device needs a new token, now or soon.", {}, "bool"},

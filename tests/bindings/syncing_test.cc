@@ -33,6 +33,34 @@ void carry(sl_link* from, sl_link* to) {
     EXPECT_EQ(sl_receive(to, text(frame)), sl_ok);
 }
 
+TEST(CSyncing, AnInstanceStartsInOneCallAndWaitsUntilItIsReady) {
+  sl_replica* replica = nullptr;
+  sl_node* node = nullptr;
+  const auto start = [&](const Json& more) {
+    Json options = {{"cluster", "edge"}, {"listen", "127.0.0.1:0"}, {"has_lasting_hub", true}};
+    options.update(more);
+    return sl_instance_start(text(options.dump()), &replica, &node);
+  };
+  const auto wait = [&](std::uint32_t timeout_ms) {
+    const Json arguments = {{"node", sl_node_id(node)}, {"timeout_ms", timeout_ms}};
+    sl_bytes result{};
+    const sl_code code = sl_call(replica, "node_wait_ready"_t, text(arguments.dump()), &result);
+    sl_free(result);
+    sl_node_stop(node);
+    sl_close(replica);
+    return code;
+  };
+  for (const Json& wrong : {Json{{"peers", "one"}}, Json{{"replica", 1}}, Json{{"replica", {{"pth", ""}}}}})
+    EXPECT_EQ(start(wrong), sl_invalid_argument) << wrong;
+  EXPECT_EQ(start({{"peers", {"no port"}}}), sl_invalid_argument);
+  EXPECT_NE(std::string(sl_last_error()).find("no port"), std::string::npos);
+  EXPECT_EQ(replica, nullptr);
+  ASSERT_EQ(start(Json::object()), sl_ok);
+  EXPECT_EQ(wait(1), sl_timeout);
+  ASSERT_EQ(start({{"bootstrap_after_ms", 0}, {"replica", {{"memory_bytes", 8 << 20}}}}), sl_ok);
+  EXPECT_EQ(wait(patience_ms), sl_ok);
+}
+
 TEST(CSyncing, LinksCarryChangesAndWakeTheirTransport) {
   const CReplica phone, till;
   phone.merge(R"({"a":1})");

@@ -32,6 +32,7 @@ from ._events import Batch, Event
 from ._expiry import Expiry, ExpiryReport
 from ._files import File
 from ._grants import Grants
+from ._instances import start_instance
 from ._keyspace import Keyspace, Other, Transaction
 from ._network import Link, Node
 from ._queries import Row, RowChanges, Rows, Tables
@@ -142,5 +143,6 @@ __all__ = [
     "counter",
     "open",
     "register_type",
+    "start_instance",
     "text",
 ]

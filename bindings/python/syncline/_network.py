@@ -51,6 +51,13 @@ class Node:
     async def wait_synced_async(self, timeout: float | None = None, *, strict: bool = False) -> None:
         await call_async(self._handle, "node_wait", timeout_ms=in_ms(timeout), strict=flag(strict))
 
+    def wait_ready(self, timeout: float | None = None) -> None:
+        """Waits until the replica has its cluster's data. A TimedOutError says what is missing."""
+        call(self._handle, "node_wait_ready", timeout_ms=in_ms(timeout))
+
+    async def wait_ready_async(self, timeout: float | None = None) -> None:
+        await call_async(self._handle, "node_wait_ready", timeout_ms=in_ms(timeout))
+
     def log_in(self, token: str) -> None:
         """Gives the device of a user a new token. Call it again before the token expires."""
         call(self._handle, "node_log_in", token=token)

@@ -3,6 +3,7 @@
 import asyncio
 import tempfile
 
+import syncline
 from support import PATIENCE, Case, eventually
 
 
@@ -69,6 +70,25 @@ class Health(Case):
             while (event := events.next(PATIENCE)).node.tags != {"zone": "b"}:
                 pass  # Earlier events may still be on their way.
         self.assertEqual(event.kind, "tags_changed")
+
+    def test_an_instance_waits_for_all_keyspaces_and_takes_overrides(self):
+        old, seed = syncline.start_instance("edge", peers=[], listen="127.0.0.1:0", has_lasting_hub=True)
+        self.addCleanup(old.close)
+        self.assertRaisesRegex(TimeoutError, "never begins a cluster", seed.wait_ready, 0.01)
+        seed.bootstrap()
+        old.keyspace("tenant/42")["name"] = "Tea shop"
+        new, node = syncline.start_instance("edge", peers=seed.address, listen="127.0.0.1:0")
+        self.addCleanup(new.close)
+        asyncio.run(node.wait_ready_async(PATIENCE))
+        self.assertEqual(new.keyspace("tenant/42")["name"], "Tea shop")
+        node.stop(PATIENCE)
+        eventually(lambda: not seed.peers())
+
+        overrides = {"bootstrap_after": 0, "replica": {"path": "own.db"}}
+        own, node = syncline.start_instance("own", peers=[], listen="127.0.0.1:0", **overrides)
+        self.addCleanup(own.close)
+        node.wait_ready(PATIENCE)
+        self.assertRaisesRegex(syncline.StorageError, "in use", syncline.open, "own.db")
 
     def test_an_ephemeral_node_leaves_with_its_writes_delivered_or_says_why_not(self):
         seed = self.db.start_node(listen="127.0.0.1:0")

@@ -24,6 +24,10 @@ class Node private constructor(private val replica: Replica, id: Long) {
     /** Like [awaitSynced]. If it is [strict], it throws for unsent changes in a keyspace that the hubs deny. */
     suspend fun awaitSynced(strict: Boolean): Unit = replica.await("node_wait", node, "strict" to strict, FOREVER)
 
+    /** Waits until the replica has its cluster's data. After [withinMillis], throws what is missing. */
+    suspend fun awaitReady(withinMillis: Long): Unit =
+        replica.await("node_wait_ready", node, "timeout_ms" to withinMillis)
+
     /** Gives the device a new token. Doesn't wait for hubs. */
     suspend fun logIn(token: String): Unit = replica.call("node_log_in", node, "token" to token)
 

@@ -52,7 +52,7 @@ object Syncline {
         val chosen = buildMap {
             if (folder != null) put("path", fileOf(folder, name, user).path)
             if (user != null) putAll(identity)
-            put("memory_bytes", MEMORY_BYTES)
+            if ("profile" !in options.replica) put("memory_bytes", MEMORY_BYTES)
             putAll(options.replica)
             put("positions", "utf16")
             put("exact_integers", true)
@@ -68,6 +68,35 @@ object Syncline {
             replica.close()
             throw error
         }
+    }
+
+    /**
+     * Opens a database in memory and starts its node, as an instance of a service; see docs/operate/service.md.
+     * Call [Node.awaitReady] next.
+     *
+     * @param peers are the names that list all instances and lasting hubs, as `host:port`.
+     * @param secret is the file of the cluster's secret. Only a cluster on loopback may do without.
+     * @param options override the profile with their `replica` and `node`.
+     */
+    @JvmOverloads
+    suspend fun startInstance(
+        cluster: String,
+        peers: List<String>,
+        listen: String,
+        secret: File?,
+        hasLastingHub: Boolean = false,
+        options: Options = Options(),
+    ): Database {
+        val profile = mapOf("profile" to "instance")
+        val facts = buildMap<String, Any> {
+            put("peers", peers)
+            put("listen", listen)
+            if (secret != null) put("secret", secret.path)
+            put("has_lasting_hub", hasLastingHub)
+        }
+        val replica = profile + options.replica
+        val node = profile + facts + options.node
+        return open(null, "", options = Options(cluster, options.trust, options.proxy, options.format, replica, node))
     }
 
     private fun fileOf(folder: File, name: String, user: String?): File {

@@ -220,6 +220,17 @@ class SyncTest : Case() {
         assertEquals(true, db.isReady())
     }
 
+    @Test fun `an instance is ready with the keyspaces that it opens later`() = test {
+        val old = Syncline.startInstance("edge", emptyList(), "127.0.0.1:0", null, hasLastingHub = true).kept()
+        val seed = old.node!!
+        assertTrue("never begins a cluster" in fails<SynclineException> { seed.awaitReady(1) }.message.orEmpty())
+        seed.bootstrap()
+        old.keyspace("tenant/42").update { counter("visits").add(3) }
+        val new = Syncline.startInstance("edge", listOf(seed.peers().address), "127.0.0.1:0", null).kept()
+        new.node!!.awaitReady(60_000)
+        assertEquals(old.keyspace("tenant/42").version(), new.keyspace("tenant/42").version())
+    }
+
     @Test fun `hubs confirm without members and show their tags`() = test {
         val listening = mapOf("listen" to "127.0.0.1:0", "tags" to mapOf("zone" to "a"))
         val first = Syncline.open(null, "hub", options = Options(node = listening)).kept()
