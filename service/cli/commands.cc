@@ -13,6 +13,7 @@ std::span<const Command> all_commands() {
       "jwt-issuer-alias jwt-audience-claim jwt-require jwt-authority jwt-refresh jwt-proxy dev "
       "jwt-audience jwt-algorithms jwt-access-claim user proxy tables query-timeout sql-for-users log-level "
       "log-format rules grants behind-remote-proxy peers-max judged ephemeral forget-after "
+      "profile has-lasting-hub "
       "reuse-ids bootstrap-after push-interval idle-interval rebalance-interval resolve-timeout tags "
       "watch-nodes";
   static const std::string keeps_files =
@@ -159,6 +160,8 @@ std::span<const Option> all_options() {
       {"advertise", "ADDRESS", "What peers shall dial, if it differs from --listen"},
       {"join", "ADDRESS,...", "Peers to connect to; one leads to all others"},
       {"attach", "ADDRESS,...", "Be a device of these hubs, like wss://hub.example"},
+      {"profile", "instance|lasting-hub", "Take the options of a service's instance, or of its lasting hub"},
+      {"has-lasting-hub", "", "With --profile instance: never begin a cluster, but wait for that hub's data"},
       {"ephemeral", "", "The data ends with this process, so peers don't expect it back"},
       {"forget-after", "DURATION", "Forget an ephemeral hub that is away for so long (default 1h)"},
       {"reuse-ids", "", "Let new ephemeral nodes write under the ids of those that have stopped"},

@@ -4,10 +4,12 @@
 #include <absl/strings/numbers.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <filesystem>
 
 #include "net/peers/check_options.h"
 #include "net/peers/roster.h"
+#include "net/profile.h"
 #include "net/text/saved_text.h"
 #include "net/tls/tls_context.h"
 #include "service/access/gate.h"
@@ -45,8 +47,7 @@ milliseconds device_interval_of(const CommandLine& line, const std::string& opti
   throw line.wrong(option, fmt::format("takes at most {}, not {}", most, line.option(option)));
 }
 
-std::optional<milliseconds> bootstrap_after_of(const CommandLine& line) {
-  if (!line.has("bootstrap-after")) return std::nullopt;
+milliseconds bootstrap_after_of(const CommandLine& line) {
   const std::string text = line.option("bootstrap-after");
   if (text == "never") return NodeOptions::never;
   try {
@@ -54,6 +55,25 @@ std::optional<milliseconds> bootstrap_after_of(const CommandLine& line) {
   } catch (const Refusal&) {
     throw line.wrong("bootstrap-after", fmt::format("takes never, or a duration like 30s, not \"{}\"", text));
   }
+}
+
+// Returns the options that --profile stands for. The daemon's own flags give the names and addresses.
+ProfileOptions profile_of(const CommandLine& line) {
+  const std::string name = line.option("profile");
+  const ServiceProfile profile{.has_lasting_hub = line.has("has-lasting-hub")};
+  if (name == "instance") return instance_options(profile);
+  if (name == "lasting-hub") return lasting_hub_options(profile, {});
+  if (line.has("profile"))
+    throw line.wrong("profile", fmt::format("takes instance or lasting-hub, not \"{}\"", name));
+  if (profile.has_lasting_hub) throw line.wrong("has-lasting-hub", "needs --profile instance");
+  return {.replica = {.hold = {""}}};
+}
+
+// A variable or the configuration file may turn a switch of the profile off.
+bool switch_of(const CommandLine& line, std::string_view name, bool in_profile) {
+  const char* const variable = std::getenv(Option{.name = name}.variable().c_str());
+  const bool is_named = line.config().has(name) || (variable != nullptr && *variable != '\0');
+  return line.has(name) || (in_profile && !is_named);
 }
 
 NodeTags tags_of(const CommandLine& line) {
@@ -68,20 +88,21 @@ NodeTags tags_of(const CommandLine& line) {
 }
 
 NodeOptions node_options_of(const CommandLine& line) {
-  NodeOptions node{.cluster = line.option("cluster", "default"),
-                   .listen = line.option("listen", line.values("attach").empty() ? "127.0.0.1:7946" : ""),
-                   .advertise = line.option("advertise"),
-                   .security = {.secret = line.option("secret"),
-                                .authority = line.option("authority"),
-                                .certificate = line.option("certificate"),
-                                .key = line.option("key"),
-                                .token = line.option("token-file"),
-                                .tokens = line.option("tokens"),
-                                .policy = line.option("policy"),
-                                .user = line.option("user"),
-                                .rules = line.option("rules"),
-                                .grants = line.option("grants")},
-                   .proxy = line.option("proxy")};
+  NodeOptions node = profile_of(line).node;
+  node.cluster = line.option("cluster", "default");
+  node.listen = line.option("listen", line.values("attach").empty() ? "127.0.0.1:7946" : "");
+  node.advertise = line.option("advertise");
+  node.security = {.secret = line.option("secret"),
+                   .authority = line.option("authority"),
+                   .certificate = line.option("certificate"),
+                   .key = line.option("key"),
+                   .token = line.option("token-file"),
+                   .tokens = line.option("tokens"),
+                   .policy = line.option("policy"),
+                   .user = line.option("user"),
+                   .rules = line.option("rules"),
+                   .grants = line.option("grants")};
+  node.proxy = line.option("proxy");
   shorten_timers(node);
   node.devices_max += ServerOptions().connections_max;  // Each connection may be a device's WebSocket.
   if (line.has("user") && !line.has("token-file")) throw line.wrong("user", "needs --token-file");
@@ -89,11 +110,12 @@ NodeOptions node_options_of(const CommandLine& line) {
   for (const std::string& host : line.list("attach"))
     node.attach.push_back(is_url(host) ? host : with_port(host));
   if (line.has("peers-max")) node.peers_max = peers_max_of(line);
-  node.ephemeral = line.has("ephemeral");
-  node.reuse_ids = line.has("reuse-ids");
-  node.forget_after = parse_duration("--forget-after", line.option("forget-after", "1h"));
+  node.ephemeral = switch_of(line, "ephemeral", node.ephemeral);
+  node.reuse_ids = switch_of(line, "reuse-ids", node.reuse_ids);
+  if (line.has("forget-after"))
+    node.forget_after = parse_duration("--forget-after", line.option("forget-after"));
   if (node.forget_after.count() <= 0) throw line.wrong("forget-after", "takes a duration above zero");
-  node.bootstrap_after = bootstrap_after_of(line);
+  if (line.has("bootstrap-after")) node.bootstrap_after = bootstrap_after_of(line);
   node.push_interval = device_interval_of(line, "push-interval", "1s");
   node.idle_interval = device_interval_of(line, "idle-interval", "18h");
   if (line.has("rebalance-interval"))
@@ -102,7 +124,7 @@ NodeOptions node_options_of(const CommandLine& line) {
   node.tags = tags_of(line);
   node.watch_nodes = line.has("watch-nodes");
   if (node.ephemeral && !read_bridges(line.config(), !node.attach.empty()).bridges.empty())
-    throw line.wrong("ephemeral",
+    throw line.wrong(line.has("ephemeral") ? "ephemeral" : "profile",
                      "allows no bridges, because their election needs voters: run them on lasting hubs");
   check_address_option(line, "advertise", node.advertise);
   const std::map<std::string_view, std::vector<std::string>> by_option = {
@@ -217,11 +239,12 @@ ReplicaOptions replica_options_of(const CommandLine& line) {
     judged.insert(judged.end(), bridge.judged.begin(), bridge.judged.end());
   if (const auto checked = check_judged_prefixes(judged); !checked)
     throw line.wrong("judged", "is wrong: " + checked.error().detail);
-  return {
-      .path = line.option("data", default_folder) + "/replica.db",
-      .memory_bytes = std::size_t{mebibytes} << 20,
-      .hold = line.has("keyspaces") ? prefixes_of_option(line, "keyspaces") : std::vector<std::string>{""},
-      .judged = std::move(judged)};
+  ReplicaOptions replica = profile_of(line).replica;
+  replica.path = line.option("data", default_folder) + "/replica.db";
+  replica.memory_bytes = std::size_t{mebibytes} << 20;
+  if (line.has("keyspaces")) replica.hold = prefixes_of_option(line, "keyspaces");
+  replica.judged = std::move(judged);
+  return replica;
 }
 
 // The library knows no lines, but its errors name the value or the option that is wrong.

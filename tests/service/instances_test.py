@@ -324,4 +324,25 @@ class Ephemeral(Case):
         self.assertLessEqual(writers(serving[0]), 7)
 
 
+class Profiles(Case):
+    def test_instances_wait_for_their_lasting_hub_and_reuse_an_id(self):
+        hub = Daemon(self, "hub", "--profile", "lasting-hub")
+        self.assertIn("never begins a cluster by itself", " ".join(doctor(hub).stdout.split()))
+        hub.cli("bootstrap")
+        hub.update({"counter": "hits", "add": 1})
+        Path("fresh.toml").write_text("reuse-ids = false\n")
+        for number, override in enumerate([(), (), ("--config", "fresh.toml")]):
+            words = "--profile", "instance", "--has-lasting-hub", "--join", hub.address, *override
+            instance = Daemon(self, f"new{number}", *words)
+            eventually(lambda instance=instance: instance.ask("GET", "/readyz").status == 200)
+            instance.update({"counter": "hits", "add": 1})
+            instance.stop()
+        self.assertEqual((hub.value("hits"), writers(hub)), (4, 3))
+        eventually(lambda: not peers(hub) and doctor(hub).returncode == 0)
+
+    def test_a_wrong_profile_is_named(self):
+        self.assertIn("takes instance or lasting-hub", syncline("serve", "--profile", "hub").stderr)
+        self.assertIn("needs --profile instance", syncline("serve", "--has-lasting-hub").stderr)
+
+
 unittest.main()
