@@ -80,12 +80,10 @@ spec:
           image: registry.example/syncline
           args:
             - serve
+            - --profile=instance
             - --cluster=default
             - --listen=0.0.0.0:7946
-            - --ephemeral
-            - --reuse-ids
             - --join=syncline-peers
-            - --bootstrap-after=30s
             - --secret=/etc/syncline/keys/cluster.secret
             - --http=0.0.0.0:7947
             - --behind-remote-proxy

@@ -80,12 +80,12 @@ spec:
           image: registry.example/syncline
           args:
             - serve
+            # For a new cluster, run `syncline bootstrap` once, in one pod.
+            - --profile=lasting-hub
             - --cluster=default
             - --listen=0.0.0.0:7946
             - --advertise=$(POD_NAME).syncline-peers:7946
             - --join=syncline-0.syncline-peers,syncline-1.syncline-peers,syncline-2.syncline-peers
-            # Once the cluster runs, change this to never.
-            - --bootstrap-after=30s
             - --secret=/etc/syncline/keys/cluster.secret
             - --http=0.0.0.0:7947
             - --behind-remote-proxy

@@ -58,13 +58,13 @@ class Pods(Case):
         self.assertNotIn("warning", first.execute("syncline", *self.checking(first)))
         for pod in pods:
             pod.start()
-        first.execute("syncline", "bootstrap")  # This spares the wait.
+        bootstrap, *commands = re.findall(r"kubectl exec syncline-0 -- ([^#\n]*)", MANUAL)
+        first.execute(*bootstrap.split())
         for pod in pods:
             self.await_ready(pod)
         ending = self.spawn(*first.command(*CONTAINER["lifecycle"]["preStop"]["exec"]["command"]))
         write = "PUT", "/v1/data?keyspace=shop&key=k", {"value": 7}
         self.assertEqual([first.ask(*write), first.ask(*write, self.token)], [401, 200])
-        commands = re.findall(r"kubectl exec syncline-0 -- (.*)", MANUAL)
         self.assertIn("Nothing is wrong", [first.execute(*each.split()) for each in commands][-1])
         self.assertEqual(second.execute("syncline", "get", "shop", "k"), "7\n")
 
