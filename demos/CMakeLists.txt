@@ -72,7 +72,7 @@ syncline_demo(registry SOURCES registry/main.cc registry/voter.cc registry/voter
 syncline_demo(readme_example SOURCES readme_example.cc LINKS syncline::net)
 syncline_demo(transport_example SOURCES transport_example.cc LINKS syncline::store)
 
-# The services of docs/apps/embedding.md and docs/operate/instances.md. Only the daemon makes the build look for Boost.
+# The services of docs/apps/embedding.md and docs/operate/service.md. Only the daemon makes the build look for Boost.
 if(SYNCLINE_SERVICE)
   syncline_demo(edge_service SOURCES edge_service.cc LINKS syncline::net)
   syncline_demo(sessions SOURCES sessions/main.cc sessions/sessions.h LINKS syncline::net)

@@ -22,23 +22,22 @@ int merge_two_sets() {
 }
 
 int gossip() {
-  auto east = syncline::Replica::open();  // In memory, or in a file: open({.path = "east.db"})
-  auto west = syncline::Replica::open();
-  if (!east || !west) return 1;
+  using namespace std::chrono_literals;
+  auto east = syncline::start_instance({.cluster = "shop", .listen = "127.0.0.1:0"});
+  if (!east || !east->node.bootstrap().has_value()) return 1;  // The cluster is new.
+  auto stocked = east->replica.keyspace("shop").update([](auto& tx) { tx.counter("stock/tea").add(10); });
 
-  auto ordered = east->keyspace("shop").update([](auto& tx) {
+  auto west = syncline::start_instance(
+      {.cluster = "shop", .peers = {east->node.address()}, .listen = "127.0.0.1:0"});
+  if (!stocked || !west || !west->node.wait_until_ready(10s)) return 1;
+  auto ordered = west->replica.keyspace("shop").update([](auto& tx) {
     tx.doc("order/7").put(R"({"item":"tea"})");
     tx.counter("stock/tea").add(-1);
   });
-  auto stocked = west->keyspace("shop").update([](auto& tx) { tx.counter("stock/tea").add(10); });
-  if (!ordered || !stocked) return 1;
-
-  auto first = syncline::Node::start(*east, {.cluster = "shop", .listen = "127.0.0.1:0"});
-  if (!first) return 1;
-  auto second = syncline::Node::start(*west, {.cluster = "shop", .join = {first->address()}});
-  if (!second || !second->wait_until_synced(std::chrono::seconds(5))) return 1;
-  std::cout << *west->keyspace("shop").to_json() << '\n';  // {"order/7":{"item":"tea"},"stock/tea":9}
-  return *east->keyspace("shop").to_json() == *west->keyspace("shop").to_json() ? 0 : 1;
+  if (!ordered || !west->node.stop_within(10s)) return 1;  // Hands the data over.
+  std::cout << *east->replica.keyspace("shop").to_json();  // {"order/7":{"item":"tea"},"stock/tea":9}
+  std::cout << '\n';
+  return east->replica.keyspace("shop").counter("stock/tea").total() == 9 ? 0 : 1;
 }
 
 }  // namespace

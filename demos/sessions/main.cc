@@ -45,32 +45,29 @@ int main(int count, char** words) try {
         "[BOOTSTRAP_SECONDS]]");
   asio::io_context io;
   asio::signal_set signals(io, SIGTERM, SIGINT, SIGHUP);
-  syncline::Replica replica = syncline::Replica::open().value();
-  Sessions sessions(replica, seconds(count >= 7 ? std::stoi(words[5]) : 1800));
-  const seconds forget_after(count >= 7 ? std::stoi(words[6]) : 3600);
-  const seconds bootstrap_after(count == 8 ? std::stoi(words[7]) : 30);
+  const std::string listen = words[2];
+  syncline::ProfileOptions options = syncline::instance_options(
+      {.cluster = "edge", .peers = {words[3]}, .listen = listen, .secret = words[4]});
+  // Only tests shorten these times.
+  if (count >= 7) options.node.forget_after = seconds(std::stoi(words[6]));
+  if (count == 8) options.node.bootstrap_after = seconds(std::stoi(words[7]));
+  auto edge = syncline::start_instance_with(options);
+  if (!edge) return fail(to_string(edge.error()));
+  syncline::Node& node = edge->node;
+  Sessions sessions(edge->replica, seconds(count >= 7 ? std::stoi(words[5]) : 1800));
 
-  syncline::NodeOptions options{.cluster = "edge", .listen = words[2], .join = {words[3]}};
-  options.security.secret = words[4];
-  options.ephemeral = true;
-  options.reuse_ids = true;
-  options.forget_after = forget_after;
-  options.bootstrap_after = bootstrap_after;
-  auto node = syncline::Node::start(replica, options);
-  if (!node) return fail(to_string(node.error()));
-
-  const auto host = asio::ip::make_address(options.listen.substr(0, options.listen.rfind(':')));
+  const auto host = asio::ip::make_address(listen.substr(0, listen.rfind(':')));
   tcp::acceptor door(io, {host, static_cast<std::uint16_t>(std::stoi(words[1]))});
   const std::string name = host.is_unspecified() ? asio::ip::host_name() : host.to_string();
-  const auto announced = sessions.announce(*node, name + ":" + std::to_string(door.local_endpoint().port()));
+  const auto announced = sessions.announce(node, name + ":" + std::to_string(door.local_endpoint().port()));
   if (!announced) return fail(to_string(announced.error()));
   take_clients(door, sessions);
-  take_signals(signals, io, *node);
-  std::cout << "clients " << door.local_endpoint() << " peers " << node->address() << '\n' << std::flush;
+  take_signals(signals, io, node);
+  std::cout << "clients " << door.local_endpoint() << " peers " << node.address() << '\n' << std::flush;
   io.run();
 
   door.close();
-  const auto left = node->stop_within(seconds(10));
+  const auto left = node.stop_within(seconds(10));
   return left ? 0 : fail(to_string(left.error()));
 } catch (const std::exception& error) {  // Asio throws if it can't listen.
   return fail(error.what());

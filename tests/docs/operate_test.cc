@@ -3,11 +3,13 @@
 
 #include <chrono>
 #include <filesystem>
+#include <fstream>
 #include <iostream>
 #include <string>
 #include <string_view>
 
 #include "net/node.h"
+#include "net/profile.h"
 #include "store/gathered_counter.h"
 #include "store/replica.h"
 #include "tests/net/fixture.h"
@@ -80,12 +82,11 @@ TEST_F(Operating, ADeviceLoadsATenantAndTheLastInstanceSavesIt) {
   auto last = Node::start(replica, {.cluster = "edge", .listen = "127.0.0.1:0", .ephemeral = true}).value();
   {
     const std::string hubs = last.address();
-    auto device = Replica::open().value();
-    syncline::NodeOptions options{.cluster = "edge", .attach = {hubs}};
-    options.ephemeral = true;
-    options.push_interval = 250ms;
-    options.idle_interval = 5s;
-    auto node = syncline::Node::start(device, options).value();
+    syncline::ProfileOptions options = syncline::instance_options({.cluster = "edge"});
+    options.node.attach = {hubs};
+    options.node.push_interval = 250ms;
+    options.node.idle_interval = 5s;
+    auto [device, node] = syncline::start_instance_with(options).value();
     auto tenant = device.keyspace("tenant/42");
     if (const auto loaded = tenant.wait_loaded(1min); !loaded) {
       std::cerr << to_string(loaded.error()) << '\n';
@@ -99,6 +100,26 @@ TEST_F(Operating, ADeviceLoadsATenantAndTheLastInstanceSavesIt) {
     if (!replica.backup("last-instance.db")) std::cerr << "The backup has failed, too.\n";
   }
   EXPECT_TRUE(std::filesystem::exists("last-instance.db"));
+}
+
+TEST_F(Operating, AnInstanceWaitsUntilItIsReady) {
+  std::ofstream("cluster.secret") << std::string(64, 'a') << '\n';
+  const std::string listen = "127.0.0.1:0";
+  const ServiceProfile profile{.cluster = "edge", .listen = listen, .secret = "cluster.secret"};
+  syncline::ProfileOptions options = syncline::instance_options(profile);
+  options.node.reuse_ids = false;
+  auto instance = syncline::start_instance_with(options);
+  ASSERT_TRUE(instance.value().node.bootstrap().value());
+
+  const std::string peers = instance->node.address();
+  auto edge = syncline::start_instance({.cluster = "edge",
+                                        .peers = {peers},
+                                        .listen = listen,
+                                        .secret = "cluster.secret",
+                                        .has_lasting_hub = true});
+  const auto ready = edge ? edge->node.wait_until_ready(5min) : tl::unexpected(edge.error());
+  if (!ready) std::cerr << to_string(ready.error()) << '\n';
+  EXPECT_TRUE(ready);
 }
 
 TEST_F(Operating, AProgramLogsWarnings) {

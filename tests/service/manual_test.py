@@ -63,9 +63,7 @@ class Operating(Case):
         self.follow("health.md")
 
     def test_instances(self):
-        # The tests of the Python package follow the section that needs it.
-        page = (ROOT / "docs/operate/instances.md").read_text()
-        Reader(self, {}).follow(re.sub(r"### In Python\n.*?\n###", "###", page, flags=re.S), {})
+        self.follow("instances.md")
 
     @needs("curl")
     @needs("promtool")

@@ -54,19 +54,17 @@ class Operating(Case):
         self.assertEqual(len(alerts), 1)
 
     @unittest.skipUnless(shutil.which("curl"), "curl isn't installed")
-    def test_the_service_of_instances(self):
-        section = page("instances.md").split("### In Python")[1].split("###")[0]
+    def test_service(self):
         path = f"{Path(sys.executable).parent}:{BUILD}/service:{BUILD}/tools:{os.environ['PATH']}"
         with mock.patch.dict(os.environ, PATH=path, no_proxy="*"):
-            Reader(self, {}).follow(section, {})
+            Reader(self, {}).follow(page("service.md"), {})
 
     def test_instances(self):
-        _, stop, hold, load, attach = examples_of("instances.md")
-        self.run_examples(hold)
-        hub = self.names["db"]
+        stop, load, attach = examples_of("instances.md")
+        hub = self.names["db"] = self.open()
         hub.keyspace("tenant/42")["name"] = "Tea shop"
         node = hub.start_node("edge", listen="127.0.0.1:0", ephemeral=True)
-        self.names |= {"device": self.open(), "hubs": node.address}
+        self.names["hubs"] = node.address
         self.run_examples(attach, load)
         self.assertEqual(self.names["tenant"]["name"], "Tea shop")
         self.names["node"].stop(PATIENCE)

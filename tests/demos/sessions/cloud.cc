@@ -12,16 +12,16 @@ Cloud::Id Cloud::start(const Plan& plan) {
   Instance& instance = *(instances_[id] = new Instance{world_.start_process(machine)});
   publish_name();
   world_.as(instance.process, [&] {
-    instance.replica = Replica::open().value();
+    ProfileOptions options =
+        instance_options({.cluster = "edge", .peers = {"peers.test:7946"}, .listen = "0.0.0.0:7946"});
+    options.node.insecure_plaintext = true;
+    options.node.ephemeral = plan.is_ephemeral;
+    options.node.forget_after = forget_after;
+    options.node.bootstrap_after.reset();  // No story has an operator, and each begins at once.
+    ServiceInstance started = start_instance_with(options).value();
+    instance.replica = std::move(started.replica);
+    instance.node = std::move(started.node);
     instance.service.emplace(*instance.replica, session_lifetime);
-    instance.node = Node::start(*instance.replica, {.cluster = "edge",
-                                                    .listen = "0.0.0.0:7946",
-                                                    .join = {"peers.test:7946"},
-                                                    .insecure_plaintext = true,
-                                                    .ephemeral = plan.is_ephemeral,
-                                                    .forget_after = forget_after,
-                                                    .reuse_ids = true})
-                        .value();
     SYNCLINE_ASSERT(instance.service->announce(*instance.node, machine.ip() + ":80"));
   });
   return id;
