@@ -12,11 +12,12 @@ namespace syncline {
 namespace {
 
 // An empty keyspace concerns nobody until the app asks for it. Only then does it get a slot.
-SyncSummary judge_summary(ReplicaState& state, const WriteAccess& access) {
-  SyncSummary summary = state.health->summary_judge().summary(state.aside, access.now());
+SyncSummary judge_summary(const WriteAccess& access, ReplicaHealth& health, const AsideList& aside,
+                          SlotTable& slots) {
+  SyncSummary summary = health.summary_judge().summary(aside, access.now());
   std::erase_if(summary.problems, [&](const SyncProblem& each) {
     return each.kind == SyncProblem::Kind::delivery && !each.keyspace.empty() &&
-           state.keyspaces.find_slot(each.keyspace) == nullptr &&
+           slots.find_slot(each.keyspace) == nullptr &&
            !has_any_change(access.engine().find_keyspace(each.keyspace));
   });
   return summary;
@@ -25,7 +26,7 @@ SyncSummary judge_summary(ReplicaState& state, const WriteAccess& access) {
 SyncSummary look_at_summary(const detail::ReplicaHandle& state, const WriteAccess& access) {
   static_cast<void>(
       state->committer.need_logs(access));  // Without the logs, counts are too small, but not 0.
-  return judge_summary(*state.get(), access);
+  return judge_summary(access, *state->health, state->aside, state->keyspaces);
 }
 
 // An app that shows the time must find it again after a crash. So this call stores it.
@@ -62,7 +63,8 @@ Subscription Replica::watch_summary(std::function<void(const SyncSummary&)> noti
   if (!access) return {};
   auto has_changed = [state = state_.get(),
                       last = look_at_summary(state_, *access)](const WriteAccess& later) mutable {
-    const SyncSummary former = std::exchange(last, judge_summary(*state, later));
+    const SyncSummary former =
+        std::exchange(last, judge_summary(later, *state->health, state->aside, state->keyspaces));
     return former.safe != last.safe || former.current != last.current || former.problems != last.problems;
   };
   state_->notifier.deliveries().add(*access, watcher, std::move(has_changed));
