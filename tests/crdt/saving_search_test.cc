@@ -195,6 +195,7 @@ INSTANTIATE_TEST_SUITE_P(
     DocumentSearch, SavedLists,
     testing::Values(ElementShape{.name = "Strings", .pattern = R"("#")"},
                     ElementShape{.name = "Integers", .pattern = "%"},
+                    ElementShape{.name = "Fractions", .pattern = "%.9"},
                     ElementShape{.name = "ObjectsWithIds", .pattern = R"({"id":%,"n":true})", .has_id = true},
                     ElementShape{.name = "Objects", .pattern = R"({"t":"#"})"},
                     ElementShape{
