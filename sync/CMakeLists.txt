@@ -258,6 +258,8 @@ syncline_library(sync
     pass/leaf_symbols.h
     pass/loss_marks.cc
     pass/loss_marks.h
+    pass/lost_bounds.cc
+    pass/lost_bounds.h
     pass/mending.cc
     pass/mending.h
     pass/merging.cc
@@ -406,6 +408,7 @@ syncline_library(sync
     state/log_entry.h
     state/lost_leaves.cc
     state/lost_leaves.h
+    state/next_leaf.h
     state/open_indexes.cc
     state/open_indexes.h
     state/packed_documents.cc
@@ -463,6 +466,6 @@ syncline_compile_cold(syncline_sync
   "link/(health_message|rules_exchange|stall_probe)"
   "own/(delivery_facts|drop_notes|lent_actors|offered_changes|offline_prints|own_work)"
   "link/id_message" "parts/spare_ids" "session/id_exchange"
-  "border/rival_orders" "parts/ending_marks" "pass/loss_marks" "rules/rules_file"
+  "border/rival_orders" "parts/ending_marks" "pass/los(s_marks|t_bounds)" "rules/rules_file"
   "session/(beacon|grant|health|refusal)_exchange"
   "session/(copy_check|file_messages|requests|rereads|role_changes)")

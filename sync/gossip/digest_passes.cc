@@ -60,6 +60,8 @@ void PassReceiver::add_digests(Want& want) {
   const ActorId drawn = ids_.draw();
   std::copy_n(drawn.bytes.begin(), sizeof want.salt, reinterpret_cast<std::uint8_t*>(&want.salt));
   salt_ = want.salt;
+  want.lost = current.lost_bounds = bounds_to_ask_for(current);
+  want.repair = want.repair || !want.lost.empty();  // See has_lost_bounds().
   if (current.full) return;
   if (current.kind == PassKind::mend) want.lost = keyspace_.state.leaves().lost().list();
   if (!current.is_repair() && !current.by_digests) return;

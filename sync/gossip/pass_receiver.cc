@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "sync/pass/lost_bounds.h"
 #include "wire/column.h"
 
 namespace syncline {
@@ -113,6 +114,17 @@ bool PassReceiver::can_mend() const {
 bool PassReceiver::can_name_lost() const {
   const LostLeaves& lost = keyspace_.state.leaves().lost();
   return lost.waiting() <= lost_named_max && !lost.has_ranges();
+}
+
+// Returns nothing unless a full pass is to mend lost leaves, and their bounds fit into a Want.
+std::vector<std::string> PassReceiver::bounds_to_ask_for(const StagedPass& wanted) const {
+  if (!wanted.full || wanted.kind != PassKind::mend || wanted.is_untrusted_copy) return {};
+  std::vector<std::string> bounds = lost_bounds(keyspace_.state.leaves().lost());
+  const auto is_too_long = [this](const std::string& bound) {
+    return bound.size() > link_.options.limits.leaf_key_bytes_max;
+  };
+  if (bounds.size() > lost_named_max || std::ranges::any_of(bounds, is_too_long)) bounds.clear();
+  return bounds;
 }
 
 void PassReceiver::handle_divergence(Time now) {

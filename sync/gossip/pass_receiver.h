@@ -126,6 +126,7 @@ class PassReceiver {
   void cancel_catch_up() { needs_.set_level(); }
   bool can_mend() const;
   bool can_name_lost() const;
+  std::vector<std::string> bounds_to_ask_for(const StagedPass& wanted) const;
   bool can_slice() const;
   bool is_paused(Time now) const;
   void note_damage();

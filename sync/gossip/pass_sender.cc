@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "sync/pass/lost_bounds.h"
+
 namespace syncline {
 namespace {
 
@@ -54,13 +56,23 @@ void PassSender::begin(const Want& want, const WantedVersions& versions, Time no
   chunks_ = 0;
   version_ = {};
   heard_ = now.monotonic;
+  if (has_lost_bounds(want) && !state.leaves().lost().empty()) return begin_within(want.lost);
   if (resume(want, versions) || begin_digest_pass(want)) return;
   const bool full = want.full || want.by_digests ||
                     skips_history(state.persisted_version(), versions.asked) ||
                     !names_all_since(state, asked_);
-  pass_ = std::make_unique<OutboundPass>(state, asked_, full, want.lost);
+  pass_ = std::make_unique<OutboundPass>(state, asked_, full,
+                                         has_lost_bounds(want) ? std::vector<std::string>() : want.lost);
   // A hub that has had the keyspace needs those names, for the passes and the readers that it serves.
   if (!link_.peer.is_hub()) pass_->avoid_erased();
+}
+
+// A damaged replica can't send all leaves. It sends those that the peer has lost, and those that the log
+// names.
+void PassSender::begin_within(const std::vector<std::string>& bounds) {
+  const auto leaves = leaves_within(keyspace_.state, bounds);
+  if (!leaves) return abandon(leaves.error());
+  pass_ = std::make_unique<OutboundPass>(keyspace_.state, asked_, false, *leaves);
 }
 
 // Continues the pass of which the peer has a part. Returns false if it must start from the beginning.

@@ -79,6 +79,7 @@ class PassSender {
     std::uint64_t log_end = 0;  // The pass brings everything up to this place in the log.
   };
 
+  void begin_within(const std::vector<std::string>& bounds);
   bool resume(const Want& want, const WantedVersions& versions);
   bool begin_digest_pass(const Want& want);  // In digest_passes.cc.
   void abandon(const Error& why);

@@ -6,7 +6,7 @@
 // that we had. Otherwise they are merged with those of earlier passes, until the log has each row that
 // they lack. All other leaves of the pass are merged as usual.
 //
-// Of a lost range, the keys are unknown. Only a full pass and the log can name them.
+// Of a lost range, the keys are unknown. Only a full pass, a pass for its bounds, and the log name them.
 //
 // The digest describes the lost leaves only while our version covers nothing newer there. If a pass brings
 // newer rows of lost leaves and can't repair them, forget_what_was_lost() spoils the digest. Otherwise an
@@ -15,6 +15,7 @@
 
 #include <algorithm>
 
+#include "sync/pass/lost_bounds.h"
 #include "sync/pass/merging.h"
 
 namespace syncline {
@@ -88,7 +89,9 @@ Result<Mender::Plan> Mender::prepare(const StagedPass& pass) const {
     return true;
   });
   plan.outdates_lost = (pass.full || !told.empty()) && !keyspace_.version().includes(pass.version());
-  const bool has_all = pass.full || (told.size() == waiting && !keyspace_.leaves().lost().has_ranges());
+  const LostLeaves& lost = keyspace_.leaves().lost();
+  const bool has_all = pass.full || (told.size() == waiting && !lost.has_ranges()) ||
+                       (!pass.lost_bounds.empty() && pass.lost_bounds == lost_bounds(lost));
   if (pass.is_repair() || !has_all) return plan;
   Digest whole;
   for (const auto& [leaf, value] : told) whole += keyspace_.leaf_digests().hash_value(LeafHash(leaf), value);

@@ -40,6 +40,7 @@ SlicedMerge::SlicedMerge(KeyspaceState& keyspace, const Deliveries& deliveries, 
   summary_.full = pass.full;
   summary_.by_digests = pass.by_digests;
   summary_.check = pass.check;
+  summary_.lost_bounds = pass.lost_bounds;
   summary_.chunks.emplace_back().version = **staged_.version_of(staged_.closing_chunk());  // It is in memory.
   begin_walk();
 }

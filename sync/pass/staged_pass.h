@@ -108,6 +108,8 @@ struct StagedPass {
   bool is_untrusted_copy = false;           // See sync/border/device_copies.cc. Not stored.
   std::shared_ptr<LostCopies> copy;         // The lost leaves that such a pass has brought.
 
+  // The lost_bounds() in the last Want for a full pass. Any other answer has all leaves there. Not stored.
+  std::vector<std::string> lost_bounds;
   std::optional<std::vector<IndexedRange>> erasures;  // See Chunk::erasures. Not stored.
 
   bool is_repair() const { return kind == PassKind::repair; }

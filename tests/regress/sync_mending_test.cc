@@ -312,6 +312,118 @@ TEST_F(LostLeaf, OnBothSidesIsRestoredOnBoth) {
   EXPECT_EQ(a.content().size(), 3U);
 }
 
+// Two replicas each lose a range. The places are every possible leaf from "1" to "4", of which "3" is absent.
+class TwoLostRanges {
+ public:
+  static constexpr unsigned places = 4, twists = 7;
+  struct Places {
+    unsigned first, last;
+  };
+
+  TwoLostRanges() {
+    a_.put(clock_, {at(1), at(2), at(3)});
+    Link link(clock_, a_, b_);
+    link.settle();
+    b_.put(clock_, {at(4)});
+    b_.remove(clock_, {at(3)});
+    link.run(milliseconds(200));
+    EXPECT_EQ(a_.version(), b_.version());
+    common_ = a_.content();
+  }
+  // Lets either or both change a place while they are apart, or cuts their logs.
+  void twist(unsigned number, unsigned place) {
+    if (number == 1 || number == 4) b_.put(clock_, {at(place)}, "later");
+    if (number == 2 && place != 3) b_.remove(clock_, {at(place)});
+    if (number == 3 || number == 4) a_.put(clock_, {at(place)}, "concurrent");
+    if (number == 5) b_.put(clock_, {leaf("9")});
+    for (Peer* const peer : {&a_, &b_}) {
+      peer->persist();
+      copies_.push_back(peer->content());
+      if (number >= 5) peer->engine->cut_log(*peer->shop, 0, true);
+    }
+  }
+  void lose(Places of_a, Places of_b) {
+    lose(a_, of_a);
+    lose(b_, of_b);
+  }
+  void meet(bool has_bounds = true) {
+    Link link(clock_, a_, b_);
+    for (const std::size_t end : {0U, 1U})
+      if (!has_bounds) link.operate_on(end, drop_bounds);
+    link.run(milliseconds(4'000));
+  }
+  bool is_repaired() const {
+    return a_.engine->lost_leaves(*a_.shop).empty() && b_.engine->lost_leaves(*b_.shop).empty();
+  }
+  // Expects what a merge of the undamaged states has.
+  void expect_merged() const {
+    expect_equal(a_, b_);
+    for (unsigned place = 1; place <= places; ++place) {
+      std::set<Dot> expected;
+      for (std::size_t side = 0; side < 2; ++side)
+        for (const Dot& dot : dots_in(copies_[side], place))
+          if (dots_in(copies_[1 - side], place).contains(dot) || !dots_in(common_, place).contains(dot))
+            expected.insert(dot);
+      EXPECT_EQ(dots_in(a_.content(), place), expected) << place;
+    }
+  }
+
+ private:
+  static std::string at(unsigned place) { return leaf(std::to_string(place)); }
+  static bool drop_bounds(Message& message) {
+    if (auto* const want = std::get_if<Want>(&message); want != nullptr && want->full) want->lost.clear();
+    return true;
+  }
+  static std::set<Dot> dots_in(Content content, unsigned place) {
+    std::set<Dot> dots;
+    for (const LiveDot& each : content[at(place)]) dots.insert(each.dot);
+    return dots;
+  }
+  // Like the range of a block, it begins right behind the leaf before it.
+  static void lose(Peer& peer, Places lost) {
+    for (unsigned place = lost.first; place <= lost.last; ++place) peer.disk->lose("shop", at(place));
+    peer.restart();
+    EXPECT_TRUE(*peer.engine->distrust_range(*peer.shop, at(lost.last),
+                                             lost.first == 1 ? "" : at(lost.first - 1) + '\0',
+                                             at(lost.last) + '\0'));
+  }
+
+  TestClock clock_;
+  Peer a_{1, {}, true}, b_{2, {}, true};
+  Content common_;
+  std::vector<Content> copies_;
+};
+
+TEST(LostRangeSearch, TwoDamagedReplicasRepairEachOtherUnlessTheirRangesOverlap_R_DUR_6) {
+  std::vector<TwoLostRanges::Places> ranges;
+  for (unsigned first = 1; first <= TwoLostRanges::places; ++first)
+    for (unsigned last = first; last <= TwoLostRanges::places; ++last) ranges.push_back({first, last});
+  const std::size_t pairs = ranges.size() * ranges.size();
+  const std::size_t cases = pairs * TwoLostRanges::twists * TwoLostRanges::places;
+  for (std::size_t number = 0; number < cases && !HasFailure(); number += depth(11U, 1U, 1U)) {
+    SCOPED_TRACE(number);
+    const auto of_a = ranges[number % ranges.size()], of_b = ranges[number % pairs / ranges.size()];
+    const auto twist = static_cast<unsigned>(number / pairs);
+    TwoLostRanges world;
+    world.twist(twist / TwoLostRanges::places, twist % TwoLostRanges::places + 1);
+    world.lose(of_a, of_b);
+    world.meet();
+    const bool are_apart = of_a.last < of_b.first || of_b.last < of_a.first;
+    ASSERT_EQ(world.is_repaired(), are_apart);
+    if (are_apart) world.expect_merged();
+  }
+}
+
+TEST(LostRangeSearch, ASenderThatIgnoresTheBoundsRepairsNothingAndHarmsNothing_R_DUR_6) {
+  TwoLostRanges world;
+  world.twist(0, 1);
+  world.lose({1, 2}, {4, 4});
+  world.meet(false);
+  EXPECT_FALSE(world.is_repaired());
+  world.meet();
+  world.expect_merged();
+}
+
 // The store notices the damage when it reads the leaf.
 TEST_F(LostLeaf, IsFoundOutByReading_R_DUR_6) {
   ASSERT_TRUE(b.disk->rot("shop", k));
