@@ -81,7 +81,7 @@ struct FileHealth {
   std::uint64_t pages = 0;                   // In the file, 4,096 bytes each.
   std::uint64_t pages_checked = 0;           // By scrubs.
   std::uint64_t scrubs = 0;                  // How often all pages were checked.
-  std::uint64_t mended_pages = 0;            // Repaired, because one byte was wrong.
+  std::uint64_t mended_pages = 0;            // Repaired: one byte or an empty sector was wrong.
   std::uint64_t damaged_pages = 0;           // Their content is lost, so the replica writes nothing any more.
   std::uint64_t mended_leaves = 0;           // Written again after they were quarantined.
   std::vector<QuarantinedLeaf> quarantined;  // The current ones, sorted. At most 4,096.

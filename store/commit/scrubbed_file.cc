@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "store/file/damage/quarantined_rows.h"
 #include "store/file/sqlite_store.h"
 #include "sync/session.h"
 #include "sync/state/keyspace_state.h"
@@ -82,6 +83,9 @@ Result<bool> ScrubbedFile::check_next(Engine& engine, ReplicaLog& log) {
   if (unchecked_.empty()) {
     if (auto more = store_->scrub(slice_pages); more != false) return more;
     unchecked_ = engine.keyspace_names();
+    report_damage(engine, log);
+    for (const std::string& name : unchecked_)
+      mend_from_blocks(store_->database(), engine, *engine.find_keyspace(name));
   }
   return check_digests(engine, log).map([this] { return !unchecked_.empty(); });
 }

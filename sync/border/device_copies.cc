@@ -50,7 +50,7 @@ GossipBorder::ChunkFate TransferGuard::screen_device_copy(const Chunk& chunk, St
   const std::shared_ptr<LostCopies> copy = pass.copy;
   state.passes.end(PassSlot::Chunks::drop);
   // If the disk fails here, the store reports that, and the link is still good.
-  if (!may_fit || intake_.take_copy(state, *copy) != true)
+  if (!may_fit || intake_.take_copy(state, *copy, "a device's data") != true)
     receiver_.postpone_mending(now.monotonic + unfit_copy_pause);
   return ChunkFate::consumed;
 }

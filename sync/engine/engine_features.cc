@@ -11,6 +11,16 @@ namespace syncline {
 EngineParts& EngineParts::of(Engine& engine) { return *engine.impl_; }
 SpareIds& EngineInternals::spare_ids(Engine& engine) { return EngineParts::of(engine).spares; }
 
+Result<bool> EngineInternals::take_remains(Engine& engine, KeyspaceState& keyspace, LeafValues remains) {
+  LostCopies copy(keyspace.leaves().lost().list(), keyspace.version());
+  copy.version = keyspace.version();
+  for (auto& [leaf, value] : remains)
+    if (keyspace.leaves().lost().waits(leaf) && is_leaf_value(value, keyspace.actors().size()))
+      copy.values[leaf] = std::move(value);
+  EngineParts& parts = EngineParts::of(engine);
+  return parts.intake.take_copy(parts.keyspaces.of(keyspace), copy, "intact blocks of this store");
+}
+
 Audiences& Engine::audiences() { return impl_->audiences; }
 Beacons& Engine::beacons() { return impl_->beacons; }
 DeliveryTracker& Engine::delivery_desk() { return impl_->delivery; }

@@ -36,8 +36,8 @@ class Intake {
   Result<void> drain(OpenKeyspace& keyspace);
 
   // ---- lost leaves, without a pass (replacing_lost.cc) ----
-  // Repairs them with a device's copy if that fits the digest. Returns whether it did.
-  Result<bool> take_copy(OpenKeyspace& keyspace, LostCopies& copy);
+  // Repairs them with a copy if that fits the digest. Returns whether it did. The notice names `source`.
+  Result<bool> take_copy(OpenKeyspace& keyspace, LostCopies& copy, std::string_view source);
   // See Engine::give_up_lost_at().
   Result<void> give_up_lost(OpenKeyspace& keyspace, Time now);
 

@@ -23,14 +23,14 @@ std::size_t replace_lost_leaves(OpenKeyspace& keyspace, Mender::Plan& plan) {
 
 }  // namespace
 
-Result<bool> Intake::take_copy(OpenKeyspace& keyspace, LostCopies& copy) {
+Result<bool> Intake::take_copy(OpenKeyspace& keyspace, LostCopies& copy, std::string_view source) {
   auto plan = keyspace.mender.prepare_copy(copy);
   if (!plan) return tl::unexpected(plan.error());
   if (!plan->mends) return false;
   const std::size_t mended = replace_lost_leaves(keyspace, *plan);
   reports_.metrics().leaves_mended += mended;
   reports_.notice(Notice::Kind::leaf_mended, keyspace,
-                  fmt::format("repaired {} leaves with a device's data", mended));
+                  fmt::format("repaired {} leaves with {}", mended, source));
   reports_.note_news();
   return drain(keyspace).map([] { return true; });
 }

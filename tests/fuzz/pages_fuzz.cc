@@ -63,6 +63,24 @@ bool read_table_pages(std::string_view input) {
   return is_whole;
 }
 
+// The third page is lost, and the second one is the pointer map. Each row with an even number counts as
+// whole.
+bool rescue_table_pages(std::string_view input) {
+  const auto read = [&](std::uint32_t number, std::string& page) {
+    input.copy(page.data(), 64, std::size_t{number - 1} * 64);
+    return number == 3 ? PageState::lost : PageState::whole;
+  };
+  const auto is_even = [](const WalkedRow& row) { return row.columns[0].integer % 2 == 0; };
+  bool has_row = false;
+  const auto visit = [&](const WalkedRow* row) {
+    has_row = has_row || row != nullptr;
+    return Result<void>();
+  };
+  const CheckedRows rows{.have_rowids = !input.starts_with('i'), .is_whole = is_even};
+  EXPECT_TRUE(rescue_table(3, static_cast<std::uint32_t>(input.size() / 64), read, rows, visit));
+  return has_row;
+}
+
 // An inner page above a page with one row.
 std::string some_table_pages(sim::Rng& rng) {
   const std::string inner{5, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 3};
@@ -70,12 +88,20 @@ std::string some_table_pages(sim::Rng& rng) {
   return std::string(192, '\0').replace(64, inner.size(), inner).replace(128, lowest.size(), lowest);
 }
 
+std::string some_lost_page(sim::Rng& rng) {
+  const std::string lost{13, 0, 0, 0, 1, 0, 10, 0, 0, 10, 4, 2, 3, 0, 1, static_cast<char>(rng.next())};
+  std::string pages = std::string(256, '\0').replace(128, lost.size(), lost);
+  pages[55] = 3;  // The file has pointer maps.
+  return pages;
+}
+
 const AddTargets page_targets(
     {{.name = "write_ahead_log",
       .run = read_write_ahead_log,
       .seed = some_write_ahead_log,
       .bytes_max = 17'000},
-     {.name = "table_pages", .run = read_table_pages, .seed = some_table_pages, .bytes_max = 512}});
+     {.name = "table_pages", .run = read_table_pages, .seed = some_table_pages, .bytes_max = 512},
+     {.name = "lost_pages", .run = rescue_table_pages, .seed = some_lost_page, .bytes_max = 512}});
 
 }  // namespace
 }  // namespace syncline::fuzz

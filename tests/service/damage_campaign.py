@@ -10,6 +10,7 @@ import unittest
 from pathlib import Path
 
 from damage_rounds import DamageRound, overwrite
+from sector_rounds import SectorRounds
 
 FILES = {
     "database": "replica.db",
@@ -46,6 +47,13 @@ for kind, state, size, number in itertools.product(FILES, ("closed", "killed", "
     if (kind, state) != ("log", "closed"):
         play = functools.partialmethod(Campaign.play, kind, state, SIZES[size], has_peer=number % 2 == 1)
         setattr(Campaign, f"test_{kind}_{state}_{size}_{number}", play)
+
+
+class Sectors(SectorRounds):
+    def test_no_intact_row_is_lost(self) -> None:
+        for seed in range(50 * len(ROUNDS)):
+            self.play_anywhere(seed)
+
 
 if __name__ == "__main__":
     unittest.main()

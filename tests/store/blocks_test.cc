@@ -244,6 +244,9 @@ class DamagedBlock : public Blocks, public ::testing::WithParamInterface<BlockRo
       overwrite("SELECT bytes FROM bundles WHERE number" + third);
     }
   }
+  static bool is_intact() {
+    return GetParam() == BlockRot::number_in_stub || GetParam() == BlockRot::sign_in_stub;
+  }
   void overwrite(const std::string& query) {
     std::string file = read(path);
     {
@@ -270,12 +273,14 @@ TEST_P(DamagedBlock, HidesNoRecordAndIsRepairedByAPeer_R_DUR_6) {
   must(open_records().scrub());
   Replica replica = open_records();
   const std::vector<QuarantinedLeaf> reported = must(replica.scrub()).quarantined;
+  ASSERT_EQ(reported.empty(), is_intact());
+  if (is_intact()) return expect_all(replica);  // The block itself has repaired its stub.
   int lost = 0;
   for (int i = 0; i < records; ++i) {
     const std::string json = read_record(replica, i);
     EXPECT_THAT(json, ::testing::AnyOf(record_json(i), "damaged"));
     lost += json == "damaged" ? 1 : 0;
-    if (json != "damaged" || GetParam() == BlockRot::sign_in_stub) continue;
+    if (json != "damaged") continue;
     EXPECT_GE(record_key(i), reported.at(0).key);
   }
   EXPECT_EQ(read_record(replica, inside), "damaged");
@@ -297,7 +302,8 @@ TEST_P(DamagedBlock, LosesNeitherItsRecordsNorAWriteOfAnotherTypeAmongThem_R_DUR
   const std::string key = record_key(inside) + "/seen";
   const bool is_acknowledged = shop.update([&](Update& tx) { tx.reg(key).set(1); }).has_value();
   must(replica.scrub());
-  EXPECT_EQ(read_record(replica, inside - 1), "damaged");
+  const bool is_whole = is_intact() && !is_acknowledged;  // Otherwise the block lacks that write.
+  EXPECT_EQ(read_record(replica, inside - 1), is_whole ? record_json(inside - 1) : "damaged");
 
   ASSERT_TRUE(Wire(clock, replica, peer).sync());
 

@@ -115,6 +115,19 @@ class PageLanes {
   std::uint64_t total_ = usable_page_bytes * xxh3_per_byte;
 };
 
+// The pages that describe a store are mostly empty, and nothing else could replace them.
+bool mend_empty_sector(std::span<char> page, std::int64_t offset) {
+  constexpr std::size_t sector_bytes = 512;
+  for (std::size_t at = 0; at + sector_bytes < usable_page_bytes; at += sector_bytes) {
+    std::string tried(page.data(), page.size());
+    tried.replace(at, sector_bytes, sector_bytes, '\0');
+    if (page_sum(tried, offset) != stored_page_sum(tried)) continue;
+    tried.copy(page.data(), page.size());
+    return true;
+  }
+  return false;
+}
+
 }  // namespace
 
 bool mend_page(std::span<char> page, std::int64_t offset) {
@@ -143,7 +156,7 @@ bool mend_page(std::span<char> page, std::int64_t offset) {
       return true;
     }
   }
-  return false;
+  return mend_empty_sector(page, offset);
 }
 
 }  // namespace syncline

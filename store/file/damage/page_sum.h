@@ -39,8 +39,8 @@ constexpr bool has_single_byte(std::uint64_t bits) {
   return bits != 0 && bits <= 0xff;
 }
 
-// Corrects a page that fails its checksum because of one wrong byte. Otherwise returns false, and changes
-// nothing. Takes about 10 ms.
+// Corrects a page that fails its checksum because of one wrong byte, or of one sector that had only zeros.
+// Otherwise returns false, and changes nothing. Takes about 10 ms.
 bool mend_page(std::span<char> page, std::int64_t offset);
 
 }  // namespace syncline

@@ -1,13 +1,17 @@
 #include "store/file/damage/salvage.h"
 
+#include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "crdt/leaf_key.h"
 #include "fmt/core.h"
+#include "store/file/damage/leaf_holes.h"
 #include "store/file/damage/table_walk.h"
 #include "store/file/leaves/leaf_rows.h"
 
@@ -42,11 +46,10 @@ bool has_usable_key(const WalkedRow& row) {
          (row.is_verified || leaf.leaf.size() <= local_key_bytes_max || leaf.is_whole());
 }
 
-// Returns a leaf key between two leaves, or else the second leaf. Each is empty if the keyspace ends there.
-std::string key_between(std::string_view before, std::string_view after) {
-  std::string key =
-      before.empty() ? leaf_key("", Type{1}, "") : std::string(before).insert(before.size() - 2, "\1");
-  return after.empty() || key < after ? key : std::string(after);
+BundleRow bundle_in(const WalkedRow& row) {
+  const auto& columns = row.columns;
+  return {columns[0].integer, columns[1].integer, columns[2].integer,
+          columns[3].integer, columns[4].integer, columns[5].bytes};
 }
 
 class Salvage {
@@ -57,7 +60,9 @@ class Salvage {
   Result<Salvaged> run() {
     Result<void> done = begin_copy();
     if (done) done = copy_passes();
+    if (done) done = copy_bundles();
     if (done) done = copy_leaves();
+    if (done) done = close_holes();
     if (done) done = quarantine_rows();
     if (done) done = to_.commit();
     if (!done) return tl::unexpected(done.error());
@@ -66,7 +71,8 @@ class Salvage {
 
   Result<void> run_mixed(absl::FunctionRef<Result<void>(SqliteDatabase&)> settle) {
     Result<void> done = begin_copy();
-    if (done) done = copy_table("merged").map([](bool) {});
+    for (const char* const table : {"bundles", "merged"})
+      if (done) done = copy_table(table).map([](bool) {});
     const auto copy_leaf = [this](const WalkedRow* row) {
       return row != nullptr && leaf_in(*row).is_whole() ? insert(to_[Sql::put_leaf], *row, 5).map([](bool) {})
                                                         : Result<void>();
@@ -82,7 +88,7 @@ class Salvage {
     if (done) done = read_roots();
     if (done) done = copy_heads();
     // These rows have their own checksums, and the store works without any of them.
-    for (const char* const table : {"log", "prints", "tokens", "quarantine", "bundles"})
+    for (const char* const table : {"log", "prints", "tokens", "quarantine"})
       if (done) done = copy_table(table).map([](bool) {});
     return done;
   }
@@ -102,14 +108,18 @@ class Salvage {
         "store");
   }
 
+  PageState read(std::uint32_t number, std::string& page) {
+    const auto is_whole = from_.read_page(number, page);
+    if (is_whole && (*is_whole || mend_page(page, offset_of_page(number)))) return PageState::whole;
+    damaged_pages_.insert(number);
+    return is_whole && CheckedFiles::Suspect::of(page) ? PageState::with_known_rows : PageState::lost;
+  }
+
   Result<void> walk(std::uint32_t root, VisitWalkedRow visit) {
-    const auto read = [this](std::uint32_t number, std::string& page) {
-      const auto is_whole = from_.read_page(number, page);
-      if (!is_whole) return PageState::lost;
-      if (*is_whole || mend_page(page, offset_of_page(number))) return PageState::whole;
-      return CheckedFiles::Suspect::of(page) ? PageState::with_known_rows : PageState::lost;
-    };
-    return walk_table(root, pages_, read, visit);
+    return walk_table(root, pages_, std::bind_front(&Salvage::read, this), visit);
+  }
+  Result<void> rescue(const std::string& table, CheckedRows rows, VisitWalkedRow visit) {
+    return rescue_table(roots_[table], pages_, std::bind_front(&Salvage::read, this), rows, visit);
   }
 
   Result<void> read_roots() {
@@ -159,34 +169,55 @@ class Salvage {
                                             : "DELETE FROM staged; DELETE FROM merged");
   }
 
-  Result<void> copy_leaves() {
-    StoredPlace last;
-    bool is_in_hole = false;
-    auto copied = walk(roots_["leaves"], [&](const WalkedRow* row) -> Result<void> {
-      if (row == nullptr || !has_usable_key(*row)) {
-        result_.has_holes = is_in_hole = true;
-        return {};
-      }
-      StoredPlace place(row->columns[0].integer, row->columns[1].bytes);
-      Result<void> done = insert_walked(to_[Sql::put_leaf], *row, 5);
-      if (done && std::exchange(is_in_hole, false)) done = mark_hole(last, place);
-      last = std::move(place);
-      return done;
+  // Leaves the packed rows in `unlisted_`.
+  Result<void> copy_bundles() {
+    const auto is_whole = [](const WalkedRow& row) { return bundle_in(row).is_whole(); };
+    auto add = to_.connection().prepare("INSERT OR IGNORE INTO bundles VALUES (?, ?, ?, ?, ?, ?)");
+    if (!add) return tl::unexpected(add.error());
+    return rescue("bundles", {true, is_whole}, [&](const WalkedRow* row) -> Result<void> {
+      if (row == nullptr || row->place == WalkedRow::Place::loose) return {};
+      if (row->place == WalkedRow::Place::listed) return insert(*add, *row, 6).map([](bool) {});
+      unlisted_.emplace_back(bundle_in(*row), bundle_in(*row).bytes);
+      return {};
     });
-    return copied && is_in_hole ? mark_hole(last, {INT64_MAX, {}}) : copied;
   }
 
-  // Writes a damaged stub into each keyspace between two rows. Such a stub costs the range between its
-  // neighbours.
-  Result<void> mark_hole(const StoredPlace& before, const StoredPlace& after) {
-    auto ids = to_.connection().prepare("SELECT id FROM keyspaces WHERE id BETWEEN ? AND ? AND leaves > 0");
-    if (!ids) return tl::unexpected(ids.error());
-    return ids->bind(before.first, after.first).each([&] {
-      const std::int64_t id = ids->integer(0);
-      const std::string key =
-          key_between(id == before.first ? before.second : "", id == after.first ? after.second : "");
-      const LeafRow stub{.keyspace = id, .leaf = key};
-      return to_[Sql::put_leaf].bind(id, stub.leaf, stub.value, ~stub.right_checksum(), stub.bundle).run();
+  // An outdated copy has no stub, or comes after the current row.
+  Result<void> copy_unlisted_bundles() {
+    auto add = to_.connection().prepare(
+        "INSERT OR IGNORE INTO bundles SELECT ?1, ?2, ?3, ?4, ?5, ?6 "
+        "WHERE EXISTS (SELECT 1 FROM leaves WHERE keyspace = ?2 AND bundle = ?1)");
+    Result<void> done = add.map([](const Statement&) {});
+    for (const auto& [row, bytes] : unlisted_)
+      if (done)
+        done =
+            add->bind(row.number, row.keyspace, row.stub, row.leaves, row.checksum, std::string_view(bytes))
+                .run();
+    return done;
+  }
+
+  Result<void> copy_leaves() {
+    const auto is_whole = [](const WalkedRow& row) { return leaf_in(row).is_whole(); };
+    return rescue("leaves", {false, is_whole}, [&](const WalkedRow* row) -> Result<void> {
+      if (row == nullptr || !has_usable_key(*row)) {
+        holes_.note_missing();
+      } else if (row->place == WalkedRow::Place::listed) {
+        holes_.note_row(leaf_in(*row));
+        return insert_walked(to_[Sql::put_leaf], *row, 5);
+      } else if (row->place == WalkedRow::Place::packed || leaf_in(*row).is_stub()) {
+        holes_.note_doubtful(leaf_in(*row));
+      }
+      return {};
+    });
+  }
+
+  // Neither an unlisted stub nor an unlisted bundle can vouch for the other.
+  Result<void> close_holes() {
+    Result<void> done = holes_.restore_stubs();
+    if (done) done = copy_unlisted_bundles();
+    if (done && damaged_pages_.size() == 1) done = holes_.restore_leaves();
+    return done.and_then([this] { return holes_.mark(); }).map([this](bool has_marked) {
+      result_.has_holes = has_marked;
     });
   }
 
@@ -209,6 +240,9 @@ class Salvage {
   std::uint32_t pages_;
   SqliteDatabase& to_;
   std::map<std::string, std::uint32_t> roots_;  // The first page of each table.
+  std::set<std::uint32_t> damaged_pages_;
+  std::vector<std::pair<BundleRow, std::string>> unlisted_;  // Rows of `bundles`, and their bytes.
+  LeafHoles holes_{to_};
   Salvaged result_;
 };
 

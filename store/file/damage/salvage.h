@@ -11,7 +11,7 @@ namespace syncline {
 
 struct Salvaged {
   std::vector<StoredPlace> lost;  // The rows that are quarantined in the copy.
-  bool has_holes = false;         // Some of them stand for an unknown number of lost rows.
+  bool has_holes = false;         // Some of them stand for rows of `leaves` that may be lost.
   bool drops_passes = false;      // Unfinished passes were damaged, so the copy has none.
 };
 

@@ -20,8 +20,15 @@ struct WalkedRow {
     std::int64_t integer = 0;
     std::string_view bytes;
   };
+  // A page fills from its end. Before its first row, it may have outdated copies of rows that have moved.
+  enum class Place {
+    listed,  // The head of its page points to it.
+    packed,  // No head does, but all bytes behind it are whole rows or free. The last row comes first.
+    loose,   // It only lies on the page.
+  };
   std::array<Column, 10> columns;  // As many as the widest table has.
   bool is_verified = true;         // All its pages have right checksums.
+  Place place = Place::listed;
 };
 
 enum class PageState { whole, with_known_rows, lost };
@@ -31,5 +38,16 @@ using VisitWalkedRow = absl::FunctionRef<Result<void>(const WalkedRow* row)>;
 // Visits the rows in their order, and null at each place where rows may be missing. `pages` is the size of
 // the file. Fails only if `visit` does.
 Result<void> walk_table(std::uint32_t root, std::uint32_t pages, ReadTablePage read, VisitWalkedRow visit);
+
+// Describes a table whose rows have checksums of their own.
+struct CheckedRows {
+  bool have_rowids = false;
+  absl::FunctionRef<bool(const WalkedRow& row)> is_whole;
+};
+
+// Like walk_table(), but also visits the whole rows on lost pages, and the pages below those. Listed rows are
+// neighbours unless null comes between them, but such series come in any order.
+Result<void> rescue_table(std::uint32_t root, std::uint32_t pages, ReadTablePage read, CheckedRows rows,
+                          VisitWalkedRow visit);
 
 }  // namespace syncline

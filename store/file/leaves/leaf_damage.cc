@@ -83,6 +83,8 @@ Result<RowState> LeafDamage::examine(const StoredPlace& place) {
   if (*is_whole) return RowState::whole;
   if (quarantine_.contains(place) || quarantine_.range_at(place.first, place.second) != nullptr)
     return RowState::damaged;
+  // A search that meets a page with unknown content may miss a whole row. The salvage judges all of them.
+  if (database_.files().damaged_pages() > 0) return RowState::damaged;
   // Without a valid key, no peer can be asked for the leaf.
   const bool is_added = is_leaf_key(place.second) && quarantine_.add(place, std::nullopt);
   const Result<void> done =
