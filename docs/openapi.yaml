@@ -1899,11 +1899,17 @@ paths:
                   keys: {type: array, items: {type: string}}
                   ranges:
                     type: array
-                    description: Lost blocks, each with the documents after `key` and up to `last`.
+                    description: The keys after `key` and up to `last` may be lost. Null stands for the end.
                     items:
                       type: object
-                      properties: {key: {type: string}, last: {type: string}}
-                  unsound: {type: boolean}
+                      properties: {key: {type: string}, last: {type: [string, 'null']}}
+                  values: {type: integer, description: How many values the keyspace should have.}
+                  values_lost: {type: integer, description: How many of them can't be read.}
+                  unsound: {type: boolean, description: Further keys are missing or outdated.}
+                  outdated:
+                    type: array
+                    description: The keys that the recent log shows to be outdated.
+                    items: {type: string}
                   lost_commits: {type: boolean}
         4XX: {$ref: '#/components/responses/Refused'}
         5XX: {$ref: '#/components/responses/Failed'}
@@ -3177,6 +3183,7 @@ components:
                   key: {type: string}
                   last: {type: string, description: All documents after `key` are lost up to this one.}
         removed: {type: boolean, description: A file of the open store was removed or replaced.}
+        format: {type: integer, description: "The format of the file, or 0 without one."}
         migrated_percent: {type: integer}
         files: {type: integer}
         files_damaged: {type: integer}

@@ -95,8 +95,8 @@ struct Finding {
     // Error: Some values fail their checksums, or a keyspace doesn't match its digest. The disk has damaged
     // the data, or the store was copied while it was written.
     // Remedy: Check the disk, and list the damage with `syncline scrub`. Connect a hub that has the data, or
-    // adopt a device that has it. Otherwise restore a backup, or keep what is left with `syncline give-up
-    // KEYSPACE`. An agreed keyspace needs another hub or a backup. See docs/operate/durability.md.
+    // one that you start from a backup, or adopt a device. Otherwise keep what is left with `syncline give-up
+    // KEYSPACE`. An agreed keyspace needs another hub or a backup. See docs/operate/repair.md.
     values_damaged,
     // Error: The scrub, which checks all stored data, couldn't finish. So damage may go unnoticed.
     // Remedy: Check the disk, and run `syncline scrub`. If that fails again, restore a backup. See

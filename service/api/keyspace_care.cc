@@ -7,7 +7,6 @@
 #include "net/crypto/identity.h"
 #include "service/api/call.h"
 #include "service/daemon/restore_steps.h"
-#include "store/health/lost_keys.h"
 #include "store/keyspaces/keyspace_admin.h"
 #include "sync/transaction/erasing.h"
 
@@ -17,6 +16,16 @@ namespace {
 constexpr std::size_t named_keyspaces_max = 100;  // An answer only counts further ones.
 // A drop waits this long for the answers of hubs, and a millisecond for each keyspace.
 constexpr milliseconds drop_patience{5'000};
+
+Json loss_to_json(const KeyspaceAdmin::Loss& loss) {
+  Json json{{"unsound", loss.is_unsound},
+            {"values", loss.leaves},
+            {"values_lost", loss.leaves - std::min(loss.leaves, loss.readable)}};
+  for (const auto& [key, last] : loss.ranges)
+    json["ranges"].push_back({{"key", key}, {"last", last ? Json(*last) : Json()}});
+  if (!loss.outdated.empty()) json["outdated"] = loss.outdated;
+  return json;
+}
 
 // Returns the keyspace that the request names, if it is here and the caller may write to it.
 std::string own_keyspace(const Call& call) {
@@ -360,20 +369,24 @@ Response post_give_up(Call& call) {
   const bool is_real = is_meant(call, call.required("keyspace"));
   const std::string name =
       is_reserved(call.required("keyspace")) ? call.required("keyspace") : own_keyspace(call);
-  Json keys = Json::array();
-  Json ranges = Json::array();
-  for (const QuarantinedLeaf& leaf : health.quarantined) {
-    if (leaf.keyspace != name) continue;
-    if (keys.empty() || keys.back() != leaf.key) keys.push_back(leaf.key);
-    if (const auto last = last_key_of_block(leaf)) ranges.push_back({{"key", leaf.key}, {"last", *last}});
-  }
-  const bool is_unsound = std::binary_search(health.unsound.begin(), health.unsound.end(), name);
-  if (is_real && (is_unsound || !keys.empty())) {
+  const auto is_known = [&](const FileHealth& now) {
+    return now.damaged_pages > 0 || std::ranges::binary_search(now.unsound, name) ||
+           std::ranges::count(now.quarantined, name, &QuarantinedLeaf::keyspace) > 0;
+  };
+  Json answer{{"done", is_real}, {"keys", Json::array()}, {"unsound", false}};
+  if (!is_known(health)) return json_response(answer);
+  const KeyspaceAdmin::Loss loss = or_refuse(KeyspaceAdmin(replica).measure_loss(name));
+  const FileHealth rest = replica.health();  // The store may have repaired itself.
+  if (!is_known(rest)) return json_response(answer);
+  Json& keys = answer["keys"];
+  for (const QuarantinedLeaf& leaf : rest.quarantined)
+    if (leaf.keyspace == name && (keys.empty() || keys.back() != leaf.key)) keys.push_back(leaf.key);
+  if (is_real) {
     or_refuse(replica.give_up_damage(name));
     log_removal(call, "gave up damaged data", {{"keyspace", name}, {"keys", std::to_string(keys.size())}});
   }
-  Json answer{{"done", is_real}, {"keys", keys}, {"unsound", is_unsound}};
-  if (!ranges.empty()) answer["ranges"] = std::move(ranges);
+  answer.update(loss_to_json(loss));
+  if (std::ranges::binary_search(rest.unsound, name)) answer["unsound"] = true;
   return json_response(answer);
 }
 

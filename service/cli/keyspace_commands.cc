@@ -64,6 +64,31 @@ std::string lag_cell(const Json& standing) {
          (since == standing.end() ? "" : " since " + duration_text(milliseconds(since->get<std::int64_t>())));
 }
 
+constexpr const char* backup_advice =
+    "Try a backup first: start a second daemon from it, with --join to this one. That may repair all.\n";
+
+// Older daemons count no values.
+std::string loss_text(const Json& answer) {
+  std::string text = answer.at("done") ? "Gave up" : "This would give up";
+  text += " the damaged data at or after these keys. A peer that still has it brings it back.\n";
+  const Json ranges = answer.value("ranges", Json::array());
+  for (const Json& key : answer.at("keys"))
+    if (std::ranges::none_of(ranges, [&](const Json& range) { return range.at("key") == key; }))
+      text += "  " + shown_json(key) + "\n";
+  for (const Json& range : ranges)
+    text += fmt::format("  all documents after {}, up to {}\n", shown_json(range.at("key")),
+                        range.at("last").is_null() ? "the end" : shown_json(range["last"]));
+  if (answer.at("unsound")) text += "  unknown keys, which are missing or outdated\n";
+  for (const Json& key : answer.value("outdated", Json::array()))
+    text += "  " + shown_json(key) + " is outdated: write it again\n";
+  if (answer.contains("values"))
+    text += fmt::format("That is {} of {}. Each field of a document counts as one.\n",
+                        answer.at("values_lost").dump(), counted(answer["values"], "value"));
+  if (!answer.at("unsound"))
+    text += "Without them, the digest can't show whether the disk has also lost a write of other keys.\n";
+  return text;
+}
+
 }  // namespace
 
 int run_keyspaces(const CommandLine& line) {
@@ -143,13 +168,7 @@ int run_give_up(const CommandLine& line) {
   const Json answer = ask_to_remove(line, "/v1/give-up", {{"keyspace", line.argument(0)}});
   if (answer.at("keys").empty() && !answer.at("unsound"))
     return show(line, answer, "No damage is known in this keyspace; syncline scrub looks for it.\n");
-  std::string text = answer.at("done") ? "Gave up" : "This would give up";
-  text += " the damaged data at or after these keys. A peer that still has it brings it back.\n";
-  for (const Json& key : answer.at("keys")) text += "  " + shown_json(key) + "\n";
-  for (const Json& range : answer.value("ranges", Json::array()))
-    text += fmt::format("  all documents after {}, up to {}\n", shown_json(range.at("key")),
-                        shown_json(range.at("last")));
-  if (answer.at("unsound")) text += "  unknown keys, which are missing or outdated\n";
+  const std::string text = loss_text(answer) + (answer.at("done") ? "" : backup_advice);
   return show_removal(line, answer, text, line.argument(0));
 }
 

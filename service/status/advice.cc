@@ -368,8 +368,9 @@ std::string advice_with_placeholders(const Finding& finding, bool is_device) {
       return std::string("Check the disk; syncline scrub names the data. ") +
              (is_agreed(finding.keyspace) || has_votes(finding.keyspace)
                   ? "Connect another hub, or restore a backup."
-                  : "Adopt a device that differs, or connect a hub or device that has the data. If none "
-                    "does, run: syncline give-up KEYSPACE");
+                  : "Adopt a device that differs, or connect a hub or device that has the data, such as a "
+                    "second daemon that you start from a backup. If none does, run: syncline give-up "
+                    "KEYSPACE");
     case joining:
       return advice_for_joining(finding);
     case changes_lost:

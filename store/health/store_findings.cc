@@ -19,8 +19,8 @@ constexpr std::uint64_t store_room_min = std::uint64_t{256} << 20;
 const char* repair_of(const std::string& keyspace) {
   return is_agreed(keyspace) || has_votes(keyspace)
              ? "Check the disk. Connect another hub, or restore a backup."
-             : "Check the disk. Adopt a device that differs, or connect a hub or device that has the data. "
-               "If none does, give the data up.";
+             : "Check the disk. Adopt a device that differs, or connect a hub or device that has the data, "
+               "such as a second replica that you open from a backup. If none does, give the data up.";
 }
 
 }  // namespace

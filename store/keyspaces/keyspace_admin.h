@@ -43,6 +43,19 @@ class SYNCLINE_EXPORT KeyspaceAdmin {
     std::size_t leaves = 0;       // How many an heir must read before it confirms.
   };
 
+  // What Replica::give_up_damage() would accept in one keyspace.
+  struct Loss {
+    struct Range {
+      std::string key;                  // The lost leaves follow the readable ones of this key.
+      std::optional<std::string> last;  // No greater key is lost. Without it, any may be.
+    };
+    std::size_t leaves = 0;               // How many the keyspace should have.
+    std::size_t readable = 0;             // How many it has.
+    std::vector<Range> ranges{};          // Only those that concern several keys.
+    bool is_unsound = false;              // Further keys are missing or outdated.
+    std::vector<std::string> outdated{};  // Those that the recent log shows to be outdated.
+  };
+
   // May outlive the replica.
   explicit KeyspaceAdmin(Replica& replica) : state_(replica.state_) {}
 
@@ -75,6 +88,8 @@ class SYNCLINE_EXPORT KeyspaceAdmin {
   void for_each_session(absl::FunctionRef<void(const Session&)> visit) const;
   // Like Replica::check_writable(), but first waits for the commit that is running.
   Result<void> await_disk() const;
+  // Reads the whole keyspace if it has known damage. Fails like Replica::give_up_damage().
+  Result<Loss> measure_loss(std::string_view name) const;
 
   // ---- holds ----
   // Holds back the deletions that trust this replica's state: of files without a reference, of expired keys,

@@ -5,6 +5,7 @@
 
 #include "sync/names/name_quotas.h"
 #include "sync/names/seed_id.h"
+#include "sync/state/dot_ranges.h"
 
 namespace syncline {
 
@@ -98,6 +99,34 @@ Result<std::size_t> count_sound_leaves(const KeyspaceState& keyspace) {
     return true;
   });
   return scanned.map([&] { return count; });
+}
+
+std::vector<LeafRange> lost_ranges(const KeyspaceState& keyspace) {
+  const LostLeaves& lost = keyspace.leaves().lost();
+  std::vector<LeafRange> ranges;
+  for (const std::string& leaf : lost.list()) ranges.push_back(lost.range_around(leaf));
+  return ranges;
+}
+
+std::set<std::string> outdated_leaves(const KeyspaceState& keyspace) {
+  std::set<std::string> outdated;
+  ChangeReader reader;
+  std::vector<IndexedRange> removed;
+  for (std::uint64_t number = keyspace.log().begin(); number < keyspace.log().end(); ++number) {
+    const LogEntry entry = keyspace.log()[number];
+    if (!entry.whole) continue;
+    for (const RowView& row : reader.read(entry).rows) {
+      if (row.removed.empty() || keyspace.leaves().lost().waits(row.leaf)) continue;
+      const auto value = keyspace.leaves().find(row.leaf);
+      if (!value || !*value) continue;
+      removed.assign(row.removed.begin(), row.removed.end());
+      sort_and_join(removed);
+      for_each_run_in(**value, [&](const IndexedLive& run) {
+        if (has_any_of(removed, run.dot, run.count)) outdated.emplace(row.leaf);
+      });
+    }
+  }
+  return outdated;
 }
 
 }  // namespace syncline

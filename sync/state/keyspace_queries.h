@@ -1,6 +1,10 @@
 // Questions about the log, the actors and the leaves of a keyspace. Internal to sync/ and store/.
 #pragma once
 
+#include <set>
+#include <string>
+#include <vector>
+
 #include "crdt/export.h"
 #include "crdt/version.h"
 #include "sync/access_rules.h"
@@ -27,5 +31,10 @@ std::size_t seed_count(const KeyspaceState& keyspace);
 SYNCLINE_EXPORT std::size_t actors_of(const KeyspaceState& keyspace, const ActorPrefix& writers);
 // Returns how many leaves can be read. It reads them all.
 SYNCLINE_EXPORT Result<std::size_t> count_sound_leaves(const KeyspaceState& keyspace);
+// Returns the range of each lost leaf that waits for a repair, in order. Ranges may repeat.
+SYNCLINE_EXPORT std::vector<LeafRange> lost_ranges(const KeyspaceState& keyspace);
+// Returns the readable leaves that still have a dot which a change in the log has removed, sorted. That shows
+// stale pages while lost leaves make the digest useless.
+SYNCLINE_EXPORT std::set<std::string> outdated_leaves(const KeyspaceState& keyspace);
 
 }  // namespace syncline
