@@ -136,7 +136,7 @@ std::span<const Command> all_commands() {
       {"purge", "", "Remove erased and overwritten values from the files of the store", asks, run_purge},
       {"convert", "FORMAT", "Give the store the compact format 7, or 6 for a rollback to 0.6", asks,
        run_convert},
-      {"scrub", "", "Check the whole store for damage", asks, run_scrub},
+      {"scrub", "", "Check the whole store, or a backup, for damage", reads, run_scrub},
       {"give-up", "[KEYSPACE]", "Stop waiting for a repair of damaged keys; needs --really",
        "really commits" + asks, run_give_up},
       {"reload", "", "Read secrets, certificates, tokens, the policy and the rules again", "dry-run" + asks,

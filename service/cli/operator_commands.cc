@@ -5,10 +5,12 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "service/api/call.h"
 #include "service/attachments/file_words.h"
 #include "service/cli/attachments/backup_files.h"
 #include "service/cli/new_file.h"
 #include "service/cli/output.h"
+#include "store/file/backup_reader.h"
 
 namespace syncline::service {
 namespace {
@@ -51,6 +53,24 @@ std::size_t write_backup(const CommandLine& line, std::string& damage) {
                       });
   file.finish();
   return size;
+}
+
+int scrub_backup(const CommandLine& line) {
+  const CheckedBackup checked = or_refuse(check_backup(line.option("from-backup")));
+  const FileHealth& health = checked.health;
+  const DamagedData damage{health.quarantined, health.unsound};
+  const bool lacks_data = !damage.empty() || health.damaged_pages > 0 || health.has_lost_commits;
+  const bool is_whole = !lacks_data && !checked.is_cut_off && health.mended_pages + health.rebuilds == 0;
+  const char* const verdict = is_whole             ? "no damage"
+                              : checked.is_cut_off ? "the file is cut off, so use another copy"
+                              : lacks_data         ? "there is damage, so keep your other backups"
+                                                   : "there is damage, but a restore repairs it";
+  Json answer{{"whole", is_whole}, {"bytes", checked.bytes}, {"format", checked.format}};
+  std::string text =
+      fmt::format("Checked {} kB in format {}: {}.\n", checked.bytes / 1000, checked.format, verdict);
+  if (!damage.empty()) text += damaged_keys_text(answer["damage"] = damage_to_json(damage));
+  show(line, answer, text);
+  return is_whole ? done : answer_is_no;
 }
 
 // Without --timeout, the daemon waits as long as its data needs, but at most ten minutes.
@@ -229,6 +249,7 @@ int run_purge(const CommandLine& line) {
 }
 
 int run_scrub(const CommandLine& line) {
+  if (line.has("from-backup")) return scrub_backup(line);
   if (::isatty(STDERR_FILENO) != 0) fmt::print(stderr, "The daemon reads its whole store...\n");
   const Json health = Client(line).ask(
       {.method = Client::Method::post, .path = "/v1/scrub", .patience = whole_store_patience});

@@ -229,6 +229,8 @@ void expose_logins(Exposition& out, const LoginStatus& status) {
 void expose_daemon(Exposition& out, Daemon& daemon) {
   const ServerMetrics& http = daemon.server->metrics();
   out.metric("ready", "1 if /readyz succeeds.").is(daemon.check_ready() ? 1 : 0);
+  out.metric("store_format", "The format of the store's file, or 0 without one.")
+      .is(static_cast<std::uint64_t>(daemon.replica.disk_format()));
   out.metric("rules_differing_hubs", "Linked hubs that have other rules than this one.")
       .is(daemon.write_rules.differing_hubs().size());
   out.metric("http_connections", "Open connections, with streams of events.").is(http.connections);

@@ -193,6 +193,7 @@ Response get_status(Call& call) {
   const std::vector<std::string>& unheld = health.diagnosis().unheld();
   Json store = health_to_json(health.store());
   store["id"] = daemon.replica.member_id();
+  store["format"] = daemon.replica.disk_format();
   store["origin"] = origin_to_json(health.store().origin);
   store["bytes"] = bytes_in(daemon.options.folder);
   std::error_code error;

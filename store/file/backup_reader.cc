@@ -8,10 +8,14 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <span>
 #include <utility>
 
 #include "fmt/core.h"
+#include "store/file/cell_reader.h"
+#include "store/file/damage/copy_check.h"
+#include "store/file/sqlite_schema.h"
 #include "store/file/sqlite_store.h"
 #include "store/system/files.h"
 
@@ -196,9 +200,7 @@ Result<void> check_is_database(const std::string& path) {
   return {};
 }
 
-}  // namespace
-
-Result<Replica> open_backup(const std::string& path) {
+Result<std::unique_ptr<SqliteStore>> open_overlaid(const std::string& path) {
   // SQLite gives a meaning to some relative names, such as ":memory:".
   const std::string whole = os::absolute_path(path);
   if (const auto facts = os::facts_of(whole); !facts || !facts->is_regular)
@@ -206,7 +208,49 @@ Result<Replica> open_backup(const std::string& path) {
   if (is_open_elsewhere(whole))
     return failure(Errc::storage, path + " is in use: ask its daemon, or make a backup of it");
   if (const auto checked = check_is_database(path); !checked) return tl::unexpected(checked.error());
-  auto store = SqliteStore::open({.path = whole, .vfs = OverlayVfs::name(), .side_files = false});
+  return SqliteStore::open({.path = whole, .vfs = OverlayVfs::name(), .side_files = false});
+}
+
+Result<FileHealth> scrub_alone(SqliteStore& store) {
+  if (const auto head = store.load(); !head) return tl::unexpected(head.error());
+  store.scrub_from_start();
+  Result<bool> has_more = true;
+  while (has_more == true) has_more = store.scrub(SIZE_MAX);
+  if (!has_more) return tl::unexpected(has_more.error());
+  FileHealth health = store.health();
+  if (health.damaged_pages > 0) return health;
+  auto checked = check_copy(store.database(), {});
+  if (!checked) return tl::unexpected(checked.error());
+  std::set<std::string>& unsound = checked->unequal;
+  unsound.merge(checked->unproven);
+  for (const QuarantinedLeaf& leaf : health.quarantined) unsound.erase(leaf.keyspace);
+  unsound.insert(health.unsound.begin(), health.unsound.end());
+  health.unsound.assign(unsound.begin(), unsound.end());
+  health.damaged_pages = checked->has_whole_tree ? 0 : 1;
+  return health;
+}
+
+}  // namespace
+
+Result<CheckedBackup> check_backup(const std::string& path) {
+  constexpr std::size_t format_in_header = 60;
+  const auto store = open_overlaid(path);
+  auto health = store ? scrub_alone(**store) : tl::unexpected(store.error());
+  if (!health && health.error().code == Errc::damaged)
+    return failure(Errc::damaged, fmt::format("{} is damaged or cut off, so use another backup ({})", path,
+                                              health.error().detail));
+  if (!health) return tl::unexpected(health.error());
+  const auto file = os::File::open(path, os::File::Use::read);
+  const auto facts = file ? file->facts() : std::nullopt;
+  std::string version(4, '\0');
+  if (!facts || !file->read_at(format_in_header, version))
+    return failure(Errc::storage, path + " can't be read: check its permissions");
+  return CheckedBackup{std::move(*health), static_cast<int>(format_of_version(number32(version, 0))),
+                       facts->size, unsigned_of(facts->size) % file_page_bytes != 0};
+}
+
+Result<Replica> open_backup(const std::string& path) {
+  auto store = open_overlaid(path);
   if (!store) return tl::unexpected(store.error());
   (*store)->check_copies({.only_reads = true});
   ReplicaOptions options;

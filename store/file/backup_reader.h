@@ -3,6 +3,7 @@
 // Internal to store/ and service/.
 #pragma once
 
+#include <cstdint>
 #include <string>
 
 #include "crdt/export.h"
@@ -17,5 +18,15 @@ namespace syncline {
 // Fails with `invalid_argument` if there is no such file, and with `storage` if it can't be read, isn't a
 // store, or is in use. Otherwise fails like Replica::open().
 SYNCLINE_EXPORT Result<Replica> open_backup(const std::string& path);
+
+struct CheckedBackup {
+  FileHealth health;  // As after a scrub. The repairs that it counts haven't reached the file.
+  int format = 0;
+  std::int64_t bytes = 0;
+  bool is_cut_off = false;  // The file ends within a page.
+};
+
+// Checks all pages and digests of such a file. Fails like open_backup().
+SYNCLINE_EXPORT Result<CheckedBackup> check_backup(const std::string& path);
 
 }  // namespace syncline

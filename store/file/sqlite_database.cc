@@ -55,6 +55,11 @@ Result<int> check_format(Connection& connection, const CheckedFiles& files,
     if (!*answer) return tl::unexpected(answer->error());
   if (*id == 0 && *tables == 0)
     return make_tables(connection, options.new_format).map([&] { return options.new_format; });
+  // A later release may have other checksums, but no such number for its format.
+  constexpr std::int64_t format_max = 0xffff;
+  if ((*id != store_application_id || *format < 0 || *format > format_max) && files.has_met_damage() &&
+      connection.integer("SELECT count(*) FROM sqlite_schema WHERE name IN ('actors', 'leaves')") == 2)
+    return failure(Errc::damaged, "the header of the store fails its checksum");
   if (*id != store_application_id) return failure(Errc::storage, path + " isn't a Syncline store");
   if (!is_known_format(*format))
     return failure(Errc::unsupported,

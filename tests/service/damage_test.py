@@ -7,6 +7,7 @@ from unittest import mock
 
 from damage_rounds import LOST_COMMITS, DamageRound, overwrite
 from harness import eventually, syncline
+from sector_rounds import SectorRounds
 
 STORE, LOG = Path("hub/replica.db"), Path("hub/replica.db-wal")
 
@@ -70,6 +71,54 @@ class OnlyHub(DamageRound):
         self.hub.start()
         self.assertIn("match its digest", " ".join(self.end_with_audit()))
 
+    def test_giving_up_names_a_stale_page_that_other_damage_hides(self) -> None:
+        self.hub.cli("purge")
+        self.hub.stop()
+        before = STORE.read_bytes()
+        self.hub.start()
+        self.write({"card/5": self.written["card/5"] | {"rank": 6}})
+        self.hub.stop()
+        page = before.index(b"title 5.") // 4096 * 4096
+        overwrite(STORE, page, before[page:page + 4096])
+        overwrite(STORE, STORE.read_bytes().index(b"title 79."), b"garbage")
+        self.hub.start()
+        self.hub.cli("scrub", status=1)
+        told = self.hub.cli("give-up", "shop", status=1)
+        self.assertRegex(told, r'(?s)"card/79".*"card/5" is outdated.* 6 of 482 values.*Try a backup first')
+        self.assertTrue(json.loads(self.hub.cli("give-up", "shop", "--really", "shop", "--json"))["unsound"])
+
+    def test_giving_up_refuses_while_a_page_of_keys_is_lost(self) -> None:
+        self.hub.cli("purge")
+        self.hub.stop()
+        overwrite(STORE, STORE.read_bytes().index(b"card/5\0") // 4096 * 4096, bytes(4096))
+        self.hub.start()
+        self.hub.cli("scrub", status=1)
+        for really in (), ("--really", "shop"):
+            self.assertIn("make a backup", self.hub.cli("give-up", "shop", *really, "--json", status=2))
+
+    def test_a_scrub_checks_a_backup(self) -> None:
+        whole = Path("older.db").read_bytes()
+        self.assertIn("in format 7: no damage", syncline("scrub", "--from-backup", "older.db").stdout)
+        value = whole.index(b"title 5.")
+        for content, verdict in (
+            (whole[:-100], "cut off"),
+            (whole[:-4096], "cut off"),
+            (whole[:value] + b"garbage" + whole[value + 7:], '"card/5" in "shop"'),
+            (whole[:value] + b"T" + whole[value + 1:], "a restore repairs it"),
+            (whole[:60] + b"XXXX" + whole[64:], "is damaged"),
+            (whole[:68] + b"XXXX" + whole[72:], "is damaged"),
+        ):
+            Path("bad.db").write_bytes(content)
+            done = syncline("scrub", "--from-backup", "bad.db")
+            self.assertIn(verdict, done.stdout + done.stderr)
+            self.assertNotEqual(done.returncode, 0, verdict)
+            self.assertEqual(Path("bad.db").read_bytes(), content)
+
+    def test_the_status_shows_the_format(self) -> None:
+        self.hub.cli("convert", "6")
+        self.assertIn("The store has format 6.", self.hub.cli("status"))
+        self.assertIn("syncline_store_format 6", self.hub.ask("GET", "/metrics").body)
+
     def test_a_damaged_large_value_costs_only_itself(self) -> None:
         note = self.written["card/8"]["note"]
         self.hub.stop()
@@ -108,6 +157,14 @@ class OnlyHub(DamageRound):
         self.assertIn("quarantine", " ".join(self.end_with_audit()))
         self.assertEqual(self.written.keys() - self.hub.keys().keys(), {"card/5"})
         self.hub.cli("backup", "whole.db")
+
+
+class BadSector(SectorRounds):
+    def test_no_intact_row_is_lost(self) -> None:
+        for kind in "leaves leaf", "leaves internal", "bundles leaf", "bundles internal":
+            for sector in 0, 7:
+                self.play_on(kind, sector)
+        self.play_on("keyspaces leaf", 3)
 
 
 class TwoHubs(DamageRound):
