@@ -77,6 +77,9 @@ class Operating(Case):
     def test_restore(self):
         self.follow("restore.md")
 
+    def test_repair(self):
+        self.follow("repair.md")
+
     def test_backup(self):
         self.follow("backup.md")
 
