@@ -33,10 +33,12 @@ function wordsFor(status: Status): [tone: string, text: string] {
   // A board that the user can't open has its own notice.
   const has = (kind: string) =>
     problems.some((each) => each.kind === kind && (kind !== 'delivery' || each.keyspace === null));
-  if (has('storage') || storage === 'stalled') return ['bad', 'Not saving'];
+  const hasStopped = problems.some(({ kind, cause }) => kind === 'storage' && cause === 'store_stopped');
+  if (hasStopped || storage === 'stalled') return ['bad', 'Not saving'];
   if (has('login') || has('delivery') || has('files') || refused.length > 0) return ['bad', 'Refused'];
   if (unsaved > 0) return [connection === 'connected' ? 'good' : 'warn', 'Saving…'];
   if (connection === 'connected') {
+    if (has('storage')) return ['warn', 'Changes may be lost'];
     if (has('set_aside')) return ['warn', 'Work set aside'];
     if (!current) return ['warn', 'Updating…'];
     return ['good', safe ? 'Saved and synced' : 'Syncing…'];
