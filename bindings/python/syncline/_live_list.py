@@ -114,7 +114,8 @@ class LiveList(View, list[Any]):
         first = self._steps.index(step)
         if first == at or self[first] is not self[at] or list(map(id, self)) != self._addresses:
             return None
-        others = [*self[:first], value, *self[first + 1 :]]
+        others = list(self)
+        others[first] = value
         has_cells = any(each is None or type(each) is bool for each in others)
         has_cells = has_cells or others.count(0) + others.count("") > 1
         return None if has_cells or others.count(value) + others.count(self[at]) > 2 else first
