@@ -310,12 +310,15 @@ void Mesh::hurry() {
 void Mesh::replace_silent_hub() {
   const std::vector<TcpLink*> open = links_.open();
   const auto is_silent = [this](const TcpLink* link) {
-    return link->peer().admitted && now() - std::max(link->peer().heard, *hurries_since_) >= Departure::silence_max;
+    return link->peer().admitted &&
+           now() - std::max(link->peer().heard, *hurries_since_) >= Departure::silence_max;
   };
   if (open.size() < 2 || !std::ranges::all_of(open, is_silent)) return;
-  TcpLink& newest = **std::ranges::max_element(open, {}, [](const TcpLink* link) { return link->peer().link; });
+  TcpLink& newest =
+      **std::ranges::max_element(open, {}, [](const TcpLink* link) { return link->peer().link; });
   const std::string reason = "the hub doesn't answer, and this device is about to stop";
-  if (topology_.put_last(newest.peer(), reason, links_.peers(), now())) dismiss(newest, reason, Milliseconds(0));
+  if (topology_.put_last(newest.peer(), reason, links_.peers(), now()))
+    dismiss(newest, reason, Milliseconds(0));
 }
 
 void Mesh::leave() {
