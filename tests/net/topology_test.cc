@@ -42,7 +42,7 @@ class TopologyTest : public ::testing::Test {
   void unlink(const LinkPeer& peer) { links_.remove(peer); }
 
   NodeOptions options_{.backoff_min = milliseconds(100), .backoff_max = milliseconds(1'000), .seed = 1};
-  Topology topology_{node(5), "10.0.0.5:1", options_};
+  Topology topology_{node(5), "10.0.0.5:1", options_, 1};
   LinkPeers links_;
   const milliseconds now_{0};
 
@@ -282,10 +282,20 @@ TEST_F(TopologyTest, ALinkThatEndedLeavesItsPlaceToOthers_R_RES_1) {
 
 TEST_F(TopologyTest, DoesNotWantALinkWithItself) {
   topology_.join("localhost:1", now_);
-  const LinkPeer& self = link({.dialled = "localhost:1", .node = node(5), .address = "10.0.0.5:1"});
+  const LinkPeer& self = link({.dialled = "localhost:1", .remote = at("127.0.0.1:1"), .node = node(5), .address = "10.0.0.5:1", .is_local = true});
   EXPECT_EQ(topology_.handle_greeted(self, now_), "that is this node itself");
   unlink(self);
   EXPECT_THAT(topology_.take_due(links_, now_ + minutes(1)).due, IsEmpty());
+}
+
+TEST_F(TopologyTest, DialsAnAddressAgainThatHasLedBackByADetour) {
+  topology_.join("10.9.9.9:1", now_);
+  const LinkPeer& self = dialled("10.9.9.9:1", node(5));
+  EXPECT_EQ(topology_.handle_greeted(self, now_), "that is this node itself");
+  unlink(self);
+  EXPECT_THAT(topology_.surroundings(links_).unanswered, ElementsAre("10.9.9.9:1"));
+  EXPECT_THAT(topology_.take_due(links_, now_).due, IsEmpty());
+  EXPECT_THAT(topology_.take_due(links_, now_ + seconds(1)).due, ElementsAre("10.9.9.9:1"));
 }
 
 TEST_F(TopologyTest, DialsSeedsAndTheLastPeersFirstAndKeepsRoomForNewAddresses) {
