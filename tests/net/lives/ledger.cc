@@ -37,7 +37,7 @@ std::optional<std::size_t> Ledger::add(Entry entry) {
   return entries_.size() - 1;
 }
 
-Writes Ledger::commit(Host& host, std::optional<std::size_t> number) const {
+Writes Ledger::commit(Host& host, std::optional<std::size_t> number) {
   if (!number) return {};
   const Entry entry = entries_[*number];
   const bool is_written = host.call([&](Replica& replica, Node& /*node*/) {
@@ -47,6 +47,7 @@ Writes Ledger::commit(Host& host, std::optional<std::size_t> number) const {
     Keyspace keyspace = replica.keyspace(entry.keyspace());
     return keyspace.update(change) && (host.plan().replica.commit_window.count() == 0 || keyspace.flush());
   });
+  if (is_written) writers_.insert(host.store());
   return Writes().set(*number, is_written);
 }
 

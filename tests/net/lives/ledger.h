@@ -5,6 +5,7 @@
 #include <bitset>
 #include <cstddef>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -44,6 +45,9 @@ class Ledger {
   Writes held_by(Host& host) const;
   Writes set_aside_by(Host& host) const;
 
+  // Returns whether the host's store has made a write.
+  bool has_writes_by(const Host& host) const { return writers_.contains(host.store()); }
+
   Writes of(Sort sort) const;
   Writes in(std::string_view keyspace) const;
   // Returns the writes in the keyspaces that the host wants.
@@ -67,10 +71,11 @@ class Ledger {
 
   // A write takes its place before the call, because several fibers write.
   std::optional<std::size_t> add(Entry entry);
-  Writes commit(Host& host, std::optional<std::size_t> number) const;
+  Writes commit(Host& host, std::optional<std::size_t> number);
   std::string next_value() const;
 
   std::vector<Entry> entries_;
+  std::set<std::string> writers_;  // Their stores.
 };
 
 // Returns the paths of the attached files in a folder.

@@ -194,8 +194,9 @@ void Oracle::inherit_doubt(Host& host) {
 
 void Oracle::check_backup(Host& host) {
   observe();
-  if (!was_ready(host) && !is_damaged(host) && ledger_.held_by(host).none())
-    report("ready/backup", fmt::format("the backup of {} succeeds, but it is new and empty", host.name()));
+  if (!was_ready(host) && !is_damaged(host) && !ledger_.has_writes_by(host))
+    report("ready/backup",
+           fmt::format("the backup of {} succeeds, but it is new, and has written nothing", host.name()));
 }
 
 }  // namespace syncline::lives
