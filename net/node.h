@@ -282,7 +282,8 @@ struct NodeOptions {
   std::chrono::milliseconds push_interval{0};
   // How long a new hub looks for its cluster's data, before it begins an empty cluster and becomes ready.
   // Meanwhile, it resolves `join` again at each tick, and takes the data of devices. With `never`, it waits
-  // for data or for Node::bootstrap(); choose that if the data must last. See docs/operate/bootstrap.md.
+  // for data or for Node::bootstrap(); choose that if the data must last. Otherwise choose at least 30 s more
+  // than the devices' `idle_interval`. See docs/operate/bootstrap.md.
   //
   // Without a value, it begins as soon as all of `join` has answered, or after `seed_patience`. Devices
   // ignore this option.
