@@ -371,6 +371,9 @@ long long allocated_bytes() {
   return static_cast<long long>(bytes);
 }
 
+// Callgrind writes its counts at each call.
+extern "C" [[gnu::noinline]] void row_boundary() { asm volatile(""); }
+
 // Measures the rows, and prints a line for each. It allocates nothing, so it adds to no row of memory.
 class Meter {
  public:
@@ -378,9 +381,11 @@ class Meter {
     wire_bytes = 0;
     moment_ = nanoseconds(CLOCK_MONOTONIC);
     used_ = nanoseconds(CLOCK_PROCESS_CPUTIME_ID);
+    row_boundary();
   }
   // The last column is for `perf report --time`, after `perf record -k mono`.
   void stop(std::string_view row, bool is_elapsed) const {
+    row_boundary();
     const long long used =
         is_elapsed ? nanoseconds(CLOCK_MONOTONIC) - moment_ : nanoseconds(CLOCK_PROCESS_CPUTIME_ID) - used_;
     std::printf("%.*s\t%lld\t%zu\t%.6f,%.6f\n", static_cast<int>(row.size()), row.data(), used, wire_bytes,

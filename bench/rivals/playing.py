@@ -65,15 +65,21 @@ def figures_in(output: str, script: Script, library: str, folder: Path) -> Figur
     return figures
 
 
+def run_checked(player: Player, script: Script, path: Path, folder: Path, *tool: str) -> tuple[str, bool]:
+    """Like run_limited(), but exits if the player read something wrong. `tool` is a command that runs it."""
+    command = [*tool, str(player.program), player.library, str(path), str(folder)]
+    output, has_ended = run_limited(command, player.seconds_max)
+    reads = (folder / "reads").read_bytes().decode().split(END_OF_STEP)[:-1]
+    for read, right in zip(reads, script.expected, strict=has_ended):
+        if not is_right(read, right):
+            sys.exit(f"{player.library} read {read[:200]!r} in {path.name}, but {right[:200]!r} is right")
+    return output, has_ended
+
+
 def play(player: Player, script: Script, path: Path) -> tuple[Figures, bool]:
-    """Returns the figures, and whether the player reached the end. Exits if it read something wrong."""
+    """Returns the figures, and whether the player reached the end."""
     with tempfile.TemporaryDirectory(dir=path.parent) as folder:
-        command = [str(player.program), player.library, str(path), folder]
-        output, has_ended = run_limited(command, player.seconds_max)
-        reads = Path(folder, "reads").read_bytes().decode().split(END_OF_STEP)[:-1]
-        for read, right in zip(reads, script.expected, strict=has_ended):
-            if not is_right(read, right):
-                sys.exit(f"{player.library} read {read[:200]!r} in {path.name}, but {right[:200]!r} is right")
+        output, has_ended = run_checked(player, script, path, Path(folder))
         return figures_in(output, script, player.library, Path(folder)), has_ended
 
 

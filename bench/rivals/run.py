@@ -17,6 +17,7 @@ import textwrap
 import time
 from pathlib import Path
 
+import counting
 import tables
 from playing import Player, measure
 from recordings import BUILD
@@ -25,25 +26,31 @@ from workloads import JOBS, LARGE
 
 HERE = Path(__file__).resolve().parent
 OURS = ("syncline", "alone")
+OPTIONAL_RIVALS = ("automerge", "diamond", "loro")  # The features of Cargo.toml.
 OUR_SECONDS_MAX = 60
 SIZES = {"large": LARGE, "small": LARGE // 10}
 
 
-def built_rivals() -> Path:
+def built_rivals(libraries: list[str]) -> Path:
     """Returns the rivals' driver. Builds it from a copy of its sources, so that the tree stays clean."""
     folder = BUILD / "rust"
-    program = folder / "target/release/rivals"
+    features = [name for name in OPTIONAL_RIVALS if name in libraries]
+    program = folder / "-".join(["rivals", *features])
     folder.mkdir(parents=True, exist_ok=True)
     for name in ("Cargo.toml", "rivals.rs"):
         copy = folder / name
         if not copy.exists() or copy.read_bytes() != (HERE / name).read_bytes():
-            program.unlink(missing_ok=True)
+            for outdated in folder.glob("rivals*"):
+                if not outdated.suffix:
+                    outdated.unlink()
             shutil.copyfile(HERE / name, copy)
     if not program.exists():
         if not shutil.which("cargo"):
             sys.exit("the rivals need cargo: install it, or pass --libraries syncline alone")
-        if subprocess.run(["cargo", "build", "--release", "--target-dir", "target"], cwd=folder).returncode:
+        build = ["cargo", "build", "--release", "--target-dir", "target", "--features", ",".join(features)]
+        if subprocess.run(build, cwd=folder).returncode:
             sys.exit(f"cargo couldn't build the rivals in {folder}: its messages above say why")
+        shutil.copy(folder / "target/release/rivals", program)
     return program
 
 
@@ -52,7 +59,7 @@ def players_of(options: argparse.Namespace) -> dict[str, Player]:
     players = {}
     for library in options.libraries:
         if library in tables.RIVALS:
-            players[library] = Player(built_rivals(), library, options.limit, is_rival=True)
+            players[library] = Player(built_rivals(options.libraries), library, options.limit, is_rival=True)
             continue
         for ending, driver in drivers.items():
             if not driver.is_file():
@@ -61,9 +68,9 @@ def players_of(options: argparse.Namespace) -> dict[str, Player]:
     return players
 
 
-def run_job(name: str, players: dict[str, Player], size: int, rounds: int) -> list[tables.Result]:
+def run_job(name: str, players: dict[str, Player], options: argparse.Namespace) -> list[tables.Result]:
     began = time.monotonic()
-    script = Script()
+    script, size = Script(), SIZES[options.size]
     try:
         JOBS[name].write(script, size)
     except FileNotFoundError as error:
@@ -73,9 +80,13 @@ def run_job(name: str, players: dict[str, Player], size: int, rounds: int) -> li
     path.parent.mkdir(parents=True, exist_ok=True)
     path.write_bytes(script.text().encode())
     able = {title: player for title, player in players.items() if player.library in JOBS[name].libraries}
-    figures = measure(able, script, path, rounds)
+    if options.instructions:
+        units = counting.units(script)
+        figures = {title: [counting.count(player, script, path)] for title, player in able.items()}
+    else:
+        units, figures = script.units(), measure(able, script, path, options.rounds)
     print(f"{name}: {time.monotonic() - began:.1f} s", file=sys.stderr)
-    return list(tables.results_of(script.units(), figures))
+    return list(tables.results_of(units, figures))
 
 
 def main() -> None:
@@ -85,6 +96,7 @@ def main() -> None:
     add("jobs", nargs="?", default="", help=textwrap.fill("a pattern over: " + " ".join(JOBS), 80))
     add("--size", choices=SIZES, default="large", help="small is a tenth of large, which is the default")
     add("--rounds", type=int, default=3, help="the figures are the medians of so many rounds (default 3)")
+    add("--instructions", action="store_true", help="count instructions with valgrind instead of timing")
     add("--limit", type=float, default=2, help="a rival's processor seconds for one job (default 2)")
     add("--libraries", nargs="+", choices=libraries, default=libraries, help="only these take part")
     add("--driver", type=Path, default=Path("build/release/bench/rivals_driver"), help="Syncline's driver")
@@ -93,10 +105,12 @@ def main() -> None:
     names = [name for name in JOBS if re.search(options.jobs, name)]
     if not names:
         parser.error(f"no job matches '{options.jobs}': --help lists them")
+    if options.instructions and not shutil.which("valgrind"):
+        parser.error("--instructions needs valgrind: install it")
 
     players = players_of(options)
-    results = [row for name in names for row in run_job(name, players, SIZES[options.size], options.rounds)]
-    print(tables.report(results))
+    results = [row for name in names for row in run_job(name, players, options)]
+    print(tables.instructions_report(results) if options.instructions else tables.report(results))
     if options.ours:
         print("\n" + tables.comparison(results))
 

@@ -159,6 +159,17 @@ def report(results: list[Result]) -> str:
     return "\n\n".join([score(results), *parts])
 
 
+def instructions_report(results: list[Result]) -> str:
+    """Returns one table for all rows. Counts hardly vary, so there is no range."""
+    return table(results, {
+        "ratio": [ratio_cell(each, "syncline") for each in results],
+        "Syncline": [figure_cell(each, "syncline") for each in results],
+        **{title: [figure_cell(each, name) for each in results] for name, title in RIVALS.items()},
+        "alone": [figure_cell(each, "alone") for each in results],
+        "ratio, alone": [ratio_cell(each, "alone") for each in results],
+    })
+
+
 def comparison(results: list[Result]) -> str:
     """Compares two drivers of Syncline. A gain is the other driver's figure divided by ours."""
 
@@ -171,4 +182,5 @@ def comparison(results: list[Result]) -> str:
         columns[player] = [figure_cell(each, player) for each in results]
         columns[player + OTHER] = [figure_cell(each, player + OTHER) for each in results]
         columns[player + ", gain"] = [gain_cell(each, player) for each in results]
-    return "\n\n".join(["## The other driver", score(results, OTHER), table(results, columns)])
+    scores = [score(results, OTHER)] if any(each.unit in TIME_UNITS for each in results) else []
+    return "\n\n".join(["## The other driver", *scores, table(results, columns)])
