@@ -1,6 +1,7 @@
 # The data. Pure: the standard library, tl::expected, and utf8proc for the tables of Unicode.
 syncline_library(crdt UMBRELLA
   HEADERS
+    actor_dots.h
     adapters/boost_json.h
     adapters/fmt.h
     adapters/nlohmann_json.h
@@ -12,6 +13,7 @@ syncline_library(crdt UMBRELLA
     causal_context.h
     codec.h
     collecting.h
+    compact_counter.h
     counter.h
     counter_logic.h
     crdt.h
@@ -44,6 +46,7 @@ syncline_library(crdt UMBRELLA
     leaf_key.h
     leaf_map.h
     list.h
+    lone_row.h
     lww.h
     lww_logic.h
     moved_totals.h
@@ -56,6 +59,7 @@ syncline_library(crdt UMBRELLA
     row.h
     run.h
     rw_set.h
+    scratch_bytes.h
     sequence/anchor_line.h
     sequence/base_copies.h
     sequence/bunches.h
@@ -87,6 +91,7 @@ syncline_library(crdt UMBRELLA
     standalone.h
     text.h
     text_history.h
+    two_forms.h
     uniques.h
     uniques_logic.h
     uniques_summary.h
@@ -97,9 +102,12 @@ syncline_library(crdt UMBRELLA
     version_entries.h
     wide.h
   SOURCES
+    actor_dots.cc
+    alone_format.h
     bounded_counter.cc
     bounded_logic.cc
     causal_context.cc
+    compact_counter.cc
     distribution.cc
     document/array_update.cc
     document/calls.cc
@@ -143,12 +151,14 @@ syncline_library(crdt UMBRELLA
     hidden_leaves.cc
     histogram.cc
     key_logic.cc
+    leaf_buckets.h
     leaf_chain.cc
     leaf_directory.cc
     leaf_directory.h
     leaf_key.cc
     leaf_map.cc
     list.cc
+    lone_row.cc
     moved_totals.cc
     mv_logic.cc
     operation.cc
@@ -186,4 +196,4 @@ syncline_library(crdt UMBRELLA
     syncline_dep::utf8proc)
 
 syncline_compile_alone(syncline_crdt
-  "^(causal_context|leaf_|uniques_summary|value|version|sequence/(bunches|index|item_tree|order|pages))")
+  "^(actor_dots|causal_context|compact_counter|leaf_|lone_row|uniques_summary|value|version|sequence/(bunches|index|item_tree|order|pages))")

@@ -2,10 +2,9 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
-#include <string>
 #include <string_view>
 
+#include "compact_counter.h"
 #include "counter_logic.h"
 #include "home.h"
 #include "standalone.h"
@@ -51,6 +50,16 @@ class BasicCounterWriter : public BasicCounterView<WriteHome<A>, type> {
   bool reset() { return counter_reset(this->home_.access(), type, this->home_.place()); }
 };
 
+template <Type counter_type>
+requires(counter_type == Type::g_counter || counter_type == Type::pn_counter) class Counter;
+
+namespace detail {
+template <Type counter_type>
+struct CompactFormOf<Counter<counter_type>> {
+  using Form = counter::CompactCounterOf<counter_type>;
+};
+}  // namespace detail
+
 // A number that everyone adds to. All concurrent adds count. A reset removes exactly what it saw.
 //
 //   Ada and Bob both read 5. Ada resets the counter while Bob adds 2. Ada never saw
@@ -65,9 +74,9 @@ class BasicCounterWriter : public BasicCounterView<WriteHome<A>, type> {
 // The latest delta of an actor replaces earlier ones that were lost. That of add() has the sum of the actor's
 // adds, and its floors. That of reset() is the whole state.
 //
-// add() costs O(log leaves), also for each floor of its actor; total() and reset() cost O(actors that
-// counted). Memory: one share per actor that counted. After a reset there is also a floor per share, until
-// the share's owner has seen it and writes again.
+// total() takes constant time, add() O(log actors that counted), and reset() visits each such actor. Adding
+// or removing a floor costs O(floors of the actor that reset). Memory: one share per actor that counted.
+// After a reset there is also a floor per share, until the share's owner has seen it and writes again.
 template <Type counter_type>
 requires(counter_type == Type::g_counter || counter_type == Type::pn_counter) class Counter
     : public Standalone<Counter<counter_type>> {
@@ -83,56 +92,44 @@ requires(counter_type == Type::g_counter || counter_type == Type::pn_counter) cl
   // exceed 64 bits. On error nothing changed.
   [[nodiscard]] Result<Counter> add(const ActorId& actor, std::int64_t by) {
     Result<Counter> delta;
-    if (add_to_lone_share(*delta, actor, by)) return delta;
-    delta = this->try_mutate(actor, 0, [&](LeafEdit& edit) { counter_add(edit, type, {}, by); });
-    if (delta && by != 0) {  // Since the base of its share, the actor has written nothing else.
-      const std::uint64_t base = counter::scan_parts(delta->state(), type, {}).front().share.totals.at;
-      this->repeat_writes(*delta, actor, base);
-    }
+    if (by == 0) return delta;
+    counter::CompactCounter* const compact =
+        by > 0 || type == Type::pn_counter ? this->compact_form() : nullptr;
+    if (compact == nullptr || !compact->add(*delta->compact_form(), actor, by))
+      delta = add_to_leaves(actor, by);
     return delta;
   }
 
   // Removes what is counted so far. Concurrent adds survive.
   Counter reset(const ActorId& actor) {
-    this->mutate(actor, 0, [](LeafEdit& edit) { counter_reset(edit, type, {}); });
+    if (counter::CompactCounter* const compact = this->compact_form();
+        compact == nullptr || !compact->reset(actor))
+      this->mutate(actor, 0, [](LeafEdit& edit) { counter_reset(edit, type, {}); });
     return *this;
   }
 
   // Returns the sum, clamped to 64 bits.
-  std::int64_t total() const { return counter_total(this->state(), type, {}).total; }
+  std::int64_t total() const { return read().total; }
   // Returns whether anything was counted since the last reset.
-  bool exists() const { return counter_total(this->state(), type, {}).exists; }
+  bool exists() const { return read().exists; }
 
   static bool dot_is_valid(std::string_view element, const LiveDot& live) {
     return counter_dot_is_valid(type, element, live);
   }
 
  private:
-  static constexpr std::size_t mark_at = 3;  // In a leaf key, the mark follows the empty key and the type.
-
-  // Like add(), but faster, and only for the usual case: the actor's share names its base, the actor has no
-  // floors, and nothing fails. Otherwise it changes nothing and returns false.
-  [[gnu::flatten]] bool add_to_lone_share(Counter& delta, const ActorId& actor, std::int64_t by) {
-    if (by == 0 || (by < 0 && type == Type::g_counter)) return false;
-    const detail::ChainedLeaf* const leaf = this->state().lone_leaf(actor);
-    if (leaf == nullptr || leaf->key()[mark_at] != counter::share_mark || has_floor(leaf->key()))
-      return false;
-    std::optional<counter::Totals> totals = counter::from_bytes(leaf->dots().front().payload.bytes);
-    if (!totals || totals->at == 0 || !totals->add(by)) return false;
-    char buffer[counter::payload_bytes_max];
-    this->renew_leaf(delta, *leaf, counter::write_payload(ByteWriter(buffer), *totals), totals->at);
-    return true;
+  CounterTotal read() const {
+    const counter::CompactCounter* const compact = this->compact_form();
+    return compact != nullptr ? compact->total() : counter_total(this->state(), type, {});
   }
 
-  // Returns whether the share with this leaf key has a floor.
-  bool has_floor(std::string_view share) const {
-    // Floors come before shares, so the first leaf tells whether there are any.
-    if (this->state().first_leaf()->key()[mark_at] != counter::floor_mark) return false;
-    std::string floor(share);
-    floor[mark_at] = counter::floor_mark;
-    bool found = false;
-    this->state().for_each_live(floor, [&found](const LiveDotView&) { found = true; });
-    return found;
+  [[gnu::noinline]] Result<Counter> add_to_leaves(const ActorId& actor, std::int64_t by) {
+    auto delta = this->try_mutate(actor, 0, [&](LeafEdit& edit) { counter_add(edit, type, {}, by); });
+    if (delta) {  // Since the base of its share, the actor has written nothing else.
+      const std::uint64_t base = counter::scan_parts(delta->state(), type, {}).front().share.totals.at;
+      this->repeat_writes(*delta, actor, base);
+    }
+    return delta;
   }
 };
 

@@ -15,8 +15,16 @@ namespace syncline::detail {
 // visit.
 class DotPlaces {
  public:
+  DotPlaces() = default;
+  DotPlaces(const DotPlaces&) = delete;
+  DotPlaces& operator=(const DotPlaces&) = delete;
+
   void add(const Dot& dot, ChainedLeaf& leaf) {
-    Page& page = actors_[dot.actor][dot.counter >> 8];
+    if (const Dot name{dot.actor, dot.counter >> 8}; recent_ == nullptr || name != recent_name_) {
+      recent_ = &actors_[name.actor][name.counter];
+      recent_name_ = name;
+    }
+    Page& page = *recent_;
     page.low_bytes.push_back(static_cast<char>(dot.counter));
     page.leaves.push_back(&leaf);
   }
@@ -30,7 +38,9 @@ class DotPlaces {
     Page& page = found->second;
     for (std::size_t at = 0; (at = page.find(dot.counter, at)) != std::string::npos;)
       removes(*page.leaves[at]) ? page.erase(at) : void(++at);
-    if (page.leaves.empty()) pages.erase(found);
+    if (!page.leaves.empty()) return;
+    recent_ = nullptr;
+    pages.erase(found);
   }
 
   // Calls visit(dot, leaf) for the dots of one actor, from `first` up to the counter `last`.
@@ -72,6 +82,8 @@ class DotPlaces {
   using Pages = std::map<std::uint64_t, Page>;  // By the counter without its lowest byte. None is empty.
 
   std::map<ActorId, Pages> actors_;
+  Page* recent_ = nullptr;  // The page of the last add(), which usually serves the next.
+  Dot recent_name_;
 };
 
 }  // namespace syncline::detail

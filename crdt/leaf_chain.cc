@@ -65,7 +65,6 @@ void ChainedLeaf::assign(LiveDots&& dots) {
 void LeafChain::clear() {
   while (first_ != nullptr) first_ = ChainedLeaf::destroy(first_);
   delete std::exchange(directory_, nullptr);
-  recent_ = nullptr;
   size_ = 0;
 }
 
@@ -81,8 +80,8 @@ ChainedLeaf* LeafChain::lower_bound(std::string_view key) const {
   return last != nullptr ? last->next_ : first_;
 }
 
-ChainedLeaf* LeafChain::find(std::string_view key) const {
-  if (directory_ != nullptr) return directory_->search(key).found;
+[[gnu::flatten]] ChainedLeaf* LeafChain::find(std::string_view key) const {
+  if (directory_ != nullptr) return directory_->find(key);
   ChainedLeaf* leaf = first_;
   while (leaf != nullptr && leaf->key() != key) leaf = leaf->next_;
   return leaf;
@@ -90,18 +89,15 @@ ChainedLeaf* LeafChain::find(std::string_view key) const {
 
 ChainedLeaf& LeafChain::open(std::string_view key) {
   if (first_ == nullptr && directory_ == nullptr) return insert_behind(nullptr, key);  // Begins most deltas.
-  if (ChainedLeaf* const recent = std::exchange(recent_, nullptr); recent != nullptr && recent->key() == key)
-    return *recent;
+  if (ChainedLeaf* const found = find(key)) return *found;
   if (directory_ != nullptr) {
     const LeafDirectory::Spot spot = directory_->search(key);
-    if (spot.found != nullptr) return *spot.found;
     ChainedLeaf& leaf = insert_behind(spot.before, key);
     directory_->insert(spot, leaf);
     return leaf;
   }
-  if (ChainedLeaf* const found = find(key)) return *found;
   ChainedLeaf& leaf = insert_behind(before(key), key);
-  if (size_ > few) build_directory();
+  finish_appending();
   return leaf;
 }
 
@@ -115,7 +111,6 @@ void LeafChain::erase(ChainedLeaf& leaf) {
     last = before(leaf.key());
   }
   link_behind(last) = ChainedLeaf::destroy(&leaf);
-  recent_ = nullptr;
   --size_;
 }
 
@@ -126,10 +121,8 @@ ChainedLeaf& LeafChain::insert_behind(ChainedLeaf* last, std::string_view key) {
   return *link;
 }
 
-void LeafChain::build_directory() {
-  directory_ = new LeafDirectory();
-  for (ChainedLeaf* leaf = first_; leaf != nullptr; leaf = leaf->next_)
-    directory_->insert(directory_->search(leaf->key()), *leaf);
+void LeafChain::finish_appending() {
+  if (size_ > few) directory_ = new LeafDirectory(first_);
 }
 
 }  // namespace syncline::detail

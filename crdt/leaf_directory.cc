@@ -1,6 +1,7 @@
 #include "crdt/leaf_directory.h"
 
 #include <algorithm>
+#include <bit>
 #include <iterator>
 #include <utility>
 
@@ -24,8 +25,31 @@ std::uint64_t LeafDirectory::Block::excerpt_of(std::string_view key) const {
   return __builtin_bswap64(first_word(key.substr(shared_bytes)));
 }
 
-LeafDirectory::Spot LeafDirectory::search(std::string_view key) {
-  const auto block = std::prev(blocks_.upper_bound(key));
+LeafDirectory::LeafDirectory(ChainedLeaf* first) {
+  blocks_.try_emplace(Name<std::string>({}));
+  for (ChainedLeaf* leaf = first; leaf != nullptr; leaf = leaf->next(), ++leaves_) {
+    const auto last = std::prev(blocks_.end());
+    last->second.entries.push_back({last->second.excerpt_of(leaf->key()), leaf});
+    split_if_full(last);
+  }
+  rebuild_hash();
+}
+
+// crdt/ draws no random number, so the seed comes from addresses on the heap and in the program. Operating
+// systems choose those at random, and no peer sees them. Where they are fixed, as in WebAssembly, colliding
+// keys still cost only an ordered search.
+[[gnu::flatten]] void LeafDirectory::rebuild_hash() {
+  const std::uint64_t on_heap = reinterpret_cast<std::uintptr_t>(this);
+  const std::uint64_t in_program = reinterpret_cast<std::uintptr_t>(&block_entries_max);
+  hash_ = LeafBuckets(leaves_, on_heap ^ std::rotl(in_program, 32));
+  for (const auto& [name, block] : blocks_) {
+    for (const Entry& each : block.entries) __builtin_prefetch(each.leaf + 1);  // Its key.
+    for (const Entry& each : block.entries) hash_.insert(*each.leaf);
+  }
+}
+
+[[gnu::flatten]] LeafDirectory::Spot LeafDirectory::search(std::string_view key) {
+  const auto block = std::prev(blocks_.upper_bound(Name<std::string_view>(key)));
   std::vector<Entry>& entries = block->second.entries;
   for (std::size_t at = 0; at < entries.size(); at += entries_in_cache_line) __builtin_prefetch(&entries[at]);
   const std::uint64_t excerpt = block->second.excerpt_of(key);
@@ -47,12 +71,14 @@ void LeafDirectory::insert(const Spot& spot, ChainedLeaf& leaf) {
   Block& block = spot.block->second;
   block.entries.insert(spot.entry, {block.excerpt_of(leaf.key()), &leaf});
   split_if_full(spot.block);
+  hash_.suits(++leaves_) ? hash_.insert(leaf) : rebuild_hash();
 }
 
 // A block that becomes small joins the one before it.
 void LeafDirectory::erase(const Spot& spot) {
   std::vector<Entry>& entries = spot.block->second.entries;
   entries.erase(spot.entry);
+  hash_.suits(--leaves_) ? hash_.erase(*spot.found) : rebuild_hash();
   if (entries.size() >= block_entries_min || spot.block == blocks_.begin()) return;
   const auto before = std::prev(spot.block);
   const std::vector<Entry> moved = std::move(entries);
@@ -70,7 +96,7 @@ void LeafDirectory::split_if_full(Blocks::iterator block) {
   const auto middle = entries.begin() + static_cast<std::ptrdiff_t>(entries.size() / 2);
   const std::string_view first = middle->leaf->key();
   const std::size_t name_bytes = common_prefix_size(std::prev(middle)->leaf->key(), first) + 1;
-  const auto upper = blocks_.try_emplace(std::string(first.substr(0, name_bytes))).first;
+  const auto upper = blocks_.try_emplace(Name<std::string>(first.substr(0, name_bytes))).first;
   upper->second = {block->second.shared_bytes, {middle, entries.end()}};
   entries.erase(middle, entries.end());
   fit_excerpts(block);
@@ -80,7 +106,8 @@ void LeafDirectory::split_if_full(Blocks::iterator block) {
 // Follows a change of the block's range. Each key between two names begins with what these have in common.
 void LeafDirectory::fit_excerpts(Blocks::iterator block) {
   const auto next = std::next(block);
-  const std::size_t shared = next == blocks_.end() ? 0 : common_prefix_size(block->first, next->first);
+  const std::size_t shared =
+      next == blocks_.end() ? 0 : common_prefix_size(block->first.text, next->first.text);
   if (std::exchange(block->second.shared_bytes, shared) == shared) return;
   for (Entry& each : block->second.entries) each.excerpt = block->second.excerpt_of(each.leaf->key());
 }

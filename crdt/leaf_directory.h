@@ -1,15 +1,18 @@
 // Finds the leaves of a large LeafMap by their keys.
 //
 // A search in a tree of all leaves would wait for memory at each level. The directory keeps eight bytes of
-// each key in sorted blocks, so a search usually reads only the leaf that it finds.
+// each key in sorted blocks, so a search usually reads only the leaf that it finds. A hash table beside the
+// blocks answers most searches that need no order.
 #pragma once
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "crdt/leaf_buckets.h"
 #include "crdt/leaf_map.h"
 
 namespace syncline::detail {
@@ -27,7 +30,19 @@ class LeafDirectory {
     std::size_t shared_bytes = 0;  // All keys that belong here begin with so many equal bytes.
     std::vector<Entry> entries;    // Sorted by key.
   };
-  using Blocks = std::map<std::string, Block, std::less<>>;
+  // The name of a block, or a key. Most comparisons need only the first eight bytes.
+  template <class Text>
+  struct Name {
+    explicit Name(std::string_view all) : head(__builtin_bswap64(first_word(all))), text(all) {}
+    template <class Other>
+    bool operator<(const Name<Other>& other) const {
+      return head != other.head ? head < other.head : std::string_view(text) < other.text;
+    }
+
+    std::uint64_t head;
+    Text text;
+  };
+  using Blocks = std::map<Name<std::string>, Block, std::less<>>;
 
  public:
   // Where a key is, or belongs. It is valid until the directory changes.
@@ -38,8 +53,14 @@ class LeafDirectory {
     std::vector<Entry>::iterator entry;
   };
 
-  LeafDirectory() { blocks_.try_emplace({}); }
+  // Takes all leaves of a chain. O(leaves).
+  explicit LeafDirectory(ChainedLeaf* first);
 
+  // Returns search(key).found, usually in constant time. Changes nothing.
+  ChainedLeaf* find(std::string_view key) {
+    const std::optional<ChainedLeaf*> hashed = hash_.find(key);
+    return hashed ? *hashed : search(key).found;
+  }
   // Changes nothing.
   Spot search(std::string_view key);
   void insert(const Spot& spot, ChainedLeaf& leaf);
@@ -48,8 +69,11 @@ class LeafDirectory {
  private:
   void split_if_full(Blocks::iterator block);
   void fit_excerpts(Blocks::iterator block);
+  void rebuild_hash();
 
   Blocks blocks_;  // The first block has the empty name. No other block is empty.
+  std::size_t leaves_ = 0;
+  LeafBuckets hash_{0, 0};
 };
 
 }  // namespace syncline::detail

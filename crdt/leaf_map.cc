@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <atomic>
 
+#include "crdt/alone_format.h"
 #include "crdt/bytes.h"
 #include "crdt/dot_places.h"
+#include "crdt/lone_row.h"
 #include "crdt/sequence/index.h"
 
 namespace syncline {
@@ -20,47 +22,44 @@ void copy_leaf_to(LeafMap::Leaves& copies, const ChainedLeaf& leaf) {
   if (copy->second.empty()) copies.erase(copy);
 }
 
-// Gives the only place of the dot `gone` to another dot. Adding first keeps a page that both share.
-[[gnu::noinline]] void move_place(detail::DotPlaces& places, const Dot& gone, const Dot& dot,
-                                  ChainedLeaf& leaf) {
-  places.add(dot, leaf);
-  places.remove_if(gone, [](const ChainedLeaf&) { return true; });
-}
-
 tl::unexpected<Error> malformed(const char* what) {
   return failure(Errc::malformed, std::string("state: ") + what);
 }
 
+using ContextActors = std::vector<const std::pair<const ActorId, IntervalSet>*>;
+
 // Reads the live dots of one leaf. An actor is stored as its position in the context.
-Result<LiveDots> take_leaf(ByteReader& in, const CausalContext& context, std::span<const ActorId> actors) {
+[[gnu::flatten]] Result<void> take_leaf(detail::StateReader& in, const ContextActors& actors,
+                                        LiveDots& dots) {
   constexpr std::size_t dot_bytes_min = 4;
-  const auto count = in.varint();
-  if (!count || *count == 0) return malformed("an empty leaf");
-  if (*count > in.left() / dot_bytes_min) return malformed("cut short");
-  LiveDots leaf;
-  leaf.reserve(static_cast<std::size_t>(*count));
-  for (std::uint64_t i = 0; i < *count; ++i) {
-    const auto actor = in.varint();
-    const auto counter = in.varint();
-    const auto stamp = in.varint();
-    const auto size = in.varint();
-    if (!actor || !counter || !stamp || !size) return malformed("cut short");
-    const auto bytes = in.take(*size);
-    if (!bytes) return malformed("cut short");
-    if (*actor >= actors.size()) return malformed("a dot of no actor");
-    const Dot dot{actors[static_cast<std::size_t>(*actor)], *counter};
-    if (!leaf.empty() && !(leaf.back().dot < dot)) return malformed("dots out of order");
-    if (!context.contains(dot)) return malformed("a live dot outside the context");
-    leaf.push_back(LiveDot{dot, Payload{*stamp, std::string(*bytes)}});
+  const std::uint64_t count = in.number();
+  if (count == 0) return malformed("an empty leaf");
+  if (count > in.left() / dot_bytes_min) return malformed("cut short");
+  dots.clear();
+  dots.reserve(static_cast<std::size_t>(count));
+  for (std::uint64_t i = 0; i < count; ++i) {
+    const auto [place, counter, payload] = in.dot();
+    if (in.has_failed()) return malformed("cut short");
+    if (place >= actors.size()) return malformed("a dot of no actor");
+    const auto& [actor, seen] = *actors[static_cast<std::size_t>(place)];
+    const Dot dot{actor, counter};
+    if (!dots.empty() && !(dots.back().dot < dot)) return malformed("dots out of order");
+    if (!seen.contains(counter)) return malformed("a live dot outside the context");
+    dots.push_back(LiveDot{dot, Payload{payload.stamp, std::string(payload.bytes)}});
   }
-  return leaf;
+  return {};
 }
 
 }  // namespace
 
 LeafMap::LeafMap(const LeafMap& other) : context_(other.context_) {
-  for (const Chained* leaf = other.first_leaf(); leaf != nullptr; leaf = leaf->next())
-    replace(leaf->key(), copy_of(leaf->dots()));
+  Chained* last = nullptr;
+  for (const Chained* leaf = other.first_leaf(); leaf != nullptr; leaf = leaf->next()) {
+    last = &leaves_.append(last, leaf->key());
+    last->assign(copy_of(leaf->dots()));
+  }
+  leaves_.finish_appending();
+  index_places();
 }
 
 LeafMap& LeafMap::operator=(const LeafMap& other) {
@@ -124,12 +123,15 @@ bool LeafMap::has_leaves_of(const LeafMap& other) const {
 
 ChainedLeaf& LeafMap::open(std::string_view key) {
   Chained& opened = leaves_.open(key);
-  if (!places_ && leaves_.size() > detail::LeafChain::few) {
-    places_ = std::make_shared<detail::DotPlaces>();
-    for (Chained* leaf = leaves_.first(); leaf != nullptr; leaf = leaf->next())
-      for (const LiveDot& live : leaf->dots()) places_->add(live.dot, *leaf);
-  }
+  if (!places_) index_places();
   return opened;
+}
+
+void LeafMap::index_places() {
+  if (leaves_.size() <= detail::LeafChain::few) return;
+  places_ = std::make_shared<detail::DotPlaces>();
+  for (Chained* leaf = leaves_.first(); leaf != nullptr; leaf = leaf->next())
+    for (const LiveDot& live : leaf->dots()) places_->add(live.dot, *leaf);
 }
 
 void LeafMap::close(Chained& leaf) {
@@ -172,10 +174,12 @@ void LeafMap::merge(const LeafMap& other) {
   if (this == &other) return;
   Leaves indexed;
   const auto merge_leaf = [&](std::string_view key, std::span<const LiveDot> theirs) {
-    const std::span<const LiveDot> mine = dots_to_change(key);
+    const std::span<const LiveDot> mine = dots_at(key);
     if (std::ranges::equal(mine, theirs)) return;
     if (indexes_ && indexes_->contains(sequence::object_of_any_page(key)))
       indexed.emplace(key, copy_of(mine));
+    if (mine.empty() && theirs.size() == 1 && !context_.contains(theirs.front().dot))  // Most new leaves.
+      return add(open(key), theirs.front().dot, Payload(theirs.front().payload));
     LiveDots merged;
     merged.reserve(std::max(mine.size(), theirs.size()));
     merge_into(
@@ -254,12 +258,13 @@ void LeafMap::apply(std::string_view leaf, const Dot& dot, std::span<const Dot> 
 
 void LeafMap::apply_row(std::string_view key, const Dot& dot, std::span<const Dot> removed,
                         std::optional<Payload> payload) {
+  Chained* const leaf = payload ? &open(key) : nullptr;
   for (const Dot& gone : removed) {
-    drop(gone);
+    drop(gone, leaf);
     context_.insert(gone);
   }
   context_.insert(dot);
-  if (payload) add(open(key), dot, std::move(*payload));
+  if (payload) add(*leaf, dot, std::move(*payload));
 }
 
 Dot LeafMap::clear_for_row(Chained& leaf, const ActorId& actor, LeafMap& delta) {
@@ -282,36 +287,32 @@ void LeafMap::put(LeafMap& delta, const ActorId& actor, std::string_view leaf, P
   add(opened, dot, std::move(payload));
 }
 
+bool LeafMap::write_row(detail::LoneRow& delta, const ActorId& actor, std::string_view leaf,
+                        const std::optional<PayloadView>& payload) {
+  Chained* const opened = payload ? &open(leaf) : leaves_.find(leaf);
+  if (opened == nullptr) return true;
+  if (opened->dots().size() > 1) return false;
+  forget_index(leaf);
+  const Dot gone = opened->dots().empty() ? Dot() : opened->dots().front().dot;
+  const Dot dot{actor, context_.insert_next(actor)};
+  delta = detail::LoneRow(leaf, dot, gone, payload);
+  if (gone.counter != 0) drop(gone, opened);
+  payload ? add(*opened, dot, {payload->stamp, std::string(payload->bytes)}) : close(*opened);
+  return true;
+}
+
 const ChainedLeaf* LeafMap::lone_leaf(const ActorId& actor) const {
   const Chained* found = nullptr;
   std::size_t count = 0;
-  const auto see = [&](const Dot& dot, const Chained& leaf) {
-    if (dot.actor == actor) found = &leaf, ++count;
-  };
-  if (places_) {
-    places_->for_each({actor, 0}, ~std::uint64_t{0}, see);
-  } else {
-    for (const Chained* leaf = first_leaf(); leaf != nullptr; leaf = leaf->next())
-      for (const LiveDot& live : leaf->dots()) see(live.dot, *leaf);
-  }
+  for_each_place({actor, 0}, ~std::uint64_t{0},
+                 [&](const Dot&, const Chained& leaf) { found = &leaf, ++count; });
   return count == 1 && found->dots().size() == 1 ? found : nullptr;
 }
 
-[[gnu::flatten]] void LeafMap::renew(LeafMap& delta, const Chained& lone, std::string_view bytes,
-                                     std::uint64_t first) {
-  auto& leaf = const_cast<Chained&>(lone);  // This map owns the leaf.
-  LiveDot& live = leaf.first_dot();
-  const Dot gone = live.dot;
-  live.dot.counter = context_.insert_next(gone.actor);
-  live.payload.stamp = 0;
-  if (live.payload.bytes.size() != bytes.size()) live.payload.bytes.resize(bytes.size());
-  copy_bytes(live.payload.bytes.data(), bytes);
-  if (places_) move_place(*places_, gone, live.dot, leaf);
-  Chained& copy = delta.leaves_.open(leaf.key());
-  copy.assign(LiveDot(live));
-  delta.context_.insert({gone.actor, first}, live.dot.counter);
-  if (delta.copies_) delta.close(copy);  // Neither leaf is empty.
-  if (copies_) close(leaf);
+void LeafMap::renew(LeafMap& delta, const Chained& lone, std::string_view bytes, std::uint64_t first) {
+  const ActorId actor = lone.dots().front().dot.actor;
+  put(delta, actor, lone.key(), {0, std::string(bytes)});
+  repeat_writes(delta, actor, first);
 }
 
 void LeafMap::repeat_writes(LeafMap& delta, const ActorId& actor, std::uint64_t first) const {
@@ -333,20 +334,21 @@ void LeafMap::revert(std::string_view leaf, LiveDots before, const Dot& first, s
 // with its length.
 void LeafMap::append_bytes(std::string& out) const {
   context_.append_bytes(out);
-  std::map<ActorId, std::uint64_t> places;
-  for (const auto& [actor, counters] : context_.actors()) places.emplace(actor, places.size());
+  std::vector<ActorId> actors;
+  actors.reserve(context_.actors().size());
+  for (const auto& [actor, counters] : context_.actors()) actors.push_back(actor);
   put_varint(out, leaves_.size());
+  std::string buffer;
   for (const Chained* leaf = first_leaf(); leaf != nullptr; leaf = leaf->next()) {
-    put_varint(out, leaf->key().size());
-    out.append(leaf->key());
-    put_varint(out, leaf->dots().size());
+    std::size_t size_max = detail::leaf_bytes_max(leaf->key().size());
+    for (const LiveDot& live : leaf->dots()) size_max += detail::dot_bytes_max(live.payload.bytes.size());
+    ByteWriter to(buffer, size_max);
+    detail::write_leaf_start(to, leaf->key(), leaf->dots().size());
     for (const auto& [dot, payload] : leaf->dots()) {
-      put_varint(out, places.find(dot.actor)->second);
-      put_varint(out, dot.counter);
-      put_varint(out, payload.stamp);
-      put_varint(out, payload.bytes.size());
-      out.append(payload.bytes);
+      const auto place = std::lower_bound(actors.begin(), actors.end(), dot.actor) - actors.begin();
+      detail::write_dot(to, {static_cast<std::uint64_t>(place), dot.counter, {payload.stamp, payload.bytes}});
     }
+    out.append(to.view());
   }
 }
 
@@ -355,23 +357,23 @@ Result<LeafMap> LeafMap::from_bytes(std::string_view bytes) {
   if (!context) return tl::unexpected<Error>(context.error());
   LeafMap map;
   map.context_ = std::move(*context);
-  std::vector<ActorId> actors;
-  for (const auto& [actor, counters] : map.context_.actors()) actors.push_back(actor);
-  ByteReader in(bytes);
-  const auto count = in.varint();
-  if (!count) return malformed("cut short");
-  std::string_view last_key;
-  for (std::uint64_t i = 0; i < *count; ++i) {
-    const auto size = in.varint();
-    const auto key = size ? in.take(*size) : std::nullopt;
-    if (!key) return malformed("cut short");
-    if (i > 0 && *key <= last_key) return malformed("leaves out of order");
-    auto leaf = take_leaf(in, map.context_, actors);
-    if (!leaf) return tl::unexpected<Error>(leaf.error());
-    map.replace(*key, std::move(*leaf));
-    last_key = *key;
+  ContextActors actors;
+  actors.reserve(map.context_.actors().size());
+  for (const auto& each : map.context_.actors()) actors.push_back(&each);
+  detail::StateReader in(bytes);
+  Chained* last = nullptr;
+  LiveDots dots;
+  for (std::uint64_t left = in.number(); left > 0; --left) {
+    const std::string_view key = in.sized();
+    if (in.has_failed()) break;
+    if (last != nullptr && key <= last->key()) return malformed("leaves out of order");
+    if (auto taken = take_leaf(in, actors, dots); !taken) return tl::unexpected<Error>(taken.error());
+    last = &map.leaves_.append(last, key);
+    dots.size() == 1 ? last->assign(std::move(dots.front())) : last->assign(std::exchange(dots, {}));
   }
-  if (in.left() != 0) return malformed("bytes left over");
+  if (!in.is_done()) return malformed(in.has_failed() ? "cut short" : "bytes left over");
+  map.leaves_.finish_appending();
+  map.index_places();
   return map;
 }
 
@@ -383,14 +385,14 @@ void LeafEdit::put(const Slot& slot, std::uint64_t stamp, std::string_view bytes
 void LeafEdit::put_beside(const Slot& slot, std::uint64_t stamp, std::string_view bytes,
                           std::span<const Dot> kept) {
   std::vector<Dot> removed;
-  for (const LiveDot& live : state_.dots_to_change(slot.leaf))
+  for (const LiveDot& live : state_.dots_at(slot.leaf))
     if (std::find(kept.begin(), kept.end(), live.dot) == kept.end()) removed.push_back(live.dot);
   begin_rows(slot.leaf, 1);
   add_row(slot.leaf, removed, Payload{stamp, std::string(bytes)});
 }
 
 bool LeafEdit::remove(const Slot& slot) {
-  if (state_.dots_to_change(slot.leaf).empty()) return false;
+  if (state_.dots_at(slot.leaf).empty()) return false;
   begin_rows(slot.leaf, 1);
   ChainedLeaf& leaf = state_.open(slot.leaf);
   state_.clear_for_row(leaf, self_, delta_);
@@ -401,7 +403,7 @@ bool LeafEdit::remove(const Slot& slot) {
 Dot LeafEdit::begin_rows(const std::string& leaf, std::uint64_t count) {
   const Dot first{self_, next_counter()};
   if (first_counter_ == 0) first_counter_ = first.counter;
-  if (undo_ == Undo::needed) written_.push_back({leaf, copy_of(state_.dots_to_change(leaf)), first, count});
+  if (undo_ == Undo::needed) written_.push_back({leaf, copy_of(state_.dots_at(leaf)), first, count});
   return first;
 }
 
@@ -421,7 +423,7 @@ void LeafEdit::append(const Slot& slot, PayloadView payloads, std::uint64_t coun
 void LeafEdit::remove(const Slot& slot, const Dot& first, std::uint64_t count) {
   begin_rows(slot.leaf, 1);
   std::vector<Dot> removed;
-  for (const LiveDot& live : state_.dots_to_change(slot.leaf))
+  for (const LiveDot& live : state_.dots_at(slot.leaf))
     if (live.dot.actor == first.actor && live.dot.counter - first.counter < count)
       removed.push_back(live.dot);
   add_row(slot.leaf, removed, std::nullopt);

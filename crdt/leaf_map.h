@@ -31,6 +31,7 @@ namespace detail {
 
 class DotPlaces;
 class LeafDirectory;
+class LoneRow;
 
 // One leaf of a LeafMap. Its key follows the object in memory, so a leaf with one dot needs one allocation.
 class SYNCLINE_EXPORT ChainedLeaf {
@@ -49,8 +50,6 @@ class SYNCLINE_EXPORT ChainedLeaf {
   // Returns the live dots that aren't below `dot`.
   std::span<const LiveDot> dots_from(const Dot& dot) const;
 
-  // Returns the first live dot, which must exist. A change of it must keep the dots sorted.
-  LiveDot& first_dot() { return const_cast<LiveDot&>(dots().front()); }
   void insert(const Dot& dot, Payload&& payload);
   // Returns whether the dot was live here.
   bool erase(const Dot& dot);
@@ -72,7 +71,7 @@ class SYNCLINE_EXPORT ChainedLeaf {
 };
 
 // Owns leaves, and links them in the order of their keys. They never move. Searches take O(log leaves), and
-// return null if there is no such leaf.
+// return null if there is no such leaf. find() usually takes constant time.
 class SYNCLINE_EXPORT LeafChain {
  public:
   // Up to so many leaves, as in most deltas, looking at each is cheaper than keeping an index.
@@ -92,29 +91,29 @@ class SYNCLINE_EXPORT LeafChain {
   ChainedLeaf* first() const { return first_; }
   ChainedLeaf* lower_bound(std::string_view key) const;
   ChainedLeaf* find(std::string_view key) const;
-  // Like find(), but the next open() of this leaf needs no search.
-  ChainedLeaf* find_to_open(std::string_view key) { return recent_ = find(key); }
   // Returns the leaf with this key. If there is none, adds an empty one.
   ChainedLeaf& open(std::string_view key);
   void erase(ChainedLeaf& leaf);
   void clear();
 
+  // Fills a new chain without searches: adds an empty leaf behind the last one, or null. Its key must be the
+  // greatest so far. Call finish_appending() before anything else.
+  ChainedLeaf& append(ChainedLeaf* last, std::string_view key) { return insert_behind(last, key); }
+  void finish_appending();
+
  private:
   void swap(LeafChain& other) noexcept {
     std::swap(first_, other.first_);
     std::swap(size_, other.size_);
-    std::swap(recent_, other.recent_);
     std::swap(directory_, other.directory_);
   }
   // Returns the last leaf below the key. In the functions that take this leaf, null stands for the start.
   ChainedLeaf* before(std::string_view key) const;
   ChainedLeaf*& link_behind(ChainedLeaf* last) { return last != nullptr ? last->next_ : first_; }
   ChainedLeaf& insert_behind(ChainedLeaf* last, std::string_view key);
-  void build_directory();
 
   ChainedLeaf* first_ = nullptr;
   std::size_t size_ = 0;
-  ChainedLeaf* recent_ = nullptr;
   LeafDirectory* directory_ = nullptr;  // Owned. Null until there are more than a few leaves.
 };
 
@@ -150,11 +149,16 @@ class SYNCLINE_EXPORT LeafMap {
   // Replaces all live dots of the leaf by the actor's next dot, and applies this row to `delta`, too.
   void put(LeafMap& delta, const ActorId& actor, std::string_view leaf, Payload&& payload);
 
+  // Like put(), but fills an empty LoneRow. Without a payload, it only removes, if the leaf exists. Returns
+  // false, and changes nothing, if the leaf has several dots.
+  bool write_row(detail::LoneRow& delta, const ActorId& actor, std::string_view leaf,
+                 const std::optional<PayloadView>& payload);
+
   // Returns the leaf whose only dot is the actor's only live dot, or null.
-  const detail::ChainedLeaf* lone_leaf(const ActorId& actor) const;
-  // Like put() and then repeat_writes(), but faster. Takes a lone_leaf() that is no page, an empty delta, and
-  // a counter `first` that isn't above that of the leaf's dot.
-  void renew(LeafMap& delta, const detail::ChainedLeaf& lone, std::string_view bytes, std::uint64_t first);
+  [[deprecated("use dots_at()")]] const detail::ChainedLeaf* lone_leaf(const ActorId& actor) const;
+  // Calls put() for the actor and the key of a lone_leaf(), and then repeat_writes().
+  [[deprecated("use put() and repeat_writes()")]] void renew(LeafMap& delta, const detail::ChainedLeaf& lone,
+                                                             std::string_view bytes, std::uint64_t first);
 
   // Adds the actor's live dots to `delta`, and makes it cover the actor's counters from `first` on. So it
   // replaces earlier deltas that were lost. O(live dots of the actor * log leaves).
@@ -164,6 +168,8 @@ class SYNCLINE_EXPORT LeafMap {
   void revert(std::string_view leaf, LiveDots before, const Dot& first, std::uint64_t count = 1);
 
   std::size_t leaf_count() const { return leaves_.size(); }
+  // Returns the live dots of a leaf, sorted. They are valid until the map changes.
+  std::span<const LiveDot> dots_at(std::string_view leaf) const { return dots_of(leaves_.find(leaf)); }
   // Returns the leaf with the least key, or null. No leaf is empty.
   const detail::ChainedLeaf* first_leaf() const { return leaves_.first(); }
   // Returns all leaves, sorted by key. The first call copies them, and each later change updates that copy.
@@ -176,7 +182,7 @@ class SYNCLINE_EXPORT LeafMap {
   // These functions work as LeafReader requires.
   template <class See>
   void for_each_live(std::string_view leaf, See&& see) const {
-    for (const LiveDot& live : dots_of(leaves_.find(leaf))) see(view(live));
+    for (const LiveDot& live : dots_at(leaf)) see(view(live));
   }
   template <class Visit>
   void scan(std::string_view prefix, Visit&& visit) const {
@@ -222,13 +228,14 @@ class SYNCLINE_EXPORT LeafMap {
   static std::span<const LiveDot> dots_of(const Chained* leaf) {
     return leaf != nullptr ? leaf->dots() : std::span<const LiveDot>();
   }
-  std::span<const LiveDot> dots_to_change(std::string_view key) { return dots_of(leaves_.find_to_open(key)); }
   bool has_leaves_of(const LeafMap& other) const;
   void take_copies(LeafMap& other);
 
   // Each change of a leaf begins with open() and ends with close(), which erases the leaf if it is empty.
   Chained& open(std::string_view key);
   void close(Chained& leaf);
+  // Builds `places_` once there are more than a few leaves.
+  void index_places();
   // Calls visit(dot, leaf) for the live dots of one actor, from `first` up to the counter `last`.
   template <class Visit>
   void for_each_place(const Dot& first, std::uint64_t last, const Visit& visit) const;
@@ -290,7 +297,7 @@ class SYNCLINE_EXPORT LeafEdit {
   }
   template <class See>
   void for_each_live(const Slot& slot, See&& see) const {
-    for (const LiveDot& live : state_.dots_to_change(slot.leaf)) see(LeafMap::view(live));
+    for (const LiveDot& live : state_.dots_at(slot.leaf)) see(LeafMap::view(live));
   }
   template <class Visit>
   void scan(std::string_view prefix, Visit&& visit) const {

@@ -11,6 +11,7 @@
 
 #include "home.h"
 #include "lww_logic.h"
+#include "scratch_bytes.h"
 #include "standalone.h"
 #include "value_traits.h"
 
@@ -21,6 +22,12 @@ template <class T>
 std::optional<T> object_of(std::optional<Value> value) {
   return value ? ValueTraits<T>::from_value(std::move(*value)) : std::nullopt;
 }
+
+// The time of a write outside a change, as stamp_limit() asks for it.
+struct AloneClock {
+  std::uint64_t hlc() const { return now; }
+  std::uint64_t now;
+};
 
 // Returns whether a live write to the register or field has this valid timestamp.
 template <LeafAccess A>
@@ -213,8 +220,8 @@ class LwwRegister : public Standalone<LwwRegister<T>> {
 //   Ada and Bob both have {name: Ada}. Ada erases the field while Bob sets it to "Ada L.".
 //   Ada never saw Bob's write, so both end with {name: Ada L.}.
 //
-// Field names are bytes and sorted as such. A mutation costs O(log fields). Memory: one dot per field, and
-// one per concurrent write until the next write. Erased fields need none.
+// Field names are bytes and sorted as such. A mutation costs O(log fields), and find() usually constant time.
+// Memory: one dot per field, and one per concurrent write until the next write. Erased fields need none.
 template <class T>
 class LwwMap : public Standalone<LwwMap<T>> {
  public:
@@ -226,8 +233,16 @@ class LwwMap : public Standalone<LwwMap<T>> {
 
   // Writes a field like LwwRegister::set() writes a value.
   LwwMap set(const ActorId& actor, std::uint64_t now, std::string_view field, const T& value) {
-    return this->mutate(actor, now,
-                        [&](LeafEdit& edit) { map_set(edit, {}, field, ValueTraits<T>::to_value(value)); });
+    const detail::AloneKey key(type, field);
+    const detail::ValueBytes<T> bytes(value);
+    if (Value::is_out_of_range(bytes.view()))  // lww_put() says why it refuses this.
+      return this->mutate(actor, now,
+                          [&](LeafEdit& edit) { map_set(edit, {}, field, ValueTraits<T>::to_value(value)); });
+    const detail::AloneClock clock{now};
+    std::uint64_t stamp = now;
+    this->state().for_each_live(key.view(),
+                                [&](const LiveDotView& seen) { detail::raise_stamp(stamp, clock, seen); });
+    return this->write_lone_row(actor, key.view(), PayloadView{stamp, bytes.view()});
   }
 
   // Writes a field like LwwRegister::set_at() writes a value.
@@ -240,7 +255,7 @@ class LwwMap : public Standalone<LwwMap<T>> {
 
   // Removes a field. A concurrent set() survives. The delta is empty if there was none.
   LwwMap erase(const ActorId& actor, std::string_view field) {
-    return this->mutate(actor, 0, [&](LeafEdit& edit) { map_remove(edit, {}, field); });
+    return this->write_lone_row(actor, detail::AloneKey(type, field).view(), std::nullopt);
   }
 
   // Removes all fields. A concurrent set() survives. O(fields).
@@ -249,7 +264,11 @@ class LwwMap : public Standalone<LwwMap<T>> {
   }
 
   std::optional<T> find(std::string_view field) const {
-    return detail::object_of<T>(map_get(this->state(), {}, field));
+    std::optional<LiveDotView> greatest;
+    this->state().for_each_live(detail::AloneKey(type, field).view(), [&greatest](const LiveDotView& dot) {
+      if (!greatest || register_less(*greatest, dot)) greatest = dot;
+    });
+    return greatest ? from_value_bytes<T>(greatest->bytes) : std::nullopt;
   }
   std::size_t size() const { return this->state().leaf_count(); }
   bool empty() const { return size() == 0; }
@@ -266,7 +285,7 @@ class LwwMap : public Standalone<LwwMap<T>> {
   }
 
   static bool dot_is_valid(std::string_view, const LiveDot& live) {
-    return from_value_bytes<T>(live.payload.bytes).has_value();
+    return detail::are_value_bytes<T>(live.payload.bytes);
   }
 };
 

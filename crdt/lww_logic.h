@@ -17,6 +17,18 @@
 
 namespace syncline {
 
+namespace detail {
+// Raises the stamp of a write above that of a dot that it replaces.
+template <class Access>
+void raise_stamp(std::uint64_t& stamp, Access& access, const LiveDotView& seen) {
+  if (seen.stamp > stamp && seen.stamp > stamp_limit(access)) return;
+  // An own pending write needs no greater stamp to be replaced, because only one of the two is committed. A
+  // peer's stamp may be the greatest possible. The tie does no harm, because this write removes the peer's.
+  const bool beatable = seen.dot.counter != pending_counter && seen.stamp != ~std::uint64_t{0};
+  stamp = std::max(stamp, seen.stamp + (beatable ? 1 : 0));
+}
+}  // namespace detail
+
 // Writes `value` at the leaf. Returns whether a row was made.
 //
 // Without a timestamp, the write gets max(the change's timestamp, greatest seen + 1), so it beats all that it
@@ -48,11 +60,7 @@ bool lww_put(A& access, std::string_view leaf, const Value& value,
       beats_all = beats_all && beats && !is_repeated;
       return;
     }
-    if (seen.stamp > stamp && seen.stamp > stamp_limit(access)) return;
-    // An own pending write needs no greater stamp to be replaced, because only one of the two is committed. A
-    // peer's stamp may be the greatest possible. The tie does no harm, because this write removes the peer's.
-    const bool beatable = seen.dot.counter != pending_counter && seen.stamp != ~std::uint64_t{0};
-    stamp = std::max(stamp, seen.stamp + (beatable ? 1 : 0));
+    detail::raise_stamp(stamp, access, seen);
   });
   if (!beats_all) return false;
   access.put(slot, stamp, std::string_view(bytes));

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "scratch_bytes.h"
 #include "set_view.h"
 #include "standalone.h"
 
@@ -21,8 +22,8 @@ namespace syncline {
 //   ada.merge(back), bob.merge(gone);  // Both: {milk}.
 //
 // T is any type with ValueTraits. Elements are equal if their canonical bytes are. A mutation costs O(log
-// elements). Memory: one dot per element, one per concurrent add until the next add, and two numbers per gap
-// in what was seen. Removed elements need none.
+// elements), and contains() usually constant time. Memory: one dot per element, one per concurrent add until
+// the next add, and two numbers per gap in what was seen. Removed elements need none.
 template <class T>
 class OrSet : public Standalone<OrSet<T>> {
  public:
@@ -34,16 +35,15 @@ class OrSet : public Standalone<OrSet<T>> {
 
   // Adds an element. Send the delta even if the element was there, so that it survives a concurrent erase().
   OrSet insert(const ActorId& actor, const T& element) {
-    const std::string bytes = to_value_bytes(element);
-    if (Value::is_out_of_range(bytes))  // set_insert() says why it refuses this.
-      return this->mutate(actor, 0, [&](LeafEdit& edit) { set_insert(edit, type, {}, bytes); });
-    return this->put_leaf(actor, leaf_key({}, type, bytes), {});
+    const detail::ValueBytes<T> bytes(element);
+    if (Value::is_out_of_range(bytes.view()))  // set_insert() says why it refuses this.
+      return this->mutate(actor, 0, [&](LeafEdit& edit) { set_insert(edit, type, {}, bytes.view()); });
+    return this->write_lone_row(actor, detail::AloneKey(type, bytes.view()).view(), PayloadView());
   }
 
   // Removes an element. A concurrent insert() survives. The delta is empty if the element wasn't there.
   OrSet erase(const ActorId& actor, const T& element) {
-    return this->mutate(actor, 0,
-                        [&](LeafEdit& edit) { set_erase(edit, type, {}, to_value_bytes(element)); });
+    return this->write_lone_row(actor, key_of(element).view(), std::nullopt);
   }
 
   // Removes all elements. Concurrent inserts survive. O(elements).
@@ -51,9 +51,7 @@ class OrSet : public Standalone<OrSet<T>> {
     return this->mutate(actor, 0, [](LeafEdit& edit) { set_clear(edit, type, {}); });
   }
 
-  bool contains(const T& element) const {
-    return set_contains(this->state(), type, {}, to_value_bytes(element));
-  }
+  bool contains(const T& element) const { return !this->state().dots_at(key_of(element).view()).empty(); }
   std::size_t size() const { return this->state().leaf_count(); }
   bool empty() const { return size() == 0; }
 
@@ -69,8 +67,11 @@ class OrSet : public Standalone<OrSet<T>> {
   }
 
   static bool dot_is_valid(std::string_view element, const LiveDot& live) {
-    return live.payload == Payload{} && from_value_bytes<T>(element).has_value();
+    return live.payload == Payload{} && detail::are_value_bytes<T>(element);
   }
+
+ private:
+  static detail::AloneKey key_of(const T& element) { return {type, detail::ValueBytes<T>(element).view()}; }
 };
 
 }  // namespace syncline

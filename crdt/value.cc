@@ -5,6 +5,8 @@
 #include <cmath>
 #include <ostream>
 
+#include "crdt/value_traits.h"
+
 namespace syncline {
 namespace {
 
@@ -16,7 +18,7 @@ enum Tag : std::uint8_t {
   tag_true = 0x03,
   tag_zero = 0x0c,  // Plus n for a positive integer of n bytes, minus n for a negative one.
   tag_real = 0x15,
-  tag_text = 0x16,
+  tag_text = detail::text_tag,
   tag_blob = 0x17,
 };
 constexpr int integer_bytes_max = 8;

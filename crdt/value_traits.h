@@ -65,6 +65,11 @@ struct ValueTraits<T> {
   }
 };
 
+namespace detail {
+// The canonical bytes of a text are this tag, and then the text.
+inline constexpr char text_tag = 0x16;
+}  // namespace detail
+
 // Returns the canonical bytes of the object's value.
 template <class T>
 std::string to_value_bytes(const T& object) {
@@ -78,8 +83,21 @@ std::string to_value_bytes(const T& object) {
 // Returns the object with these canonical bytes, or nothing if there is none.
 template <class T>
 std::optional<T> from_value_bytes(std::string_view bytes) {
-  auto value = Value::from_bytes(bytes);
-  return value ? ValueTraits<T>::from_value(std::move(*value)) : std::nullopt;
+  if constexpr (std::same_as<T, std::string>) {
+    if (!bytes.starts_with(detail::text_tag)) return std::nullopt;
+    return std::optional<T>(std::in_place, bytes.substr(1));
+  } else {
+    auto value = Value::from_bytes(bytes);
+    return value ? ValueTraits<T>::from_value(std::move(*value)) : std::nullopt;
+  }
 }
+
+namespace detail {
+// Returns whether from_value_bytes() finds an object. Copies no text.
+template <class T>
+bool are_value_bytes(std::string_view bytes) {
+  return std::same_as<T, std::string> ? bytes.starts_with(text_tag) : from_value_bytes<T>(bytes).has_value();
+}
+}  // namespace detail
 
 }  // namespace syncline

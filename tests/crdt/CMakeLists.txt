@@ -10,6 +10,7 @@ syncline_test(adapters_test
   LINKS syncline::crdt syncline_dep::fmt nlohmann_json::nlohmann_json)
 syncline_test(crdt_exhaustive_test
   SOURCES
+    both_forms.h
     counter_subjects.h
     exhaustive.h
     exhaustive_test.cc
@@ -29,7 +30,9 @@ syncline_test(crdt_laws_test
   DEEP)
 syncline_test(crdt_types_test
   SOURCES
+    both_forms.h
     catalogue_test.cc
+    compact_forms_test.cc
     encode_state.h
     formats_test.cc
     lifetime_test.cc

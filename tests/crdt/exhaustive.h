@@ -240,7 +240,8 @@ class Search {
     auto state = states_[before];
     auto delta = Subject::mutate(state, mutation);
     std::pair<std::uint32_t, std::uint32_t> after{before, before};
-    if (!delta.state().context().actors().empty())
+    // Asks a copy, so that the delta keeps its compact form.
+    if (!decltype(delta)(delta).state().context().actors().empty())
       after = {intern(std::move(state)), intern(std::move(delta))};
     return mutations_[key] = after;
   }

@@ -2,6 +2,7 @@
 // the search. The depth depends on the test scale.
 #include <gtest/gtest.h>
 
+#include "tests/crdt/both_forms.h"
 #include "tests/crdt/counter_subjects.h"
 #include "tests/crdt/map_subjects.h"
 #include "tests/crdt/register_subjects.h"
@@ -24,7 +25,9 @@ TEST(Exhaustive_R_CRDT_4, OrSetOneElementDeltasInAnyOrder) {
   expect_right<SetSubject>({.depth = depth(6, 9, 10), .deltas_in_any_order = true});
 }
 
-TEST(Exhaustive_R_CRDT_4, OrSetTwoElementsAndClear) { expect_right<PairSubject>({.depth = depth(6, 8, 9)}); }
+TEST(Exhaustive_R_CRDT_4, OrSetTwoElementsAndClear) {
+  expect_right<PairSubject<>>({.depth = depth(6, 8, 9)});
+}
 
 TEST(Exhaustive_R_CRDT_4, LwwRegisterDeltasInAnyOrder) {
   expect_right<LwwSubject<LwwRegister<std::int64_t>>>({.depth = depth(6, 8, 9), .deltas_in_any_order = true});
@@ -50,6 +53,13 @@ TEST(Exhaustive_R_CRDT_4, PnCounterAllRoles) {
 
 TEST(Exhaustive_R_CRDT_4, PnCounterOneAddsTwoReset) {
   expect_right<CounterSubject<PnCounter, Roles::one_adds>>({.depth = depth(10, 12, 12)});
+}
+
+TEST(Exhaustive_R_CRDT_4, CompactFormsEqualTheGeneralOnes) {
+  const SearchOptions options{.depth = depth(5, 6, 8), .deltas_in_any_order = true};
+  expect_right<PairSubject<BothForms<OrSet<std::int64_t>>>>(options);
+  expect_right<LwwSubject<BothForms<LwwMap<std::int64_t>>>>({.depth = options.depth});
+  expect_right<CounterSubject<BothForms<PnCounter>, Roles::all>>({.depth = options.depth + 1});
 }
 
 TEST(Exhaustive_R_CRDT_4, GSet) { expect_right<GSetSubject>({.depth = depth(6, 8, 9)}); }

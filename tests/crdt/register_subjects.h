@@ -26,7 +26,7 @@ struct LwwSubject {
   static State mutate(State& state, const Mutation& m) {
     const ActorId actor = search_actor(m.replica);
     const auto value = static_cast<std::int64_t>(event_bit(m.replica, m.number));
-    if constexpr (std::is_same_v<State, LwwMap<std::int64_t>>) {
+    if constexpr (State::type == Type::lww_map) {
       if (m.kind == erase) return state.erase(actor, "f");
       return m.kind == set ? state.set(actor, clock(m.replica), "f", value)
                            : *state.set_at(actor, 20, "f", value);
@@ -36,7 +36,7 @@ struct LwwSubject {
     }
   }
   static std::int64_t read(const State& state) {
-    if constexpr (std::is_same_v<State, LwwMap<std::int64_t>>) {
+    if constexpr (State::type == Type::lww_map) {
       return state.find("f").value_or(0);
     } else {
       return state.value().value_or(0);

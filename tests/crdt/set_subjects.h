@@ -28,8 +28,9 @@ struct SetSubject {
 };
 
 // A set of two elements, with clear(), which removes both.
+template <class StateT = OrSet<std::int64_t>>
 struct PairSubject {
-  using State = OrSet<std::int64_t>;
+  using State = StateT;
   enum Kind : unsigned { add_0, add_1, remove_0, clear };
 
   static constexpr std::array<unsigned, 4> kinds(unsigned) { return {add_0, add_1, remove_0, clear}; }

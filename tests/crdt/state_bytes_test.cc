@@ -267,35 +267,5 @@ TEST(LeafMapModel, AReferenceToTheLeavesFollowsItsMap) {
   EXPECT_EQ(bob.leaves(), milk);
 }
 
-// --- Shortcuts -----------------------------------------------------------------
-
-// Counter::add() has a shortcut for the usual case. This makes its change by the rule alone.
-LeafMap add_by_the_rule(LeafMap& state, const ActorId& writer, std::int64_t by) {
-  LeafEdit edit(state, writer);
-  counter_add(edit, Type::pn_counter, {}, by);
-  LeafMap delta = edit.take_delta();
-  state.repeat_writes(delta, writer,
-                      counter::scan_parts(delta, Type::pn_counter, {}).front().share.totals.at);
-  return delta;
-}
-
-TEST(Shortcut, OfACounterGivesTheStateAndTheDeltaOfTheRule) {
-  for (const std::size_t writers : {2U, 12U}) {
-    Random random(writers);
-    std::vector<PnCounter> copies(writers);
-    for (int step = 0; step < 1'500; ++step) {
-      const std::size_t who = random.below(writers);
-      const ActorId writer = actor(static_cast<std::uint8_t>(who));
-      if (random.chance(1, 4)) copies[who].merge(copies[random.below(writers)]);
-      if (random.chance(1, 60)) copies[who].reset(writer);
-      const std::int64_t by = (random.chance(1, 2) ? 1 : -1) * (std::int64_t{1} << random.below(50));
-      LeafMap expected = copies[who].state();
-      const PnCounter delta = *copies[who].add(writer, by);
-      ASSERT_TRUE(delta.state() == add_by_the_rule(expected, writer, by)) << step;
-      ASSERT_TRUE(copies[who].state() == expected) << step;
-    }
-  }
-}
-
 }  // namespace
 }  // namespace syncline

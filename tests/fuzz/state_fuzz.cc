@@ -3,8 +3,10 @@
 
 #include <cstdint>
 #include <string_view>
+#include <type_traits>
 #include <vector>
 
+#include "tests/crdt/both_forms.h"
 #include "tests/crdt/law_subjects.h"
 #include "tests/fuzz/frames.h"
 #include "tests/fuzz/sequences.h"
@@ -51,7 +53,8 @@ void expect_current_index(const State& state) {
 // Merges the states of one type among the frames, in both orders. Returns whether there are any.
 template <class Subject>
 bool merge(const std::vector<Frame>& frames) {
-  using State = typename Subject::State;
+  using Alone = typename Subject::State;
+  using State = std::conditional_t<is_map(Alone::type) || is_sequence(Alone::type), Alone, BothForms<Alone>>;
   State all;
   bool any = false;
   for (const Frame& frame : frames) {
@@ -65,6 +68,9 @@ bool merge(const std::vector<Frame>& frames) {
     EXPECT_EQ(all, other);
     other.merge(*state);
     EXPECT_EQ(all, other) << "merged twice";
+    if constexpr (traits_of(State::type).logic == TypeTraits::Logic::counter)
+      for (std::size_t actor = 0; actor < law_actors; ++actor)
+        static_cast<void>(other.add(law_actor(actor), 1));
     if constexpr (is_sequence(State::type)) {
       expect_current_index(all);
       ActorId writer;
@@ -77,7 +83,7 @@ bool merge(const std::vector<Frame>& frames) {
   return any;
 }
 
-// Returns a few states that overlap.
+// Returns a few states that overlap, and deltas of them.
 template <class Subject>
 std::string states(sim::Rng& rng) {
   Random random(rng.next());
@@ -87,6 +93,8 @@ std::string states(sim::Rng& rng) {
     for (std::size_t actor = 0; actor < random.below(law_actors); ++actor)
       Subject::mutate(state, law_actor(actor), random);
     frames.push_back({0, state.to_bytes()});
+    if constexpr (!is_sequence(Subject::State::type))
+      if (rng.below(2) == 0) frames.push_back({0, Subject::mutate(state, law_actor(0), random).to_bytes()});
   }
   return join_frames(frames);
 }
