@@ -124,8 +124,8 @@ class SqliteStore final : public RecordStore {
     return database_->files().damaged_pages() > 0 && !has_tried_rebuild_ && state_ != State::stopped;
   }
   // If pages with unknown content were found, writes the file anew from all other pages. Returns whether it
-  // did. It doesn't if the lost leaves are many or can't be named. After a failed load(), open the store
-  // again.
+  // did. While passes are in use, it doesn't if the lost leaves are many or can't be named. After a failed
+  // load(), open the store again.
   bool rebuild(Passes passes = Passes::in_use);
   void count_rebuild() { ++rebuilds_; }  // For one that came before this opening.
   // Copies all that can be read into an empty draft. Returns what is quarantined there. Fails like salvage().

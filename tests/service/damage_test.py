@@ -1,13 +1,14 @@
 """A daemon reports damage, and its operator has a way out. damage_campaign.py tries random places."""
 
 import json
+import random
 import unittest
 from pathlib import Path
 from unittest import mock
 
 from damage_rounds import LOST_COMMITS, DamageRound, overwrite
 from harness import eventually, syncline
-from sector_rounds import SectorRounds
+from sector_rounds import SECTOR, SectorRounds
 
 STORE, LOG = Path("hub/replica.db"), Path("hub/replica.db-wal")
 
@@ -165,6 +166,10 @@ class BadSector(SectorRounds):
             for sector in 0, 7:
                 self.play_on(kind, sector)
         self.play_on("keyspaces leaf", 3)
+
+    def test_a_store_opens_although_it_must_be_rebuilt_with_a_loss_of_keys(self) -> None:
+        pages = self.layout.pages
+        self.play([pages["quarantine leaf"][0], pages["leaves leaf"][2] + 7 * SECTOR], random.Random(1))
 
 
 class TwoHubs(DamageRound):

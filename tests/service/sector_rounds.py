@@ -157,7 +157,8 @@ class SectorRounds(Case):
         finally:
             hub.stop()
         lost = {key for key, value in self.written.items() if stored.get(key) != value}
-        self.assertEqual(len(lost - may_be_lost), 0, f"intact keys are lost: {sorted(lost - may_be_lost)[:3]}")
+        intact = sorted(lost - may_be_lost)
+        self.assertEqual(len(intact), 0, f"intact keys are lost: {intact[:3]}")
         self.assertEqual(stored.keys() - self.written.keys(), set(), "erased keys have returned")
         for key in lost & stored.keys():
             self.assertLessEqual(stored[key].items(), self.written[key].items(), "a value is outdated")
@@ -171,7 +172,8 @@ class SectorRounds(Case):
     def play_anywhere(self, seed: int) -> None:
         """Damages up to three sectors. Each kind of page is equally likely, but those of data count more."""
         draw = random.Random(seed)
-        kinds = sorted(self.layout.pages) + 4 * [kind for kind in self.layout.pages if kind[:4] in "leav bund"]
+        kinds = sorted(self.layout.pages)
+        kinds += 4 * [kind for kind in self.layout.pages if kind.startswith(("leaves", "bundles"))]
         pages = [draw.choice(self.layout.pages[draw.choice(kinds)]) for _ in range(draw.choice([1, 1, 2, 3]))]
         sectors = [page + draw.choice([0, 0, 7, *range(8)]) * SECTOR for page in pages]
         with self.subTest(seed=seed, sectors=sectors):

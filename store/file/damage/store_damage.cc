@@ -103,10 +103,11 @@ bool SqliteStore::rebuild(Passes passes) {
   const auto draft = Draft::beside(database_->path(), 0600);
   const auto salvaged = draft ? salvage(*database_, **draft) : tl::unexpected(draft.error());
   constexpr std::uint64_t rebuilds_max = 16;  // A disk may damage all that it gets.
-  // A larger loss may be one inner page, below which the data is whole. Only an operator may give that up.
+  // The file may have more than the salvage can prove, so only an operator accepts a larger loss. But a store
+  // that doesn't open can't make a backup.
   constexpr std::size_t lost_rows_max = 256;
-  if (!salvaged || salvaged->has_holes || salvaged->lost.size() > lost_rows_max ||
-      (salvaged->drops_passes && passes == Passes::in_use))
+  if (!salvaged || (passes == Passes::in_use &&
+                    (salvaged->has_holes || salvaged->lost.size() > lost_rows_max || salvaged->drops_passes)))
     return false;
   Result<void> done = write_draft_back(**draft, *database_);
   if (done) {
