@@ -91,7 +91,8 @@ std::string status_text(const CommandLine& line, const Json& status) {
     text += fmt::format("{} of work {} set aside: see syncline set-aside.\n",
                         count == 1 ? "1 item" : fmt::format("{} items", count), count == 1 ? "is" : "are");
   const int format = status.value("store", Json::object()).value("format", 0);
-  if (format > 0 && !line.has("wait-equal")) text += fmt::format("The store has format {}.\n", format);
+  if (format > 0 && !is_long && !line.has("wait-equal"))
+    text += fmt::format("The store has format {}.\n", format);
   if (status.contains("files")) text += files_text(status["files"]);
   for (const Json& bridge : status.value("bridges", Json::array()))
     text += printable(fmt::format("The bridge \"{}\" ({}) {}", bridge.value("name", ""),
