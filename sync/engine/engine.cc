@@ -396,12 +396,12 @@ Result<const sequence::Index*> Engine::index(const KeyspaceState& keyspace, std:
 }
 
 std::optional<counter::Sum> Engine::kept_sum(const KeyspaceState& keyspace, std::string_view object) const {
-  CounterSums& sums = keyspace.indexes().counters();
-  return sums.empty() || impl_->hides_newest(keyspace, object) ? std::nullopt : sums.find(keyspace, object);
+  CounterSums& sums = impl_->shown_sums();
+  return sums.empty() ? std::nullopt : sums.find(keyspace, object);
 }
 
 bool Engine::is_sum_behind(const KeyspaceState& keyspace, std::string_view object) const {
-  return keyspace.indexes().counters().is_behind(keyspace, object);
+  return impl_->shown_sums().is_behind(keyspace, object);
 }
 
 void Engine::keep_index_during(absl::FunctionRef<void()> other_reads) {
@@ -415,7 +415,7 @@ bool Engine::can_share_reads(const KeyspaceState& keyspace) const {
 }
 
 void Engine::keep_sum(const KeyspaceState& keyspace, std::string_view object) const {
-  if (!impl_->hides_newest(keyspace, object)) keyspace.indexes().counters().keep(keyspace, object);
+  impl_->shown_sums().keep(keyspace, object);
 }
 
 }  // namespace syncline

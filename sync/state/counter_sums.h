@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <optional>
@@ -26,8 +27,13 @@ class CounterSums {
   static constexpr std::size_t counters_max = 4'096;     // In one keyspace.
   static constexpr std::size_t changed_leaves_max = 64;  // Of one counter. Beyond it, its sum is dropped.
 
+  // Which leaves the sums count. Those on disk can be read while a writer pauses.
+  enum class View { newest, persisted };
+
+  explicit CounterSums(View view) : view_(view) {}
+
   bool empty() const { return keyspaces_.empty(); }
-  // Returns the sum of the keyspace's newest leaves. Returns nothing if none is kept, or if a read fails.
+  // Returns a counter's sum. Returns nothing if none is kept, or if a read fails.
   std::optional<counter::Sum> find(const KeyspaceState& keyspace, std::string_view object);
   // Like find(), but takes the leaves of one owner from `read`.
   std::optional<counter::Sum> find(const KeyspaceState& keyspace, std::string_view object,
@@ -39,6 +45,8 @@ class CounterSums {
 
   // Notes that a leaf of the keyspace is about to change.
   void note_write(const KeyspaceState& keyspace, std::string_view leaf, std::string_view before);
+  // Notes that a record has reached the disk.
+  void note_commit() { ++commits_; }
   void forget(const KeyspaceState& keyspace) {
     if (!empty()) keyspaces_.erase(&keyspace);
   }
@@ -50,12 +58,20 @@ class CounterSums {
  private:
   struct Entry {
     counter::Sum sum;
-    std::map<std::string, std::string, std::less<>> before;  // Leaves that changed, as `sum` counts them.
+    // Leaves that changed, or that a commit may still change, as `sum` counts them.
+    std::map<std::string, std::string, std::less<>> before;
+    std::uint64_t commits = 0;  // How many of them the sum has followed.
   };
   using Counters = std::map<std::string, Entry, std::less<>>;
 
-  static bool catch_up(const KeyspaceState& keyspace, std::string_view object, Entry& entry);
+  bool is_behind(const Entry& entry) const {
+    return !entry.before.empty() && (view_ == View::newest || entry.commits != commits_);
+  }
+  bool catch_up(const KeyspaceState& keyspace, std::string_view object, Entry& entry) const;
+  bool await_pending(const KeyspaceState& keyspace, std::string_view object, Entry& entry) const;
 
+  View view_;
+  std::uint64_t commits_ = 0;
   std::map<const KeyspaceState*, Counters> keyspaces_;
 };
 

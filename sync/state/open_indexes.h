@@ -105,7 +105,7 @@ class OpenIndexes {
   static bool catch_up(const KeyspaceState& keyspace, Entry& entry, const sequence::PageScan& scan);
 
   sequence::IndexCache<Entry> cache_;
-  CounterSums counters_;
+  CounterSums counters_{CounterSums::View::newest};
   PersistedIndexes persisted_;
   std::uint64_t change_ = 1;  // The number of the open or next transaction that uses an index.
   std::size_t written_ = 0;   // How many entries the open transaction has used.

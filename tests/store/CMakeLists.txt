@@ -167,6 +167,7 @@ syncline_test(shared_commits_test
     parallel_reads_test.cc
     rare_calls_test.cc
     shared_commits_test.cc
+    stored_sums_test.cc
   LINKS syncline::store syncline_dep::sqlite)
 # Inner types, each by itself.
 syncline_test(store_parts_test
