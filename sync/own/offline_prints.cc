@@ -7,29 +7,14 @@
 
 namespace syncline {
 
-OfflinePrints::Actor* OfflinePrints::find(std::uint32_t actor) {
-  const auto at =
-      std::lower_bound(actors_.begin(), actors_.end(), actor,
-                       [](const Actor& each, std::uint32_t wanted) { return each.actor < wanted; });
-  return at == actors_.end() || at->actor != actor ? nullptr : &*at;
-}
-
-OfflinePrints::Actor& OfflinePrints::find_or_add(std::uint32_t actor) {
-  if (Actor* const known = find(actor)) return *known;
-  const auto at =
-      std::lower_bound(actors_.begin(), actors_.end(), actor,
-                       [](const Actor& each, std::uint32_t wanted) { return each.actor < wanted; });
-  return *actors_.insert(at, Actor{actor, false, {}});
-}
-
 const std::vector<ChangePrint>& OfflinePrints::of(std::uint32_t actor) const {
   static const std::vector<ChangePrint> none;
-  const Actor* const known = const_cast<OfflinePrints*>(this)->find(actor);
-  return known == nullptr ? none : known->prints;
+  const auto known = actors_.find(actor);
+  return known == actors_.end() ? none : known->second.prints;
 }
 
 void OfflinePrints::add(std::uint32_t actor, const ChangePrint& print, std::uint64_t persisted) {
-  Actor& known = find_or_add(actor);
+  Actor& known = actors_[actor];
   auto& prints = known.prints;
   auto at = prints.end();
   while (at != prints.begin() && std::prev(at)->last > print.last) --at;
@@ -59,17 +44,16 @@ void OfflinePrints::meet_strangers(const ActorTable& actors, const LocalVersion&
 }
 
 void OfflinePrints::forget_above(std::uint32_t actor, std::uint64_t counter) {
-  Actor* const known = find(actor);
-  if (known == nullptr) return;
-  const auto forgotten =
-      std::erase_if(known->prints, [&](const ChangePrint& print) { return print.last > counter; });
-  known->changed = known->changed || forgotten > 0;
+  const auto known = actors_.find(actor);
+  if (known == actors_.end()) return;
+  if (std::erase_if(known->second.prints, [&](const ChangePrint& print) { return print.last > counter; }) > 0)
+    known->second.changed = true;
 }
 
 void OfflinePrints::undo(const LocalVersion& version, std::uint32_t actors) {
-  std::erase_if(actors_, [&](const Actor& each) { return each.actor >= actors; });
-  for (Actor& each : actors_) {
-    forget_above(each.actor, version[each.actor]);
+  actors_.erase(actors_.lower_bound(actors), actors_.end());
+  for (auto& [actor, each] : actors_) {
+    forget_above(actor, version[actor]);
     each.changed = true;  // The last record with them may have failed.
   }
 }
@@ -86,19 +70,19 @@ std::string OfflinePrints::to_bytes(const Actor& actor) {
 
 std::vector<std::pair<std::uint32_t, std::string>> OfflinePrints::take_changed() {
   std::vector<std::pair<std::uint32_t, std::string>> changed;
-  for (Actor& each : actors_)
-    if (std::exchange(each.changed, false)) changed.emplace_back(each.actor, to_bytes(each));
+  for (auto& [actor, each] : actors_)
+    if (std::exchange(each.changed, false)) changed.emplace_back(actor, to_bytes(each));
   return changed;
 }
 
 std::vector<std::pair<std::uint32_t, std::string>> OfflinePrints::all() const {
   std::vector<std::pair<std::uint32_t, std::string>> all;
-  for (const Actor& each : actors_) all.emplace_back(each.actor, to_bytes(each));
+  for (const auto& [actor, each] : actors_) all.emplace_back(actor, to_bytes(each));
   return all;
 }
 
 bool OfflinePrints::restore(std::uint32_t actor, std::string_view bytes) {
-  Actor& known = find_or_add(actor);
+  Actor& known = actors_[actor];
   std::uint64_t last = 0;
   for (ByteReader in(bytes); in.left() > 0;) {
     const auto step = in.varint();

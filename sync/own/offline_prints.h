@@ -11,6 +11,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -45,7 +46,7 @@ class OfflinePrints {
   // Calls fn(actor, prints) for each actor with fingerprints, in the order of their indices.
   template <class Fn>
   void for_each(Fn&& fn) const {
-    for (const Actor& each : actors_) fn(each.actor, each.prints);
+    for (const auto& [actor, each] : actors_) fn(actor, each.prints);
   }
 
   // Returns the actors whose fingerprints changed since the last call, with all their fingerprints as bytes.
@@ -57,15 +58,12 @@ class OfflinePrints {
 
  private:
   struct Actor {
-    std::uint32_t actor = 0;
     bool changed = false;
     std::vector<ChangePrint> prints;
   };
   static std::string to_bytes(const Actor& actor);
-  Actor* find(std::uint32_t actor);
-  Actor& find_or_add(std::uint32_t actor);
 
-  std::vector<Actor> actors_;  // Sorted by index. Few actors ever write offline.
+  std::map<std::uint32_t, Actor> actors_;  // By index. A peer names them in any order.
   std::deque<Prints::Known> strangers_;
 };
 

@@ -30,6 +30,18 @@ TEST(OfflinePrints, HaveABoundForChangesThatNeverCome_R_SEC_4) {
   EXPECT_EQ(counters_of(prints, 3).size(), OfflinePrints::held_max);
 }
 
+// If each new actor moved the others, a join would take time in the square of the writers.
+TEST(OfflinePrints, StayInPlaceWhileOtherActorsComeInAnyOrder) {
+  OfflinePrints prints;
+  prints.add(100, {1, 1}, 0);
+  const std::vector<ChangePrint>* const first = &prints.of(100);
+  for (std::uint32_t i = 0; i < 100; ++i) prints.add(i * 37 % 100, {1, i}, 0);
+  EXPECT_EQ(&prints.of(100), first);
+  std::uint32_t next = 0;
+  prints.for_each([&](std::uint32_t actor, const auto&) { EXPECT_EQ(actor, next++); });
+  EXPECT_EQ(next, 101U);
+}
+
 TEST(OfflinePrints, AreWrittenAgainAfterACommitThatFailed_R_DUR_2) {
   OfflinePrints prints;
   prints.add(0, {7, 70}, 0);
