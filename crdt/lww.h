@@ -94,7 +94,11 @@ class BasicFieldsView {
   // Returns the field's value, or nothing if there is no such field. O(log leaves).
   typename Home::template Answer<std::optional<T>> find(std::string_view field) const {
     return detail::look_repeatable<T>(home_, [field](auto& reader, Place place) {
-      return detail::object_of<T>(map_get(reader, place, field));
+      if constexpr (std::same_as<T, Value>) {
+        return map_get(reader, place, field);
+      } else {
+        return detail::object_of<T>(map_get(reader, place, field));
+      }
     });
   }
   [[deprecated("use find()")]] typename Home::template Answer<std::optional<T>> get(
@@ -103,6 +107,7 @@ class BasicFieldsView {
   }
   typename Home::template Answer<std::size_t> size() const {  // O(size).
     return detail::look_repeatable<T>(home_, [](auto& reader, Place place) {
+      if constexpr (std::same_as<T, Value>) return map_size(reader, place);
       std::size_t size = 0;
       map_for_each(reader, place, {}, [&size](std::string_view, const Value& value) {
         if (ValueTraits<T>::from_value(value)) ++size;

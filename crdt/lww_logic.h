@@ -6,6 +6,7 @@
 #pragma once
 
 #include <algorithm>
+#include <array>
 #include <optional>
 #include <utility>
 
@@ -74,10 +75,7 @@ inline std::optional<Value> lww_value(std::span<const LiveDotView> live) {
   std::optional<Value> value;
   for (const LiveDotView& dot : live) {
     if (greatest != nullptr && register_less(dot, *greatest)) continue;
-    if (auto decoded = Value::from_bytes(dot.bytes)) {
-      greatest = &dot;
-      value = std::move(*decoded);
-    }
+    if (Value::read_into(value, dot.bytes)) greatest = &dot;
   }
   return value;
 }
@@ -89,10 +87,7 @@ std::optional<Value> lww_get(R& reader, std::string_view leaf) {
   std::optional<Value> value;
   reader.for_each_live(leaf, [&](const LiveDotView& dot) {
     if (greatest && register_less(dot, *greatest)) return;
-    if (auto decoded = Value::from_bytes(dot.bytes)) {
-      greatest = dot;
-      value = std::move(*decoded);
-    }
+    if (Value::read_into(value, dot.bytes)) greatest = dot;
   });
   return value;
 }
@@ -134,7 +129,33 @@ bool map_remove(A& access, Place place, std::string_view field) {
 
 template <LeafReader R>
 std::optional<Value> map_get(R& reader, Place place, std::string_view field) {
-  return lww_get(reader, leaf_key(place, Type::lww_map, field));
+  std::array<char, 192> room;  // Most keys fit, and need no allocation.
+  if (escaped_bytes_max(place.size()) + 1 + escaped_bytes_max(field.size()) > room.size())
+    return lww_get(reader, leaf_key(place, Type::lww_map, field));
+  ByteWriter leaf(room.data());
+  place.write_to(leaf);
+  leaf.byte(static_cast<char>(Type::lww_map));
+  write_escaped(leaf, field);
+  return lww_get(reader, leaf.view());
+}
+
+// Returns how many fields map_for_each() would visit, but builds no values.
+template <LeafReader R>
+std::size_t map_size(R& reader, Place place) {
+  const std::string prefix = leaf_prefix(place, Type::lww_map);
+  std::string buffer;
+  std::size_t size = 0;
+  reader.scan(std::string_view(prefix), [&](std::string_view leaf, std::span<const LiveDotView> live) -> bool {
+    std::string_view field;
+    if (!flat_element(leaf, prefix.size(), buffer, field)) return true;
+    for (const LiveDotView& dot : live) {
+      if (!Value::are_canonical(dot.bytes)) continue;
+      ++size;
+      break;
+    }
+    return true;
+  });
+  return size;
 }
 
 // Calls fn(std::string_view field, const Value&) for each field, in byte order, until it returns false.

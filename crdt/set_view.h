@@ -27,7 +27,8 @@ class BasicSetView {
     return detail::look_repeatable<T>(home_, [](auto& reader, Place place) {
       std::size_t size = 0;
       set_for_each(reader, type, place, [&size](std::string_view bytes) {
-        if (from_value_bytes<T>(bytes)) ++size;
+        if (std::same_as<T, Value> ? Value::are_canonical(bytes) : from_value_bytes<T>(bytes).has_value())
+          ++size;
         return true;
       });
       return size;

@@ -167,6 +167,21 @@ Result<Value> Value::from_bytes(std::string_view bytes) {
   return value;
 }
 
+bool Value::read_into(std::optional<Value>& out, std::string_view bytes) {
+  if (bytes.starts_with(static_cast<char>(tag_text))) {
+    out.emplace(bytes.substr(1));
+    return true;
+  }
+  auto value = from_bytes(bytes);
+  if (value) out.emplace(std::move(*value));
+  return value.has_value();
+}
+
+bool Value::are_canonical(std::string_view bytes) {
+  return bytes.starts_with(static_cast<char>(tag_text)) || bytes.starts_with(static_cast<char>(tag_blob)) ||
+         from_bytes(bytes).has_value();
+}
+
 bool Value::is_out_of_range(std::string_view bytes) {
   return bytes.size() == 1 + integer_bytes_max && bytes[0] == tag_zero + integer_bytes_max &&
          big_endian(bytes.substr(1)) >= sign_bit;

@@ -100,6 +100,10 @@ class SYNCLINE_EXPORT Value {
   void append_bytes(std::string& out) const;
   // Returns the value in `bytes`, or `malformed` unless they are canonical.
   [[nodiscard]] static Result<Value> from_bytes(std::string_view bytes);
+  // Like from_bytes(), but makes the value in `out`. If it fails, it returns false and leaves `out` alone.
+  static bool read_into(std::optional<Value>& out, std::string_view bytes);
+  // Returns whether from_bytes() would succeed. Copies no text.
+  static bool are_canonical(std::string_view bytes);
 
   // Compare canonical bytes, so NaN equals itself and -0.0 differs from 0.0.
   friend bool operator==(const Value& a, const Value& b) { return a.to_bytes() == b.to_bytes(); }

@@ -155,6 +155,10 @@ TEST(Value, WhateverDecodesIsCanonical_R_CRDT_8) {
     for (char& byte : text) byte = static_cast<char>(random.next());
     text[0] = static_cast<char>(random.below(0x1a));
     const auto value = Value::from_bytes(text);
+    std::optional<Value> read = "before";
+    ASSERT_EQ(Value::are_canonical(text), value.has_value());
+    ASSERT_EQ(Value::read_into(read, text), value.has_value());
+    ASSERT_EQ(read, value.value_or("before"));
     if (!value) continue;
     ++decoded;
     EXPECT_EQ(value->to_bytes(), text);
