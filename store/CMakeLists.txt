@@ -179,6 +179,7 @@ syncline_library(store UMBRELLA
     commit/link_commits.cc
     commit/log_budget.cc
     commit/log_budget.h
+    commit/log_loading.cc
     commit/need.h
     commit/record_writer.cc
     commit/record_writer.h

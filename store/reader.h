@@ -17,6 +17,8 @@
 
 namespace syncline {
 
+class Committer;
+
 namespace detail {
 // Decides when a Reader pauses for other reads, or gives up.
 class ReadPacer {
@@ -152,10 +154,13 @@ class Reader {
   const std::optional<Error>& error() const { return error_; }
 
  private:
+  friend class Committer;
   friend class JudgeAccess;
   friend class Keyspace;
   friend class detail::KeyCursor;
   using Cache = detail::ReadPacer::Cache;
+
+  void need_log_since(const Version& version) const;
 
   // Scans until a pause is due, and then returns the next leaf. No scan stays open during a pause, so a store
   // needn't expect calls in the middle of one.
@@ -210,6 +215,7 @@ class Reader {
   std::vector<LiveDotView> live_;
   detail::ReadPacer* pacer_ = nullptr;
   const detail::LeafFinder* cached_ = nullptr;
+  Committer* log_loader_ = nullptr;
   std::size_t leaves_ = 0;
   bool is_scanning_ = false;
   std::string rendered_path_, rendered_json_;  // Of the document that a loop has yielded last.

@@ -187,6 +187,10 @@ bool has_written(const Keyspace& keyspace, const ActorPrefix& writers) {
 
 // Returns what Keyspace::erase_by() would return. It writes the same changes, and gives each one up.
 Result<std::size_t> count_erasable(Keyspace& keyspace, const ActorPrefix& writers) {
+  // Erasing reads the recent log, which an update doesn't wait for.
+  if (const auto logs = keyspace.logged_changes_since(keyspace.version());
+      !logs && logs.error().code == Errc::storage)
+    return tl::unexpected(logs.error());
   std::size_t values = 0;
   for (Erasing erasing(writers); !erasing.finished();) {
     const auto tried = keyspace.update([&](Update& update) {

@@ -10,6 +10,7 @@ namespace syncline {
 Result<void> Replica::write_as(const ActorPrefix& prefix, std::vector<ActorPrefix> former) {
   if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
   CallTurn turn(state_);
+  turn->committer.load_logs(turn.lock());
   auto access = turn->committer.await_idle(turn.lock());
   if (!access) return turn.fail(access.error());
   if (auto logs = turn->committer.need_logs(*access); !logs) return turn.fail(logs.error());
@@ -29,6 +30,7 @@ Access Keyspace::access() const {
 
 std::uint64_t Keyspace::pending_changes() const {
   auto lock = state_->gate.lock();
+  state_->committer.load_logs(lock);
   const auto access = slot_->enter(lock);
   if (!access) return 0;
   // Without the logs, the count is too small, but not 0.
@@ -38,6 +40,7 @@ std::uint64_t Keyspace::pending_changes() const {
 
 std::vector<Dot> Keyspace::refused() const {
   auto lock = state_->gate.lock();
+  state_->committer.load_logs(lock);
   const auto access = slot_->enter(lock);
   return !access || !state_->committer.need_logs(*access)
              ? std::vector<Dot>()

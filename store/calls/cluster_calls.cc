@@ -125,6 +125,7 @@ Result<void> Replica::keep_addresses(const std::vector<NodeAddress>& found,
       return failure(Errc::invalid_argument,
                      "an address and its store must have 1 to 300 bytes and no spaces");
   CallTurn turn(state_);
+  turn->committer.load_logs(turn.lock());
   auto access = turn->committer.await_idle(turn.lock());
   if (!access) return turn.fail(access.error());
   if (const auto refused = turn->committer.refusal(*access)) return turn.fail(*refused);

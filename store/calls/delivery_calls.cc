@@ -46,6 +46,7 @@ AwaitedState first_sync_of(KeyspaceSlot& slot, const Committer& committer) {
 
 Delivery Keyspace::delivery() const {
   auto lock = state_->gate.lock();
+  state_->committer.load_logs(lock);
   const auto access = slot_->enter(lock);
   if (!access) {
     Delivery closed;
@@ -67,6 +68,7 @@ PendingCall Keyspace::wait_loaded_async(std::chrono::milliseconds timeout, Compl
 
 std::vector<Delivery> Replica::deliveries() const {
   auto lock = state_->gate.lock();
+  state_->committer.load_logs(lock);
   std::vector<Delivery> all;
   const auto access = lock.access();
   if (!access) return all;

@@ -19,6 +19,7 @@ namespace {
 Result<void> need_logs(ReplicaGate& gate, Committer& committer) {
   if (gate.is_barred()) return tl::unexpected(gate.refusal());
   auto lock = gate.lock();
+  committer.load_logs(lock);
   return lock.is_open() ? committer.need_logs(lock.open_access()) : Result<void>();
 }
 
@@ -90,6 +91,7 @@ auto Keyspace::try_look(FairLock::Claims claims, Fn&& fn) const {
   LockedRead pacer(reading, claims);
   Reader reader(reading.engine(), *keyspace);
   if (os::has_threads) reader.pacer_ = &pacer;
+  if ((claims & FairLock::newest_state) != 0) state_->committer.lend_logs(reader);
   const Inside inside = reading.inside();
   // `fn` may destroy this handle.
   const auto checked = [&, &chores = state_->chores, &file = state_->file](Result<Answer> answer) -> Outcome {
@@ -109,9 +111,11 @@ auto Keyspace::try_look(FairLock::Claims claims, Fn&& fn) const {
   }
 }
 
+// While the logs load, `fn` may have to finish that. So it can't be the guest of a writer.
 template <class Fn>
 auto Keyspace::look(Fn&& fn) const {
-  return *try_look(FairLock::app_function, fn);
+  const bool may_load = state_->committer.is_loading_logs();
+  return *try_look(FairLock::app_function | (may_load ? FairLock::newest_state : FairLock::no_claims), fn);
 }
 
 bool Keyspace::try_without_lock(absl::FunctionRef<void(Reader&)> look_at) const {
@@ -200,7 +204,16 @@ Result<std::vector<std::string>> Keyspace::changes_since(const Version& version)
   return std::move(*answer);
 }
 
+// On error, the log seems too short, and the next write reports it. Loading changes no data.
+void Reader::need_log_since(const Version& version) const {
+  if (log_loader_ == nullptr || !log_loader_->is_loading_logs() || engine_.touched_since(keyspace_, version))
+    return;
+  while (log_loader_->is_loading_logs())
+    static_cast<void>(log_loader_->load_log_slice(const_cast<Engine&>(engine_)));
+}
+
 Result<std::vector<std::string>> Reader::changes_since(const Version& version) const {
+  need_log_since(version);
   return keys_of_leaves(engine_.changed_since(keyspace_, version), is_judged());
 }
 
@@ -214,6 +227,7 @@ Result<std::vector<std::string>> Keyspace::logged_changes_since(const Version& v
 Result<std::vector<std::string>> Reader::logged_changes_since(const Version& version) const {
   if (const auto checked = engine_.check_none_lost(keyspace_, version); !checked)
     return tl::unexpected(checked.error());
+  need_log_since(version);
   return keys_of_leaves(engine_.touched_since(keyspace_, version), is_judged());
 }
 
@@ -275,6 +289,7 @@ std::uint64_t Keyspace::pending() const {
 
 PeerLag Keyspace::lag_of(const Version& version) const {
   auto lock = state_->gate.lock();
+  if (state_->committer.is_loading_logs()) state_->committer.load_logs(lock);
   const auto access = slot_->enter(lock);
   return access ? lag_behind(slot_->keyspace(*access), version) : PeerLag();
 }

@@ -89,6 +89,7 @@ struct Replica::Link::Impl {
 
 std::unique_ptr<Replica::Link> Replica::connect(SessionOptions options, std::function<void()> wake) {
   CallTurn turn(state_);
+  turn->committer.load_logs(turn.lock());
   auto link = std::make_shared<LinkState>(FrameSplitter(options.limits), std::move(wake));
   if (!turn.is_open()) {
     link->error = turn.lock().refusal();

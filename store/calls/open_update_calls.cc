@@ -33,7 +33,8 @@ class OpenUpdate::Writing {
     if (!access) return turn_.fail(access.error());
     if (token_) repeated_ = updater_.repeated(*access, slot_, *token_);
     if (!repeated_)
-      if (const auto refused = committer_.update_refusal(*access)) return turn_.fail(*refused);
+      if (const auto refused = committer_.update_refusal(*access, slot_.keyspace(*access)))
+        return turn_.fail(*refused);
     lacks_data_ = updater_.lacks_data(*access, slot_);
     if (committer_.has_store()) long_write_.emplace(*access);
     bytes_before_ = access->engine().leaf_memory_bytes(slot_.keyspace(*access));

@@ -276,6 +276,7 @@ void Replica::log(LogLevel level, std::string_view text,
 Result<void> Replica::check_writable() {
   if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
   CallTurn turn(state_);
+  turn->committer.load_logs(turn.lock());
   const auto access = turn.access();
   if (!access) return turn.fail(access.error());
   if (const auto owned = turn->health->check_store(); !owned) return turn.fail(owned.error());

@@ -32,6 +32,7 @@ SyncSummary look_at_summary(const detail::ReplicaHandle& state, const WriteAcces
 // An app that shows the time must find it again after a crash. So this call stores it.
 SyncSummary take_summary(const detail::ReplicaHandle& state) {
   CallTurn turn(state);
+  turn->committer.load_logs(turn.lock());
   auto access = turn.access();
   if (!access) return turn.finish(SyncSummary());
   SyncSummary summary = look_at_summary(state, *access);

@@ -18,10 +18,13 @@ AwaitedState arrival_of(KeyspaceSlot& slot, const Version& version) {
 }
 
 // A peer may repair damage in time, so that doesn't end the wait.
-AwaitedState condition_on(KeyspaceSlot& slot, std::function<Result<bool>(Reader&)> enough) {
-  auto why_not = [&slot, enough = std::move(enough)](const WriteAccess& access) -> std::optional<Error> {
+AwaitedState condition_on(KeyspaceSlot& slot, Committer& committer,
+                          std::function<Result<bool>(Reader&)> enough) {
+  auto why_not = [&slot, &committer,
+                  enough = std::move(enough)](const WriteAccess& access) -> std::optional<Error> {
     const ReadAccess view(access, slot.view);
     Reader reader(view.engine(), slot.keyspace(access));
+    committer.lend_logs(reader);
     const Inside inside = access.inside();
     const Result<bool> is_met = enough(reader);
     if (inside.has_nested_call()) return inside_error();
@@ -45,12 +48,13 @@ PendingCall Keyspace::wait_for_async(const Version& version, std::chrono::millis
 
 Result<void> Keyspace::wait_until(absl::FunctionRef<bool(Reader&)> enough,
                                   std::chrono::milliseconds timeout) const {
-  return state_->notifier.wait(condition_on(*slot_, enough), timeout);
+  return state_->notifier.wait(condition_on(*slot_, state_->committer, enough), timeout);
 }
 
 PendingCall Keyspace::wait_until_async(std::function<bool(Reader&)> enough, std::chrono::milliseconds timeout,
                                        Completion<void> done) const {
   KeyspaceSlot& slot = *slot_;
+  Committer& committer = state_->committer;
   // The completion owns the function, so that it isn't destroyed under the lock.
   auto owned = std::make_unique<std::function<bool(Reader&)>>(std::move(enough));
   const auto* const ask = owned.get();
@@ -62,7 +66,7 @@ PendingCall Keyspace::wait_until_async(std::function<bool(Reader&)> enough, std:
       return tl::unexpected(std::move(*thrown));
     return is_met;
   };
-  return promise.await({condition_on(slot, guarded_ask)}, timeout);
+  return promise.await({condition_on(slot, committer, guarded_ask)}, timeout);
 }
 
 }  // namespace syncline

@@ -73,10 +73,11 @@ Result<TypedChange> missed_since(const WriteAccess& access, const KeyspaceState&
   return missed;
 }
 
-std::optional<Error> read_start(const WriteAccess& access, const KeyspaceState& keyspace,
-                                absl::FunctionRef<void(Reader&)> look_at) {
+std::optional<Error> read_start(const WriteAccess& access, Committer& committer,
+                                const KeyspaceState& keyspace, absl::FunctionRef<void(Reader&)> look_at) {
   const ReadAccess start = view_of_start(access, &keyspace);
   Reader reader(start.engine(), keyspace);
+  committer.lend_logs(reader);
   const Inside inside = start.inside();
   look_at(reader);
   return inside.has_nested_call() ? inside_error() : reader.error();
@@ -133,6 +134,7 @@ Result<Subscription> Keyspace::resume(std::string_view prefix, const Version& si
   if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
   const auto watcher = make_watcher(state_, prefix, std::move(notify), {});
   CallTurn turn(state_);
+  turn->committer.load_logs(turn.lock());
   auto access = slot_->enter(turn.lock());
   if (!access) return turn.fail(access.error());
   if (const auto logs = turn->committer.need_logs(*access); !logs) return turn.fail(logs.error());
@@ -158,7 +160,7 @@ Result<Subscription> Keyspace::read_and_watch(std::string_view prefix,
   CallTurn turn(state_);
   const auto prepared = prepare_open(turn.lock(), turn->notifier, *slot_, *watcher);
   if (!prepared) return turn.fail(prepared.error());
-  if (const auto error = read_start(*prepared, slot_->keyspace(*prepared), look_at))
+  if (const auto error = read_start(*prepared, turn->committer, slot_->keyspace(*prepared), look_at))
     return fail_reading(turn, turn->chores, *error);
   return turn.finish(subscribe(*prepared, state_, *slot_, watcher));
 }

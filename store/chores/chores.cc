@@ -41,6 +41,7 @@ bool Chores::wait_until_due(ReplicaGate& gate) {
 }
 
 std::chrono::milliseconds Chores::next_due(ReplicaLock& lock) const {
+  if (committer_.is_loading_logs()) return keeper_.chore_time();
   const bool is_untidy = lock.is_open() && lock.open_access().engine().is_untidy();
   return std::min({committer_.due().value_or(Timekeeper::never), file_.due().value_or(Timekeeper::never),
                    file_.disputed_due().value_or(Timekeeper::never),
@@ -63,6 +64,12 @@ void Chores::run(ReplicaLock& lock) {
     file_.check_disputed_slice(lock.open_access().engine(), log_, time);
     // If the store has failed, the next write reports it, too.
     static_cast<void>(committer_.commit(lock.open_access(), Need::soon));
+  }
+  if (lock.is_open() && committer_.is_loading_logs()) {
+    // On error, the next write reports it. The commit stores what the last slice has cut.
+    if (committer_.load_log_slice(lock.open_access().engine()) && !committer_.is_loading_logs())
+      static_cast<void>(committer_.commit(lock.open_access(), Need::soon));
+    return;
   }
   if (auto access = lock.access(); access && access->engine().is_untidy() && tidying_.due() <= time) {
     const bool has_tidied = !committer_.refusal(*access) && access->engine().tidy();

@@ -39,7 +39,7 @@ class Chores {
   [[nodiscard]] Result<void> start(const std::shared_ptr<Turns>& turns);
   // Returns when the next chore is due, by Timekeeper::chore_time().
   std::chrono::milliseconds next_due(ReplicaLock& lock) const;
-  // Does the chores that are due: commits gathered updates, and checks and tidies a slice of the file.
+  // Does the chores that are due: commits gathered updates, and loads, checks or tidies a slice of the file.
   void run(ReplicaLock& lock);
 
   // Checks the next slice of the file. Returns false if this was the last one.

@@ -50,7 +50,10 @@ void Committer::open(ReplicaLock& lock, std::shared_ptr<RecordStore> store, Know
 void Committer::close(WriteAccess access) {
   if (has_store_) {
     access.engine().delivery_desk().record_all();
-    Result<void> done = commit_exclusively(std::move(access).give_up(), Urgency::now);
+    ReplicaLock& lock = std::move(access).give_up();
+    Result<void> done = commit_exclusively(lock, Urgency::now);
+    if (done && writer_.logs().owes_cut() && need_logs(lock.open_access()))
+      done = commit_exclusively(lock, Urgency::now);
     if (done) done = writer_.close();
     if (!done)
       log_.add(LogLevel::error, "the store couldn't be closed completely",

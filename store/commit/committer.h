@@ -31,6 +31,8 @@
 
 namespace syncline {
 
+class Reader;
+
 class Committer {
  public:
   // Gets the result of writing a record. The store then has exactly the engine's state.
@@ -116,7 +118,8 @@ class Committer {
   bool after_sending(ReplicaLock& lock);
 
   // ---- refusals (refusals.cc) ----
-  // Returns why nothing can be written now, or nothing. Asks the store again from time to time.
+  // Returns why nothing can be written now, or nothing. Asks the store again from time to time. Loads the
+  // logs, like need_logs().
   std::optional<Error> refusal(const WriteAccess& access);
   // Like refusal(), but doesn't ask the store.
   const std::optional<Error>& known_refusal() const { return writer_.refusal(); }
@@ -124,14 +127,26 @@ class Committer {
   // engine has the change.
   std::optional<Error> admit_removal(const WriteAccess& access);
   // Like refusal(), for an update that may turn out to free room. Call screen_update() before its commit.
-  std::optional<Error> update_refusal(const WriteAccess& access);
+  // Most updates needn't wait until all logs are loaded.
+  std::optional<Error> update_refusal(const WriteAccess& access, const KeyspaceState& keyspace);
   // Fails the transaction if the disk is full, unless it only removes data.
   void screen_update(Transaction& transaction);
   // Makes the next refusal() ask the store, because there may be room now.
   void note_room() { writer_.ask_soon(); }
-  // Loads the recent logs, unless that was done before. Call it before writing, connecting to peers, or
-  // asking what changed. Fails like LogBudget::load().
+
+  // ---- the recent logs (log_loading.cc) ----
+  // Loads the logs, unless that was done before. Call it before connecting to peers, or asking what changed.
+  // Fails like LogBudget::load_slice().
   Result<void> need_logs(const WriteAccess& access);
+  // Like need_logs(), but releases the lock after each slice, and leaves errors to need_logs(). The replica
+  // may be closed.
+  void load_logs(ReplicaLock& lock);
+  // Returns whether an update has begun to load the logs, and chores must go on. Needs no lock.
+  bool is_loading_logs() const { return writer_.logs().is_loading(); }
+  // The logs must not be loaded yet.
+  Result<void> load_log_slice(Engine& engine);
+  // Lets the reader finish the loading if it needs the logs. No writer may be pausing.
+  void lend_logs(Reader& reader);
   // Bounds the logs of a replica without a store.
   void watch_logs(const WriteAccess& access) { writer_.logs().watch(access.engine()); }
 
@@ -175,6 +190,9 @@ class Committer {
   }
   void report_problems(const WriteAccess& access);
   void free_log_room(ReplicaLock& lock);
+  void ask_store_again(const WriteAccess& access);
+  bool lacks_logs() const { return writer_.store() != nullptr && !writer_.logs().is_loaded(); }
+  Result<void> need_logs_for_update(const WriteAccess& access, const KeyspaceState& keyspace);
 
   Result<void> commit_records(ReplicaLock& lock, Hold hold);
   Result<void> begin_commit(ReplicaLock& lock);

@@ -5,23 +5,61 @@
 #include <utility>
 #include <vector>
 
-namespace syncline {
+#include "store/commit/scrubbed_file.h"
+#include "store/file/sqlite_store.h"
+#include "sync/engine/engine_internals.h"
 
-Result<void> LogBudget::load(RecordStore& store, Engine& engine) {
-  auto logs = store.load_logs();
-  auto restored = logs ? engine.restore_logs(std::move(*logs)) : tl::unexpected(logs.error());
-  // The code isn't `damaged`, because peers can't restore a log.
-  if (!restored) return failure(Errc::storage, "the log can't be read: " + restored.error().detail);
-  loaded_ = true;
-  cut(engine);
+namespace syncline {
+namespace {
+
+constexpr std::size_t log_slice_bytes = std::size_t{256} << 10;  // Takes about a millisecond.
+
+// Returns a number below `end` that seems random.
+std::uint64_t scattered(std::uint64_t time, std::uint64_t end) {
+  return (time * 0x9e37'79b9'7f4a'7c15 >> 32) % std::max<std::uint64_t>(end, 1);
+}
+
+}  // namespace
+
+Result<void> LogBudget::load_slice(RecordStore& store, Engine& engine) {
+  if (const auto restored = restore_slice(store, engine); !restored) {
+    state_ = State::failed;
+    // The code isn't `damaged`, because peers can't restore a log.
+    return failure(Errc::storage, "the log can't be read: " + restored.error().detail);
+  }
+  const SqliteStore* const file = as_file(&store);
+  state_ = file != nullptr && file->is_loading_logs() ? State::loading : State::loaded;
+  ++slices_;
+  if (is_loaded()) cut(engine);
   return {};
 }
 
+Result<void> LogBudget::restore_slice(RecordStore& store, Engine& engine) {
+  SqliteStore* const file = state_ == State::failed ? nullptr : as_file(&store);
+  auto logs = file != nullptr ? file->load_log_slice(log_slice_bytes) : store.load_logs();
+  if (!logs) return tl::unexpected(logs.error());
+  if (file == nullptr) return engine.restore_logs(std::move(*logs));
+  Result<void> gathered = EngineInternals::gather_logs(engine, std::move(*logs));
+  return gathered && !file->is_loading_logs() ? EngineInternals::join_logs(engine) : gathered;
+}
+
+// The logs thus grow by at most an eighth before they can be cut.
+bool LogBudget::owes_slice() const {
+  return is_loading() ? slices_ * (log_slice_bytes / 8) <= grown_ : !is_loaded();
+}
+
 void LogBudget::add(const Record& record, Engine& engine) {
-  constexpr std::size_t entry_bytes = 96;  // Overhead of each entry.
+  const std::size_t before = grown_;
   for (const KeyspaceRecord& part : record.keyspaces)
-    for (const LogRecord& entry : part.log) grown_ += entry.bytes.size() + entry_bytes;
-  if (grown_ > growth_max()) cut(engine);
+    for (const LogRecord& entry : part.log) grown_ += entry.bytes.size() + LogScan::entry_bytes;
+  if (is_loading()) {
+    // No run knows what earlier ones have added. So lots decide: on average, one record wins whenever the
+    // logs have grown by a sixteenth of their limit.
+    const std::size_t limit = std::min(engine.options().log_bytes_max, bytes_max_ > 0 ? bytes_max_ : SIZE_MAX);
+    owes_cut_ = owes_cut_ || scattered(record.hlc, limit / 16) < grown_ - before;
+  } else if (grown_ > growth_max()) {
+    cut(engine);
+  }
 }
 
 void LogBudget::cut(Engine& engine) {

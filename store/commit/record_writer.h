@@ -47,6 +47,7 @@ class RecordWriter {
   UpdateTokens& tokens() { return tokens_; }
   const UpdateTokens& tokens() const { return tokens_; }
   LogBudget& logs() { return logs_; }
+  const LogBudget& logs() const { return logs_; }
 
   // Commits the engine's changes, tokens and doubts. A file only begins to: then flight() has the commit,
   // until finish(). On error, the caller must undo what isn't on disk, and call refuse().

@@ -171,7 +171,7 @@ Result<void> load_quarantine(SqliteDatabase& database, const RowNumbers& numbers
   });
 }
 
-// Leaves the log to read_logs(). Loading it takes longer than everything else, and reads don't need it.
+// Leaves the log to a LogScan. Loading it takes longer than everything else, and reads don't need it.
 Result<void> load_log_end(SqliteDatabase& database, RowNumbers& numbers, Head& head) {
   const auto last = database.connection().integer("SELECT ifnull(max(number), 0) FROM log");
   if (!last) return tl::unexpected(last.error());
@@ -209,36 +209,58 @@ Result<void> load_contents(SqliteDatabase& database, RowNumbers& numbers, Quaran
   return done;
 }
 
+LogScan::LogScan(const RowNumbers& numbers) : end_(numbers.loaded_log) {
+  for (const auto& [name, known] : numbers.keyspaces) logs_[known.id].entries.name = name;
+}
+
 // Skips entries that fail their checksum. The log may have gaps; then some peers need a full pass.
-Result<StoredLogs> read_logs(SqliteDatabase& database, const RowNumbers& numbers) {
-  StoredLogs stored;
-  for (const auto& [name, known] : numbers.keyspaces) stored.logs[known.id].entries.name = name;
+Result<LogScan::Slice> LogScan::read(SqliteDatabase& database, std::size_t bytes) const {
   if (auto begun = database.begin_reading(); !begun) return tl::unexpected(begun.error());
   auto rows = database.connection().prepare(
-      "SELECT number, keyspace, actor, first, entry, checksum, size FROM log WHERE number < ? ORDER BY "
-      "number");
+      "SELECT number, keyspace, actor, first, entry, checksum, size FROM log WHERE number >= ? AND "
+      "number < ? ORDER BY number");
   if (!rows) return tl::unexpected(rows.error());
-  rows->bind(numbers.loaded_log);
-  const auto read = rows->each([&]() -> Result<void> {
+  rows->bind(next_, end_);
+  Slice slice;
+  while (!slice.next) {
+    const auto has_row = rows->step();
+    if (!has_row) return tl::unexpected(has_row.error());
+    if (!*has_row) break;
     const auto number = rows->integer(0);
     const auto id = rows->integer(1);
-    const auto log = stored.logs.find(id);
     const std::string_view entry = rows->bytes(4);
     const auto checksum = record_checksum(entry, number, id, rows->integer(2), rows->integer(3));
     const std::int64_t size = rows->integer(6);
-    auto bytes =
+    auto expanded =
         rows->integer(5) == (checksum ^ size) ? database.compressor().expand({entry, size}) : std::nullopt;
-    if (log == stored.logs.end() || !bytes) {
-      stored.bad.push_back(number);
-      return {};
+    bytes -= std::min(bytes, entry_bytes + (expanded ? expanded->size() : 0));
+    if (bytes == 0) slice.next = std::max(next_, number) + 1;
+    if (!logs_.contains(id) || !expanded) {
+      slice.bad.push_back(number);
+      continue;
     }
-    log->second.entries.log.push_back(
-        {static_cast<std::uint32_t>(rows->integer(2)), unsigned_of(rows->integer(3)), std::move(*bytes)});
-    log->second.numbers.push_back(number);
-    return {};
-  });
-  if (!read) return tl::unexpected(read.error());
-  return stored;
+    Log& log = slice.logs[id];
+    log.entries.log.push_back(
+        {static_cast<std::uint32_t>(rows->integer(2)), unsigned_of(rows->integer(3)), std::move(*expanded)});
+    log.numbers.push_back(number);
+  }
+  return slice;
+}
+
+std::vector<KeyspaceLog> LogScan::take(Slice slice, RowNumbers& numbers) {
+  std::vector<KeyspaceLog> taken;
+  for (auto& [id, part] : slice.logs) {
+    Log& log = logs_.at(id);
+    log.numbers.insert(log.numbers.end(), part.numbers.begin(), part.numbers.end());
+    taken.push_back({log.entries.name, std::move(part.entries.log)});
+  }
+  next_ = slice.next.value_or(end_);
+  if (slice.next) return taken;
+  for (const auto& [id, log] : logs_) {
+    const auto* const known = numbers.find(log.entries.name);  // It may have been dropped meanwhile.
+    if (known != nullptr && known->id == id) numbers.note_loaded(log.entries.name, log.numbers);
+  }
+  return taken;
 }
 
 }  // namespace syncline

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <vector>
 
 #include "store/file/leaves/quarantine.h"
@@ -29,16 +30,32 @@ Result<std::vector<WrittenHead>> load_keyspaces(SqliteDatabase& database, RowNum
 // Adds all that belongs to these keyspaces, but not their logs.
 Result<void> load_contents(SqliteDatabase& database, RowNumbers& numbers, Quarantine& quarantine, Head& head);
 
-// The recent logs of all keyspaces by the keyspaces' ids, with the numbers of their entries.
-struct StoredLogs {
+// Reads the log entries that load_contents() left out, oldest first, a slice at a time.
+class LogScan {
+ public:
+  // What an entry counts in a slice besides its bytes.
+  static constexpr std::size_t entry_bytes = 96;
   struct Log {
     KeyspaceLog entries;
     std::vector<std::int64_t> numbers;
   };
-  std::map<std::int64_t, Log> logs;
-  std::vector<std::int64_t> bad;  // Numbers of entries that fail their checksum, or have no keyspace.
+  struct Slice {
+    std::map<std::int64_t, Log> logs;  // By the ids of their keyspaces.
+    std::vector<std::int64_t> bad;     // Numbers of entries that fail their checksum, or have no keyspace.
+    std::optional<std::int64_t> next;  // The number at which the next slice begins, if there is one.
+  };
+
+  explicit LogScan(const RowNumbers& numbers);
+
+  // Reads the next entries, until they have `bytes`.
+  Result<Slice> read(SqliteDatabase& database, std::size_t bytes) const;
+  // Moves behind a slice, and returns its entries. After the last one, adds all their numbers to `numbers`.
+  std::vector<KeyspaceLog> take(Slice slice, RowNumbers& numbers);
+
+ private:
+  std::map<std::int64_t, Log> logs_;  // Of all keyspaces, with the numbers so far, but without entries.
+  std::int64_t next_ = 0;
+  std::int64_t end_;
 };
-// Reads the entries that load_contents() left out.
-Result<StoredLogs> read_logs(SqliteDatabase& database, const RowNumbers& numbers);
 
 }  // namespace syncline

@@ -326,23 +326,26 @@ Result<void> SqliteStore::forget_identity() {
 }
 
 Result<std::vector<KeyspaceLog>> SqliteStore::load_logs() {
-  StoredLogs stored;
-  auto done = database_->read_once([&]() -> Result<void> {
-    auto read = read_logs(*database_, numbers_);
-    if (!read) return tl::unexpected(read.error());
-    stored = std::move(*read);
-    return {};
-  });
-  if (done) done = leaves_.check_pages();
-  if (!done && rebuild()) return load_logs();
-  if (done) done = forget_log(stored.bad);
+  log_scan_.reset();
+  return load_log_slice(SIZE_MAX);
+}
+
+Result<std::vector<KeyspaceLog>> SqliteStore::load_log_slice(std::size_t bytes) {
+  LogScan scan = log_scan_ ? *std::exchange(log_scan_, std::nullopt) : LogScan(numbers_);
+  LogScan::Slice slice;
+  Result<void> done;
+  do {
+    done = database_->read_once([&] {
+      return scan.read(*database_, bytes).map([&](LogScan::Slice&& read) { slice = std::move(read); });
+    });
+    if (done) done = leaves_.check_pages();
+  } while (!done && rebuild());
+  if (done) done = forget_log(slice.bad);
   if (!done) return tl::unexpected(done.error());
-  std::vector<KeyspaceLog> loaded;
-  for (auto& [id, log] : stored.logs) {
-    numbers_.note_loaded(log.entries.name, log.numbers);
-    loaded.push_back(std::move(log.entries));
-  }
-  return loaded;
+  const bool has_more = slice.next.has_value();
+  std::vector<KeyspaceLog> logs = scan.take(std::move(slice), numbers_);
+  if (has_more) log_scan_ = std::move(scan);
+  return logs;
 }
 
 Result<void> SqliteStore::forget_log(const std::vector<std::int64_t>& numbers) {

@@ -48,6 +48,10 @@ class SqliteStore final : public RecordStore {
 
   Result<Head> load() override;
   Result<std::vector<KeyspaceLog>> load_logs() override;
+  // Like load_logs(), but returns only the next entries, which have about `bytes`. After the last ones, and
+  // after an error, is_loading_logs() is false, and the next call begins again.
+  Result<std::vector<KeyspaceLog>> load_log_slice(std::size_t bytes);
+  bool is_loading_logs() const { return log_scan_.has_value(); }
   Result<void> commit(const Record& record) override;
   bool ready() override;
   Result<void> close() override;
@@ -247,6 +251,7 @@ class SqliteStore final : public RecordStore {
       proven_;  // Outlives the connection, so that the side files name this process while it has the lock.
   std::unique_ptr<SqliteDatabase> database_;
   RowNumbers numbers_;
+  std::optional<LogScan> log_scan_;
   StoredLeaves leaves_;
   SqliteStaging staging_{*database_, numbers_, leaves_};
   PageScrub scrub_;

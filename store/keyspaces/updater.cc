@@ -38,7 +38,8 @@ Result<Version> Updater::write_and_commit(Turn& turn, KeyspaceSlot& slot, const 
   const auto earlier = token != nullptr ? repeated(*access, slot, *token) : std::nullopt;
   if (earlier && committer_.gathers()) return turn.finish(Result<Version>(*earlier));
   if (!earlier)
-    if (const auto refused = committer_.update_refusal(*access)) return turn.fail(*refused);
+    if (const auto refused = committer_.update_refusal(*access, slot.keyspace(*access)))
+      return turn.fail(*refused);
   Result<Version> written = earlier ? *earlier : write_to(*access, slot, token, write);
   // Even an update that wrote nothing waits, because its result may rest on changes that aren't on disk yet.
   const Result<void> stored = turn.finish_update(std::move(*access));
@@ -72,7 +73,8 @@ Result<Version> Updater::write_in_batch(ReplicaLock& lock, const BatchedUpdate& 
   if (!access) return tl::unexpected(access.error());
   if (token != nullptr)
     if (auto earlier = repeated(*access, slot, *token)) return *std::move(earlier);
-  if (const auto refused = committer_.update_refusal(*access)) return tl::unexpected(*refused);
+  if (const auto refused = committer_.update_refusal(*access, slot.keyspace(*access)))
+    return tl::unexpected(*refused);
   return write_to(*access, slot, token, update.write);
 }
 

@@ -16,6 +16,10 @@ class SYNCLINE_EXPORT EngineInternals {
   // Repairs all lost leaves of a keyspace with what its store still has of them, if that fits the digest.
   // Returns whether it did. Fails like a scan.
   static Result<bool> take_remains(Engine& engine, KeyspaceState& keyspace, LeafValues remains);
+  // Like Engine::restore_logs(), for the next part of each log. The parts count only after join_logs(). After
+  // an error, only restore_logs() can try again.
+  static Result<void> gather_logs(Engine& engine, std::vector<KeyspaceLog> logs);
+  static Result<void> join_logs(Engine& engine);
 };
 
 }  // namespace syncline

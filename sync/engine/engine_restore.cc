@@ -4,8 +4,16 @@
 
 #include "fmt/core.h"
 #include "sync/engine/engine_impl.h"
+#include "sync/engine/engine_internals.h"
 
 namespace syncline {
+namespace {
+
+tl::unexpected<Error> failure_in(std::string_view keyspace, const Error& error) {
+  return failure(error.code, fmt::format("keyspace \"{}\": {}", keyspace, error.detail));
+}
+
+}  // namespace
 
 Result<void> Engine::Impl::restore(Head head) {
   if (head.hlc >= Hlc::stamp_max) return failure(Errc::damaged, "a timestamp that no clock shows");
@@ -19,8 +27,7 @@ Result<void> Engine::Impl::restore(Head head) {
     }
     auto keyspace = make_keyspace(stored.name);
     if (const auto restored = keyspace->restore(stored); !restored)
-      return failure(restored.error().code,
-                     fmt::format("keyspace \"{}\": {}", stored.name, restored.error().detail));
+      return failure_in(stored.name, restored.error());
     if (!stored.actors.empty()) admission.restore_keyspace(stored.actors.front());
     reports.queue_events(
         keyspaces.add(std::move(keyspace)));  // The limit of the log may be lower than before.
@@ -42,13 +49,29 @@ Result<void> Engine::restore_logs(std::vector<KeyspaceLog> logs) {
     OpenKeyspace* const keyspace = impl_->keyspaces.find(stored.name);
     if (keyspace == nullptr || !keyspace->log().expects_older()) continue;
     if (const auto restored = keyspace->restore_log(stored.log); !restored)
-      return failure(restored.error().code,
-                     fmt::format("keyspace \"{}\": {}", stored.name, restored.error().detail));
+      return failure_in(stored.name, restored.error());
   }
-  for (const auto& keyspace : impl_->keyspaces.all()) {
-    std::vector<LogRecord> none;
-    if (keyspace->log().expects_older()) static_cast<void>(keyspace->restore_log(none));
-    impl_->reports.queue_events(*keyspace);
+  for (const auto& keyspace : impl_->keyspaces.all()) keyspace->drop_gathered();
+  return EngineInternals::join_logs(*this);
+}
+
+Result<void> EngineInternals::gather_logs(Engine& engine, std::vector<KeyspaceLog> logs) {
+  for (KeyspaceLog& stored : logs) {
+    OpenKeyspace* const keyspace = EngineParts::of(engine).keyspaces.find(stored.name);
+    if (keyspace == nullptr || !keyspace->log().expects_older()) continue;
+    if (const auto gathered = keyspace->gather_log(stored.log); !gathered)
+      return failure_in(stored.name, gathered.error());
+  }
+  return {};
+}
+
+Result<void> EngineInternals::join_logs(Engine& engine) {
+  EngineParts& parts = EngineParts::of(engine);
+  for (const auto& keyspace : parts.keyspaces.all()) {
+    if (keyspace->log().expects_older())
+      if (const auto joined = keyspace->join_older(); !joined)
+        return failure_in(keyspace->name(), joined.error());
+    parts.reports.queue_events(*keyspace);
   }
   return {};
 }

@@ -41,7 +41,12 @@ Result<void> OpenKeyspace::restore(KeyspaceHead& head) {
 }
 
 Result<void> OpenKeyspace::restore_log(std::vector<LogRecord>& records) {
-  return prepend_log(records, [this](const LogEntry& entry) {
+  drop_gathered();
+  return gather_log(records).and_then([this] { return join_older(); });
+}
+
+Result<void> OpenKeyspace::gather_log(std::vector<LogRecord>& records) {
+  return gather_older(records, [this](const LogEntry& entry) {
     if (entry.is_own() && is_seed(*this, entry)) own_work.note_seed(entry.actor);
   });
 }

@@ -28,8 +28,10 @@ struct OpenKeyspace final : KeyspaceState {
   // sum of an engine's records.
   Result<void> restore(KeyspaceHead& head);
   // Adds the stored log that restore() left out, before the entries that were appended since. Fails like
-  // restore(), and then has no effect.
+  // restore(), and then leaves the log as it was.
   Result<void> restore_log(std::vector<LogRecord>& records);
+  // Like restore_log(), for the next part of the stored log. Call join_older() after the last one.
+  Result<void> gather_log(std::vector<LogRecord>& records);
   // Returns what is new since the last record. Call it only if has_record().
   KeyspaceRecord take_record(std::uint64_t sequence);
   // Like Engine::head_record(), without the log.

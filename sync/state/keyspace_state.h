@@ -99,6 +99,9 @@ class KeyspaceState : public ChangeOrder::Item {
   void end_rewind();
 
   // ---- the recent log ----
+  // Like these two of RecentLog. Fails as `damaged`.
+  Result<void> join_older();
+  void drop_gathered();
   void append_log(const LogEntry& entry) { log_.append(entry); }
   void cut_oldest(const LogEntry& oldest);
   // A pass ends with the leaves that the log names since its start. So it holds a pin while it runs.
@@ -193,7 +196,7 @@ class KeyspaceState : public ChangeOrder::Item {
 
   // The state's part in the records of an OpenKeyspace.
   Result<void> restore_head(const KeyspaceHead& head);
-  Result<void> prepend_log(std::vector<LogRecord>& records, absl::FunctionRef<void(const LogEntry&)> visit);
+  Result<void> gather_older(std::vector<LogRecord>& records, absl::FunctionRef<void(const LogEntry&)> visit);
   KeyspaceRecord begin_record(std::uint64_t sequence);
   // Returns whether the record followed drop_from_log(), or nothing if it lacks this keyspace.
   std::optional<bool> end_record(std::uint64_t sequence);
@@ -225,6 +228,7 @@ class KeyspaceState : public ChangeOrder::Item {
   std::size_t log_counted_ = 0;
   const std::shared_ptr<const void> log_pin_ = std::make_shared<char>();
   Erasures erasures_;
+  std::vector<IndexedRange> gathered_writes_;  // Of older entries. `erasures_` may still have them.
   KeyspaceRecords records_;
   ChangeFeed feed_;
   WriteObserver* observer_ = nullptr;

@@ -30,6 +30,7 @@ class LogBlock {
   // has one short row at the leaf of the last entry, and no dependencies. Returns LogEntry::size(), or 0 if
   // it appended nothing.
   std::size_t append_usual(const ChangeView& change, Origin origin);
+  void raise_numbers(std::uint64_t by) { number_ += by; }
   // Frees the memory that was reserved for further entries.
   void shrink() {
     bytes_.resize(size_);

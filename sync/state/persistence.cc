@@ -7,24 +7,22 @@
 namespace syncline {
 namespace {
 
-// Returns the dots of all rows that write. Entries with only names don't tell.
-std::vector<IndexedRange> writes_among(std::span<const LogEntry> entries, ChangeReader& reader) {
-  std::vector<IndexedRange> writes;
-  for (const LogEntry& entry : entries) {
-    if (!entry.whole) continue;
-    std::uint64_t counter = entry.first;
-    for (const RowView& row : reader.read(entry).rows) {
-      const IndexedRange dots{entry.actor, std::exchange(counter, counter + row.count), row.count};
-      if (!row.has_payload) continue;
-      if (!writes.empty() && writes.back().actor == dots.actor && writes.back().end() == dots.counter) {
-        writes.back().count += dots.count;
-      } else {
-        writes.push_back(dots);
-      }
+// Appends the dots of all rows that write. Entries with only names don't tell.
+void append_writes(const LogEntry& entry, ChangeReader& reader, std::vector<IndexedRange>& writes) {
+  if (!entry.whole) return;
+  std::uint64_t counter = entry.first;
+  for (const RowView& row : reader.read(entry).rows) {
+    const IndexedRange dots{entry.actor, std::exchange(counter, counter + row.count), row.count};
+    if (!row.has_payload) continue;
+    if (!writes.empty() && writes.back().actor == dots.actor && writes.back().end() == dots.counter) {
+      writes.back().count += dots.count;
+    } else {
+      writes.push_back(dots);
     }
   }
-  return writes;
 }
+
+tl::unexpected<Error> entry_out_of_turn() { return failure(Errc::damaged, "a log entry of dots out of turn"); }
 
 }  // namespace
 
@@ -50,23 +48,31 @@ Result<void> KeyspaceState::restore_head(const KeyspaceHead& head) {
   return {};
 }
 
-Result<void> KeyspaceState::prepend_log(std::vector<LogRecord>& records,
-                                        absl::FunctionRef<void(const LogEntry&)> visit) {
-  std::vector<LogEntry> entries;
-  entries.reserve(records.size());
+Result<void> KeyspaceState::gather_older(std::vector<LogRecord>& records,
+                                         absl::FunctionRef<void(const LogEntry&)> visit) {
   for (LogRecord& record : records) {
-    auto entry = LogEntry::from_record(record, actors_.size());
+    const auto entry = LogEntry::from_record(record, actors_.size());
     if (!entry) return tl::unexpected(entry.error());
-    if (entry->last() > version()[entry->actor])
-      return failure(Errc::damaged, "a log entry of dots out of turn");
-    entries.push_back(*entry);
+    if (entry->last() > version()[entry->actor] || !log_.gather_older(*entry)) return entry_out_of_turn();
+    visit(*entry);
+    append_writes(*entry, reader(), gathered_writes_);
   }
-  if (!log_.is_older(entries)) return failure(Errc::damaged, "a log entry of dots out of turn");
-  for (const LogEntry& entry : entries) visit(entry);
-  if (!entries.empty()) erasures_.rule_out(writes_among(entries, reader()));
-  log_.prepend(entries);
   records = std::vector<LogRecord>();
+  // Leaves little to join_older(). Ruling out in smaller parts would forget more stretches without erasures.
+  constexpr std::size_t writes_max = 16'384;
+  if (gathered_writes_.size() > writes_max) erasures_.rule_out(std::exchange(gathered_writes_, {}));
   return {};
+}
+
+Result<void> KeyspaceState::join_older() {
+  if (!log_.join_older()) return entry_out_of_turn();
+  if (!gathered_writes_.empty()) erasures_.rule_out(std::exchange(gathered_writes_, {}));
+  return {};
+}
+
+void KeyspaceState::drop_gathered() {
+  log_.drop_gathered();
+  gathered_writes_.clear();
 }
 
 // ---- records ----

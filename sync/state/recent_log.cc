@@ -60,27 +60,33 @@ void RecentLog::expect_older(std::uint64_t count_max) {
   expects_older_ = true;
 }
 
-bool RecentLog::is_older(std::span<const LogEntry> entries) const {
-  if (entries.size() > begin_) return false;
-  std::vector<std::uint64_t> last(actors_.size());
-  for (const LogEntry& entry : entries) {
-    if (entry.actor >= last.size()) last.resize(entry.actor + std::size_t{1});
-    if (entry.first <= last[entry.actor]) return false;
-    last[entry.actor] = entry.last();
-  }
-  for (std::size_t actor = 0; actor < actors_.size(); ++actor)
-    if (actors_[actor] != nullptr && actors_[actor]->logged.intervals().front().first <= last[actor])
-      return false;
+bool RecentLog::gather_older(const LogEntry& entry) {
+  SYNCLINE_ASSERT(expects_older_);
+  if (older_ == nullptr) older_ = std::make_unique<RecentLog>();
+  const PerActor* const held = older_->find_of(entry.actor);
+  if (older_->end_ == begin_ || entry.first <= (held != nullptr ? held->logged.last() : 0)) return false;
+  older_->append(entry);
   return true;
 }
 
-void RecentLog::prepend(std::span<const LogEntry> entries) {
-  SYNCLINE_ASSERT(expects_older_ && entries.size() <= begin_);
-  RecentLog all;
-  all.begin_ = all.end_ = begin_ - entries.size();
-  for (const LogEntry& entry : entries) all.append(entry);
+bool RecentLog::join_older() {
+  SYNCLINE_ASSERT(expects_older_);
+  if (older_ == nullptr) {
+    expects_older_ = false;
+    return true;
+  }
+  for (std::uint32_t actor = 0; actor < actors_.size(); ++actor) {
+    const PerActor* const older = actors_[actor] != nullptr ? older_->find_of(actor) : nullptr;
+    if (older != nullptr && actors_[actor]->logged.intervals().front().first <= older->logged.last())
+      return false;
+  }
+  RecentLog all = std::move(*older_);
+  all.begin_ = begin_ - all.end_;
+  all.end_ = begin_;
+  for (std::size_t at = 0; at < all.blocks_.size(); ++at) all.blocks_[at].raise_numbers(all.begin_);
   for (std::uint64_t number = begin_; number < end_; ++number) all.append((*this)[number]);
   *this = std::move(all);
+  return true;
 }
 
 // ---- reading ----

@@ -22,15 +22,17 @@ namespace syncline {
 // Entries and names that the log returns are valid until it changes.
 class RecentLog {
  public:
-  // Announces that prepend() will bring at most `count_max` older entries. Until then, they count as cut off.
-  // The log must be empty.
+  // Announces at most `count_max` older entries. Until join_older(), they count as cut off. The log must be
+  // empty.
   void expect_older(std::uint64_t count_max);
   bool expects_older() const { return expects_older_; }
-  // Returns whether the entries can be the announced ones. There may not be too many, and each actor's
-  // counters must ascend and stay below those in the log.
-  bool is_older(std::span<const LogEntry> entries) const;
-  // Adds the announced entries, oldest first.
-  void prepend(std::span<const LogEntry> entries);
+  // Gathers the next of the announced entries, oldest first. Returns false if they are too many, or if its
+  // actor's counters don't ascend.
+  [[nodiscard]] bool gather_older(const LogEntry& entry);
+  void drop_gathered() { older_.reset(); }
+  // Puts the gathered entries before all others. Returns false, and changes nothing, unless their counters
+  // are below those of the others. O(blocks + other entries).
+  [[nodiscard]] bool join_older();
 
   // Adds a copy of an entry that isn't from this log. Its counters must be above all earlier ones of its
   // actor.
@@ -112,6 +114,7 @@ class RecentLog {
   std::vector<std::unique_ptr<PerActor>> actors_;  // Null for actors without entries, which are most.
   std::unique_ptr<PerActor> spare_;             // Was emptied last. A short log often needs it again at once.
   mutable std::unique_ptr<Bookmark> bookmark_;  // Null while all blocks have one entry.
+  std::unique_ptr<RecentLog> older_;            // What was gathered, numbered from 0.
   std::uint64_t begin_ = 0;
   std::uint64_t end_ = 0;
   std::size_t bytes_ = 0;

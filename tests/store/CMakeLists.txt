@@ -157,12 +157,14 @@ syncline_test(salvage_test
 # Many threads on one file. CI also runs it under the thread sanitizer, so keep it short.
 syncline_test(shared_commits_test
   SOURCES
+    delivery_fixture.h
     fair_lock_test.cc
     faulty_disk.cc
     faulty_disk.h
     gathered_counter_test.cc
     harness.h
     held_disk.h
+    late_log_test.cc
     many_writers_test.cc
     parallel_reads_test.cc
     rare_calls_test.cc

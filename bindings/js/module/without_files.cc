@@ -12,6 +12,7 @@ namespace {
 
 // NOLINTBEGIN(readability-convert-member-functions-to-static,readability-named-parameter,performance-*)
 Result<void> SqliteStore::write(const Record&) { has_no_file(); }
+Result<std::vector<KeyspaceLog>> SqliteStore::load_log_slice(std::size_t) { has_no_file(); }
 Result<void> SqliteStore::sync() { has_no_file(); }
 Result<void> SqliteStore::finish(const Record&, Result<void>) { has_no_file(); }
 bool SqliteStore::take_need_for_log_room() { has_no_file(); }
