@@ -22,7 +22,7 @@ constexpr const char* export_advice =
     R"(an import must look like an export: {"cart/42":{"type":"or_set","value":["apples"]}}. For records, )"
     "pass --key-member or --records. To store the file as one document, use syncline doc put";
 
-// Writes while it reads. So all records before a bad one are written, and none after it.
+// Writes while it reads. So all records before a bad one are written.
 void import_records(ImportReader& reader, const ImportFile& file, Importer& importer) {
   for (;;) {
     Importer::Entry entry;
@@ -32,7 +32,7 @@ void import_records(ImportReader& reader, const ImportFile& file, Importer& impo
       entry = {member_name(keyed->key),
                fmt::format(R"({{"type":"document","value":{}}})", keyed->record.json->text()),
                keyed->record.line};
-    } catch (const Refusal&) {
+    } catch (...) {
       importer.flush();
       throw;
     }

@@ -3,7 +3,7 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <functional>
+#include <array>
 #include <utility>
 
 #include "crdt/document/json_scalars.h"
@@ -17,8 +17,19 @@ namespace syncline::service {
 namespace {
 
 constexpr std::size_t import_body_bytes_max = std::size_t{16} << 20;  // The daemon reads no larger request.
-// Under random keys, each commit writes much of the file's index again. So a long import makes larger ones.
 constexpr std::size_t import_batch_bytes_max = std::size_t{1} << 20;
+// The first run is one batch, so that most failures show at once. Each run may rewrite the whole keyspace, so
+// runs grow fast. Two of them are in memory.
+constexpr std::size_t run_growth = 16;
+constexpr std::size_t run_bytes_max = std::size_t{32} << 20;
+
+std::size_t bytes_of(const Importer::Entry& entry) { return entry.key.size() + entry.form.size(); }
+
+// Keeps the order of equal keys, so that the last one wins.
+void sort_by_key(std::vector<const Importer::Entry*>& entries) {
+  std::stable_sort(entries.begin(), entries.end(),
+                   [](const auto* a, const auto* b) { return a->key < b->key; });
+}
 
 std::string shown_key(const std::string& key) { return fmt::format("{:.100}", printable(json_text(key))); }
 
@@ -33,13 +44,15 @@ bool is_about_content(const Failure& failure) {
 Importer::Importer(const CommandLine& line, Source source)
     : line_(line),
       source_(source),
-      batch_bytes_(import_bytes),
+      run_bytes_(import_bytes),
       client_(line),
-      may_grow_(!line.has("url") && !line.has("confirm") && !is_agreed(line.argument(0))) {}
+      may_grow_(!line.has("url") && !line.has("confirm") && !is_agreed(line.argument(0))),
+      batch_bytes_(import_bytes) {}
 
 void Importer::add(Entry entry, std::optional<std::size_t> percent) {
-  const std::size_t bytes = entry.key.size() + entry.form.size();
-  if (waiting_bytes_ + bytes > batch_bytes_) send_waiting();
+  entry.form.shrink_to_fit();
+  const std::size_t bytes = sizeof entry + bytes_of(entry);
+  if (waiting_bytes_ + bytes > run_bytes_) send_waiting();
   waiting_percent_ = percent;
   waiting_bytes_ += bytes;
   waiting_.push_back(std::move(entry));
@@ -54,18 +67,66 @@ void Importer::send_waiting() {
   if (waiting_.empty()) return;
   wait_for_sent();
   waiting_bytes_ = 0;
-  batch_bytes_ = may_grow_ ? std::min(batch_bytes_ + batch_bytes_ / 4, import_batch_bytes_max) : import_bytes;
-  percent_ = waiting_percent_;
-  sent_ = std::async(std::launch::async, [this, batch = std::exchange(waiting_, {})] { write(batch); });
+  run_bytes_ = std::min(run_bytes_ * run_growth, run_bytes_max);
+  percent_before_ = std::exchange(percent_, waiting_percent_).value_or(0);
+  run_ = std::exchange(waiting_, {});
+  is_written_.assign(run_.size(), false);
+  unbroken_ = 0;
+  sent_ = std::async(std::launch::async, [this] { write_run(); });
 }
 
 void Importer::wait_for_sent() {
   if (sent_.valid()) sent_.get();
 }
 
+// A database that judges edits may need them in the order of the input, as for a foreign key. The answers to
+// a repeated import don't show such a database, because they name no edit.
+bool Importer::needs_order() {
+  if (is_judged_) return true;
+  if (needs_order_) return *needs_order_;
+  try {
+    client_.ask(
+        {Client::Method::get, "/v1/edits", {{"keyspace", line_.argument(0)}}, {}, whole_key_patience});
+    needs_order_ = true;
+  } catch (const Failure& failure) {
+    needs_order_ = failure.error != "invalid_argument";
+  }
+  return *needs_order_;
+}
+
+void Importer::write_run() {
+  std::vector<const Entry*> entries;
+  entries.reserve(run_.size());
+  for (const Entry& entry : run_) entries.push_back(&entry);
+  if (written_ > 0 && !needs_order()) {
+    std::vector<const Entry*> sorted = entries;
+    sort_by_key(sorted);
+    try {
+      return write_batches(sorted);
+    } catch (const Failure& failure) {
+      if (!is_about_content(failure)) throw;
+    }
+    // In the order of the input, the rest fails at the first bad entry, and all before it are written.
+    std::erase_if(entries, [this](const Entry* entry) { return is_written_[place_of(*entry)]; });
+  }
+  write_batches(entries);
+}
+
+void Importer::write_batches(Entries entries) {
+  while (!entries.empty()) {
+    std::size_t count = 1;
+    for (std::size_t bytes = bytes_of(*entries.front()); count < entries.size(); ++count)
+      if (bytes += bytes_of(*entries[count]); bytes > batch_bytes_) break;
+    write(entries.first(count));
+    entries = entries.subspan(count);
+    batch_bytes_ =
+        may_grow_ ? std::min(batch_bytes_ + batch_bytes_ / 4, import_batch_bytes_max) : import_bytes;
+  }
+}
+
 // Halves a batch that is refused, to get by the limits of a change, or to find the line of a bad record.
-void Importer::write(std::span<const Entry> entries) {
-  if (entries.size() == 1) return write_alone(entries.front());
+void Importer::write(Entries entries) {
+  if (entries.size() == 1) return write_alone(*entries.front());
   try {
     return put(entries);
   } catch (const Failure& failure) {
@@ -83,7 +144,7 @@ void Importer::write_alone(const Entry& entry) {
   };
   try {
     try {
-      put({&entry, 1});
+      put(std::array{&entry});
     } catch (const Failure& failure) {
       if (failure.error != "too_large" || !write_in_pieces(entry)) throw;
     }
@@ -96,14 +157,13 @@ void Importer::write_alone(const Entry& entry) {
 }
 
 // The daemon is faster if the keys of a change ascend.
-void Importer::put(std::span<const Entry> entries) {
-  std::vector<std::reference_wrapper<const Entry>> sorted(entries.begin(), entries.end());
-  std::stable_sort(sorted.begin(), sorted.end(),
-                   [](const Entry& a, const Entry& b) { return a.key < b.key; });
+void Importer::put(Entries entries) {
+  std::vector<const Entry*> sorted(entries.begin(), entries.end());
+  sort_by_key(sorted);
   std::string body = "[";
-  for (const Entry& entry : sorted) {
-    body.append(entry.form, 0, entry.form.size() - 1);
-    document::append_string(body.append(R"(,"put":)"), entry.key);
+  for (const Entry* const entry : sorted) {
+    body.append(entry->form, 0, entry->form.size() - 1);
+    document::append_string(body.append(R"(,"put":)"), entry->key);
     body += "},";
   }
   body.back() = ']';
@@ -118,11 +178,12 @@ bool Importer::write_in_pieces(const Entry& entry) {
   const Json wanted = parse_exact(entry.form);
   Json present = present_form(entry);
   if (!is_large_form(entry.key, wanted) && !is_large_form(entry.key, present)) return false;
+  const std::optional<std::string> partial_before = partial_key_;
   send_pieces(entry, value_updates(entry.key, present, wanted));
   if (wanted.contains("formats")) present = present_form(entry);  // The pieces have shifted its formats.
   send_pieces(entry, format_updates(entry.key, present, wanted));
-  partial_key_.reset();
-  note_written({&entry, 1});
+  partial_key_ = partial_before;
+  note_written(std::array{&entry});
   return true;
 }
 
@@ -155,18 +216,25 @@ void Importer::send(std::string update) {
     is_judged_ = true;
 }
 
-void Importer::note_written(std::span<const Entry> entries) {
-  written_ += entries.size();
-  last_written_ = "the key " + shown_key(entries.back().key);
-  if (source_ == Source::records) last_written_ += fmt::format(" in line {}", entries.back().line);
+void Importer::note_written(Entries entries) {
+  for (const Entry* const entry : entries) is_written_[place_of(*entry)] = true;
+  ahead_ += entries.size();
+  for (; unbroken_ < run_.size() && is_written_[unbroken_]; ++unbroken_) ++written_, --ahead_;
+  if (unbroken_ > 0) {
+    const Entry& last = run_[unbroken_ - 1];
+    last_written_ = "the key " + shown_key(last.key);
+    if (source_ == Source::records) last_written_ += fmt::format(" in line {}", last.line);
+  }
   show_progress({});
 }
 
 void Importer::show_progress(const std::string& detail) {
   shows_progress_ = ::isatty(STDERR_FILENO) != 0;
-  if (shows_progress_)
-    fmt::print(stderr, "\r{}{} {}{}\x1b[K", percent_ ? fmt::format("{} %, ", *percent_) : "", written_,
-               source_ == Source::records ? "records" : "keys", detail);
+  if (!shows_progress_) return;
+  const std::size_t of_run = percent_.value_or(0) - std::min(percent_before_, percent_.value_or(0));
+  const std::size_t percent = percent_before_ + of_run * (unbroken_ + ahead_) / run_.size();
+  fmt::print(stderr, "\r{}{} {}{}\x1b[K", percent_ ? fmt::format("{} %, ", percent) : "", written_ + ahead_,
+             source_ == Source::records ? "records" : "keys", detail);
 }
 
 void Importer::end_progress() {
@@ -181,6 +249,7 @@ Failure Importer::stopped_by(const Failure& failure) {
   std::string text = fmt::format("{}; {} {} were imported", failure.what(), written_,
                                  source_ == Source::records ? "records" : "keys");
   if (written_ > 0) text += ", up to " + last_written_;
+  if (ahead_ > 0) text += fmt::format(", and {} later ones", ahead_);
   if (failure.exit == uncertain) text += ", and perhaps some more";
   if (partial_key_)
     text += fmt::format("; the key {} has only a part of its new value", shown_key(*partial_key_));

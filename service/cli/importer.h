@@ -1,6 +1,8 @@
-// Sends the keys of an import to the daemon, in order, and knows how far it came.
+// Sends the keys of an import to the daemon, and knows how far it came.
 //
-// A second thread sends one batch while the caller reads the next.
+// Under random keys, each commit would rewrite blocks all over the daemon's file. So the importer gathers a
+// *run* of entries, sorts it by key, and sends it in batches. A second thread sends one run while the caller
+// reads the next.
 #pragma once
 
 #include <cstddef>
@@ -27,7 +29,8 @@ class Importer {
   Importer(const CommandLine& line, Source source);
 
   // Writes the key soon. `percent` says how much of the input is done, if that is known. Throws the Failure
-  // or Refusal of an earlier key, after which nothing more was sent.
+  // or Refusal of an earlier key. If the daemon has refused that key's content, all keys before it are
+  // written.
   void add(Entry entry, std::optional<std::size_t> percent);
   // Waits until all keys are written. Throws like add().
   void flush();
@@ -42,34 +45,47 @@ class Importer {
   void end_progress();
 
  private:
+  using Entries = std::span<const Entry* const>;  // Of `run_`.
+
   void send_waiting();
   void wait_for_sent();
-  void write(std::span<const Entry> entries);
+  bool needs_order();
+  void write_run();
+  void write_batches(Entries entries);
+  void write(Entries entries);
   void write_alone(const Entry& entry);
-  void put(std::span<const Entry> entries);
+  void put(Entries entries);
   bool write_in_pieces(const Entry& entry);
   void send_pieces(const Entry& entry, std::vector<std::string> updates);
   Json present_form(const Entry& entry);
   void send(std::string update);
-  void note_written(std::span<const Entry> entries);
+  std::size_t place_of(const Entry& entry) const { return static_cast<std::size_t>(&entry - run_.data()); }
+  void note_written(Entries entries);
   void show_progress(const std::string& detail);
 
   const CommandLine& line_;
   Source source_;
   std::vector<Entry> waiting_;
   std::size_t waiting_bytes_ = 0;
-  std::size_t batch_bytes_;
+  std::size_t run_bytes_;
   std::optional<std::size_t> waiting_percent_;
 
-  // While a batch is on its way, only its thread uses these.
+  // While a run is on its way, only its thread uses these.
   Client client_;
-  bool may_grow_;  // Batches may exceed `import_bytes`.
-  std::size_t written_ = 0;
+  std::vector<Entry> run_;  // In the order of the input.
+  std::vector<bool> is_written_;
+  std::size_t unbroken_ = 0;  // So many entries at the start of the run are written.
+  bool may_grow_;             // Batches may exceed `import_bytes`.
+  std::size_t batch_bytes_;
+  std::size_t written_ = 0;  // Entries before the first one that isn't written.
+  std::size_t ahead_ = 0;    // Entries behind it that are written.
   bool is_judged_ = false;
-  std::string last_written_;                // Describes the last entry that was written.
+  std::optional<bool> needs_order_;
+  std::string last_written_;                // Describes the last entry that `written_` counts.
   std::optional<std::string> partial_key_;  // Some of its pieces were written.
-  std::optional<std::size_t> percent_;
-  bool shows_progress_ = false;  // The terminal's line has the progress.
+  std::size_t percent_before_ = 0;          // At the start of the run.
+  std::optional<std::size_t> percent_;      // At its end.
+  bool shows_progress_ = false;             // The terminal's line has the progress.
 
   std::future<void> sent_;  // It is last, because its destructor waits for the thread.
 };

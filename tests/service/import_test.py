@@ -202,6 +202,18 @@ class Records(ImportCase):
             self.assertRegex(done.stderr, "line 41.* 40 records were imported")
             self.assertEqual(list(json.loads(self.cli("export", keyspace))), [f"{n:03}" for n in range(40)])
 
+    def test_random_keys_are_written_in_sorted_runs_and_all_before_the_first_bad_line(self):
+        keys = [f"{n * 37 % 120:03}" for n in range(120)]
+        lines = [json.dumps({"id": key, "text": "x" * 10_000}) for key in keys]
+        for bad in 70, 80:  # The later one has the lower key, so the daemon refuses it first.
+            lines[bad] = json.dumps({"id": f"2{99 - bad}"})[:-1] + ',"deep":' + "[" * 520 + "]" * 520 + "}"
+        done = self.run_import("\n".join(lines), "--key-member", "id", keyspace="runs")
+        written = set(json.loads(self.cli("export", "runs")))
+        later = written - set(keys[:70])
+        self.assertLessEqual(set(keys[:70]), written)
+        self.assertEqual(later, set(keys[71:]) - {keys[80]})
+        self.assertRegex(done.stderr, "line 71.* 70 records were imported, .* in line 70, and 48 later ones")
+
     def test_an_array_that_is_cut_off_is_no_success(self):
         done = self.run_import('[{"id":1},\n{"id":2}', "--key-member=id")
         self.assertRegex(done.stderr, r"line 2: .* ends before its closing \]; 2 records were imported")
