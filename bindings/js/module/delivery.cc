@@ -23,6 +23,23 @@ SYNCLINE_CALL(keeper_knows_loss) bool keeper_knows_loss(Replica* keeper) {
   return keyspace != nullptr && locked.engine().delivery_desk().knows_loss(*keyspace);
 }
 
+// Input: a keyspace. Returns the Access if the keyspace is synced and writable, and the two calls above have
+// nothing else to say. Otherwise returns 0.
+SYNCLINE_CALL(keeper_plain_access) int keeper_plain_access(Replica* keeper) {
+  const auto keyspace = keeper->find_keyspace(Input().bytes());
+  const Delivery now = keyspace ? keyspace->delivery() : Delivery();
+  const bool is_plain = now.state == Delivery::State::synced && now.loaded && now.connected &&
+                        !now.progress && now.waiting == 0 && !now.obstacle && now.access >= Access::write;
+  return is_plain && !keeper_knows_loss(keeper) ? static_cast<int>(*now.access) : 0;
+}
+
+// Returns SyncSummary::current_at if the device is safe and current, without problems. Otherwise returns -1.
+SYNCLINE_CALL(keeper_plain_at) double keeper_plain_at(Replica* keeper) {
+  const SyncSummary now = keeper->summary();
+  const bool is_plain = now.safe && now.current && now.current_at && now.problems.empty();
+  return is_plain ? static_cast<double>(now.current_at->count()) : -1;
+}
+
 // Returns how many keyspaces there are. Answer: those that were opened or dropped since the last call, or for
 // which keeper_delivery() may have another answer. It never names a keyspace of votes.
 SYNCLINE_CALL(keeper_news) std::size_t keeper_news(Replica* keeper) {

@@ -5,7 +5,7 @@ import type { Core } from './core.js';
 import type { CallArguments, Command, Dot, GivenUp } from './delivery.js';
 import { invalidArgument, SynclineError } from './errors.js';
 import { FrontLink, Link } from './link.js';
-import type { Delivery } from './records.js';
+import type { Delivery, SyncSummary } from './records.js';
 import { closeReplica, type ReplicaRef } from './replica.js';
 
 export { FrontLink, Link, type LinkState } from './link.js';
@@ -25,6 +25,8 @@ interface ReplicationCalls {
   keeper_grants_revision(keeper: number): number;
   keeper_delivery(keeper: number): void;
   keeper_knows_loss(keeper: number): number;
+  keeper_plain_access(keeper: number): number;
+  keeper_plain_at(keeper: number): number;
   keeper_news(keeper: number): number;
   keeper_check_loading(keeper: number): number;
   keeper_check_judged(keeper: number): number;
@@ -284,6 +286,18 @@ export class Keeper extends Device {
   /** Returns whether the hub lacks changes of other writers that it once had. It may only be behind. */
   knowsLoss(keyspace: string): boolean {
     return this.calls.keeper_knows_loss(this.about(keyspace)) !== 0;
+  }
+
+  /** Returns 0 unless all is well with a keyspace. Equal other numbers mean equal delivery() and knowsLoss(). */
+  plainState(keyspace: string): number {
+    return this.calls.keeper_plain_access(this.about(keyspace));
+  }
+
+  /** Needs no JSON while all is well. */
+  summary(): SyncSummary {
+    const time = this.calls.keeper_plain_at(this.handle);
+    if (time < 0) return JSON.parse(this.call('summary')) as SyncSummary;
+    return { safe: true, current: true, current_at: time, problems: [] };
   }
 
   /**

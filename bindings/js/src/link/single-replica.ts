@@ -22,6 +22,19 @@ export interface OwnJournal extends Journal {
 /** The journal of a database in memory. */
 export const NO_JOURNAL: OwnJournal = { write: () => Promise.resolve(), close: () => Promise.resolve() };
 
+/** Returns true only if a report says what the former one said, as after most incoming edits. */
+function repeats(former: Report, { isPartial, work, connection, problem, summary }: Report): boolean {
+  if (!isPartial || work.length > 0 || connection !== former.connection || problem !== former.problem)
+    return false;
+  return (
+    summary?.problems.length === 0 &&
+    former.summary?.problems.length === 0 &&
+    summary.safe === former.summary.safe &&
+    summary.current === former.summary.current &&
+    summary.current_at === former.summary.current_at
+  );
+}
+
 export class SingleReplica implements Backend {
   readonly hasHub: boolean;
   readonly #keeper: Keeper;
@@ -39,6 +52,7 @@ export class SingleReplica implements Backend {
   /** The keyspaces that have gone since the last report was taken. That report may still wait at the gate. */
   readonly #lost = new Set<string>();
   #reports = 0;
+  #lastReport: Report;
   #stopped: Promise<void> | undefined;
 
   constructor(
@@ -73,7 +87,8 @@ export class SingleReplica implements Backend {
     workspace.board.setPersistent(journal !== NO_JOURNAL);
     this.#showLists(keeper.setAside(), keeper.grants());
     workspace.handleFiles(this.#fileNews.take());
-    workspace.handleReport(this.#uplink.takeReport());
+    this.#lastReport = this.#uplink.takeReport();
+    workspace.handleReport(this.#lastReport);
     this.wake();
   }
 
@@ -194,7 +209,11 @@ export class SingleReplica implements Backend {
     this.#workspace.handleFiles(this.#fileNews.take());
     for (const { progress } of open) outbox.push(progress.noteSaved.bind(progress, progress.written));
     this.#lost.clear();
-    outbox.push(this.#handleReport.bind(this, this.#uplink.takeReport(), ++this.#reports));
+    const report = this.#uplink.takeReport();
+    const isAwaited = this.#emptied.size > 0 || open.some(({ progress }) => progress.unsaved > 0);
+    if (isAwaited || !repeats(this.#lastReport, report))
+      outbox.push(this.#handleReport.bind(this, report, ++this.#reports));
+    this.#lastReport = report;
     const [setAside, grants] = [this.#keeper.setAside(), this.#keeper.grants()];
     outbox.push(() => {
       if (this.#lost.size === 0) this.#showLists(setAside, grants);

@@ -1,7 +1,6 @@
 // The keeper's side towards the hub: the connection, the report of unsynced work, and waits for the hub.
 import type { Delivery, Dot, SetAsideItem } from '../core/delivery.js';
 import { SynclineError } from '../core/errors.js';
-import type { SyncSummary } from '../core/records.js';
 import type { Keeper } from '../core/replication.js';
 import { type WaitCalls, type WaitOptions, Waits } from '../linked/waits.js';
 import type { Outbox } from './gate.js';
@@ -147,7 +146,7 @@ export class Uplink {
   /** Describes the present state, and may leave out unchanged work. Like a frame, the report must pass the gate. */
   takeReport(): Report {
     this.#refresh();
-    const summary = withoutTicks(this.#summary, JSON.parse(this.#keeper.call('summary')) as SyncSummary);
+    const summary = withoutTicks(this.#summary, this.#keeper.summary());
     this.#summary = summary;
     return { connection: this.#connection.state, problem: this.problem, summary, ...this.work.takeChanges() };
   }

@@ -20,6 +20,8 @@ export class WorkTable {
   readonly #unsynced = new Set<string>();
   /** The keyspaces whose state changes without news: those of votes, and those whose data is arriving. */
   readonly #polled = new Set<string>();
+  /** Keeper.plainState() when the work was read. */
+  readonly #plain = new Map<string, number>();
   /** What has changed since takeChanges(). It is absent if the table has gained or lost a keyspace. */
   #changed: Map<string, Work> | undefined;
   #count = -1;
@@ -54,6 +56,8 @@ export class WorkTable {
     // Only the count shows a new keyspace of votes. It may hide a loss, because it includes Syncline's own keyspaces.
     let isListStale = count !== this.#count || names.some((name) => !this.#all.has(name));
     for (const name of stale) {
+      const plain = this.#plain.get(name);
+      if (plain && plain === this.#keeper.plainState(name)) continue;
       const former = this.#all.get(name);
       const work = former && this.#read(name);
       if (!work || JSON.stringify(work) === JSON.stringify(former)) continue;
@@ -79,8 +83,8 @@ export class WorkTable {
   #list(count: number): void {
     const former = this.#all;
     this.#all = new Map(this.#keeper.keyspaces().map((name) => [name, former.get(name) ?? this.#read(name)]));
-    for (const names of [this.#unsynced, this.#polled])
-      for (const name of names) if (!this.#all.has(name)) names.delete(name);
+    for (const names of [this.#unsynced, this.#polled, this.#plain])
+      for (const name of names.keys()) if (!this.#all.has(name)) names.delete(name);
     this.#count = count;
     this.#changed = undefined;
   }
@@ -88,6 +92,7 @@ export class WorkTable {
   #read(keyspace: string): Work {
     const delivery = this.#keeper.delivery(keyspace);
     const { state, waiting, access, progress } = delivery;
+    this.#plain.set(keyspace, state === 'synced' ? this.#keeper.plainState(keyspace) : 0);
     this.#unsynced[waiting > 0 ? 'add' : 'delete'](keyspace);
     this.#polled[progress || keyspace.startsWith('votes/') ? 'add' : 'delete'](keyspace);
     return {

@@ -2,6 +2,8 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 
+import { Keeper } from '../../dist/core/replication.js';
+import { StatusBoard } from '../../dist/link/status.js';
 import { open } from '../../dist/node/index.js';
 import { launch } from '../browser/harness/chromium.mjs';
 import { openTab } from '../browser/harness/plain.mjs';
@@ -141,4 +143,29 @@ test('a keyspace that is begun offline keeps the time of the others', async (t) 
   assert.equal(db.status.summary.currentAt, null);
   await begun.counter('n').add(1).saved();
   await until(() => typeof db.status.summary.currentAt, 'number');
+});
+
+test('a plain incoming edit builds no status, and a change of state shows at once', async (t) => {
+  const [, written] = await connect(t, 'bob', 'plain');
+  const [db, shop] = await connect(t, 'ada', 'plain');
+  const arrive = async (value) => {
+    written.register('r').set(value);
+    await until(() => shop.get('r'), value);
+  };
+  await arrive(0);
+  await db.catchUp(patient);
+  const status = db.status;
+  const [reads, calls] = ['delivery', 'call'].map((name) => t.mock.method(Keeper.prototype, name));
+  const reports = t.mock.method(StatusBoard.prototype, 'setReport');
+  const isAdas = ({ this: board }) => board.status === db.status;
+  for (let value = 1; value <= 5; value++) await arrive(value);
+  assert.equal(reports.mock.calls.filter(isAdas).length, 0);
+  const others = new Set(reads.mock.calls.map((call) => call.this));
+  assert.equal(others.size, 1, 'only the writer reads its delivery');
+  assert.equal(calls.mock.calls.filter((call) => !others.has(call.this)).length, 0);
+  assert.equal(db.status, status);
+
+  db.setOnline(false);
+  await shop.register('r').set(6).saved();
+  assert.deepEqual([db.status.connection, db.status.unsynced, ...brief(db)], ['offline', 1, false, false]);
 });
