@@ -77,7 +77,8 @@ syncline_bench(fairness_bench SOURCES fairness_bench.cc record.h LINKS syncline:
 
 find_path(SYNCLINE_VALGRIND_INCLUDE valgrind/callgrind.h)
 if(SYNCLINE_VALGRIND_INCLUDE)
-  syncline_bench(costs_bench SOURCES costs/main.cc costs/subjects.cc costs/subjects.h record.h
+  syncline_bench(costs_bench
+    SOURCES costs/counting.h costs/main.cc costs/subjects.cc costs/subjects.h links.h record.h
     LINKS syncline::store syncline_dep::fmt)
 endif()
 

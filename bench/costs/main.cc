@@ -2,55 +2,45 @@
 //
 //   costs_bench FOLDER [TYPE]
 //
-// Runs itself under Valgrind's Callgrind. Prints each count in four settings, and then the calls whose cost
+// Runs itself under Valgrind's Callgrind. Prints each count in six settings, and then the calls whose cost
 // grows without need: more than twofold, or twentyfold if the call concerns the whole object.
 #include <unistd.h>
-#include <valgrind/callgrind.h>
 
 #include <filesystem>
-#include <fstream>
 #include <map>
 #include <thread>
 #include <utility>
 
+#include "bench/costs/counting.h"
 #include "bench/costs/subjects.h"
-#include "bench/record.h"
+#include "bench/links.h"
 #include "store/replica.h"
 
 namespace syncline::bench {
 namespace {
 
-// Among others, the number of objects grows, and their size stays.
-enum class Setting { watched, in_file, during_commit, among_others };
+// Among others, the number of objects grows, and their size stays. With writers, their number grows, and
+// each has made the first edit of the type, one after the other.
+enum class Setting { watched, in_file, during_commit, among_others, writers, writers_in_commit };
 const std::map<Setting, std::string_view> setting_names = {{Setting::watched, "with a watcher"},
                                                            {Setting::in_file, "in a file"},
                                                            {Setting::during_commit, "during a commit"},
-                                                           {Setting::among_others, "among others"}};
+                                                           {Setting::among_others, "among others"},
+                                                           {Setting::writers, "by writers"},
+                                                           {Setting::writers_in_commit, "writers, commit"}};
 
 constexpr std::size_t small_size = 200;
-constexpr std::size_t size_among_others = 40;
+constexpr std::size_t fixed_size = 40;  // If something else grows.
+constexpr std::size_t parts_for_a_writer = 10;
 constexpr std::size_t counted_calls = 8;
 
 std::function<void()> during_next_sync;
 
-// Adds what this thread executes in `work` to the count.
-void count(const std::function<void()>& work) {
-  CALLGRIND_TOGGLE_COLLECT;
-  work();
-  CALLGRIND_TOGGLE_COLLECT;
+bool has_writers(Setting setting) {
+  return setting == Setting::writers || setting == Setting::writers_in_commit;
 }
-
-// Returns the count, and begins a new one.
-double take_count() {
-  static int dumps = 0;
-  CALLGRIND_DUMP_STATS;
-  const std::string path = fmt::format("counts.{}", ++dumps);
-  std::ifstream dump(path);
-  std::string line;
-  while (!line.starts_with("totals:"))
-    require(!std::getline(dump, line).fail(), "Callgrind writes its totals");
-  std::filesystem::remove(path);
-  return std::stod(line.substr(line.find(' ')));
+bool is_in_commit(Setting setting) {
+  return setting == Setting::during_commit || setting == Setting::writers_in_commit;
 }
 
 // The objects of one type in one setting.
@@ -60,12 +50,13 @@ class Scene {
       : subject_(subject),
         setting_(setting),
         objects_(setting == Setting::among_others ? size : 1),
-        parts_(objects_ == 1 ? size : size_among_others),
+        parts_(objects_ == 1 && !has_writers(setting) ? size : fixed_size),
         replica_(open(setting)) {
     for (std::size_t object = 0; object < objects_; ++object)
       update([&](Update& tx) {
         for (std::size_t i = 0; i < parts_; ++i) subject.grow(tx, std::to_string(object), i);
       });
+    if (has_writers(setting)) add_writers(size / parts_for_a_writer);
     if (setting == Setting::watched) watch_ = keyspace_.watch("", [](const EventBatch&) {});
   }
 
@@ -83,15 +74,30 @@ class Scene {
   }
 
  private:
-  static Replica open(Setting setting) {
+  Replica open(Setting setting) const {
     static int files = 0;
     ReplicaOptions options;
-    if (setting == Setting::in_file || setting == Setting::during_commit)
-      options.path = fmt::format("{}.db", ++files);
+    if (setting == Setting::in_file || is_in_commit(setting)) options.path = fmt::format("{}.db", ++files);
     options.host_runs = true;
+    options.clock = [this] { return clock_.now(); };
     auto replica = Replica::open(std::move(options));
     require(replica.has_value(), "the replica opens");
     return std::move(*replica);
+  }
+
+  void add_writers(std::size_t writers) {
+    for (std::size_t i = 0; i < writers; ++i) {
+      Replica writer = open(Setting::writers);
+      Keyspace theirs = writer.keyspace("costs");
+      LinkPair links(replica_, writer, clock_);
+      links.sync();
+      const auto written = theirs.update([&](Update& tx) {
+        subject_.edits.front().run(tx, "0", i % (parts_ / 2));
+        tx.counter("commits").add(1);
+      });
+      require(written.has_value(), "no writer fails");
+      links.sync();
+    }
   }
 
   void update(absl::FunctionRef<void(Update&)> write) {
@@ -108,7 +114,7 @@ class Scene {
                 "no read fails");
       });
     };
-    if (setting_ != Setting::during_commit) return counted_read();
+    if (!is_in_commit(setting_)) return counted_read();
     during_next_sync = counted_read;
     update([&](Update& tx) {
       subject_.edits.front().run(tx, key, i);
@@ -122,6 +128,7 @@ class Scene {
   std::size_t objects_;
   std::size_t parts_;
   std::size_t calls_ = 0;
+  ManualClock clock_;
   Replica replica_;
   Keyspace keyspace_ = replica_.keyspace("costs");
   Subscription watch_;
@@ -137,12 +144,13 @@ std::string compare_sizes(const Subject& subject, Setting setting) {
         fmt::format("{:<40} {:<16} {:>9.0f} {:>9.0f} {:>5.1f}\n", subject.name + ": " + call.name,
                     setting_names.at(setting), few, many, many / few);
     fmt::print("{}", line);
+    if (has_writers(setting) && subject.writers == Touches::whole) touches = Touches::whole;
     if (many > few * (touches == Touches::whole && setting != Setting::among_others ? 20 : 2))
       growing += line;
   };
   CALLGRIND_START_INSTRUMENTATION;
   for (const auto& read : subject.reads) compare(read, read.touches);
-  if (setting != Setting::during_commit)  // An edit waits for the commit.
+  if (!is_in_commit(setting))  // An edit waits for the commit.
     for (const auto& edit : subject.edits)
       compare(edit, setting == Setting::watched ? subject.event : edit.touches);
   CALLGRIND_STOP_INSTRUMENTATION;
@@ -151,6 +159,8 @@ std::string compare_sizes(const Subject& subject, Setting setting) {
 
 int count_all(std::string_view type) {
   fmt::print("{:<57} {:>9} {:>9} ratio\n", "instructions at the size", small_size, 10 * small_size);
+  fmt::print("{:<57} {:>9} {:>9}\n", "or with so many writers", small_size / parts_for_a_writer,
+             10 * small_size / parts_for_a_writer);
   std::string growing;
   for (const Subject& subject : all_subjects())
     for (const auto& [setting, name] : setting_names)

@@ -28,6 +28,7 @@ struct Subject {
   std::vector<CountedCall<Reader>> reads;
   std::vector<CountedCall<Update>> edits;  // Reads during a commit meet the first one.
   Touches event = Touches::part;           // What a watcher gets.
+  Touches writers = Touches::part;         // Whether calls must look at each writer.
 };
 
 std::vector<Subject> all_subjects();
