@@ -37,12 +37,14 @@ std::vector<Hunk> trace_back(const Reach& reach, std::size_t deletions) {
   return hunks;
 }
 
+// Takes the first byte of a character.
+bool is_letter(char c) {
+  return (c >= '0' && c <= '9') || (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || unit_size(c) == 2;
+}
+
 // A word consists of letters, digits, and characters of two bytes. Each other visible character is a token
 // by itself, because many scripts with longer characters have no spaces.
 std::vector<std::string_view> words_of(std::string_view text) {
-  const auto is_letter = [](char c) {
-    return (c >= '0' && c <= '9') || (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || unit_size(c) == 2;
-  };
   std::vector<std::string_view> words;
   for (std::size_t size = 0; !text.empty(); text.remove_prefix(size)) {
     size = grapheme_size(text);
@@ -69,6 +71,24 @@ void trim_equal(std::string_view& a, std::string_view& b) {
     longer.remove_prefix(grapheme_size(longer));
   }
   a.remove_suffix(a_end.size()), b.remove_suffix(b_end.size());
+}
+
+bool splits_word(std::string_view text, std::size_t at) {
+  return at > 0 && at < text.size() && is_letter(text[at]) && is_letter(text[grapheme_floor(text, at - 1)]);
+}
+
+// Like trim_equal(), but removes only whole words. The ends of "100" and "300" are equal by chance.
+void trim_equal_words(std::string_view& a, std::string_view& b) {
+  const std::string_view whole_a = a, whole_b = b;
+  trim_equal(a, b);
+  if (a.empty() && b.empty()) return;
+  auto head = static_cast<std::size_t>(a.data() - whole_a.data());
+  std::size_t tail = whole_a.size() - head - a.size();
+  while (splits_word(whole_a, head) || splits_word(whole_b, head)) head = grapheme_floor(whole_a, head - 1);
+  while (splits_word(whole_a, whole_a.size() - tail) || splits_word(whole_b, whole_b.size() - tail))
+    tail -= grapheme_size(whole_a.substr(whole_a.size() - tail));
+  a = whole_a.substr(head, whole_a.size() - head - tail);
+  b = whole_b.substr(head, whole_b.size() - head - tail);
 }
 
 std::string_view text_of(std::string_view text, Tokens words, TextRange range) {
@@ -152,13 +172,17 @@ class TextComparison {
   // next.
   enum class Split { by_lines, by_unique_words, line_by_line, never };
 
-  explicit TextComparison(std::string_view to) : counted_(to.data()) {}
+  // The edits of a seed go into its id, so they must never change.
+  enum class Use { edit, seed };
+
+  TextComparison(std::string_view to, Use use) : use_(use), counted_(to.data()) {}
 
   void compare(std::string_view from, std::string_view to, Split split) {
-    trim_equal(from, to);
+    use_ == Use::seed ? trim_equal(from, to) : trim_equal_words(from, to);
     if (from.empty() || to.empty()) return replace(from, to);
     const std::vector<std::string_view> old_words = words_of(from), new_words = words_of(to);
     if (const auto hunks = few_hunks_between(old_words, new_words)) {
+      if (use_ == Use::edit && hunks->size() > 1 && compare_between_words(from, old_words, to, new_words)) return;
       for (const Hunk& hunk : *hunks)
         replace(text_of(from, old_words, hunk.from), text_of(to, new_words, hunk.to));
     } else if (split == Split::by_lines) {
@@ -183,6 +207,36 @@ class TextComparison {
   std::vector<TextEdit> take() { return std::move(edits_); }
 
  private:
+  // Keeps as many words as it can, and compares the stretches between them. Otherwise an equal space could
+  // displace an equal word. Returns false if no word stays.
+  bool compare_between_words(std::string_view from, Tokens old_tokens, std::string_view to, Tokens new_tokens) {
+    const auto without_spaces = [](Tokens tokens) {
+      std::vector<std::string_view> words(tokens.begin(), tokens.end());
+      std::erase(words, " ");
+      return words;
+    };
+    const std::vector<std::string_view> old_words = without_spaces(old_tokens), new_words = without_spaces(new_tokens);
+    auto hunks = few_hunks_between(old_words, new_words);
+    if (!hunks) return false;
+    hunks->push_back({{old_words.size(), old_words.size()}, {new_words.size(), new_words.size()}});
+    const auto take_before = [](std::string_view& text, std::string_view word) {
+      const std::string_view before = text.substr(0, static_cast<std::size_t>(word.data() - text.data()));
+      text.remove_prefix(before.size() + word.size());
+      return before;
+    };
+    const std::size_t size = from.size();
+    std::size_t x = 0, y = 0;
+    for (const Hunk& hunk : *hunks) {
+      while (x < hunk.from.begin) {
+        const std::string_view old_stretch = take_before(from, old_words[x++]);
+        compare(old_stretch, take_before(to, new_words[y++]), Split::never);
+      }
+      x = hunk.from.end, y = hunk.to.end;
+    }
+    if (from.size() == size) return false;
+    compare(from, to, Split::never);
+    return true;
+  }
   // Lines match whatever their blanks are, so that a new indentation keeps each line.
   void compare_lines(std::string_view from, std::string_view to) {
     const std::vector<std::string_view> old_lines = lines_of(from), new_lines = lines_of(to);
@@ -203,10 +257,21 @@ class TextComparison {
     return true;
   }
 
+  Use use_;
   const char* counted_;  // The new text has `position_` characters before this byte.
   std::size_t position_ = 0;
   std::vector<TextEdit> edits_;
 };
+
+std::vector<TextEdit> edits_for(std::string_view from, std::string_view to, TextComparison::Use use) {
+  constexpr std::size_t edits_max = 20'000;  // More might not fit into one change.
+  TextComparison fine(to, use);
+  fine.compare(from, to, TextComparison::Split::by_lines);
+  if (std::vector<TextEdit> edits = fine.take(); edits.size() <= edits_max) return edits;
+  TextComparison coarse(to, use);
+  coarse.replace(from, to);
+  return coarse.take();
+}
 
 }  // namespace
 
@@ -242,13 +307,11 @@ std::vector<Hunk> hunks_between(Tokens from, Tokens to) {
 }
 
 std::vector<TextEdit> edits_between(std::string_view from, std::string_view to) {
-  constexpr std::size_t edits_max = 20'000;  // More might not fit into one change.
-  TextComparison fine(to);
-  fine.compare(from, to, TextComparison::Split::by_lines);
-  if (std::vector<TextEdit> edits = fine.take(); edits.size() <= edits_max) return edits;
-  TextComparison coarse(to);
-  coarse.replace(from, to);
-  return coarse.take();
+  return edits_for(from, to, TextComparison::Use::edit);
+}
+
+std::vector<TextEdit> edits_of_seed(std::string_view from, std::string_view to) {
+  return edits_for(from, to, TextComparison::Use::seed);
 }
 
 std::vector<Hunk> hunks_between(const std::vector<std::string>& from, const std::vector<std::string>& to) {

@@ -32,6 +32,8 @@ SYNCLINE_EXPORT std::vector<Hunk> hunks_between(const std::vector<std::string>& 
 // 1,000 words differ, compares lines before words. Returns one edit if it would need more than 20,000.
 // No edit splits a visible character (graphemes.h).
 SYNCLINE_EXPORT std::vector<TextEdit> edits_between(std::string_view from, std::string_view to);
+// Like edits_between(), but returns the same edits in every release. They may split a word that both texts have.
+SYNCLINE_EXPORT std::vector<TextEdit> edits_of_seed(std::string_view from, std::string_view to);
 // Returns edits of `current` that repeat those between `base` and `wanted`, to apply in this order. What else
 // differs in `current` stays, and an edit that it has already isn't repeated.
 SYNCLINE_EXPORT std::vector<TextEdit> rebased_edits(std::string_view base, std::string_view wanted,

@@ -3,12 +3,17 @@
 
 #include <string>
 #include <string_view>
+#include <type_traits>
 #include <vector>
 
 #include "../stamp_limit.h"
 #include "difference.h"
 #include "editor.h"
 #include "restamping.h"
+
+namespace syncline {
+class LeafEdit;
+}  // namespace syncline
 
 namespace syncline::sequence {
 
@@ -37,11 +42,18 @@ bool text_splice(A& access, Place place, std::size_t at, std::size_t erased, std
   return true;
 }
 
+// A text that is used alone has the time 0, too.
+template <LeafAccess A>
+bool is_seed(A& access) {
+  return !std::is_same_v<A, LeafEdit> && access.hlc() == 0;
+}
+
 template <LeafAccess A>
 bool text_assign(A& access, Place place, std::string_view text) {
   Editor editor(access, place, Type::text);
   if (!checked_length(editor, text)) return false;
-  const std::vector<TextEdit> edits = edits_between(editor.index().text(), text);
+  const auto compare = is_seed(access) ? edits_of_seed : edits_between;
+  const std::vector<TextEdit> edits = compare(editor.index().text(), text);
   for (const TextEdit& edit : edits) text_splice(access, place, edit.at, edit.erased, edit.inserted);
   return !edits.empty();
 }
@@ -54,6 +66,7 @@ bool text_assign(A& access, Place place, std::string_view text, std::string_view
                  EqualInsertions equal = EqualInsertions::of_two_writers_count) {
   Editor editor(access, place, Type::text);
   if (!checked_length(editor, text) || !checked_length(editor, base)) return false;
+  if (is_seed(access) && base == editor.index().text()) return text_assign(access, place, text);
   const auto is_own = [&](std::size_t at) {
     return equal == EqualInsertions::are_one || editor.index().order.dot_at(at).actor == access.self();
   };

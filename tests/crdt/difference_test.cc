@@ -32,6 +32,37 @@ std::size_t erased_between(std::string from, const std::string& to) {
   return erased;
 }
 
+// Returns the words whose bits are set, with spaces between them.
+std::string sentence_of(const std::vector<std::string>& words, unsigned bits) {
+  std::string text;
+  for (std::size_t i = 0; i < words.size(); ++i)
+    if ((bits >> i & 1U) != 0) text += (text.empty() ? "" : " ") + words[i];
+  return text;
+}
+
+// An edit in such a word would mix with a peer's erasure of it.
+TEST(Difference, NoEditTouchesAWordThatBothTextsHave) {
+  const std::vector<std::string> words = {"Open", "150", "100", "10", "300", "Oven", "a"};
+  for (unsigned old_bits = 0; old_bits < 1U << words.size(); ++old_bits) {
+    for (unsigned new_bits = 0; new_bits < 1U << words.size(); ++new_bits) {
+      const std::string from = sentence_of(words, old_bits), to = sentence_of(words, new_bits);
+      std::string kept = from;  // With a mark for each inserted character.
+      for (const TextEdit& edit : edits_between(from, to))
+        kept.replace(edit.at, edit.erased, edit.inserted.size(), '?');
+      for (std::size_t i = 0; i < words.size(); ++i) {
+        if (((old_bits & new_bits) >> i & 1U) == 0) continue;
+        const std::size_t at = (" " + to + " ").find(" " + words[i] + " ");
+        ASSERT_EQ(kept.substr(at, words[i].size()), words[i]) << from << " -> " << to;
+      }
+    }
+  }
+}
+
+TEST(Difference, ASeedKeepsTheEditsOfItsFirstRelease) {
+  EXPECT_THAT(edits_of_seed("pay 100", "pay 150 100"), testing::ElementsAre(TextEdit{5, 0, "50 1"}));
+  EXPECT_THAT(edits_between("pay 100", "pay 150 100"), testing::ElementsAre(TextEdit{4, 0, "150 "}));
+}
+
 TEST(LargeDifference, ANewIndentationErasesNothing) {
   EXPECT_EQ(erased_between(text_of_lines(2'000, [](const auto& n) { return "  step " + n + ";\n"; }),
                            text_of_lines(2'000, [](const auto& n) { return "    step " + n + ";\n"; })),
