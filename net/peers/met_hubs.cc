@@ -6,9 +6,11 @@
 namespace syncline {
 namespace {
 
+// A platform may give the address to another cluster, which then refuses this hub.
 bool refuses_connections(const AddressBook& book, const std::string& address) {
   const auto entry = book.entries().find(address);
-  return entry != book.entries().end() && entry->second.fault == LinkFault::nobody_listens;
+  return entry != book.entries().end() && (entry->second.fault == LinkFault::nobody_listens ||
+                                           entry->second.fault == LinkFault::wrong_cluster);
 }
 
 // The name of one host keeps its last record when it no longer exists. It is then like a fixed address.

@@ -113,6 +113,7 @@ void Topology::note_answer(const LinkPeer& peer, Milliseconds now) {
     balancers_.handle_detour_to_self(peer.dialled, remote, now);
     entry->reason = AddressBook::Reason::told;
     entry->node.reset();
+    if (entry->due <= now) entry->last_error.clear();  // Or another cluster behind it would refuse for ever.
     return book_.note_self(peer.dialled);
   }
   if (is_seed) {

@@ -80,6 +80,39 @@ TEST_F(TopologyTest, ALostMachineWithASuccessorCountsOnlyUntilItIsForgotten) {
   EXPECT_FALSE(is_cut_off_at(minutes(61)));
 }
 
+TEST_F(TopologyTest, AnInstanceHasEndedIfAnotherClusterHasItsAddress) {
+  const auto instance = [&](std::uint8_t id, milliseconds when) -> const LinkPeer& {
+    const std::string address = "10.0.0." + std::to_string(id) + ":1";
+    const LinkPeer& peer =
+        link({.remote = at(address), .node = node(id), .address = address, .is_ephemeral = true});
+    topology_.handle_greeted(peer, when);
+    return peer;
+  };
+  unlink(instance(6, now_));
+  topology_.forget_absent(links_, seconds(1));
+  const LinkPeer& stranger = dialled("10.0.0.6:1");
+  unlink(stranger);
+  topology_.handle_failure(stranger, {Errc::wrong_cluster, "other", LinkFault::wrong_cluster}, links_, seconds(2));
+  EXPECT_TRUE(topology_.surroundings(links_).is_cut_off);
+  instance(7, seconds(3));
+  topology_.forget_absent(links_, seconds(4));
+  EXPECT_FALSE(topology_.surroundings(links_).is_cut_off);
+}
+
+TEST_F(TopologyTest, AnotherClusterBehindABalancerRefusesOnlyForAWhile) {
+  topology_.join("10.9.9.9:1", now_);
+  const auto answer = [&](std::optional<NodeId> id) -> const LinkPeer& {
+    const LinkPeer& peer = dialled("10.9.9.9:1", id);
+    unlink(peer);
+    return peer;
+  };
+  topology_.handle_failure(answer({}), {Errc::wrong_cluster, "other", LinkFault::wrong_cluster}, links_, now_);
+  topology_.handle_greeted(answer(node(5)), milliseconds(500));
+  EXPECT_TRUE(topology_.surroundings(links_).refusal);
+  topology_.handle_greeted(answer(node(5)), seconds(2));
+  EXPECT_FALSE(topology_.surroundings(links_).refusal);
+}
+
 TEST_F(TopologyTest, AnInheritedDoubtKeepsItsAge) {
   options_.ephemeral = true;
   const LinkPeer& source = dialled("10.0.0.6:1", node(6));

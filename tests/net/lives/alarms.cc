@@ -80,7 +80,8 @@ bool Alarms::rests_on_names(Host& hub, const Host& ended) {
   const std::vector<PeerState> peers =
       hub.call([](Replica& /*replica*/, Node& node) { return node.peers(); });
   return site_.has_names() && std::ranges::any_of(peers, [&](const PeerState& peer) {
-           return site_.host_at(peer.address) == &ended && peer.fault != LinkFault::nobody_listens;
+           return site_.host_at(peer.address) == &ended && peer.fault != LinkFault::nobody_listens &&
+                  peer.fault != LinkFault::wrong_cluster;
          });
 }
 
