@@ -147,11 +147,11 @@ int run_serve(const CommandLine& line) {
     was_asked_to_leave = true;
     ::kill(::getpid(), SIGTERM);
   };
-  options.on_left = [log](const Result<void>& sent) {
+  options.on_left = [log, has_lasting_hub = line.has("has-lasting-hub")](const Result<void>& sent) {
     if (!sent)
       log(LogLevel::warning, "changes may end with this data folder", {{"detail", sent.error().detail}});
-    // The last hub of a cluster has no peer, which is no failure.
-    status = sent || sent.error().code == Errc::no_peer ? done : uncertain;
+    // The last hub of a cluster has no peer, which is no failure unless the data must last.
+    status = sent || (sent.error().code == Errc::no_peer && !has_lasting_hub) ? done : uncertain;
   };
   for (const std::string& note : line.overruled()) log(LogLevel::info, note);
   for (const std::string& warning : login_warnings_of(line)) log(LogLevel::warning, warning);

@@ -340,6 +340,13 @@ class Profiles(Case):
         self.assertEqual((hub.value("hits"), writers(hub)), (4, 3))
         eventually(lambda: not peers(hub) and doctor(hub).returncode == 0)
 
+    def test_an_instance_with_the_last_copy_fails_to_stop_if_a_lasting_hub_should_have_it(self):
+        instance = Daemon(self, "alone", "--profile", "instance", "--has-lasting-hub")
+        self.assertEqual(instance.ask("POST", "/v1/bootstrap").status, 200)
+        instance.update({"counter": "hits", "add": 1})
+        instance.process.terminate()
+        self.assertEqual(instance.process.wait(PATIENCE), 3)
+
     def test_a_wrong_profile_is_named(self):
         self.assertIn("takes instance or lasting-hub", syncline("serve", "--profile", "hub").stderr)
         self.assertIn("needs --profile instance", syncline("serve", "--has-lasting-hub").stderr)
