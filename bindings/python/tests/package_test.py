@@ -91,7 +91,9 @@ class Package(Case):
         used = by_name | set(re.findall(r"\bsl_\w+", in_python + in_extension))
         # The package's records come from the table when it is built, and it frees its handles in order.
         # It takes no callbacks for trust and proxies, because the library's threads never run Python.
-        self.assertEqual(set(declared) - used, {"sl_calls", "sl_shutdown", "sl_node_start_with"})
+        # It opens an instance's replica itself, with the profile's options.
+        unused = {"sl_calls", "sl_shutdown", "sl_node_start_with", "sl_instance_start"}
+        self.assertEqual(set(declared) - used, unused)
         typed = re.findall(r"^def (\w+)", (PACKAGE / "_native.pyi").read_text(), re.MULTILINE)
         self.assertEqual(set(typed), {name for name in dir(syncline._native) if name[0].islower()})
 
