@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "crdt/hlc.h"
+#include "store/file/damage/first_page.h"
 #include "store/file/foreign_merge.h"
 #include "store/file/record_sums.h"
 #include "store/file/restore_mark.h"
@@ -36,6 +37,12 @@ Result<void> note_restored_writers(SqliteDatabase& database) {
         FROM keyspaces, actors WHERE keyspace = keyspaces.id AND number = writer)sql");
 }
 
+bool may_have_damaged_first_page(const Result<std::unique_ptr<SqliteDatabase>>& opened) {
+  if (!opened) return opened.error().code == Errc::damaged;
+  std::string page;
+  return (*opened)->files().has_met_damage() && (*opened)->read_page(1, page) == false;
+}
+
 }  // namespace
 
 // ---- opening and closing ----
@@ -55,8 +62,15 @@ Result<std::unique_ptr<SqliteStore>> SqliteStore::open(SqliteStoreOptions option
     os::remove_file(options.path + "-reserve");
     database = SqliteDatabase::open(options);
   }
+  bool is_rebuilt = false;
+  if (may_have_damaged_first_page(database)) {
+    if (database) database->reset();
+    is_rebuilt = replace_first_page(options.path, options.vfs);
+    database = SqliteDatabase::open(options);
+  }
   if (!database) return tl::unexpected(database.error());
   std::unique_ptr<SqliteStore> store(new SqliteStore(std::move(*database)));
+  if (is_rebuilt) store->count_rebuild();
   if (!options.side_files) return store;
   store->origin_facts_ = origin_facts;
   store->origin_facts_.is_declared = RestoreMark(options.path).exists();

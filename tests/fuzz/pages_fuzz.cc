@@ -1,6 +1,8 @@
 // Fuzzes what a store reads from its files without SQLite: the write-ahead log, and the pages of a table.
 #include <gtest/gtest.h>
 
+#include "store/file/cell_reader.h"
+#include "store/file/damage/first_page.h"
 #include "store/file/damage/frame_sum.h"
 #include "store/file/damage/log_check.h"
 #include "store/file/damage/table_walk.h"
@@ -95,12 +97,41 @@ std::string some_lost_page(sim::Rng& rng) {
   return pages;
 }
 
+// The model has one table. The second page is the pointer map.
+bool remake_first_page(std::string_view input) {
+  const auto read = [&](std::uint32_t number, std::string& page) {
+    page.assign(file_page_bytes, '\0');
+    input.copy(page.data(), 64, std::size_t{number - 1} * 64);
+    return page[63] != 1;
+  };
+  const auto pages = static_cast<std::uint32_t>(input.size() / 64);
+  const auto page = first_page_for(std::string(3 * file_page_bytes, 13), pages, read);
+  if (!page) return false;
+  const std::uint32_t trunk = number32(*page, 32), free = number32(*page, 36);
+  EXPECT_LE(free, pages - 3);
+  EXPECT_TRUE(free == 0 ? trunk == 0 : trunk > 3 && trunk <= pages);
+  return true;
+}
+
+// The table has one page. The fourth page is free, and lists the fifth one.
+std::string some_pages_without_first(sim::Rng& rng) {
+  std::string pages(320, '\0');
+  pages[0] = static_cast<char>(rng.next());
+  pages[64] = 1;
+  pages[69] = pages[74] = 2;
+  pages[128] = 13;
+  pages[199] = 1;
+  pages[203] = 5;
+  return pages;
+}
+
 const AddTargets page_targets(
     {{.name = "write_ahead_log",
       .run = read_write_ahead_log,
       .seed = some_write_ahead_log,
       .bytes_max = 17'000},
      {.name = "table_pages", .run = read_table_pages, .seed = some_table_pages, .bytes_max = 512},
+     {.name = "first_page", .run = remake_first_page, .seed = some_pages_without_first, .bytes_max = 768},
      {.name = "lost_pages", .run = rescue_table_pages, .seed = some_lost_page, .bytes_max = 512}});
 
 }  // namespace

@@ -16,7 +16,7 @@ from damage_rounds import overwrite
 from harness import Case, Daemon, syncline
 
 PAGE, SECTOR = 4096, 512
-HEADS = "sqlite_schema", "sqlite_master", "meta", "keyspaces", "actors"
+HEADS = "meta", "keyspaces", "actors"
 Key = tuple[str, str]  # With its keyspace.
 
 

@@ -185,8 +185,7 @@ class TableWalk {
     return places;
   }
 
-  // A free page may still look like a part of the table. Only the pointer maps tell, which a file from before
-  // format 6 may lack: https://www.sqlite.org/fileformat2.html#pointer_map_or_ptrmap_pages
+  // A free page may still look like a part of the table. Only the pointer maps tell.
   std::vector<std::uint32_t> children_of(std::uint32_t number) {
     if (parents_.empty()) read_parents();
     std::vector<std::uint32_t> children;
@@ -196,20 +195,17 @@ class TableWalk {
   }
 
   void read_parents() {
-    constexpr std::size_t largest_root_in_header = 52, entry_bytes = 5;
-    constexpr std::uint32_t entries = usable_page_bytes / entry_bytes;
-    constexpr std::uint32_t lock_page = (1U << 30) / file_page_bytes + 1;
-    constexpr char page_of_tree = 5;
+    constexpr std::size_t largest_root_in_header = 52;
     parents_.resize(is_seen_.size());
-    std::string page;
-    if (read(1, page) != PageState::whole || number32(page, largest_root_in_header) == 0) return;
-    for (std::uint32_t first = 2; is_page(first); first += entries + 1) {
-      const std::uint32_t map = first == lock_page ? first + 1 : first;
-      if (read(map, page) != PageState::whole) continue;
-      for (std::uint32_t child = map + 1; child <= first + entries && is_page(child); ++child)
-        if (const std::size_t at = (child - map - 1) * entry_bytes; page[at] == page_of_tree)
-          parents_[child] = number32(page, at + 1);
-    }
+    const auto is_whole = [this](std::uint32_t number, std::string& page) {
+      return read(number, page) == PageState::whole;
+    };
+    std::string first;
+    if (!is_whole(1, first) || number32(first, largest_root_in_header) == 0) return;
+    const auto pages = static_cast<std::uint32_t>(is_seen_.size() - 1);
+    for_each_mapped_page(pages, is_whole, [this](const MappedPage& page) {
+      if (page.use == MappedPage::Use::child) parents_[page.number] = page.parent;
+    });
   }
 
   std::vector<bool> is_seen_;
@@ -221,6 +217,26 @@ class TableWalk {
 };
 
 }  // namespace
+
+bool for_each_mapped_page(std::uint32_t pages, ReadRawPage read,
+                          absl::FunctionRef<void(const MappedPage&)> visit) {
+  constexpr std::size_t entry_bytes = 5;
+  constexpr std::uint32_t entries = usable_page_bytes / entry_bytes;
+  constexpr std::uint32_t lock_page = (1U << 30) / file_page_bytes + 1;
+  bool are_whole = true;
+  std::string page;
+  for (std::uint32_t first = 2; first < pages; first += entries + 1) {
+    const std::uint32_t map = first == lock_page ? first + 1 : first;
+    const bool is_whole = read(map, page);
+    are_whole = are_whole && is_whole;
+    for (std::uint32_t number = map + 1; is_whole && number <= std::min(first + entries, pages); ++number) {
+      const std::size_t at = (number - map - 1) * entry_bytes;
+      if (number != lock_page)
+        visit({number, static_cast<MappedPage::Use>(page[at]), number32(page, at + 1)});
+    }
+  }
+  return are_whole;
+}
 
 Result<void> walk_table(std::uint32_t root, std::uint32_t pages, ReadTablePage read, VisitWalkedRow visit) {
   return TableWalk(pages, read, nullptr, visit).walk(root, 0, {});

@@ -50,4 +50,20 @@ struct CheckedRows {
 Result<void> rescue_table(std::uint32_t root, std::uint32_t pages, ReadTablePage read, CheckedRows rows,
                           VisitWalkedRow visit);
 
+// Reads a page as it is on disk. Returns whether its checksum is right.
+using ReadRawPage = absl::FunctionRef<bool(std::uint32_t number, std::string& page)>;
+
+// An entry of a pointer map, which a file from before format 6 may lack:
+// https://www.sqlite.org/fileformat2.html#pointer_map_or_ptrmap_pages
+struct MappedPage {
+  enum class Use : char { root = 1, free = 2, child = 5 };
+  std::uint32_t number = 0;
+  Use use = Use::root;
+  std::uint32_t parent = 0;
+};
+
+// Visits the entries of each whole pointer map. Returns whether all maps are whole.
+bool for_each_mapped_page(std::uint32_t pages, ReadRawPage read,
+                          absl::FunctionRef<void(const MappedPage&)> visit);
+
 }  // namespace syncline
