@@ -266,6 +266,8 @@ syncline_library(store UMBRELLA
     file/damage/page_sum.h
     file/damage/quarantined_rows.cc
     file/damage/quarantined_rows.h
+    file/damage/rescued_heads.cc
+    file/damage/rescued_heads.h
     file/damage/salvage.cc
     file/damage/salvage.h
     file/damage/store_damage.cc
@@ -567,7 +569,8 @@ syncline_compile_cold(syncline_store
   "calls/native/(async_voter|attach|attachment|backup|damage|departure|format|grant|health|hold|id|lease|memory|voter_admin)_"
   "chores/(purging|record_backup)"
   "file/(backup_reader|converting|denied_files|disk_reserve|draft|making_room|origin_check|restore_mark|sqlite_backup|vote_|wiping)"
-  "file/damage/(copy_check|first_page|leaf_holes|mixed_store|quarantined_rows|salvage|store_damage|table_walk)")
+  "file/damage/(copy_check|first_page|leaf_holes|mixed_store|quarantined_rows|rescued_heads)"
+  "file/damage/(salvage|store_damage|table_walk)")
 # The macros of windows.h must reach no other source.
 set_source_files_properties(system/files_windows.cc system/machine_windows.cc PROPERTIES
   SKIP_UNITY_BUILD_INCLUSION ON)

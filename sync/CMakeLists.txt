@@ -437,6 +437,7 @@ syncline_library(sync
     state/step_back.cc
     state/step_back.h
     state/vacant_range.h
+    state/version_digest.h
     transaction/edit_recorder.cc
     transaction/edit_recorder.h
     transaction/empty_ranges.h

@@ -7,6 +7,7 @@
 #include "net/crypto/pem_text.h"
 #include "net/crypto/tokens.h"
 #include "net/text/words.h"
+#include "service/cli/output.h"
 #include "service/data/exact_json.h"
 #include "sync/names/names.h"
 
@@ -63,6 +64,12 @@ const char* advice_for_url(const std::string& url, const std::string& reason) {
   return "; check that --url has the port of its --http, and https:// if it has tokens";
 }
 
+std::unique_ptr<BackupApi> backup_of(const CommandLine& line) {
+  if (!line.has("from-backup")) return nullptr;
+  return std::make_unique<BackupApi>(line.option("from-backup"), line.has("force"),
+                                     [](const std::string& text) { tell("warning: " + text); });
+}
+
 }  // namespace
 
 Client::Client(const CommandLine& line)
@@ -70,7 +77,7 @@ Client::Client(const CommandLine& line)
       socket_(socket_of(line)),
       http_({.socket = socket_, .authority_pem = authority_of(line)},
             [this] { return Clock::now() > give_up_; }),
-      backup_(line.has("from-backup") ? std::make_unique<BackupApi>(line.option("from-backup")) : nullptr) {}
+      backup_(backup_of(line)) {}
 
 std::string Client::url_of(const Ask& ask) const {
   std::string url =

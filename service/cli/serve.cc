@@ -87,9 +87,13 @@ Replica open_replica(const CommandLine& line, const DaemonLog& log) {
   // The opening removes the mark, and a kill must not lose the report.
   const RestoreNote note(folder);
   if (RestoreMark(options.path).exists()) note.begin({StoreOrigin::Verdict::declared});
+  const std::string store = options.path;
   auto opened = Replica::open(std::move(options));
   if (!opened && opened.error().code == Errc::damaged)
-    opened.error().detail += "; restore a backup, or start with an empty data folder if peers have the data";
+    opened.error().detail += fmt::format(
+        "; restore a backup, or start with an empty data folder if peers have the data. To save the intact "
+        "keys: syncline export KEYSPACE --from-backup {}",
+        store);
   Replica replica = or_refuse(std::move(opened));
   // Only this opening can tell, and the start may still fail.
   const StoreOrigin origin = replica.health().origin;

@@ -26,16 +26,32 @@ void check_only_reads(const Request& request) {
   if (!reads) throw invalid("this needs a daemon: a backup only shows its keyspaces and their data");
 }
 
+Replica open_or_salvage(const std::string& path, bool skips_damage, BackupApi::Warn warn) {
+  auto whole = open_backup(path);
+  if (whole || whole.error().code != Errc::damaged) return or_refuse(std::move(whole));
+  auto rest = open_intact_rows(path, skips_damage);
+  if (!rest && rest.error().code == Errc::damaged) return or_refuse(std::move(whole));
+  IntactRows rows = or_refuse(std::move(rest));
+  warn(
+      "the file is damaged, so this shows its intact rows, which may lack a digest to confirm them. "
+      "An import makes new writes of them, so use a new cluster or keyspace");
+  for (const QuarantinedLeaf& lost : rows.lost)
+    warn(fmt::format("data is damaged at or after the key \"{}\" in \"{}\"{}", lost.key, lost.keyspace,
+                     skips_damage ? "" : ": export --force leaves it out"));
+  return std::move(rows.replica);
+}
+
 }  // namespace
 
 struct BackupApi::Parts {
-  explicit Parts(const std::string& path) : replica(or_refuse(open_backup(path))) {}
+  explicit Parts(Replica opened) : replica(std::move(opened)) {}
 
   Replica replica;
   Daemon daemon{replica, options_for_backup()};
 };
 
-BackupApi::BackupApi(const std::string& path) : parts_(std::make_unique<Parts>(path)) {}
+BackupApi::BackupApi(const std::string& path, bool skips_damage, Warn warn)
+    : parts_(std::make_unique<Parts>(open_or_salvage(path, skips_damage, warn))) {}
 
 BackupApi::~BackupApi() { parts_->daemon.stop(); }
 

@@ -11,8 +11,11 @@ namespace syncline::service {
 
 class BackupApi {
  public:
-  // Opens the file like open_backup(), which never changes it. Throws a Refusal.
-  explicit BackupApi(const std::string& path);
+  using Warn = void (*)(const std::string& text);
+
+  // Opens the file like open_backup(), which never changes it. If damage prevents that, warns and reads the
+  // intact rows. With `skips_damage`, their damaged keys then count as absent. Throws a Refusal.
+  BackupApi(const std::string& path, bool skips_damage, Warn warn);
   BackupApi(const BackupApi&) = delete;
   BackupApi& operator=(const BackupApi&) = delete;
   ~BackupApi();

@@ -15,6 +15,8 @@
 #include "fmt/core.h"
 #include "store/file/cell_reader.h"
 #include "store/file/damage/copy_check.h"
+#include "store/file/damage/rescued_heads.h"
+#include "store/file/damage/salvage.h"
 #include "store/file/sqlite_schema.h"
 #include "store/file/sqlite_store.h"
 #include "store/system/files.h"
@@ -211,6 +213,28 @@ Result<std::unique_ptr<SqliteStore>> open_overlaid(const std::string& path) {
   return SqliteStore::open({.path = whole, .vfs = OverlayVfs::name(), .side_files = false});
 }
 
+Result<Replica> open_as_backup(Result<std::unique_ptr<SqliteStore>> store) {
+  if (!store) return tl::unexpected(store.error());
+  (*store)->check_copies({.only_reads = true});
+  ReplicaOptions options;
+  options.store = std::move(*store);
+  return Replica::open(std::move(options));
+}
+
+Result<std::vector<QuarantinedLeaf>> take_lost_leaves(const SqliteStoreOptions& copy, bool erases) {
+  const auto store = SqliteStore::open(copy);
+  const auto head = store ? (*store)->load() : tl::unexpected(store.error());
+  if (!head) return tl::unexpected(head.error());
+  std::vector<QuarantinedLeaf> lost = (*store)->quarantined();
+  if (!erases) return lost;
+  SqliteDatabase& database = (*store)->database();
+  Result<void> done = database.begin_writing();
+  if (done) done = erase_quarantined_rows(database);
+  if (done) done = database.commit();
+  if (done) done = database.merge_log(SQLITE_CHECKPOINT_TRUNCATE);
+  return done.map([&] { return std::move(lost); });
+}
+
 Result<FileHealth> scrub_alone(SqliteStore& store) {
   if (const auto head = store.load(); !head) return tl::unexpected(head.error());
   store.scrub_from_start();
@@ -249,13 +273,20 @@ Result<CheckedBackup> check_backup(const std::string& path) {
                        facts->size, unsigned_of(facts->size) % file_page_bytes != 0};
 }
 
-Result<Replica> open_backup(const std::string& path) {
-  auto store = open_overlaid(path);
-  if (!store) return tl::unexpected(store.error());
-  (*store)->check_copies({.only_reads = true});
-  ReplicaOptions options;
-  options.store = std::move(*store);
-  return Replica::open(std::move(options));
+Result<Replica> open_backup(const std::string& path) { return open_as_backup(open_overlaid(path)); }
+
+// The copy's connection keeps the file of the draft open.
+Result<IntactRows> open_intact_rows(const std::string& path, bool skips_lost) {
+  const auto store = open_overlaid(path);
+  const auto draft = store ? Draft::beside(path, 0600) : tl::unexpected(store.error());
+  const auto done =
+      draft ? salvage_for_reading((*store)->database(), **draft) : tl::unexpected(draft.error());
+  if (!done) return tl::unexpected(done.error());
+  const SqliteStoreOptions copy{.path = (*draft)->name(), .side_files = false};
+  auto lost = take_lost_leaves(copy, skips_lost);
+  auto replica = lost ? open_as_backup(SqliteStore::open(copy)) : tl::unexpected(lost.error());
+  if (!replica) return tl::unexpected(replica.error());
+  return IntactRows{std::move(*replica), std::move(*lost)};
 }
 
 }  // namespace syncline

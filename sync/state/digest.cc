@@ -6,6 +6,7 @@
 #include <string>
 
 #include "crdt/run.h"
+#include "sync/state/version_digest.h"
 
 #define XXH_INLINE_ALL
 #include <xxhash.h>
@@ -79,6 +80,13 @@ Digest hash_dot(const LeafHash& leaf, const ActorId& actor, std::uint64_t counte
 
 std::uint64_t hash_bytes(std::string_view bytes, std::uint64_t with) {
   return XXH3_64bits_withSeed(bytes.data(), bytes.size(), with ^ seed);
+}
+
+Digest digest_of_version(std::span<const Dot> last_dots) {
+  Digest sum;
+  for (const Dot& last : last_dots)
+    if (last.counter != 0) sum += hash_entry(last.actor, last.counter);
+  return sum;
 }
 
 }  // namespace syncline

@@ -2,13 +2,15 @@
 
 import json
 import random
+import sqlite3
 import unittest
+from contextlib import closing
 from pathlib import Path
 from unittest import mock
 
 from damage_rounds import LOST_COMMITS, DamageRound, overwrite
-from harness import eventually, syncline
-from sector_rounds import SECTOR, SectorRounds
+from harness import Case, Daemon, eventually, syncline
+from sector_rounds import PAGE, SECTOR, SectorRounds
 
 STORE, LOG = Path("hub/replica.db"), Path("hub/replica.db-wal")
 
@@ -167,9 +169,91 @@ class BadSector(SectorRounds):
                 self.play_on(kind, sector)
         self.play_on("keyspaces leaf", 3)
 
+    def test_no_row_is_lost_with_a_page_that_describes_the_store(self) -> None:
+        for kind in "sqlite_schema leaf", "meta leaf", "keyspaces leaf", "actors leaf":
+            for sector in 0, 7:
+                self.play_on(kind, sector)
+
+    def test_an_export_of_the_rest_skips_damaged_keys_only_if_it_is_forced(self) -> None:
+        pages = self.layout.pages
+        self.play([pages[kind][0] + 7 * SECTOR for kind in ("actors leaf", "bundles leaf")], random.Random(1))
+        export = syncline("export", "shop", "--from-backup", STORE)
+        self.assertNotEqual(export.returncode, 0)
+        self.assertIn("export --force leaves it out", export.stderr)
+
     def test_a_store_opens_although_it_must_be_rebuilt_with_a_loss_of_keys(self) -> None:
         pages = self.layout.pages
         self.play([pages["quarantine leaf"][0], pages["leaves leaf"][2] + 7 * SECTOR], random.Random(1))
+
+
+class LostDescriptions(Case):
+    """The store has free pages, two writers, and types whose readers look at the writers' ids."""
+
+    def setUp(self) -> None:
+        super().setUp()
+        self.hub = Daemon(self, "hub")
+        for writer in range(2):
+            self.hub.update(
+                {"counter": "visits", "add": 2},
+                {"histogram": "times", "add": 1.5},
+                {"counter": "stock", "type": "bounded_counter", "add": 3},
+                {"text": "note", "splice": {"at": 2 * writer, "insert": "green tea"}},
+                {"list": "tasks", "insert": {"value": writer}},
+                {"document": f"card/{writer}", "put": {"likes": 1}},
+                {"document": f"card/{writer}", "pointer": "/likes", "make": "counter"},
+                {"document": "card/0", "pointer": "/likes", "add": 5},
+            )
+            self.hub.stop()
+            Path("hub/replica.db-id").unlink()
+            self.hub.start()
+        self.hub.update({"reg": "large", "set": random.Random(1).randbytes(20_000).hex()})
+        self.hub.update({"erase": "large"})
+        self.written = self.hub.cli("export", "shop")
+
+    def ask_store(self, query: str) -> list[tuple]:
+        with closing(sqlite3.connect(f"file:{STORE}?immutable=1", uri=True)) as store:
+            return store.execute(query).fetchall()
+
+    def lose(self, table: str, sector: int) -> None:
+        roots = dict(self.ask_store("SELECT name, rootpage FROM sqlite_schema")) | {"schema": 1}
+        overwrite(STORE, (roots[table] - 1) * PAGE + sector * SECTOR, bytes(SECTOR))
+
+    def test_a_new_first_page_keeps_the_free_pages_the_log_and_the_format(self) -> None:
+        self.hub.stop()
+        self.assertNotEqual(self.ask_store("PRAGMA freelist_count"), [(0,)])
+        for sector, version in (0, "7"), (1, "6"):
+            self.hub.start()
+            self.hub.cli("convert", version)
+            self.hub.stop()
+            self.hub.start()
+            self.hub.update({"counter": "visits", "add": 1})
+            written = self.hub.cli("export", "shop")
+            self.hub.kill()
+            self.lose("schema", sector)
+            self.hub.start()
+            self.assertEqual(self.hub.cli("export", "shop"), written)
+            self.assertIn(f"The store has format {version}.", self.hub.cli("status"))
+            self.hub.stop()
+            self.assertEqual(self.ask_store("PRAGMA integrity_check"), [("ok",)])
+
+    def test_a_store_without_its_facts_counts_as_restored(self) -> None:
+        self.hub.stop()
+        count = "SELECT count(*) FROM actors, keyspaces WHERE keyspace = keyspaces.id AND name = 'shop'"
+        [(writers,)] = self.ask_store(count)
+        self.lose("meta", 7)
+        self.hub.start()
+        self.assertEqual(self.hub.cli("export", "shop"), self.written)
+        self.assertIn("restored", syncline("--data", "hub", "doctor").stdout)
+        self.hub.update({"reg": "new", "set": 1})
+        self.hub.stop()
+        self.assertEqual(self.ask_store(count), [(writers + 1,)])
+
+    def test_an_export_without_the_writers_has_each_type(self) -> None:
+        self.hub.stop()
+        self.lose("actors", 7)
+        damaged = STORE.read_bytes()
+        self.assertEqual(syncline("export", "shop", "--from-backup", STORE).stdout, self.written)
+        self.assertEqual(STORE.read_bytes(), damaged)
 
 
 class TwoHubs(DamageRound):

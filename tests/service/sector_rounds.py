@@ -16,7 +16,7 @@ from damage_rounds import overwrite
 from harness import Case, Daemon, syncline
 
 PAGE, SECTOR = 4096, 512
-HEADS = "meta", "keyspaces", "actors"
+HEADS = "keyspaces", "sqlite_autoindex_keyspaces_1", "actors"
 Key = tuple[str, str]  # With its keyspace.
 
 
@@ -79,10 +79,16 @@ class Layout:
                 found.append((number, range(at, body + size)))
         return found + (self.cells((self.number(page + 8, 4) - 1) * PAGE) if kind in (2, 5) else [])
 
-    def describes_the_store(self, sector: int) -> bool:
-        page = sector // PAGE * PAGE
-        is_head = any(page in pages for kind, pages in self.pages.items() if kind.split()[0] in HEADS)
-        return is_head and any(self.content[sector:sector + SECTOR])
+    def loses_a_head(self, damaged: bytes) -> bool:
+        """Returns whether the row of a keyspace or an actor is hit, or both lists of the keyspaces are."""
+
+        def is_hit(place: range) -> bool:
+            return damaged[place.start:place.stop] != self.content[place.start:place.stop]
+
+        keyspaces, names, actors = (self.pages[f"{table} leaf"][0] for table in HEADS)
+        rows = self.cells(keyspaces) + self.cells(actors)
+        lists = range(keyspaces, keyspaces + PAGE), range(names, names + PAGE)
+        return any(is_hit(cell) for _, cell in rows) or all(map(is_hit, lists))
 
     def keys_lost_with(self, sectors: list[int], damaged: bytes) -> set[Key]:
         """Without a page's first sector, only a whole rest tells its rows from copies of former ones."""
@@ -137,13 +143,7 @@ class SectorRounds(Case):
         shutil.move(file, "hub/replica.db")
         return Daemon(self, "hub")
 
-    def play(self, sectors: list[int], draw: random.Random) -> None:
-        damaged = Path(shutil.copy("original/replica.db", "damaged.db"))
-        for sector in sectors:
-            overwrite(damaged, sector, draw.choice([bytes(SECTOR), draw.randbytes(SECTOR)]))
-        may_be_lost = self.layout.keys_lost_with(sectors, damaged.read_bytes())
-        if any(self.layout.describes_the_store(sector) for sector in sectors):
-            return  # Only a backup helps. damage_campaign.py tries that.
+    def repair(self) -> dict[Key, Any]:
         hub = self.start_from("damaged.db")
         try:
             if json.loads(syncline("--data", "hub", "scrub", "--json").stdout)["damaged_pages"]:
@@ -156,6 +156,31 @@ class SectorRounds(Case):
             hub.cli("scrub")
         finally:
             hub.stop()
+        return stored
+
+    def export_rest(self) -> dict[Key, Any]:
+        """The daemon must refuse the store, and name this way out."""
+        shutil.rmtree("hub", ignore_errors=True)
+        Path("hub").mkdir()
+        shutil.move("damaged.db", "hub/replica.db")
+        refusal = syncline("serve", "--data", "hub", "--http", "127.0.0.1:0", "--listen", "127.0.0.1:0")
+        self.assertIn("syncline export KEYSPACE --from-backup hub/replica.db", refusal.stderr)
+        file = "--from-backup", "hub/replica.db"
+        listed = syncline("keyspaces", *file).stdout
+        stored = {}
+        for number, name in enumerate(("shop", "small"), 1):
+            export = syncline("export", name if name in listed else f"unnamed-{number}", *file, "--force")
+            self.assertEqual(export.returncode, 0, export.stderr)
+            self.assertIn("the file is damaged", export.stderr)
+            stored |= {(name, key): form["value"] for key, form in json.loads(export.stdout).items()}
+        return stored
+
+    def play(self, sectors: list[int], draw: random.Random) -> None:
+        damaged = Path(shutil.copy("original/replica.db", "damaged.db"))
+        for sector in sectors:
+            overwrite(damaged, sector, draw.choice([bytes(SECTOR), draw.randbytes(SECTOR)]))
+        may_be_lost = self.layout.keys_lost_with(sectors, damaged.read_bytes())
+        stored = self.export_rest() if self.layout.loses_a_head(damaged.read_bytes()) else self.repair()
         lost = {key for key, value in self.written.items() if stored.get(key) != value}
         intact = sorted(lost - may_be_lost)
         self.assertEqual(len(intact), 0, f"intact keys are lost: {intact[:3]}")

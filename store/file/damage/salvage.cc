@@ -11,7 +11,9 @@
 
 #include "crdt/leaf_key.h"
 #include "fmt/core.h"
+#include "store/file/damage/copy_check.h"
 #include "store/file/damage/leaf_holes.h"
+#include "store/file/damage/rescued_heads.h"
 #include "store/file/damage/table_walk.h"
 #include "store/file/leaves/leaf_rows.h"
 
@@ -57,13 +59,19 @@ class Salvage {
   Salvage(SqliteDatabase& from, std::uint32_t pages, SqliteDatabase& to)
       : from_(from), pages_(pages), to_(to) {}
 
-  Result<Salvaged> run() {
+  enum class Use { as_store, only_reading };
+
+  Result<Salvaged> run(Use use) {
     Result<void> done = begin_copy();
     if (done) done = copy_passes();
     if (done) done = copy_bundles();
     if (done) done = copy_leaves();
+    if (done && !has_whole_heads()) done = settle_heads(use);
     if (done) done = close_holes();
     if (done) done = quarantine_rows();
+    for (const std::int64_t keyspace : unproven_)
+      if (done) done = fit_head_to_leaves(to_, keyspace);
+    if (done && !has_facts_) done = check_without_facts(use);
     if (done) done = to_.commit();
     if (!done) return tl::unexpected(done.error());
     return std::move(result_);
@@ -71,6 +79,7 @@ class Salvage {
 
   Result<void> run_mixed(absl::FunctionRef<Result<void>(SqliteDatabase&)> settle) {
     Result<void> done = begin_copy();
+    if (done && !has_whole_heads()) done = beyond_salvage();
     for (const char* const table : {"bundles", "merged"})
       if (done) done = copy_table(table).map([](bool) {});
     const auto copy_leaf = [this](const WalkedRow* row) {
@@ -130,8 +139,8 @@ class Salvage {
     });
   }
 
-  // Returns whether the table was whole.
-  Result<bool> copy_table(const std::string& table) {
+  // Returns whether the table was whole. With `checked`, takes exactly the whole rows, also of lost pages.
+  Result<bool> copy_table(const std::string& table, const CheckedRows* checked = nullptr) {
     const auto columns =
         to_.connection().integer(fmt::format("SELECT count(*) FROM pragma_table_info('{}')", table));
     if (!columns) return tl::unexpected(columns.error());
@@ -142,31 +151,96 @@ class Salvage {
     if (!statement) return tl::unexpected(statement.error());
     bool is_whole = true;
     const auto copy = [&](const WalkedRow* row) {
-      const auto fits = row != nullptr ? insert(*statement, *row, static_cast<int>(*columns)) : false;
+      const bool is_taken = row != nullptr && (checked == nullptr || checked->is_whole(*row));
+      const auto fits = is_taken ? insert(*statement, *row, static_cast<int>(*columns)) : false;
       is_whole = is_whole && fits == true && row->is_verified;
       return fits.map([](bool) {});
     };
-    return walk(roots_[table], copy).map([&] { return is_whole; });
+    const auto done = checked != nullptr ? rescue(table, *checked, copy) : walk(roots_[table], copy);
+    return done.map([&] { return is_whole; });
   }
 
+  // ---- the tables that describe the store ----
+
+  bool has_whole_heads() const { return has_facts_ && has_keyspaces_ && has_actors_; }
+
   Result<void> copy_heads() {
-    for (const char* const table : {"meta", "keyspaces", "actors"}) {
-      const auto is_whole = copy_table(table);
-      if (is_whole != true) return is_whole ? beyond_salvage() : tl::unexpected(is_whole.error());
-    }
-    return {};
+    const CheckedRows heads{true, is_whole_head}, actors{false, is_whole_actor};
+    Result<void> done = copy_table("meta").map([this](bool is_whole) { has_facts_ = is_whole; });
+    if (done)
+      done = copy_table("keyspaces", &heads).map([this](bool is_whole) { has_keyspaces_ = is_whole; });
+    if (done) done = copy_table("actors", &actors).map([this](bool is_whole) { has_actors_ = is_whole; });
+    // Facts have no checksums. Without its id, a store counts as a backup.
+    return done && !has_facts_ ? to_.connection().execute("DELETE FROM meta") : done;
   }
+
+  // Gives each keyspace a head. The index of the names lists them all. Without it, some may be unknown.
+  Result<void> list_keyspaces(Use use) {
+    bool has_names = true;
+    std::string ids = "0";
+    const auto add = [&](const WalkedRow* row) -> Result<void> {
+      has_names = has_names && row != nullptr && row->is_verified;
+      if (row == nullptr || !row->is_verified) return {};
+      ids += fmt::format(", {}", row->columns[1].integer);
+      return add_missing_head(to_, row->columns[1].integer, row->columns[0].bytes);
+    };
+    if (auto done = walk(roots_["sqlite_autoindex_keyspaces_1"], add); !done) return done;
+    if (has_names)
+      return to_.connection().execute(fmt::format("DELETE FROM keyspaces WHERE id NOT IN ({})", ids));
+    if (use == Use::as_store || !has_facts_) return beyond_salvage();
+    auto rows = to_.connection().prepare(
+        "SELECT keyspace FROM leaves UNION SELECT keyspace FROM bundles "
+        "EXCEPT SELECT 0 + substr(name, 9, 19) FROM meta WHERE name GLOB 'dropped *'");
+    if (!rows) return tl::unexpected(rows.error());
+    return rows->each(
+        [&] { return add_missing_head(to_, rows->integer(0), fmt::format("unnamed-{}", rows->integer(0))); });
+  }
+
+  Result<void> settle_heads(Use use) {
+    Connection& copy = to_.connection();
+    Result<void> done = has_keyspaces_ ? Result<void>() : list_keyspaces(use);
+    if (done) done = find_unproven_heads(to_).map([this](auto ids) { unproven_ = std::move(ids); });
+    if (!done) return done;
+    const bool shows_merged = copy.integer("SELECT count(*) FROM meta WHERE name GLOB 'shows *'") != 0;
+    if (!unproven_.empty() && (use == Use::as_store || shows_merged || may_show_merged_))
+      return beyond_salvage();
+    // Only a fact kept a new keyspace from getting the rows of a dropped one.
+    for (const char* const table : {"actors", "leaves", "bundles", "log", "prints", "quarantine"})
+      if (done)
+        done = copy.execute(
+            fmt::format("DELETE FROM {} WHERE keyspace NOT IN (SELECT id FROM keyspaces)", table));
+    // No digest shows the loss of an actor without changes, which these rows may name.
+    if (done && !has_actors_) done = copy.execute("DELETE FROM log; DELETE FROM prints");
+    if (!done || has_facts_) return done;
+    // Readers compare the number of repairs with the one that they have seen.
+    return copy.execute(
+        "DELETE FROM tokens WHERE keyspace NOT IN (SELECT name FROM keyspaces);"
+        "INSERT INTO meta SELECT 'repairs ' || id, (random() & 0x3fffffff) + 0x40000000 FROM keyspaces");
+  }
+
+  // Only the digests show that no lost fact has marked a keyspace as mixed, or its merged leaves as shown.
+  Result<void> check_without_facts(Use use) {
+    return check_copy(to_, {}).and_then([&](const CheckedDatabase& checked) -> Result<void> {
+      if (!checked.unequal.empty() && (use == Use::as_store || may_show_merged_)) return beyond_salvage();
+      if (!checked.unproven.empty() && may_show_merged_) return beyond_salvage();
+      return {};
+    });
+  }
+
+  // ---- passes and leaves ----
 
   // Merged leaves that are shown belong to the state.
   Result<void> copy_passes() {
     const auto staged = copy_table("staged"), merged = copy_table("merged");
     if (!staged || !merged) return tl::unexpected((staged ? merged : staged).error());
-    result_.drops_passes = !*staged || !*merged;
+    result_.drops_passes = !*staged || !*merged || !has_whole_heads();
     if (!result_.drops_passes) return {};
     if (!*merged && to_.connection().integer("SELECT count(*) FROM meta WHERE name GLOB 'shows *'") != 0)
       return beyond_salvage();
-    return to_.connection().execute(*merged ? "DELETE FROM staged"
-                                            : "DELETE FROM staged; DELETE FROM merged");
+    may_show_merged_ =
+        !has_facts_ && (!*merged || to_.connection().integer("SELECT count(*) FROM merged") != 0);
+    return to_.connection().execute(*merged && has_facts_ ? "DELETE FROM staged"
+                                                          : "DELETE FROM staged; DELETE FROM merged");
   }
 
   // Leaves the packed rows in `unlisted_`.
@@ -241,6 +315,9 @@ class Salvage {
   SqliteDatabase& to_;
   std::map<std::string, std::uint32_t> roots_;  // The first page of each table.
   std::set<std::uint32_t> damaged_pages_;
+  bool has_facts_ = true, has_keyspaces_ = true, has_actors_ = true;  // These tables were whole.
+  bool may_show_merged_ = false;     // A lost fact may have made merged leaves a part of the state.
+  std::set<std::int64_t> unproven_;  // The keyspaces that have lost their head or an actor.
   std::vector<std::pair<BundleRow, std::string>> unlisted_;  // Rows of `bundles`, and their bytes.
   LeafHoles holes_{to_};
   Salvaged result_;
@@ -262,9 +339,15 @@ Result<void> run_salvage(SqliteDatabase& from, const Draft& to,
 Result<Salvaged> salvage(SqliteDatabase& from, const Draft& to) {
   Salvaged result;
   const auto run = [&](Salvage& salvage) {
-    return salvage.run().map([&](Salvaged salvaged) { result = std::move(salvaged); });
+    return salvage.run(Salvage::Use::as_store).map([&](Salvaged salvaged) { result = std::move(salvaged); });
   };
   return run_salvage(from, to, run).map([&] { return std::move(result); });
+}
+
+Result<void> salvage_for_reading(SqliteDatabase& from, const Draft& to) {
+  return run_salvage(from, to, [](Salvage& salvage) {
+    return salvage.run(Salvage::Use::only_reading).map([](const Salvaged&) {});
+  });
 }
 
 Result<void> salvage_mixed(SqliteDatabase& from, const Draft& to,
