@@ -131,6 +131,12 @@ HubNeeds::Candidates HubNeeds::choose(const Candidates& due, Coming coming, cons
         static_cast<std::size_t>(std::count_if(coming.begin(), coming.end(), may_serve));
     return need.links.size() + unlisted + on_their_way < hubs_wanted;
   };
+  // A name may lead to new hubs, whatever the last one there has held.
+  take_if([&](const std::string&, const AddressBook::Entry& hub) {
+    const auto is_seed = [](const AddressBook::Entry* each) { return each->joined; };
+    return hub.joined && hub.prefixes && !numeric(hub.address) && links.size() == 0 &&
+           std::ranges::none_of(coming, is_seed);
+  });
   take_if([&](const std::string&, const AddressBook::Entry& hub) {
     return hub.prefixes && std::any_of(needs_.begin(), needs_.end(), [&](const Need& need) {
              return need.prefix && hub.prefixes->covers(*need.prefix) && is_short(need);
