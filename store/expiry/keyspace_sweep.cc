@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 
+#include "store/health/health_admin.h"
 #include "store/keyspaces/keyspace_admin.h"
 #include "store/reading/leaf_group.h"
 
@@ -282,6 +283,8 @@ Result<void> KeyspaceSweep::mark(const SweepRound& round, const ClockMarks& mark
   const bool is_awaited =
       role_ == Role::unlisted ? marks.empty() : remains_.newest > own && next_mark_ <= now.monotonic;
   if (!has_gone_back && !is_awaited) return {};
+  // A mark would count as data of its own, so an empty hub would make backups.
+  if (HealthAdmin(round.replica).is_joining()) return {};
   const auto written = keyspace_.update([&](Update& tx) {
     if (role_ == Role::first_member) ClockMarks::keep_only(tx.leaves(), others_);
     ClockMarks::write(tx.leaves(), round.self, round.host.seconds_inside());
