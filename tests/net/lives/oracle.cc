@@ -43,7 +43,8 @@ void Oracle::handle_start(Host& host, bool is_restored) {
   if (!std::exchange(copy.keeps_count, false) || !host.is_ready()) copy.met.clear();
   std::vector<Host*> hubs = site_.hosts();
   std::erase_if(hubs, [](const Host* each) { return !each->kind().is_hub || !each->is_on(); });
-  copy.began_beside_pair = !host.kind().is_hub && hubs.size() == 2 && site_.can_link(*hubs[0], *hubs[1]) &&
+  copy.began_beside_pair = !host.kind().is_hub && hubs.size() == 2 && hubs[0]->wants("") &&
+                           hubs[1]->wants("") && site_.can_link(*hubs[0], *hubs[1]) &&
                            std::ranges::count(hubs[0]->linked_stores(), hubs[1]->store()) > 0 &&
                            std::ranges::count(hubs[1]->linked_stores(), hubs[0]->store()) > 0;
   if (is_restored) copy.when_ready = ledger_.held_by(host);

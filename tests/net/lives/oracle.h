@@ -103,7 +103,7 @@ class Oracle {
     std::optional<Writes> when_ready{};
     std::map<std::string, Writes> others_at_start{};  // What the stores had that were ready then.
     std::set<std::string> gone_at_start{};
-    bool began_beside_pair = false;  // Only two hubs were on at its start, and they were linked.
+    bool began_beside_pair = false;  // Only two hubs were on at its start. They were linked, and held all.
     bool was_bootstrapped = false;
     bool is_damaged = false;
     bool keeps_count = false;  // It was cut off before its restart.

@@ -64,7 +64,9 @@ bool Oracle::has_what_another_had(const Copy& copy) const {
     const auto then = copy.others_at_start.find(each.first);
     if (then == copy.others_at_start.end() && copy.gone_at_start.contains(each.first)) return false;
     const Writes had = then != copy.others_at_start.end() ? then->second : *other.when_ready;
-    const Writes lacking = had & other.has & comparable() & ledger_.wanted_by(*copy.host) & ~copy.has;
+    // What it has received and then dropped on request needn't come again.
+    const Writes received = copy.dropped_at ? copy.had : copy.has;
+    const Writes lacking = had & other.has & comparable() & ledger_.wanted_by(*copy.host) & ~received;
     return lacking.none() || copy.is_damaged;
   });
 }
@@ -82,7 +84,8 @@ bool Oracle::can_find(Host& host, Host& hub) {
 // The first hub that answers may be behind, or lack a keyspace.
 void Oracle::check_best_source(Host& host) {
   const Copy& copy = copy_of(host);
-  if (changed_at_ > copy.started_at || copy.is_damaged || site_.world().network().rate(host.machine()) > 0)
+  if (changed_at_ > copy.started_at || copy.dropped_at || copy.is_damaged ||
+      site_.world().network().rate(host.machine()) > 0)
     return;
   for (Host* const hub : site_.running_hubs()) {
     // A device has only two hubs, and learns of the second from the first.

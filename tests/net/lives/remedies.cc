@@ -71,13 +71,7 @@ bool Remedies::follow(Host& host, const Finding& finding, bool has_lasted) {
     case store_removed:
     case pages_damaged:
     case scrub_failed:
-      if (crew_.back_up(host)) {
-        crew_.restore(host);
-      } else {
-        host.wipe();
-        crew_.start(host);
-      }
-      return true;
+      return restore(host);
     case changes_lost:
     case work_refused:
     case work_undelivered:
@@ -85,6 +79,8 @@ bool Remedies::follow(Host& host, const Finding& finding, bool has_lasted) {
       host.kind().is_hub && !host.kind().is_lasting() ? replace(host) : crew_.restart(host, [] {});
       return true;
     case values_damaged:
+      // Votes can't be given up.
+      if (has_lasted && finding.keyspace.starts_with("votes/")) return restore(host);
       return has_lasted ? mend_data(host, finding) : adopt_devices();
     case peer_differs:
       return mend_data(host, finding);
@@ -178,6 +174,16 @@ bool Remedies::mend_voters(Host& host, bool has_lasted) {
 }
 
 // ---- data ----
+
+bool Remedies::restore(Host& host) {
+  if (crew_.back_up(host)) {
+    crew_.restore(host);
+  } else {
+    host.wipe();
+    crew_.start(host);
+  }
+  return true;
+}
 
 bool Remedies::adopt_devices() {
   if (site_.keyring().links() != Keyring::Links::certificates) return false;

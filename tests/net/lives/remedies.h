@@ -30,6 +30,7 @@ class Remedies {
   bool remove_gone_members(Host& host);
   bool mend_voters(Host& host, bool has_lasted);
   bool mend_data(Host& host, const Finding& finding);
+  bool restore(Host& host);
   bool adopt_devices();
 
   Site& site_;

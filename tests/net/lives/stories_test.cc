@@ -112,6 +112,13 @@ TEST(Stories, ANewHubWaitsForQuietDevicesWithTheProfile) {
       "bootstrap a; settle; write a; wait 6s; lose a; start c ephemeral; await c; calm");
 }
 
+TEST(Stories, ADeviceDialsItsNameWhateverItsLastHubThereHeld) {
+  expect_to_pass(
+      "option a hold tenant/; set bootstrap 30s; start b lasting; start c device; settle; lose b; write c; "
+      "start d lasting; await d; lose d; start a lasting; await a; start e ephemeral; await e; lose a; "
+      "lose e; start f lasting; await f");
+}
+
 TEST(Stories, ABalancerMayLeadElsewhereNextTime) {
   for (int seed = 1; seed <= 6; ++seed)
     expect_to_pass("set seed " + std::to_string(seed) +
@@ -185,6 +192,8 @@ TEST(Stories, AnEmptyHubMayBeginAgainAfterARestart) {
 
 TEST(Stories, ANewHubMakesNoBackup) {
   expect_to_pass("start a lasting; settle; write a; start b lasting; back-up b; calm");
+  expect_to_pass(
+      "set expiry on; set profile lasting-hubs; start a lasting; start b lasting; settle; back-up b");
 }
 
 TEST(Stories, HalfOfTheClocksEraseNothing) {
