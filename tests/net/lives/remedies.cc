@@ -79,8 +79,8 @@ bool Remedies::follow(Host& host, const Finding& finding, bool has_lasted) {
       host.kind().is_hub && !host.kind().is_lasting() ? replace(host) : crew_.restart(host, [] {});
       return true;
     case values_damaged:
-      // Votes can't be given up.
-      if (has_lasted && finding.keyspace.starts_with("votes/")) return restore(host);
+      // Votes can't be given up, and a backup from now would have their damage.
+      if (has_lasted && finding.keyspace.starts_with("votes/")) return empty_disk(host);
       return has_lasted ? mend_data(host, finding) : adopt_devices();
     case peer_differs:
       return mend_data(host, finding);
@@ -176,12 +176,14 @@ bool Remedies::mend_voters(Host& host, bool has_lasted) {
 // ---- data ----
 
 bool Remedies::restore(Host& host) {
-  if (crew_.back_up(host)) {
-    crew_.restore(host);
-  } else {
-    host.wipe();
-    crew_.start(host);
-  }
+  if (!crew_.back_up(host)) return empty_disk(host);
+  crew_.restore(host);
+  return true;
+}
+
+bool Remedies::empty_disk(Host& host) {
+  host.wipe();
+  crew_.start(host);
   return true;
 }
 

@@ -31,6 +31,7 @@ class Remedies {
   bool mend_voters(Host& host, bool has_lasted);
   bool mend_data(Host& host, const Finding& finding);
   bool restore(Host& host);
+  bool empty_disk(Host& host);
   bool adopt_devices();
 
   Site& site_;
