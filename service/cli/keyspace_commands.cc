@@ -64,13 +64,19 @@ std::string lag_cell(const Json& standing) {
          (since == standing.end() ? "" : " since " + duration_text(milliseconds(since->get<std::int64_t>())));
 }
 
-constexpr const char* backup_advice =
-    "Try a backup first: start a second daemon from it, with --join to this one. That may repair all.\n";
+constexpr const char* fate_of_copies =
+    "A hub that still has these values brings them back, even outdated ones.\n"
+    "A device with a role or other limits loses its copy when it connects. A writer sends plain values\n"
+    "back, but no counters, texts or lists. A reader sends nothing back.\n";
+constexpr const char* advice_before_loss =
+    "Connect such devices first, with write access. That may repair all.\n"
+    "So may a backup: start a second daemon from it, with --join to this one.\n";
+constexpr const char* advice_after_loss = "Export the data on such a device before it connects again.\n";
 
 // Older daemons count no values.
 std::string loss_text(const Json& answer) {
   std::string text = answer.at("done") ? "Gave up" : "This would give up";
-  text += " the damaged data at or after these keys. A peer that still has it brings it back.\n";
+  text += " the damaged data at or after these keys:\n";
   const Json ranges = answer.value("ranges", Json::array());
   for (const Json& key : answer.at("keys"))
     if (std::ranges::none_of(ranges, [&](const Json& range) { return range.at("key") == key; }))
@@ -168,7 +174,8 @@ int run_give_up(const CommandLine& line) {
   const Json answer = ask_to_remove(line, "/v1/give-up", {{"keyspace", line.argument(0)}});
   if (answer.at("keys").empty() && !answer.at("unsound"))
     return show(line, answer, "No damage is known in this keyspace; syncline scrub looks for it.\n");
-  const std::string text = loss_text(answer) + (answer.at("done") ? "" : backup_advice);
+  const std::string text =
+      loss_text(answer) + fate_of_copies + (answer.at("done") ? advice_after_loss : advice_before_loss);
   return show_removal(line, answer, text, line.argument(0));
 }
 

@@ -2,6 +2,7 @@
 
 import json
 import random
+import re
 import sqlite3
 import unittest
 from contextlib import closing
@@ -9,6 +10,7 @@ from pathlib import Path
 from unittest import mock
 
 from damage_rounds import LOST_COMMITS, DamageRound, overwrite
+from grants_test import PLANS, Hub
 from harness import Case, Daemon, eventually, syncline
 from sector_rounds import PAGE, SECTOR, SectorRounds
 
@@ -87,7 +89,7 @@ class OnlyHub(DamageRound):
         self.hub.start()
         self.hub.cli("scrub", status=1)
         told = self.hub.cli("give-up", "shop", status=1)
-        self.assertRegex(told, r'(?s)"card/79".*"card/5" is outdated.* 6 of 482 values.*Try a backup first')
+        self.assertRegex(told, r'(?s)"card/79".*"card/5" is outdated.* 6 of 482 values.*So may a backup')
         self.assertTrue(json.loads(self.hub.cli("give-up", "shop", "--really", "shop", "--json"))["unsound"])
 
     def test_giving_up_refuses_while_a_page_of_keys_is_lost(self) -> None:
@@ -160,6 +162,35 @@ class OnlyHub(DamageRound):
         self.assertIn("quarantine", " ".join(self.end_with_audit()))
         self.assertEqual(self.written.keys() - self.hub.keys().keys(), {"card/5"})
         self.hub.cli("backup", "whole.db")
+
+
+class HubWithRoles(Case):
+    def setUp(self) -> None:
+        super().setUp()
+        self.hub = Hub(self, "hub")
+        self.hub.cli("put", PLANS, "title", '"Plans"')
+        self.hub.cli("grant", PLANS, "vic", "viewer", "--timeout", "50s")
+
+    def spoil(self, text: bytes) -> None:
+        self.hub.cli("purge")
+        self.hub.stop()
+        for found in re.finditer(text, STORE.read_bytes()):
+            overwrite(STORE, found.start(), b"XXXX")
+        self.hub.start()
+        self.hub.cli("scrub", status=1)
+
+    def test_giving_up_says_that_devices_lose_their_copies(self) -> None:
+        self.hub.cli("put", PLANS, "note", '"Ring twice"')
+        vic = self.hub.device("vic", PLANS)
+        vic.stop()
+        self.spoil(b"Ring twice")
+        self.assertRegex(self.hub.cli("give-up", PLANS, status=1), "(?s)loses its copy.*such devices first")
+        self.assertRegex(self.hub.cli("give-up", PLANS, "--really", PLANS), "(?s)loses its copy.*Export")
+        self.hub.stop()
+        vic.start()
+        self.assertIn("Ring twice", vic.cli("export", PLANS))
+        self.hub.start()
+        eventually(lambda: "Ring twice" not in vic.cli("export", PLANS))
 
 
 class BadSector(SectorRounds):
