@@ -1910,6 +1910,10 @@ paths:
                     type: array
                     description: The keys that the recent log shows to be outdated.
                     items: {type: string}
+                  from_peers:
+                    type: array
+                    description: The keys whose lost values give way to a peer's copies, which may be older.
+                    items: {type: string}
                   lost_commits: {type: boolean}
         4XX: {$ref: '#/components/responses/Refused'}
         5XX: {$ref: '#/components/responses/Failed'}

@@ -239,6 +239,7 @@ syncline_library(sync
     parts/known_rules.h
     parts/large_passes.cc
     parts/replacing_lost.cc
+    parts/replacing_lost.h
     parts/lending.cc
     parts/listed_members.cc
     parts/listed_members.h

@@ -24,6 +24,7 @@ Json loss_to_json(const KeyspaceAdmin::Loss& loss) {
   for (const auto& [key, last] : loss.ranges)
     json["ranges"].push_back({{"key", key}, {"last", last ? Json(*last) : Json()}});
   if (!loss.outdated.empty()) json["outdated"] = loss.outdated;
+  if (!loss.from_peers.empty()) json["from_peers"] = loss.from_peers;
   return json;
 }
 

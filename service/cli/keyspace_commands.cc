@@ -92,6 +92,11 @@ std::string loss_text(const Json& answer) {
                         answer.at("values_lost").dump(), counted(answer["values"], "value"));
   if (!answer.at("unsound"))
     text += "Without them, the digest can't show whether the disk has also lost a write of other keys.\n";
+  if (answer.contains("from_peers"))
+    text +=
+        "These keys get older values from a peer, such as a second daemon with a backup. Check them,\n"
+        "because later edits may be undone, and erased data may be back:\n";
+  for (const Json& key : answer.value("from_peers", Json::array())) text += "  " + shown_json(key) + "\n";
   return text;
 }
 

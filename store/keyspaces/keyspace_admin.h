@@ -49,11 +49,12 @@ class SYNCLINE_EXPORT KeyspaceAdmin {
       std::string key;                  // The lost leaves follow the readable ones of this key.
       std::optional<std::string> last;  // No greater key is lost. Without it, any may be.
     };
-    std::size_t leaves = 0;               // How many the keyspace should have.
-    std::size_t readable = 0;             // How many it has.
-    std::vector<Range> ranges{};          // Only those that concern several keys.
-    bool is_unsound = false;              // Further keys are missing or outdated.
-    std::vector<std::string> outdated{};  // Those that the recent log shows to be outdated.
+    std::size_t leaves = 0;                 // How many the keyspace should have.
+    std::size_t readable = 0;               // How many it has.
+    std::vector<Range> ranges{};            // Only those that concern several keys.
+    bool is_unsound = false;                // Further keys are missing or outdated.
+    std::vector<std::string> outdated{};    // Those that the recent log shows to be outdated.
+    std::vector<std::string> from_peers{};  // Keys whose lost values give way to a peer's older copies.
   };
 
   // May outlive the replica.

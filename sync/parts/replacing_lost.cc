@@ -1,4 +1,6 @@
 // Ends the loss of leaves on a hub that no other hub can repair.
+#include "sync/parts/replacing_lost.h"
+
 #include <array>
 
 #include "fmt/core.h"
@@ -22,6 +24,15 @@ std::size_t replace_lost_leaves(OpenKeyspace& keyspace, Mender::Plan& plan) {
 }
 
 }  // namespace
+
+Result<std::set<std::string>> leaves_with_older_copies(const KeyspaceState& keyspace) {
+  const auto plan = static_cast<const OpenKeyspace&>(keyspace).mender.prepare_absence();
+  if (!plan) return tl::unexpected(plan.error());
+  std::set<std::string> leaves;
+  for (const auto& [leaf, value] : plan->told)
+    if (!value.empty()) leaves.emplace(leaf);
+  return leaves;
+}
 
 Result<bool> Intake::take_copy(OpenKeyspace& keyspace, LostCopies& copy, std::string_view source) {
   auto plan = keyspace.mender.prepare_copy(copy);

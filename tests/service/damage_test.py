@@ -92,6 +92,23 @@ class OnlyHub(DamageRound):
         self.assertRegex(told, r'(?s)"card/79".*"card/5" is outdated.* 6 of 482 values.*So may a backup')
         self.assertTrue(json.loads(self.hub.cli("give-up", "shop", "--really", "shop", "--json"))["unsound"])
 
+    def test_giving_up_names_the_keys_that_get_the_values_of_a_backup(self) -> None:
+        self.write({"card/5": self.written["card/5"] | {"title": "edited title"}})
+        self.hub.cli("purge")
+        self.hub.stop()
+        overwrite(STORE, STORE.read_bytes().index(b"edited title"), b"garbage")
+        self.hub.start()
+        self.hub.cli("scrub", status=1)
+        self.assertNotIn("older values", self.hub.cli("give-up", "shop", status=1))
+        Path("second").mkdir(0o700)
+        Path("older.db").rename("second/replica.db")
+        second = Daemon(self, "second", "--join", self.hub.address)
+        eventually(lambda: "older values" in self.hub.cli("give-up", "shop", status=1))
+        second.stop()
+        told = self.hub.cli("give-up", "shop", "--really", "shop")
+        self.assertIn('erased data may be back:\n  "card/5"\nA hub', told)
+        self.assertEqual(self.hub.value("card/5")["title"], "title 5.")
+
     def test_giving_up_refuses_while_a_page_of_keys_is_lost(self) -> None:
         self.hub.cli("purge")
         self.hub.stop()

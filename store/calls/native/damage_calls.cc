@@ -1,5 +1,6 @@
 // Gives up data that no peer repairs.
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -10,6 +11,7 @@
 #include "store/keyspaces/keyspace_admin.h"
 #include "store/reading/leaf_group.h"
 #include "sync/names/names.h"
+#include "sync/parts/replacing_lost.h"
 #include "sync/state/keyspace_queries.h"
 #include "sync/state/keyspace_state.h"
 
@@ -22,6 +24,14 @@ std::string key_at_leaf(std::string_view leaf) {
   LeafGroup group;
   parse_group(leaf, group);
   return std::move(group.key);
+}
+
+std::vector<std::string> keys_at_leaves(const std::set<std::string>& leaves) {
+  std::vector<std::string> keys;
+  for (const std::string& leaf : leaves)
+    if (std::string key = key_at_leaf(leaf); keys.empty() || keys.back() != key)
+      keys.push_back(std::move(key));
+  return keys;
 }
 
 std::vector<KeyspaceLoss::Range> lost_key_ranges(const KeyspaceState& keyspace) {
@@ -64,10 +74,11 @@ Result<KeyspaceLoss> loss_of(const WriteAccess& access, const ScrubbedFile& file
   const auto readable = count_sound_leaves(keyspace);
   if (!readable) return tl::unexpected(readable.error());
   KeyspaceLoss loss{leaves.count(), *readable, lost_key_ranges(keyspace)};
+  const auto copied = leaves_with_older_copies(keyspace);
+  if (!copied) return tl::unexpected(copied.error());
+  loss.from_peers = keys_at_leaves(*copied);
   if (committer.need_logs(access))  // Damaged logs must not block the way out.
-    for (const std::string& leaf : outdated_leaves(keyspace))
-      if (std::string key = key_at_leaf(leaf); loss.outdated.empty() || loss.outdated.back() != key)
-        loss.outdated.push_back(std::move(key));
+    loss.outdated = keys_at_leaves(outdated_leaves(keyspace));
   loss.is_unsound = keyspace.leaf_digests().is_distrusted() || !loss.outdated.empty();
   if (loss.is_unsound || !file.store()) return loss;
   return count_quarantined_leaves(file.store()->database(), keyspace.name()).map([&](auto lost) {
