@@ -24,7 +24,8 @@ std::string difference_fact(std::string_view keyspace) {
 bool is_equal_to_a_hub(const Links& links, std::string_view keyspace) {
   return std::ranges::any_of(links.all(), [&](const auto& link) {
     return link->session && link->session->is_to_hub() &&
-           link->session->peer_copy(keyspace).value_or(PeerCopy()).equal;
+           link->session->peer_copy(keyspace).value_or(PeerCopy()).equal &&
+           !SessionInternals::peer_differs(*link->session, keyspace);
   });
 }
 

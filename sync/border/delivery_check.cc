@@ -5,9 +5,23 @@
 #include <vector>
 
 #include "sync/attachments/file_exchange.h"
+#include "sync/names/names.h"
 #include "sync/parts/known_grants.h"
 
 namespace syncline {
+namespace {
+
+// A damaged hub still shows the digests that it should have, and takes no copy from a reader. So a reader
+// that has caught up would find both equal, although it may have the last good copy.
+bool may_reader_have_lost_leaves(const GuardedKeyspace& keyspace, const PeerKnowledge& peer) {
+  const OpenKeyspace& state = keyspace.state;
+  if (keyspace.terms.peer >= Access::write || is_agreed(state.name())) return false;
+  if (state.leaves().lost().empty() && !state.leaf_digests().is_distrusted()) return false;
+  return keyspace.link.obstacles.of(state.name()).said == Obstacle::hub_lost_data ||
+         (peer.has_version() && peer.version().known.includes(state.persisted_version()));
+}
+
+}  // namespace
 
 void DeliveryCheck::refresh() {
   if (link_.is_inner() || link_.is_outdated() || !has_delivery(keyspace_.state.name())) return;
@@ -129,6 +143,7 @@ void DeliveryCheck::check_device() {
   link_.obstacles.set_found(name, obstacle);
   std::optional<Obstacle> word = obstacle;
   if (obstacle == Obstacle::read_only || obstacle == Obstacle::hub_lost_data) word.reset();  // It sees these.
+  if (!obstacle && may_reader_have_lost_leaves(keyspace_, peer_)) word = Obstacle::hub_lost_data;
   // The device's first push may fail and end the link, so it must hear this before.
   if (!peer_.has_version() && keyspace_.state.delivery.keeps_failing()) word = Obstacle::hub_cannot_write;
   if (link_.peer.is_attached()) link_.obstacles.say(name, word);

@@ -84,7 +84,8 @@ HubView RefusalExchange::view_of(const OpenKeyspace& keyspace) const {
   if (view.has) view.obstacle = link_.obstacles.of(keyspace.name()).found;
   view.is_passing = view.obstacle && link_.obstacles.of(keyspace.name()).is_passing;
   view.rule = link_.obstacles.rule_of(keyspace.name(), view.obstacle);
-  view.has_lost_data = shared_.has_hub_lost_data(number);
+  view.has_lost_data = shared_.has_hub_lost_data(number) ||
+                       link_.obstacles.of(keyspace.name()).heard == Obstacle::hub_lost_data;
   return view;
 }
 

@@ -80,6 +80,9 @@ bool SessionInternals::is_to_memory(const Session& session) {
 
 bool SessionInternals::peer_differs(const Session& session, std::string_view keyspace) {
   if (!session.established()) return false;
+  // A damaged hub says this to its readers.
+  if (session.is_to_hub() && session.impl_->link.obstacles.of(keyspace).heard == Obstacle::hub_lost_data)
+    return true;
   SharedKeyspaces& shared = session.impl_->shared;
   shared.look_for_changes();
   const std::uint32_t number = shared.number_of(keyspace);

@@ -249,6 +249,50 @@ TEST_F(DamagedDelivery, AHubThatCannotSendItsChangesIsStalled) {
   EXPECT_EQ(shop().digests(), hub->keyspace("shop").digests());
 }
 
+// The device may only read, and has the last good copy of a value.
+class ReaderOfDamagedHub : public DamagedDelivery {
+ protected:
+  ReaderOfDamagedHub() {
+    must(hub->purge());
+    hub.reset();
+    spoil("hub.db", "note of 70.");
+    start_hub_in_file();
+  }
+  void expect_last_copy(bool has_it) {
+    run(2s);
+    EXPECT_EQ(device_says(), has_it ? "unavailable 0 hub_lost_data" : "synced 0");
+    EXPECT_EQ(device->summary().safe, !has_it);
+    Departure question({.kind = Departure::Kind::question});
+    static_cast<void>(HealthAdmin(*device).look(question));
+    run(1s);
+    EXPECT_EQ(HealthAdmin(*device).prove(question, 0ms).has_value(), !has_it);
+    HealthAdmin(*device).end(question, true);
+  }
+};
+
+TEST_F(ReaderOfDamagedHub, IsNotSafeUntilItHasRepairedTheHubAsAWriter) {
+  must(hub->scrub());
+  connect(may(Access::read));
+  expect_last_copy(true);
+  put(*hub, "news", 1);
+  expect_last_copy(true);
+  EXPECT_EQ(code_of(device->start_over("shop")), "damaged");
+  EXPECT_EQ(hub_says(), "");
+  connect(may(Access::write));
+  expect_last_copy(false);
+  expect_records(*hub, 100);
+}
+
+TEST_F(ReaderOfDamagedHub, HearsOnAnOpenLinkThatDamageWasFoundAndGivenUp) {
+  connect(may(Access::read));
+  expect_last_copy(false);
+  must(hub->scrub());
+  expect_last_copy(true);
+  must(hub->give_up_damage("shop"));
+  run(10s);
+  expect_last_copy(false);
+}
+
 TEST_F(DamagedDelivery, APurgeLeavesNoErasedKeyInTheMarkOfGivenUpDamage) {
   const auto key = [](int number) { return "secret-" + std::to_string(number); };
   must(hub->keyspace("shop").update([&](Update& tx) {
