@@ -11,7 +11,7 @@ from unittest import mock
 
 from damage_rounds import LOST_COMMITS, DamageRound, overwrite
 from grants_test import PLANS, Hub
-from harness import Case, Daemon, eventually, syncline
+from harness import ROOT, Case, Daemon, eventually, syncline
 from sector_rounds import PAGE, SECTOR, SectorRounds
 
 STORE, LOG = Path("hub/replica.db"), Path("hub/replica.db-wal")
@@ -208,6 +208,25 @@ class HubWithRoles(Case):
         self.assertIn("Ring twice", vic.cli("export", PLANS))
         self.hub.start()
         eventually(lambda: "Ring twice" not in vic.cli("export", PLANS))
+
+    def start_backup(self) -> Daemon:
+        Path("second").mkdir(0o700)
+        Path("backup.db").rename("second/replica.db")
+        return Hub(self, "second", "--join", self.hub.address)
+
+    def test_the_recipe_brings_the_grants_back_after_a_repair(self) -> None:
+        self.hub.cli("put", PLANS, "note", '"Ring twice"')
+        self.hub.cli("backup", "backup.db")
+        self.spoil(b"Ring twice")
+        second = self.start_backup()
+        eventually(lambda: syncline("--data", "hub", "scrub").returncode == 0)
+        second.stop()
+        self.hub.cli("forget", second.address)
+        self.hub.cli("grant", PLANS, "dora", "viewer", "--timeout", "100ms", status=2)
+        [step] = re.findall(r"`syncline (recover-grants.*?)`", (ROOT / "docs/operate/repair.md").read_text())
+        self.hub.cli(*step.split())
+        eventually(lambda: syncline("--data", "hub", "grant", PLANS, "dora", "viewer").returncode == 0)
+        self.assertIn("Ring twice", self.hub.device("vic", PLANS).cli("export", PLANS))
 
 
 class BadSector(SectorRounds):
