@@ -269,7 +269,8 @@ int run_adopt(const CommandLine& line) {
   const Json answer = Client(line).ask(
       {Client::Method::post, "/v1/adopt", {{"names", line.argument(0)}, {"keyspace", line.argument(1)}}});
   return show(line, answer,
-              "For an hour, each of these devices may send all its data, once. The daemon logs each one.\n");
+              "For an hour, each of these devices may send all its data, once. The daemon logs each one.\n"
+              "A device that may only read sends nothing: give it write access first.\n");
 }
 
 int run_hand_over(const CommandLine& line) {

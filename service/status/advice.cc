@@ -361,14 +361,19 @@ std::string advice_with_placeholders(const Finding& finding, bool is_device) {
     return "If this user shall have the keyspace, run: syncline grant KEYSPACE USER ROLE. Otherwise "
            "repeat the removal or the deletion.";
   if (finding.code == cut_off && is_device) return finding.remedy;
+  if (finding.code == disk_failed && finding.cause == Finding::Cause(Errc::damaged)) return finding.remedy;
   if (const char* const advice = advice_for_code(finding.code)) return advice;
   const std::string word = shell_word(finding.subject);
   switch (finding.code) {
     case values_damaged:
       return std::string("Check the disk; syncline scrub names the data. ") +
-             (is_agreed(finding.keyspace) || has_votes(finding.keyspace)
-                  ? "Connect another hub, or restore a backup."
-                  : "Adopt a device that differs, or connect a hub or device that has the data, such as a "
+             (has_votes(finding.keyspace) ? "Connect another hub, or restore a backup."
+              : is_agreed(finding.keyspace)
+                  ? "Connect another hub, or a second daemon that you start from a backup. If that repairs "
+                    "nothing, take its older copy: syncline drop KEYSPACE --last-copy, and then: syncline "
+                    "fetch KEYSPACE"
+                  : "A device can only help if it has write access. "
+                    "Adopt a device that differs, or connect a hub or device that has the data, such as a "
                     "second daemon that you start from a backup. If none does, run: syncline give-up "
                     "KEYSPACE");
     case joining:

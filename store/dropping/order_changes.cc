@@ -123,6 +123,14 @@ Result<void> OrderChanges::check_source(const WriteAccess& access, const std::st
   if (const auto refused = committer_.refusal(access)) return tl::unexpected(*refused);
   if (auto checked = check_agreed(name).and_then([&] { return check_has_voters(council, name); }); !checked)
     return checked;
+  // Without the leaf that names its voters, a damaged keyspace would look absent.
+  if (const KeyspaceState* const state = engine.find_keyspace(name);
+      state != nullptr && !state->leaves().lost().empty())
+    return failure(
+        Errc::damaged,
+        fmt::format(
+            "keyspace \"{}\" is damaged: connect another hub, or drop the keyspace and fetch a backup's copy",
+            name));
   if (council.position(name) == 0)
     return failure(Errc::no_peer, fmt::format("keyspace \"{}\" isn't here: fetch it first", name));
   const KeyspaceState& keyspace = *engine.find_keyspace(name);

@@ -17,10 +17,14 @@ namespace {
 constexpr std::uint64_t store_room_min = std::uint64_t{256} << 20;
 
 const char* repair_of(const std::string& keyspace) {
-  return is_agreed(keyspace) || has_votes(keyspace)
+  if (is_agreed(keyspace))
+    return "Check the disk. Connect another hub, or a replica that you open from a backup. If that repairs "
+           "nothing, drop the keyspace here, and fetch that replica's older copy.";
+  return has_votes(keyspace)
              ? "Check the disk. Connect another hub, or restore a backup."
              : "Check the disk. Adopt a device that differs, or connect a hub or device that has the data, "
-               "such as a second replica that you open from a backup. If none does, give the data up.";
+               "such as a second replica that you open from a backup. A device needs write access for that. "
+               "If none has the data, give it up.";
 }
 
 }  // namespace
@@ -48,6 +52,9 @@ void Diagnosis::check_store(const FileHealth& file) {
     } else if (writable.error().code == Errc::disk_full) {
       refuse(Code::disk_full,
              "Make room on the disk, or erase keys or drop a keyspace here. Reads still work.");
+    } else if (file.damaged_pages > 0) {
+      refuse(Code::disk_failed, "Check the disk, and save the rest with a backup. Reads may fail, too.");
+      found_.back().cause = Errc::damaged;
     } else {
       refuse(Code::disk_failed, "Check the disk, and then open the replica again. Reads still work.");
     }

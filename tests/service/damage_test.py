@@ -117,6 +117,8 @@ class OnlyHub(DamageRound):
         self.hub.cli("scrub", status=1)
         for really in (), ("--really", "shop"):
             self.assertIn("make a backup", self.hub.cli("give-up", "shop", *really, "--json", status=2))
+        self.hub.cli("put", "other", "k", "1", status=2)
+        self.assertRegex(self.hub.cli("doctor", status=1), "takes no writes.*\n.*Reads may fail, too")
 
     def test_a_scrub_checks_a_backup(self) -> None:
         whole = Path("older.db").read_bytes()
@@ -209,6 +211,18 @@ class HubWithRoles(Case):
         self.hub.start()
         eventually(lambda: "Ring twice" not in vic.cli("export", PLANS))
 
+    def test_a_viewer_knows_of_its_last_copy_and_repairs_the_hub_with_write_access(self) -> None:
+        self.hub.cli("put", PLANS, "note", '"Ring twice"')
+        vic = self.hub.device("vic", PLANS)
+        self.spoil(b"Ring twice")
+        eventually(lambda: "hub_lost_data" in syncline("--data", "vic", "delivery", "--json").stdout)
+        self.assertIn(PLANS, vic.cli("last-copies", "--timeout", "100ms", status=1))
+        self.assertIn("if it has write access", self.hub.cli("doctor", status=1))
+        self.assertIn("give it write access first", self.hub.cli("adopt", "user:vic", PLANS))
+        eventually(lambda: syncline("--data", "hub", "grant", PLANS, "vic", "editor").returncode == 0)
+        eventually(lambda: syncline("--data", "hub", "scrub").returncode == 0)
+        eventually(lambda: syncline("--data", "vic", "last-copies").returncode == 0)
+
     def start_backup(self) -> Daemon:
         Path("second").mkdir(0o700)
         Path("backup.db").rename("second/replica.db")
@@ -224,7 +238,7 @@ class HubWithRoles(Case):
         self.hub.cli("forget", second.address)
         self.hub.cli("grant", PLANS, "dora", "viewer", "--timeout", "100ms", status=2)
         [step] = re.findall(r"`syncline (recover-grants.*?)`", (ROOT / "docs/operate/repair.md").read_text())
-        self.hub.cli(*step.split())
+        eventually(lambda: syncline("--data", "hub", *step.split()).returncode == 0)
         eventually(lambda: syncline("--data", "hub", "grant", PLANS, "dora", "viewer").returncode == 0)
         self.assertIn("Ring twice", self.hub.device("vic", PLANS).cli("export", PLANS))
 

@@ -484,6 +484,29 @@ class Stores(Following):
         self.hub.cli("scrub", status=1)
         self.follow(self.hub, "If none does, run", "give-up")
 
+    @follows("take its older copy")
+    def test_take_the_grants_of_a_backup(self) -> None:
+        hub = Hub(self, "roles")
+        hub.cli("grant", PLANS, "robert", "editor", "--timeout", "50s")
+        os.mkdir("second", 0o700)
+        hub.cli("backup", "second/replica.db")
+        hub.cli("grant", PLANS, "robert", "viewer")
+        hub.cli("purge")
+        hub.stop()
+        store = Path("roles/replica.db")
+        for found in re.finditer(b"viewer", store.read_bytes()):
+            overwrite(store, found.start(), b"XXXX")
+        hub.start()
+        hub.cli("scrub", status=1)
+        Hub(self, "second", "--join", hub.address)
+        eventually(lambda: "is damaged" in answer_of(hub, "recover-grants", "--really", "grants")["detail"])
+        finding = advised(hub, "take its older copy")
+        run(hub, finding, "drop")
+        run(hub, finding, "fetch")
+        self.assertEnds(hub, finding)
+        eventually(lambda: answer_of(hub, "recover-grants", "--really", "grants").get("done"))
+        eventually(lambda: re.search("robert +editor", syncline("--data", "roles", "grants", PLANS).stdout))
+
     @follows("attach their copies from a backup")
     def test_attach_a_damaged_file_again(self) -> None:
         Path("photo").write_bytes(b"a photo")

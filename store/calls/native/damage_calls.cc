@@ -104,8 +104,9 @@ Result<KeyspaceLoss> KeyspaceAdmin::measure_loss(std::string_view name) const {
 Result<void> Replica::give_up_damage(std::string_view name) {
   if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
   if (is_agreed(name) || has_votes(name))
-    return failure(Errc::unsupported, "voters must not decide on a part of \"" + std::string(name) +
-                                          "\": connect another hub, or restore a backup");
+    return failure(Errc::unsupported,
+                   "voters must not decide on a part of \"" + std::string(name) +
+                       "\": connect another hub, or drop the keyspace and fetch a backup's copy");
   CallTurn turn(state_);
   auto access = turn.access();
   if (!access) return turn.fail(access.error());
