@@ -77,6 +77,8 @@ bool Joining::expects_data() const {
 Joining::State Joining::assess(Millis now) {
   const auto is_refused = [](const auto& each) { return each.second.refusal.has_value(); };
   if (!engine_.is_hub() || transports_.empty() || expects_data()) return State::loading;
+  // A purge ends all sessions before the transport knows. Until then, it misses no hub.
+  if (offers_.links() == 0 && !around().linked.empty()) return State::loading;
   if (std::ranges::any_of(transports_, is_refused)) return State::refused;
   const std::optional<Millis> after = around().bootstrap_after;
   if (!after) return waits_for_seeds(now) ? State::awaits_seeds : State::agreeing;

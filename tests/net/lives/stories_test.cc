@@ -78,6 +78,12 @@ TEST(Stories, AResetDuringALongFirstSyncBeginsNoCluster) {
       "start b ephemeral; wait 32s; reset b; await b; calm");
 }
 
+TEST(Stories, APurgeDuringAFirstSyncBeginsNoCluster) {
+  expect_to_pass(
+      "start a lasting; start b lasting; settle; write a; wait 1s; fill b; throttle c 2000; start c lasting; "
+      "wait 1s; lose-write c");
+}
+
 TEST(Stories, AHubThatHasSeenDataLooksAgain) {
   expect_to_pass(
       "set bootstrap 30s; start a ephemeral; bootstrap a; fill a; isolate b; "
