@@ -138,6 +138,9 @@ void draw_options(Story& story, std::uint64_t seed) {
       if (row.is_for(kind) && (is_shared || random.chance(1, 2)))
         options.push_back({"option", {name, row.name, is_shared ? shared : any_value()}});
   }
+  // A name with both families would list an address at which the hub doesn't listen.
+  if (setting(story, "families", "ipv4") == "both")
+    std::erase_if(options, [](const Step& step) { return step.words.at(1) == "listen"; });
   story.insert(story.begin(), options.begin(), options.end());
 }
 
