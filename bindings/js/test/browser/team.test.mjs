@@ -9,7 +9,7 @@ import { addCard, shows, titlesAtHub } from './harness/board.mjs';
 import { launch } from './harness/chromium.mjs';
 import { checkout, scratchFolder } from './harness/programs.mjs';
 import { buildBoard, startSite } from './harness/site.mjs';
-import { placesWith } from './harness/stored.mjs';
+import { forgetTables, placesWith } from './harness/stored.mjs';
 import { until } from './harness/until.mjs';
 
 const png = Buffer.concat([readFileSync(join(checkout, 'docs/board.png')), Buffer.from('Secret photo')]);
@@ -174,6 +174,9 @@ const steps = {
 
   async 'she removes him, and his browser keeps nothing of the board'() {
     const places = () => placesWith(bob, 'syncline/board/bob', 'Secret p');
+    // On a slow machine, the tables were stored while the board started over. The next save is minutes away.
+    await forgetTables(bob, 'syncline/board/bob');
+    await bob.reload();
     await until(places, ['files', 'journal', 'tables']);
     await press(ada, 'Remove bob');
     await until(() => ada.getByTestId('member').locator('b').allTextContents(), ['ada', 'carl']);

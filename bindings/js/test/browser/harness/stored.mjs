@@ -15,3 +15,15 @@ export function placesWith(page, key, text) {
   };
   return page.evaluate(search, [key, text]);
 }
+
+/** Deletes the stored tables of a database. The next page builds them anew, and stores them at once. */
+export function forgetTables(page, key) {
+  return page.evaluate(async (key) => {
+    const resultOf = (request) => new Promise((done) => (request.onsuccess = () => done(request.result)));
+    const database = await resultOf(indexedDB.open(key));
+    const store = database.transaction('journal', 'readwrite').objectStore('journal');
+    const [keys, values] = await Promise.all([resultOf(store.getAllKeys()), resultOf(store.getAll())]);
+    await Promise.all(keys.filter((_, at) => values[at].pages).map((each) => resultOf(store.delete(each))));
+    database.close();
+  }, key);
+}
