@@ -342,7 +342,7 @@ class Profiles(Case):
 
     def test_an_instance_with_the_last_copy_fails_to_stop_if_a_lasting_hub_should_have_it(self):
         instance = Daemon(self, "alone", "--profile", "instance", "--has-lasting-hub")
-        self.assertEqual(instance.ask("POST", "/v1/bootstrap").status, 200)
+        instance.cli("bootstrap")
         instance.update({"counter": "hits", "add": 1})
         instance.process.terminate()
         self.assertEqual(instance.process.wait(PATIENCE), 3)
