@@ -93,7 +93,13 @@ class OtherPrograms(Case):
         for file in ("a/replica.db", "copy.db"):
             os.rename(file, "a/replica.db")
             damage(b"clusterdefault", b"clustergarbage")
-            self.assert_damaged()
+            words = ["syncline", "serve", "--data", "a", "--http", "127.0.0.1:0", "--listen", "127.0.0.1:0"]
+            with subprocess.Popen(words, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as served:
+                first_line = served.stdout.readline()
+                served.terminate()
+                log = served.stderr.read()
+            self.assertIn("ready", first_line)  # It would refuse a store of the cluster "garbage".
+            self.assertIn("the store had damaged pages, and was written anew", log)
 
 
 class Interruptions(Case):
