@@ -9,7 +9,7 @@ namespace {
 
 using testing::ElementsAre;
 
-// Three of these fill a slice.
+// Five of these fill a slice.
 void write_large(Keyspace keyspace, int count) {
   static int written = 0;
   for (int i = 0; i < count; ++i) {
@@ -18,7 +18,7 @@ void write_large(Keyspace keyspace, int count) {
   }
 }
 
-// The log has an erasure between two halves of five slices each. Only the log knows of it.
+// The log has an erasure between two halves of three slices each. Only the log knows of it.
 class SlicedLog : public ::testing::Test {
  protected:
   SlicedLog() {
