@@ -107,7 +107,7 @@ class BothForms {
     });
   }
   auto find(std::string_view field) const {
-    const auto found = fast_.find(field);
+    auto found = fast_.find(field);
     const std::optional<Value> expected = map_get(general_, {}, field);
     EXPECT_EQ(found ? Value(*found).to_bytes() : "", expected ? expected->to_bytes() : "");
     return found;

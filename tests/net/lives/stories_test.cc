@@ -1,5 +1,6 @@
 // Short stories, each of which fails if one rule of beginning or ending is left out. Most are shrunk failures
 // of the search. `lives_test play` shows what happens in one.
+#include <fmt/core.h>
 #include <gmock/gmock.h>
 
 #include "tests/net/lives/search.h"
@@ -39,10 +40,11 @@ TEST(Stories, APartialAnswerIsNotTheLastWord) {
 }
 
 TEST(Stories, ANewHubWaitsForTheKeyspaceOfItsVersion) {
-  for (const std::string hold : {"tenant/", "nothing", "all"})
-    expect_to_pass("option a hold " + hold + "; option b hold " + hold + "; option c hold " + hold +
-                   "; start a lasting; await a; upgrade; start b ephemeral; await b; flag b; wait 2s; "
-                   "distance b 30ms; start c ephemeral; await c");
+  for (const char* const hold : {"tenant/", "nothing", "all"})
+    expect_to_pass(fmt::format(
+        "option a hold {0}; option b hold {0}; option c hold {0}; start a lasting; await a; upgrade; "
+        "start b ephemeral; await b; flag b; wait 2s; distance b 30ms; start c ephemeral; await c",
+        hold));
 }
 
 TEST(Stories, AnOrderThatIsNotComparedYetIsNoStall) {
