@@ -1,4 +1,4 @@
-// Makes a damaged first page anew. It has the file's header and the schema, and so no data of its own.
+// Rebuilds a damaged first page. That page holds only the file's header and the schema, so no data is lost.
 //
 // The layout is SQLite's: https://www.sqlite.org/fileformat2.html#the_database_header. Internal to store/.
 #pragma once
