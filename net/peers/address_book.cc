@@ -261,12 +261,16 @@ void AddressBook::handle_stranger(const std::string& address) {
 
 void AddressBook::handle_left(const NodeId& node) {
   const auto earlier_run = any_run_on(store_of(node));  // For addresses from the file, nothing else is known.
+  std::uint64_t last_met = 0;
+  for (const auto& [_, entry] : entries_)
+    if (entry.node == node) last_met = std::max(last_met, entry.met);
+  const auto was_its = [&](const Entry& entry) {
+    if (entry.node == node || entry.node == earlier_run) return true;
+    return entry.lost && entry.node && entry.met < last_met && on_same_store(*entry.node, node);
+  };
   for (auto& [_, entry] : entries_)
-    if (entry.node == node || entry.node == earlier_run) entry.reason = Reason::told;
-  std::erase_if(entries_, [&](const auto& one) {
-    const Entry& entry = one.second;
-    return (entry.node == node || entry.node == earlier_run) && !entry.joined && !entry.dialling;
-  });
+    if (was_its(entry)) entry.reason = Reason::told;
+  std::erase_if(entries_, [&](const auto& one) { return was_its(one.second) && !one.second.joined; });
 }
 
 void AddressBook::handle_lost(Entry& entry, const std::string& reason, std::chrono::milliseconds now) {

@@ -55,7 +55,7 @@ class AddressBook {
     Address address;
     bool joined = false;    // The application asked for it, so it is never given up.
     bool self = false;      // This node itself answered there.
-    bool dialling = false;  // Set by the caller. Meanwhile, the entry stays in the book.
+    bool dialling = false;  // Set by the caller. Meanwhile, no failure or lack of room removes the entry.
     Reason reason = Reason::told;
     bool lost = true;                  // No node was met there since the last failure.
     std::uint64_t met = 0;             // Orders entries by when a node was last met there.
@@ -128,8 +128,8 @@ class AddressBook {
   // Records that another cluster answered there. From now on, the book treats the address like one that a
   // peer only mentioned.
   void handle_stranger(const std::string& address);
-  // Records that this node left the cluster for good. Forgets its addresses, except for those that the
-  // application joined.
+  // Records that this node left the cluster for good. Forgets its addresses and the former ones of its store,
+  // except for those that the application joined.
   void handle_left(const NodeId& node);
   // Records the end of a good connection. The book waits as after a first failure.
   void handle_lost(Entry& entry, const std::string& reason, std::chrono::milliseconds now);

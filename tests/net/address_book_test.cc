@@ -187,6 +187,31 @@ TEST(AddressBook, KeepsTheLastAddressesOfALaptopThatMoves) {
               ElementsAre("10.0.0.17:7946", "10.0.0.18:7946", "10.0.0.19:7946", "10.0.0.20:7946"));
 }
 
+TEST(AddressBook, ANodeThatLeavesTakesItsFormerAddressesAlong) {
+  AddressBook book(book_options());
+  book.meet("10.0.0.1:7001", run_of(1, 1), true, milliseconds(0));
+  fail(book, "10.0.0.1:7001", 1);
+  book.meet("10.0.0.1:7002", run_of(1, 2), true, milliseconds(0));
+  book.handle_left(run_of(1, 2));
+  EXPECT_THAT(book.entries(), IsEmpty());
+}
+
+TEST(AddressBook, ANodeThatLeavesIsForgottenEvenDuringADial) {
+  AddressBook book(book_options());
+  book.meet("10.0.0.1:7001", run_of(1), true, milliseconds(0))->dialling = true;
+  book.handle_left(run_of(1));
+  EXPECT_THAT(book.entries(), IsEmpty());
+}
+
+TEST(AddressBook, LateWordOfAnEarlierRunThatLeftKeepsTheLaterAddress) {
+  AddressBook book(book_options());
+  book.meet("10.0.0.1:7001", run_of(1, 1), true, milliseconds(0));
+  book.meet("10.0.0.2:7001", run_of(1, 2), true, milliseconds(0));
+  fail(book, "10.0.0.2:7001", 1);
+  book.handle_left(run_of(1, 1));
+  EXPECT_THAT(kept(book), ElementsAre("10.0.0.2:7001"));
+}
+
 // Machines that were created from one image have the same store id.
 TEST(AddressBook, KeepsAllConnectedCopiesOfOneStore) {
   auto options = book_options();
