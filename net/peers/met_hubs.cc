@@ -36,7 +36,10 @@ void MetHubs::handle_greeted(const LinkPeer& hub, Milliseconds now) {
                    .address = hub.address,
                    .is_ephemeral = hub.is_ephemeral,
                    .is_latecomer = is_latecomer};
-  if (is_new) newcomer_at_ = now;
+  if (is_new) {
+    newcomer_at_ = now;
+    newcomer_ = *hub.node;
+  }
   ended_.erase(known->first);
   for (const std::string& address : {hub.address, hub.dialled}) vacated_.erase(address);
 }
@@ -83,6 +86,11 @@ void MetHubs::join_minority(const HubDoubts& doubts) {
 void MetHubs::handle_lost(const NodeId& node, Milliseconds last_heard) {
   if (const auto hub = hubs_.find(store_of(node)); hub != hubs_.end() && !hub->second.away_since)
     hub->second.away_since = last_heard;
+}
+
+// A hub that was frozen reads the last words of the dead and the greetings of their successors at once.
+bool MetHubs::has_successor(const Hub& hub) const {
+  return hub.away_since && newcomer_at_ >= *hub.away_since && newcomer_ != hub.node;
 }
 
 // Without this, a crash loop would make all survivors a minority. A partition can give both signs of death,

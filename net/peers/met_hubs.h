@@ -86,13 +86,14 @@ class MetHubs {
   };
 
   Count count(const View& view) const;
-  bool has_successor(const Hub& hub) const { return hub.away_since && newcomer_at_ > *hub.away_since; }
+  bool has_successor(const Hub& hub) const;
   Sign sign_of(const Hub& hub, const View& view) const;
   bool is_replaced(const Hub& hub, const View& view) const { return sign_of(hub, view) != Sign::none; }
   bool has_surely_ended(const Hub& hub, const View& view) const;
   void note_ended(const std::string& store);
 
   Milliseconds newcomer_at_ = Milliseconds::min();  // When a hub was last met for the first time.
+  NodeId newcomer_{};                               // That hub.
   std::map<std::string, Hub> hubs_;                 // By store.
   bool is_outnumbered_ = false;                     // At the last tend().
   std::size_t own_weight_ = 1;                      // How many hubs this one stands for; see join_minority().
