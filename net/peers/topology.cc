@@ -203,8 +203,9 @@ Surroundings Topology::surroundings(const LinkPeers& links) const {
       if (around.why_unlinked.empty() && !entry.last_error.empty())
         around.why_unlinked = address + ": " + entry.last_error;
       // An address that a peer has only mentioned may be an old one, so it counts until it has failed.
+      // A hub that has listed its keyspaces and isn't apart shares some with this one.
       const bool is_foreign = held_.is_narrow() && entry.prefixes && entry.prefixes->is_narrow() &&
-                              !entry.is_kin && !is_kin(entry.prefixes);
+                              !entry.is_kin && !is_kin(entry.prefixes) && !entry.has_listed;
       if (is_foreign || !(entry.is_seed() || entry.is_kin || entry.node || entry.last_error.empty()))
         continue;
       around.unanswered.push_back(address);
