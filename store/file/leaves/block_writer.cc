@@ -70,7 +70,7 @@ Result<std::size_t> BlockWriter::write_some(Edits edits) {
   if (!found) return tl::unexpected(found.error());
   if (!*found) return fill_gap(edits, std::nullopt);
   const LeafRow& next = **found;
-  if (next.leaf < leaf) return damaged("the leaves of the store are out of order");
+  if (next.leaf < leaf) return damage_.handle_disorder();
   if (!next.is_whole() && !next.is_stub()) return 0;
   if (next.is_whole() && !next.names_block()) {
     const std::string_view object = bundle_prefix(next.leaf);

@@ -27,7 +27,7 @@ Result<std::size_t> BundleWriter::write_some(Edits edits) {
   if (const auto checked = damage_.check_pages(); !checked) return tl::unexpected(checked.error());
   // The leaf is lost with its range, as if the damage had come after the commit. The log has its change.
   if (is_lost(leaf)) return 1;
-  if (spot->row && spot->row->leaf < leaf) return damaged("the leaves of the store are out of order");
+  if (spot->row && spot->row->leaf < leaf) return damage_.handle_disorder();
   if (spot->kind == Kind::gap) return fill_gap(edits, spot->row);
   if (spot->row->names_block()) return damaged("a block of the store reads differently each time");
   if (spot->kind == Kind::bundle) return edit_bundle(edits, bundle_, spot->row->bundle);

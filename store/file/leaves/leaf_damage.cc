@@ -25,6 +25,11 @@ Result<void> LeafDamage::check_pages() {
   return damaged("a page of the store fails its checksum: what is missing there can't be told");
 }
 
+tl::unexpected<Error> LeafDamage::handle_disorder() {
+  if (is_none()) database_.files().give_up();
+  return damaged("the leaves of the store are out of order");
+}
+
 // Checks the rows of a damaged page whose list of rows is known. Undamaged ones stay usable. For a damaged
 // one, not even the key is certain. If SQLite doesn't find a row, it may not find others, either.
 Result<void> LeafDamage::judge(const CheckedFiles::Suspect& suspect) {
@@ -190,7 +195,7 @@ Result<std::optional<std::string>> LeafDamage::range_end(const LeafRow& row) {
     if (!found) return tl::unexpected(found.error());
     if (!*found) return if_stub("");
     const LeafRow& next = **found;
-    if (next.leaf < after) return damaged("the leaves of the store are out of order");
+    if (next.leaf < after) return handle_disorder();
     after = std::string(next.leaf) + '\0';
     if (!next.is_whole()) continue;
     if (!next.is_stub()) return if_stub(next.leaf);

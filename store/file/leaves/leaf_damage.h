@@ -32,6 +32,9 @@ class LeafDamage {
   // ---- finding damage ----
   // Quarantines the leaves of damaged pages. Fails if a page has unknown content.
   Result<void> check_pages();
+  // Returns the error for a row that SQLite has found out of order. If no damage explains that, a page is
+  // intact but stale. No peer can repair the tree, so the page counts as damaged, and the store is rebuilt.
+  tl::unexpected<Error> handle_disorder();
   // Quarantines the row if it or its bundle is damaged.
   Result<RowState> examine(const StoredPlace& place);
   // Like examine(). If the bundle is damaged, finding its stub reads all rows.

@@ -28,7 +28,7 @@ class Repacking::Slice {
       const auto row = seek_row(database_, keyspace, from, buffer);
       if (!row) return tl::unexpected(row.error());
       if (!*row || (is_full() && !continues_record((*row)->leaf))) return flush().map([&] { return !*row; });
-      if ((*row)->leaf < from) return damaged("the leaves of the store are out of order");
+      if ((*row)->leaf < from) return damage_.handle_disorder();
       from.assign((*row)->leaf) += '\0';
       const auto done =
           take(**row).and_then([&](bool is_taken) { return is_taken ? Result<void>() : flush(); });

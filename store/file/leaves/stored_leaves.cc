@@ -180,6 +180,7 @@ Result<void> StoredLeaves::scan_rows(const Keyspace& keyspace, std::string_view 
   if (!rows) return tl::unexpected(rows.error());
   const absl::Cleanup give_back = [&] { database_.statements().give_back_scan(std::move(*rows)); };
   rows->bind(keyspace.id, from);
+  std::string next(from);
   for (bool is_first = true;; is_first = false) {
     const auto found = rows->step();
     if (!found) return tl::unexpected(found.error());
@@ -188,9 +189,15 @@ Result<void> StoredLeaves::scan_rows(const Keyspace& keyspace, std::string_view 
     if (is_first && quarantine().range_at(keyspace.id, from) != nullptr)
       if (auto checked = check_reported(keyspace, from); !checked) return checked;
     if (!*found) return {};
-    const auto goes_on = visit_row(keyspace, LeafRow::in(*rows, keyspace.id), is_first ? from : "", visit);
+    const LeafRow row = LeafRow::in(*rows, keyspace.id);
+    // A damaged key may be out of order. A stale row may lie among the leaves of the next block, and hides them
+    // from a search, too.
+    const bool trusts_keys = damage_.is_none();
+    if (trusts_keys && row.leaf < next && row.is_whole()) return damage_.handle_disorder();
+    const auto goes_on = visit_row(keyspace, row, is_first || trusts_keys ? std::string_view(next) : "", visit);
     if (!goes_on) return tl::unexpected(goes_on.error());
     if (!*goes_on) return {};
+    if (damage_.is_none()) next.assign(row.leaf) += '\0';
   }
 }
 
