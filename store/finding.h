@@ -60,9 +60,12 @@ struct Finding {
     // Remedy: Make room on the disk. Or erase keys or drop a keyspace at this replica, which still works. See
     // docs/operate/durability.md.
     disk_full,
-    // Error: A write to the disk has failed, so the store takes no more writes. Reads still work.
-    // Remedy: Check the disk. Then open the replica again, or restart the daemon. See
-    // docs/operate/durability.md.
+    // Error: A write to the disk has failed, so the store takes no more writes. Reads still work, unless
+    // pages
+    // are damaged.
+    // Remedy: Check the disk. Then open the replica again, or restart the daemon. If pages are damaged, save
+    // the
+    // rest with `syncline backup`. See docs/operate/durability.md.
     disk_failed,
     // Error: The disk hasn't answered a write for a minute. The replica reports nothing else meanwhile.
     // Remedy: Check the disk or its mount. The waiting writes go on when it answers. See
