@@ -56,6 +56,8 @@ class Crew {
   static void recover(Host& host);
   // Lets all hosts that run forget the address.
   void forget(const std::string& address);
+  // Makes a hub forget the store that had its address before.
+  void forget_former_owner(Host& host);
 
  private:
   void launch(Host& host, Host::Plan plan, bool is_restored);

@@ -40,6 +40,7 @@ void Oracle::handle_start(Host& host, bool is_restored) {
   Copy& copy = place->second;
   copy.host = &host;
   copy.started_at = site_.world().age();
+  copy.started_ready = !is_new && host.is_ready();
   if (!std::exchange(copy.keeps_count, false) || !host.is_ready()) copy.met.clear();
   std::vector<Host*> hubs = site_.hosts();
   std::erase_if(hubs, [](const Host* each) { return !each->kind().is_hub || !each->is_on(); });

@@ -101,6 +101,8 @@ class Oracle {
     Writes had{};  // At any time.
     Writes aside{};
     std::optional<Writes> when_ready{};
+    Micros ready_at{0};
+    bool started_ready = false;                       // It became ready in an earlier run.
     std::map<std::string, Writes> others_at_start{};  // What the stores had that were ready then.
     std::set<std::string> gone_at_start{};
     bool began_beside_pair = false;  // Only two hubs were on at its start. They were linked, and held all.

@@ -130,7 +130,9 @@ void Oracle::check_majorities(Host& hub) {
 }
 
 void Oracle::check_loads(Host& hub) {
-  if (site_.world().age() - changed_at_ < load_time + site_.lag()) return;
+  const Micros age = site_.world().age();
+  // A hub that has just begun its cluster had nothing to give before.
+  if (age - changed_at_ < load_time + site_.lag() || age - copy_of(hub).ready_at < health_time) return;
   for (Host* const peer : site_.running()) {
     if (was_ready(*peer) || !copy_of(*peer).greeted.contains(hub.store()) || !site_.can_link(hub, *peer))
       continue;

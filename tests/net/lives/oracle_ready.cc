@@ -40,6 +40,7 @@ void Oracle::check_ready() {
 void Oracle::handle_ready(Host& host) {
   Copy& copy = copy_of(host);
   copy.when_ready.emplace();
+  copy.ready_at = site_.world().age();
   note_links(host);
   read(host);
   // What a hub has got just after its beginning needn't have reached the others yet.
@@ -84,12 +85,13 @@ bool Oracle::can_find(Host& host, Host& hub) {
 // The first hub that answers may be behind, or lack a keyspace.
 void Oracle::check_best_source(Host& host) {
   const Copy& copy = copy_of(host);
-  if (changed_at_ > copy.started_at || copy.dropped_at || copy.is_damaged ||
+  if (changed_at_ > copy.started_at || copy.started_ready || copy.dropped_at || copy.is_damaged ||
       site_.world().network().rate(host.machine()) > 0)
     return;
+  const bool is_beside_pair = copy.began_beside_pair && site_.running_hubs().size() <= 2;
   for (Host* const hub : site_.running_hubs()) {
     // A device has only two hubs, and learns of the second from the first.
-    if (!host.kind().is_hub && !copy.greeted.contains(hub->store()) && !copy.began_beside_pair) continue;
+    if (!host.kind().is_hub && !copy.greeted.contains(hub->store()) && !is_beside_pair) continue;
     if (copy_of(*hub).dropped_at) continue;  // After a hand-over of all its data, it is new again.
     const auto had = copy.others_at_start.find(hub->store());
     if (had == copy.others_at_start.end() || is_damaged(*hub) || !can_find(host, *hub) ||

@@ -40,7 +40,9 @@ bool Remedies::follow(Host& host, const Finding& finding, bool has_lasted) {
     case hub_away:
     case seed_missing:
       if (finding.subject.empty()) return forget_gone_hubs(host);
-      return forget_if_gone(finding.subject);
+      if (finding.subject != site_.address_of(host)) return forget_if_gone(finding.subject);
+      crew_.forget_former_owner(host);
+      return true;
     case joining:
       // A hub with a duration begins by itself, once the operator has forgotten the hubs that are gone.
       return ((host.plan().node.bootstrap_after == NodeOptions::never || has_lasted) &&

@@ -53,6 +53,12 @@ TEST(Stories, AnOrderThatIsNotComparedYetIsNoStall) {
       "serve-tenant b; distance b 30ms; start c lasting; await c");
 }
 
+TEST(Stories, ANewGroupOutwaitsAResetOfItsFirstSync) {
+  expect_to_pass(
+      "option a hold app; option b hold tenant/; start a lasting; settle; attach a; fill a; throttle b 2000; "
+      "start b ephemeral; wait 1s; reset b");
+}
+
 TEST(Stories, ANewGroupBeginsWithTheKeyspacesThatBothHaveOpened) {
   expect_to_pass(
       "option a hold app; option b hold tenant/; start a lasting; settle; write a; fill a; throttle b 20000; "
@@ -413,6 +419,27 @@ TEST(Stories, ARestartHidesNoPartition) {
       "start a lasting; start b ephemeral; start c ephemeral; settle; "
       "write a; lose b; lose c; wait 32s; restart a; wait 5s; expect-warning a; forget b; forget c; wait 5s; "
       "restart a; expect-healthy a; calm");
+}
+
+TEST(Stories, AThawedHubTakesNewHubsForSuccessorsOfTheDead) {
+  expect_to_pass(
+      "start a ephemeral; start b ephemeral; await b; wait 1s; start c ephemeral; freeze a; wait 1s; wait "
+      "32s; "
+      "start d lasting; leave c; lose b; start e ephemeral; wait 100ms; calm");
+}
+
+TEST(Stories, AStalePageWithRowsOutOfOrderIsRebuilt) {
+  expect_to_pass(
+      "set seed 63510; set writes steady; set profile lasting-hubs; start a lasting; start b lasting; "
+      "start c device; wait 100ms; bootstrap b; settle; write c; wait 1s; discard b; wait 32s; lose-write a; "
+      "wait 5ms; discard c; write c; leave a; wait 6s; start d lasting; await d; distance d 30ms; "
+      "start e lasting; await e; start f memory-device; lose-write d; calm");
+}
+
+TEST(Stories, ARestoredHubCanForgetTheStoreThatItReplaced) {
+  expect_to_pass(
+      "set join addresses; start a lasting; force-backup a; start b lasting; wait 1s; restore b; wait 100ms; "
+      "stop b; calm");
 }
 
 TEST(Stories, AHubFromAForcedBackupStillAwaitsItsData) {
