@@ -12,7 +12,7 @@
 namespace syncline {
 namespace {
 
-constexpr std::size_t log_slice_bytes = std::size_t{256} << 10;  // Takes about a millisecond.
+constexpr std::size_t log_slice_bytes = std::size_t{128} << 10;  // At most about a thousand changes.
 
 // Returns a number below `end` that seems random.
 std::uint64_t scattered(std::uint64_t time, std::uint64_t end) {

@@ -9,7 +9,7 @@ namespace {
 
 using testing::ElementsAre;
 
-// Five of these fill a slice.
+// Three of these fill a slice.
 void write_large(Keyspace keyspace, int count) {
   static int written = 0;
   for (int i = 0; i < count; ++i) {
@@ -18,7 +18,7 @@ void write_large(Keyspace keyspace, int count) {
   }
 }
 
-// The log has an erasure between two halves of three slices each. Only the log knows of it.
+// The log has an erasure between two halves of five slices each. Only the log knows of it.
 class SlicedLog : public ::testing::Test {
  protected:
   SlicedLog() {
@@ -60,7 +60,7 @@ class SlicedLog : public ::testing::Test {
 TEST_F(SlicedLog, StaysOnDiskUntilAnUpdateAndThenLoadsAsAChore) {
   EXPECT_FALSE(has_chore());
   reopen_and_write();
-  EXPECT_GE(run_chores(), 4);
+  EXPECT_GE(run_chores(), 9) << "the update has loaded only one slice";
   EXPECT_FALSE(has_chore());
   expect_all_changes(shop().logged_changes_since(first));
 }
