@@ -154,11 +154,12 @@ std::string Engine::step_back(const KeyspaceState& keyspace, std::string_view en
   return keyspace.leaves().step_back(end, count);
 }
 
-void Engine::for_each_live(const KeyspaceState& keyspace, std::string_view value,
-                           absl::FunctionRef<void(const LiveDotView&)> fn) const {
-  with_views(value, keyspace.actors(), [&](std::span<const LiveDotView> views) {
-    for (const LiveDotView& view : views) fn(view);
-  });
+[[gnu::flatten]] void Engine::for_each_live(const KeyspaceState& keyspace, std::string_view value,
+                                            absl::FunctionRef<void(const LiveDotView&)> fn) const {
+  IndexedLive only;
+  read_only_dot(value, only);
+  if (only.count == 1) return fn(view_of(only, keyspace.actors()));
+  for (const LiveDotView& view : sorted_views(value, keyspace.actors())) fn(view);
 }
 
 [[gnu::flatten]] void Engine::read_live(const KeyspaceState& keyspace, std::string_view value,

@@ -342,7 +342,7 @@ LeafTable::EntryNode* LeafTable::descend(std::string_view key, Path& path) const
   return static_cast<EntryNode*>(node);
 }
 
-std::optional<std::string_view> LeafTable::find(std::string_view key) const {
+[[gnu::flatten]] std::optional<std::string_view> LeafTable::find(std::string_view key) const {
   if (root_ == nullptr) return std::nullopt;
   const EntryNode* leaf = descend(key);
   // A shorter key can't match. For a key with another prefix, search() returns any place, and the comparison
