@@ -27,8 +27,10 @@ class Balancers {
   struct Pauses {
     Milliseconds first;    // Between the first tries.
     Milliseconds looking;  // While the hub has found no data.
+    Milliseconds alone;    // While it has no link to another hub.
     Milliseconds usual;
   };
+  enum class Need : std::uint8_t { usual, alone, looking };
   explicit Balancers(Pauses pauses) : pauses_(pauses) {}
 
   // Notes that a dial of `address` has led back to this hub, although it doesn't listen there.
@@ -77,13 +79,14 @@ class Balancers {
     return route != routes_.end() && route->second.tries_left > 0;
   }
   // Returns when to dial the address again, or nothing if its last answer settles it.
-  std::optional<Milliseconds> due(const std::string& address, bool is_looking) const {
+  std::optional<Milliseconds> due(const std::string& address, Need need) const {
     const auto found = routes_.find(address);
     if (found == routes_.end()) return std::nullopt;
     const Route& route = found->second;
     if (route.tries_left > 0) return route.dialled_at + pauses_.first;
-    if (route.kind != Kind::direct && is_looking) return route.dialled_at + pauses_.looking;
-    return route.kind == Kind::balancer ? std::optional(route.dialled_at + pauses_.usual) : std::nullopt;
+    if (route.kind != Kind::direct && need == Need::looking) return route.dialled_at + pauses_.looking;
+    if (route.kind != Kind::balancer) return std::nullopt;
+    return route.dialled_at + (need == Need::alone ? pauses_.alone : pauses_.usual);
   }
 
  private:

@@ -37,7 +37,7 @@ Topology::Topology(const NodeId& node, std::string address, const NodeOptions& o
              .seed = options.seed,
              .keeps_ephemeral = options.attach.empty()}),
       slow_(options.handshake_timeout),
-      balancers_({.first = options.backoff_min, .looking = options.tick_interval, .usual = resolve_ticks * options.tick_interval}),
+      balancers_({.first = options.backoff_min, .looking = options.tick_interval, .alone = resolve_soon_ticks * options.tick_interval, .usual = resolve_ticks * options.tick_interval}),
       is_joining_(options.attach.empty()),
       refused_(options.backoff_max + 2 * options.handshake_timeout),
       hub_choice_(options.tick_interval, options.dead_after),

@@ -29,7 +29,7 @@ bool Topology::handle_resolved(const std::string& name, std::vector<std::string>
   book_.set_records(names_.records_of_pools(), now);
   book_.note_self(address_, node_);
   if (names_.is_pool(name)) return false;
-  if (!was_refresh && balancers_.due(name, true)) return true;
+  if (!was_refresh && balancers_.due(name, Balancers::Need::looking)) return true;
   return !entry->self && entry->due <= now && !is_linked(name, *entry, links);
 }
 
@@ -132,10 +132,11 @@ void Topology::add_due_balancers(Dials& dials, const LinkPeers& links, Milliseco
     const AddressBook::Entry* const entry = book_.find(address);
     return entry == nullptr || !entry->is_seed() || names_.is_pool(address);
   });
-  const bool is_looking = is_joining_ && !is_loading_;
+  using enum Balancers::Need;
+  const Balancers::Need need = is_joining_ && !is_loading_ ? looking : links.hubs().empty() ? alone : usual;
   for (auto* const one : book_.in_turn()) {
     auto& [address, entry] = *one;
-    const std::optional<Milliseconds> due = balancers_.due(address, is_looking);
+    const std::optional<Milliseconds> due = balancers_.due(address, need);
     if (!due || entry.dialling || links.is_greeting(address) || blocked_.contains(address) ||
         may_dial(address, entry, links))
       continue;

@@ -421,6 +421,16 @@ TEST(Stories, ARestartHidesNoPartition) {
       "restart a; expect-healthy a; calm");
 }
 
+TEST(Stories, ALoneHubSoonDialsItsBalancerAgain) {
+  expect_to_pass(
+      "option a tick_interval 12s; option b tick_interval 12s; option c tick_interval 12s; option d "
+      "tick_interval 12s; option e tick_interval 12s; option f tick_interval 12s; set seed 91477; set links "
+      "secret; set join balancer; start a lasting; start b ephemeral; replace-secret; wait 32s; "
+      "rotate-secret; lose a; start c lasting; wait 3s; rotate-secret; wait 13s; replace-secret; start d "
+      "ephemeral; start e lasting; wait 100ms; wait 13s; write g; kill b; start f ephemeral; wait 1s; "
+      "rotate-secret; calm");
+}
+
 TEST(Stories, AThawedHubTakesNewHubsForSuccessorsOfTheDead) {
   expect_to_pass(
       "start a ephemeral; start b ephemeral; await b; wait 1s; start c ephemeral; freeze a; wait 1s; wait "
