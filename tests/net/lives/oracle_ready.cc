@@ -2,6 +2,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <functional>
 
 #include "tests/net/lives/drawn_options.h"
 #include "tests/net/lives/oracle.h"
@@ -26,14 +27,19 @@ std::chrono::milliseconds time_for_devices(const NodeOptions& device) {
 }  // namespace
 
 void Oracle::check_ready() {
-  std::vector<Host*> hosts = site_.running();
+  // A hub may begin a cluster while it waits to stop.
+  const auto can_be_ready = [](const Host* each) {
+    return each->runs() || (each->state() == Host::State::stopping && has_begun_cluster(*each));
+  };
+  std::vector<Host*> hosts = site_.hosts();
+  std::erase_if(hosts, std::not_fn(can_be_ready));
   std::erase_if(hosts, [this](const Host* each) { return was_ready(*each); });
   // Others may have loaded from a hub that has just begun a cluster, and devices from any hub.
   std::ranges::stable_sort(hosts, {}, [](const Host* each) {
     return has_begun_cluster(*each) ? 0 : each->kind().is_hub ? 1 : 2;
   });
   for (Host* const host : hosts)
-    if (host->runs() && (has_begun_cluster(*host) || host->is_ready()) && !was_ready(*host))
+    if (can_be_ready(host) && (has_begun_cluster(*host) || host->is_ready()) && !was_ready(*host))
       handle_ready(*host);
 }
 
