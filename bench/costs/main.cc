@@ -1,6 +1,7 @@
 // Counts the instructions of reads and edits of each type, at one size and at ten times that.
 //
 //   costs_bench FOLDER [TYPE]
+//   costs_bench FOLDER --large-map    counts a few calls on one large map instead, and checks their limits
 //
 // Runs itself under Valgrind's Callgrind. Prints each count in six settings, and then the calls whose cost
 // grows without need: more than twofold, or twentyfold if the call concerns the whole object.
@@ -12,6 +13,7 @@
 #include <utility>
 
 #include "bench/costs/counting.h"
+#include "bench/costs/large_map.h"
 #include "bench/costs/subjects.h"
 #include "bench/links.h"
 #include "store/replica.h"
@@ -181,7 +183,7 @@ extern "C" [[gnu::visibility("default")]] int fdatasync(int file) { return fsync
 
 int main(int argc, char** argv) {
   using namespace syncline::bench;
-  require(argc == 2 || argc == 3, "the arguments are a folder, and perhaps a type");
+  require(argc == 2 || argc == 3, "the arguments are a folder, and perhaps a type or --large-map");
   const auto folder = std::filesystem::absolute(argv[1]) / "costs_bench.tmp";
   if (RUNNING_ON_VALGRIND == 0) {
     std::filesystem::remove_all(folder);
@@ -192,5 +194,7 @@ int main(int argc, char** argv) {
     require(false, "Valgrind is installed");
   }
   std::filesystem::current_path(folder);
-  return count_all(argc == 3 ? argv[2] : "");
+  const std::string_view choice = argc == 3 ? argv[2] : "";
+  if (choice == "--large-map") return count_large_map() ? 0 : 1;
+  return count_all(choice);
 }
