@@ -53,6 +53,11 @@ def megabytes_in(folder: Path) -> float:
     return sum(file.stat().st_size for file in folder.rglob("*") if file.is_file()) / 1e6
 
 
+def io_bytes(pid: int, kind: str) -> int:
+    """Returns what a process has written: `wchar` to all files and sockets, `write_bytes` to disks."""
+    return int(Path(f"/proc/{pid}/io").read_text().partition(f"{kind}:")[2].split()[0])
+
+
 def commits_of(rows: Rows) -> Iterator[Rows]:
     for first in range(0, len(rows), ROWS_PER_COMMIT):
         yield rows[first:first + ROWS_PER_COMMIT]
@@ -91,8 +96,10 @@ def measure_daemon(program: Path, folder: Path, rows: Rows) -> Figures:
     figures: Figures = {}
     lines = "".join(text + "\n" for _, text in rows).encode()
     with serving(program, folder / "first") as first, serving(program, folder / "peer") as peer:
+        before = io_bytes(first.pid, "write_bytes")
         with stopwatch(figures, "import"):
             first.run("import", "records", "--key-member", "id", given=lines)
+        figures["written by the import, MB"] = (io_bytes(first.pid, "write_bytes") - before) / 1e6
         with stopwatch(figures, "export"):
             exported = first.run("export", "records")
         require(exported.count(b"\n") == len(rows) + 2, "the export has a line for each record")
@@ -128,14 +135,10 @@ def measure_cluster(program: Path, folder: Path, seconds: int) -> Figures:
 
 def measure_lone_edits(pid: int, put: Callable[[str, str], object]) -> Figures:
     """Returns what a process writes for a commit that adds one small record. That includes checkpoints."""
-
-    def written() -> int:
-        return int(Path(f"/proc/{pid}/io").read_text().partition("wchar:")[2].split()[0])
-
-    before = written()
+    before = io_bytes(pid, "wchar")
     for number in range(LONE_EDITS):
         put(f"note-{number:05}", f'{{"text":"note {number}"}}')
-    return {"written, kB": (written() - before) / LONE_EDITS / 1e3}
+    return {"written, kB": (io_bytes(pid, "wchar") - before) / LONE_EDITS / 1e3}
 
 
 def measure_daemon_edits(program: Path, folder: Path) -> Figures:

@@ -35,6 +35,7 @@ RATIOS = (
     ("import, s", "SQLite", "import, s", 3),
     ("import, s", "PostgreSQL", "import, s", None),
     ("import, s", "earlier", "import, s", None),
+    ("written by the import, MB", "JSON", "size, MB", None),
     ("new peer, s", "SQLite", "import, s", 1.5),
     ("new peer, s", "PostgreSQL", "new peer, s", None),
     ("export, s", "PostgreSQL", "export, s", None),
