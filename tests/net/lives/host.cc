@@ -40,6 +40,13 @@ bool Host::is_of_other_group(const Host& other) const {
   return ours.is_narrow() && theirs.is_narrow() && !ours.overlaps(theirs);
 }
 
+bool Host::has_only_part_for(const Host& other) const {
+  const auto is_wanted = [this](const std::string& name) { return wants(name); };
+  const auto is_held = [this](const std::string& prefix) { return wants(prefix + "any"); };
+  return !std::ranges::all_of(other.plan_.keyspaces, is_wanted) ||
+         !std::ranges::all_of(other.plan_.replica.hold, is_held);
+}
+
 void Host::wipe() {
   kill();
   std::filesystem::remove_all(folder_);

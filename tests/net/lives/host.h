@@ -58,6 +58,8 @@ class Host {
   bool wants(const std::string& keyspace) const;
   // Returns whether both hold only some prefixes, and none in common. Each such group begins by itself.
   bool is_of_other_group(const Host& other) const;
+  // Returns whether it lacks a prefix that the other holds, or a keyspace that the other opens.
+  bool has_only_part_for(const Host& other) const;
 
   // ---- the disk ----
   const std::string& folder() const { return folder_; }

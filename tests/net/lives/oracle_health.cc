@@ -139,6 +139,13 @@ void Oracle::check_loads(Host& hub) {
     if (is_damaged(*peer) || peer->is_of_other_group(hub) ||
         site_.world().network().rate(peer->machine()) > 0)
       continue;
+    // A silent hub may have the rest.
+    const auto is_silent = [&](const Host* each) {
+      return each != peer && each->kind().is_hub && each->is_on() && !site_.can_link(*peer, *each);
+    };
+    if (hub.has_only_part_for(*peer) && peer->plan().node.bootstrap_after &&
+        std::ranges::any_of(site_.hosts(), is_silent))
+      continue;
     report("healthy/no-peer-loads",
            fmt::format("{} is healthy, but {} doesn't get its data", hub.name(), peer->name()));
   }

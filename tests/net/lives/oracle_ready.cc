@@ -12,13 +12,6 @@ namespace {
 
 bool has_begun_cluster(const Host& host) { return host.has_logged("this hub began a cluster"); }
 
-bool has_only_part_for(const Host& source, const Host& hub) {
-  const auto is_wanted = [&](const std::string& name) { return source.wants(name); };
-  const auto is_held = [&](const std::string& prefix) { return source.wants(prefix + "any"); };
-  return !std::ranges::all_of(hub.plan().keyspaces, is_wanted) ||
-         !std::ranges::all_of(hub.plan().replica.hold, is_held);
-}
-
 // Returns the least `bootstrap_after` with which the manual promises that a new hub waits for this device.
 std::chrono::milliseconds time_for_devices(const NodeOptions& device) {
   return device.idle_interval + device.dead_after + device.handshake_timeout + device.backoff_max;
@@ -146,7 +139,7 @@ void Oracle::check_overlooked(Host& hub, Host& other) {
   if (options.join == std::vector<std::string>{unknown_name} || other.plan().node.cluster != Keyring::cluster)
     return;
   // A hub may begin without a silent one, or begin its own group, once it has the other's part of the data.
-  if (has_only_part_for(other, hub) && copy_of(hub).greeted.contains(other.store())) {
+  if (other.has_only_part_for(hub) && copy_of(hub).greeted.contains(other.store())) {
     const Writes had = copy_of(hub).others_at_start.at(other.store()) & copy_of(other).has;
     if (site_.can_link(hub, other) && !is_damaged(other) && !is_damaged(hub) &&
         (had & comparable() & ledger_.wanted_by(hub) & ~copy_of(hub).has).any())

@@ -55,8 +55,9 @@ bool Remedies::follow(Host& host, const Finding& finding, bool has_lasted) {
     case member_away:
     case member_unknown:
     case members_missing:
-    case expiry_late:
       return remove_gone_members(host);
+    case expiry_late:
+      return remove_gone_members(host) || forget_gone_hubs(host);
     case expiry_needs_members:
       crew_.name_members(host);
       return true;

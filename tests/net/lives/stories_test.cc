@@ -431,6 +431,12 @@ TEST(Stories, ALoneHubSoonDialsItsBalancerAgain) {
       "rotate-secret; calm");
 }
 
+TEST(Stories, ExpiryGoesOnOnceADeadSeedIsForgotten) {
+  expect_to_pass(
+      "set expiry on; set join addresses; start a lasting; write a; start b ephemeral; restart a; "
+      "expire-at-once a; wait 2s; kill b; wait 390s; calm");
+}
+
 TEST(Stories, AThawedHubTakesNewHubsForSuccessorsOfTheDead) {
   expect_to_pass(
       "start a ephemeral; start b ephemeral; await b; wait 1s; start c ephemeral; freeze a; wait 1s; wait "
