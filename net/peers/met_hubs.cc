@@ -16,7 +16,7 @@ bool refuses_connections(const AddressBook& book, const std::string& address) {
 // The name of one host keeps its last record when it no longer exists. It is then like a fixed address.
 bool is_listed(const SeedNames& names, const std::string& address) {
   return std::ranges::any_of(names.all(), [&](const auto& each) {
-    return (each.second.is_pool() || each.second.is_fresh()) && each.second.records().contains(address);
+    return (each.second.is_pool() || !each.second.is_gone()) && each.second.records().contains(address);
   });
 }
 

@@ -25,14 +25,17 @@ class SeedNames {
    public:
     const Records& records() const { return records_; }
     bool is_pool() const { return has_several_hosts(records_); }
-    // Returns whether the last lookup has succeeded.
+    // Returns whether the last lookup has succeeded, and no dial has failed since.
     bool is_fresh() const { return is_fresh_; }
+    // Returns whether the last answer of a name server was that the name doesn't exist.
+    bool is_gone() const { return is_gone_; }
     Milliseconds asked_at() const { return asked_at_; }
 
    private:
     friend class SeedNames;
     Records records_;
     bool is_fresh_ = false;
+    bool is_gone_ = false;
     Milliseconds asked_at_{0};
   };
 
@@ -48,14 +51,16 @@ class SeedNames {
     const bool has_changed = !known.records_.empty() && known.records_ != records;
     known.records_ = std::move(records);
     known.is_fresh_ = true;
+    known.is_gone_ = false;
     known.asked_at_ = now;
     return has_changed;
   }
   // Keeps the name's records.
-  void handle_failure(const std::string& name, Milliseconds now) {
+  void handle_failure(const std::string& name, bool is_unknown, Milliseconds now) {
     const auto known = names_.find(name);
     if (known == names_.end()) return;
     known->second.is_fresh_ = false;
+    known->second.is_gone_ = known->second.is_gone_ || is_unknown;
     known->second.asked_at_ = now;
   }
   bool forget(const std::string& name) { return names_.erase(name) > 0; }

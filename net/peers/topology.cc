@@ -316,7 +316,7 @@ void Topology::handle_dialled(const std::string& address) {
 void Topology::handle_dial_failure(const std::string& address, const LinkError& reason, Milliseconds now) {
   const bool was_refresh = refreshing_.contains(address);
   handle_dialled(address);
-  names_.handle_failure(address, now);
+  names_.handle_failure(address, reason.fault() == LinkFault::unknown_name, now);
   auto* const entry = book_.find(address);
   unresolved_.erase(address);
   if (entry != nullptr && entry->joined && reason.fault() == LinkFault::unresolved)

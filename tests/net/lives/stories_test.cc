@@ -437,6 +437,12 @@ TEST(Stories, ExpiryGoesOnOnceADeadSeedIsForgotten) {
       "expire-at-once a; wait 2s; kill b; wait 390s; calm");
 }
 
+TEST(Stories, AHubWhoseNameStillExistsCountsBeyondAPartition) {
+  expect_to_pass(
+      "set join pods; set expiry on; start a ephemeral; start b ephemeral; settle; revoke b; "
+      "start c ephemeral; await c; stop c; clock a 1h; isolate a; spread");
+}
+
 TEST(Stories, AThawedHubTakesNewHubsForSuccessorsOfTheDead) {
   expect_to_pass(
       "start a ephemeral; start b ephemeral; await b; wait 1s; start c ephemeral; freeze a; wait 1s; wait "
