@@ -44,7 +44,7 @@ void Crew::launch(Host& host, Host::Plan plan, bool is_restored) {
 void Crew::watch_readiness(Host& host) {
   const auto is_settled = [this, &host, store = host.store()] {
     if (!host.is_on() || host.store() != store || oracle_.was_ready(host)) return true;
-    if (host.runs() && host.is_ready()) oracle_.check_ready();
+    if (host.runs()) host.is_ready() ? oracle_.check_ready() : oracle_.handle_unready(host);
     return false;
   };
   virt::Scheduler& scheduler = virt::Scheduler::get();

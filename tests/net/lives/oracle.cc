@@ -116,7 +116,7 @@ void Oracle::excuse_by_clocks(Host& host) {
   int lead = 1;
   for (const auto& [store, linked_at] : copy_of(host).met)
     if (const Host& other = *copies_.at(store).host; exists(store) && other.is_on())
-      lead += is_fast(other) ? 1 : -1;
+      lead += is_fast(other) ? 1 : other.state() == Host::State::stopping ? 0 : -1;  // It may have left.
   if (lead > 0) may_expire_ |= ledger_.expiring();
 }
 

@@ -46,8 +46,9 @@ class Oracle {
   // Notes that the host is about to be closed, and started again at once.
   void handle_restart(Host& host);
   void handle_link(const Host& host, const std::string& peer_store) {
-    copy_of(host).greeted.insert(peer_store);
+    copy_of(host).greeted.try_emplace(peer_store, site_.world().age());
   }
+  void handle_unready(const Host& host) { copy_of(host).unready_at = site_.world().age(); }
   void handle_bootstrap(const Host& host) { copy_of(host).was_bootstrapped = true; }
   // Notes that the operator or the world has changed something.
   void handle_change() { changed_at_ = moved_at_ = site_.world().age(); }
@@ -101,6 +102,8 @@ class Oracle {
     Writes had{};  // At any time.
     Writes aside{};
     std::optional<Writes> when_ready{};
+    // It became ready between these two looks.
+    Micros unready_at{0};
     Micros ready_at{0};
     bool started_ready = false;                       // It became ready in an earlier run.
     std::map<std::string, Writes> others_at_start{};  // What the stores had that were ready then.
@@ -111,8 +114,8 @@ class Oracle {
     bool keeps_count = false;  // It was cut off before its restart.
     std::optional<Micros> dropped_at{};
     std::map<std::string, Micros> met{};  // The hubs that it must count, and when it last had a link to each.
-    std::set<std::string> greeted{};      // The stores to which it has ever had a link.
-    std::set<std::string> lasting{};      // The lasting hubs that it or its peers have met.
+    std::map<std::string, Micros> greeted{};  // The stores to which it has ever had a link, and since when.
+    std::set<std::string> lasting{};          // The lasting hubs that it or its peers have met.
   };
 
   Copy& copy_of(const Host& host) { return copies_.at(host.store()); }

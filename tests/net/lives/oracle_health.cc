@@ -52,8 +52,11 @@ std::set<const Host*> Oracle::side_of(Host& hub) {
 bool Oracle::seems_replaced(Host& hub, const Host& absent, Micros linked_at) {
   const bool has_successor = std::ranges::any_of(copies_, [&](const auto& each) {
     const Copy& other = each.second;
-    return other.host->kind().is_hub && other.started_at >= linked_at &&
-           (other.host == &hub || copy_of(hub).greeted.contains(each.first));
+    if (other.host == &hub) return other.started_at >= linked_at;
+    // A hub can't tell when a newcomer has started.
+    const auto greeted = copy_of(hub).greeted.find(each.first);
+    return other.host->kind().is_hub && greeted != copy_of(hub).greeted.end() &&
+           std::max(other.started_at, greeted->second) >= linked_at;
   });
   if (!absent.kind().is_ephemeral || !has_successor) return false;
   if (!site_.has_names())
@@ -114,6 +117,11 @@ bool Oracle::awaits_damaged_hub(Host& hub) {
 
 void Oracle::check_majorities(Host& hub) {
   constexpr std::chrono::seconds patience{5};
+  const auto is_throttled = [this](const Host* each) {
+    return site_.world().network().rate(each->machine()) > 0;
+  };
+  // Behind a slow link, an answer may need longer than `patience`.
+  if (std::ranges::any_of(site_.running_hubs(), is_throttled)) return;
   const bool is_excused = awaits_damaged_hub(hub);
   hub.call([&](Replica& replica, Node& /*node*/) {
     if (!is_excused && !replica.members().value_or(std::vector<Member>()).empty())

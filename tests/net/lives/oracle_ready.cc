@@ -90,7 +90,9 @@ void Oracle::check_best_source(Host& host) {
   const bool is_beside_pair = copy.began_beside_pair && site_.running_hubs().size() <= 2;
   for (Host* const hub : site_.running_hubs()) {
     // A device has only two hubs, and learns of the second from the first.
-    if (!host.kind().is_hub && !copy.greeted.contains(hub->store()) && !is_beside_pair) continue;
+    const auto greeted = copy.greeted.find(hub->store());
+    const bool was_linked = greeted != copy.greeted.end() && greeted->second <= copy.unready_at;
+    if (!host.kind().is_hub && !was_linked && !is_beside_pair) continue;
     if (copy_of(*hub).dropped_at) continue;  // After a hand-over of all its data, it is new again.
     const auto had = copy.others_at_start.find(hub->store());
     if (had == copy.others_at_start.end() || is_damaged(*hub) || !can_find(host, *hub) ||
