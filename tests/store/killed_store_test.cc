@@ -145,7 +145,9 @@ TEST_P(KilledStore, WhoseOldFilesArePutBackUsesNoDotTwice_R_ID_2) {
               old);
           if (!while_open) restore();
           const auto fresh = sessions.run(store, 3);  // Nothing if the files don't match.
-          EXPECT_TRUE(which != all || (fresh && fresh != old));
+          // A running process may write over the old files again, so they needn't be old afterwards.
+          const bool are_all_old = which == all && !(in_place && while_open);
+          EXPECT_TRUE(!are_all_old || (fresh && fresh != old));
           sessions.run(store, 3);
         }
       }
