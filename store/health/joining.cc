@@ -79,6 +79,7 @@ Joining::State Joining::assess(Millis now) {
   if (!engine_.is_hub() || transports_.empty() || expects_data()) return State::loading;
   // A purge ends all sessions before the transport knows. Until then, it misses no hub.
   if (offers_.links() == 0 && !around().linked.empty()) return State::loading;
+  if (around().is_stopping) return State::loading;
   if (std::ranges::any_of(transports_, is_refused)) return State::refused;
   const std::optional<Millis> after = around().bootstrap_after;
   if (!after) return waits_for_seeds(now) ? State::awaits_seeds : State::agreeing;
@@ -118,7 +119,8 @@ bool Joining::waits_for_seeds(Millis now) {
   return now - *search_.outnumbers_since < around().seed_patience;
 }
 
-// Devices may have outlived all hubs. But none may hold this hub up for longer than a silent seed.
+// Devices may have outlived all hubs, and one whose link breaks may come back. But none may hold this hub up
+// for longer than a silent seed.
 bool Joining::waits_for_devices(Millis now) {
   if (!search_.gathers_since) {
     search_.gathers_since = now;
@@ -131,7 +133,7 @@ bool Joining::waits_for_devices(Millis now) {
   }
   const PointTerms terms{.counts = std::not_fn(has_votes), .excuses_refusals = true, .only_receives = true};
   search_.devices.forget_if(
-      [&](AskedPeer& device) { return device.has_failed() || !device.shortfall(terms); });
+      [&](AskedPeer& device) { return !device.has_failed() && !device.shortfall(terms); });
   return !search_.devices.all().empty() && now - *search_.gathers_since < around().seed_patience;
 }
 

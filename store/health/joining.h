@@ -79,7 +79,7 @@ class Joining {
     std::optional<Millis>
         outnumbers_since{};  // Since when the new hubs have been as many as the silent ones.
     std::optional<Millis> gathers_since{};
-    QuestionTable<> devices{};  // Those whose data is still arriving.
+    QuestionTable<> devices{};  // Those whose data hasn't arrived.
     bool has_met_device = false;
   };
 

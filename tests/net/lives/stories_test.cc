@@ -33,6 +33,18 @@ TEST(Stories, ANewHubWaitsForItsDevices) {
       "wait 20s; start c ephemeral; await c; calm");
 }
 
+TEST(Stories, ANewHubOutwaitsAResetOfItsDevicesLink) {
+  expect_to_pass(
+      "set bootstrap 30s; start a lasting; start b device; settle; write a; fill a; stop a; throttle d 2000; "
+      "start d lasting; wait 32s; reset d; wait 1s; expect-unready d");
+}
+
+TEST(Stories, AHubThatClosesBeginsNoCluster) {
+  expect_to_pass(
+      "set links certificates; set join balancer; set bootstrap 30s; start a lasting; start b device; "
+      "bootstrap a; write a; sync a; lose a; start c lasting; await c; move c");
+}
+
 TEST(Stories, APartialAnswerIsNotTheLastWord) {
   expect_to_pass(
       "set bootstrap 30s; start a ephemeral; bootstrap a; settle; write a; dns b partial; "
