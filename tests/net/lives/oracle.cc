@@ -114,9 +114,13 @@ void Oracle::excuse_by_clocks(Host& host) {
   const auto is_fast = [](const Host& each) { return each.machine().clock_lead() > Micros(0); };
   if (!is_fast(host) || !host.runs() || !was_ready(host)) return;
   int lead = 1;
-  for (const auto& [store, linked_at] : copy_of(host).met)
-    if (const Host& other = *copies_.at(store).host; exists(store) && other.is_on())
-      lead += is_fast(other) ? 1 : other.state() == Host::State::stopping ? 0 : -1;  // It may have left.
+  for (const auto& [store, linked_at] : copy_of(host).met) {
+    const Host& other = *copies_.at(store).host;
+    if (!exists(store) || !other.is_on()) continue;
+    const bool may_be_gone = other.state() == Host::State::stopping ||
+                             (!site_.can_link(host, other) && seems_replaced(host, other, linked_at));
+    lead += is_fast(other) ? 1 : may_be_gone ? 0 : -1;
+  }
   if (lead > 0) may_expire_ |= ledger_.expiring();
 }
 

@@ -170,10 +170,15 @@ void Oracle::check_devices_awaited(Host& hub, Host& device) {
   const auto is_other_hub = [&](const Host* each) {
     return each != &hub && each->kind().is_hub && each->is_on();
   };
-  if (site_.seeds() != Site::Seeds::name || !can_find(device, hub) || !site_.can_link(device, hub) ||
-      site_.keyring().links() == Keyring::Links::certificates || !site_.keyring().admits(device, hub) ||
-      std::ranges::any_of(site_.hosts(), is_other_hub) || is_damaged(device) ||
-      hub.plan().node.bootstrap_after < time_for_devices(device.plan().node))
+  // A slow link may need longer than `seed_patience`.
+  const bool may_be_late =
+      site_.world().network().rate(hub.machine()) > 0 &&
+      site_.world().age() - copy_of(hub).started_at >=
+          hub.plan().node.bootstrap_after.value_or(std::chrono::seconds(0)) + hub.plan().node.seed_patience;
+  if (may_be_late || site_.seeds() != Site::Seeds::name || !can_find(device, hub) ||
+      !site_.can_link(device, hub) || site_.keyring().links() == Keyring::Links::certificates ||
+      !site_.keyring().admits(device, hub) || std::ranges::any_of(site_.hosts(), is_other_hub) ||
+      is_damaged(device) || hub.plan().node.bootstrap_after < time_for_devices(device.plan().node))
     return;
   const Writes lacking = copy_of(hub).others_at_start.at(device.store()) & copy_of(device).has &
                          comparable() & ~copy_of(hub).has;
