@@ -307,7 +307,9 @@ struct Finding {
     // its successor with `syncline members add ID`. See docs/concepts/consistency.md#members.
     member_away,
     // Error or warning: So many members are away that no majority can confirm a write. This is a warning if
-    // the absent hubs alone would leave a majority, because devices may only be asleep.
+    // the absent hubs alone would leave a majority, because devices may only be asleep. A member that may
+    // have
+    // lost writes also warns if too few others are left for it to catch up.
     // Remedy: Start each of them, or replace them as for `member_away`. See
     // docs/concepts/consistency.md#members.
     members_missing,

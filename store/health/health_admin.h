@@ -59,6 +59,8 @@ struct HealthFacts {
   JoiningState joining = JoiningState::settled;
   std::optional<ClusterBeginning> beginning{};
   bool is_cut_off = false;
+  bool is_in_doubt =
+      false;  // It may lack changes that it has acknowledged in an open keyspace (sync/doubts.h).
   std::optional<Surroundings> around{};  // Of the first transport.
   std::vector<LinkedHub> hubs{};
   std::vector<Notice> notices{};  // The last one of each kind, within an hour.

@@ -127,6 +127,12 @@ void Diagnosis::check_members() {
             absl::StrJoin(indirect, ", ", append),
         "Check the network between these hubs, or confirm writes on another hub.")
         .store = indirect.front()->id;
+  if (facts_.is_in_doubt && total > members.size() && !away.empty() && !leaves_majority(away.size() + 1))
+    add(Code::members_missing, Level::warning, away.front()->id,
+        "Fresh reads fail, because this member may have lost writes, and can't catch up without " +
+            absl::StrJoin(away, ", ", append),
+        std::string("Start each of them. ") + remedy)
+        .store = away.front()->id;
   for (const Member* member : others)
     add(Code::member_away, Level::notice, member->id,
         fmt::format("The member {} isn't connected", member_text(*member)),

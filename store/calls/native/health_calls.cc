@@ -48,6 +48,12 @@ std::map<std::pair<std::string, std::string>, const Session*> sessions_by_peer(c
   return linked;
 }
 
+bool doubts_open_keyspace(Engine& engine) {
+  const auto is_open = [&](const std::string& name) { return engine.find_keyspace(name) != nullptr; };
+  return engine.doubts().extent() == Doubts::Extent::everything ||
+         std::ranges::any_of(engine.doubts().names(), is_open);
+}
+
 void add_linked_hubs(const Links& links, const NodeName& own, HealthFacts& facts) {
   for (const auto& link : links.all()) {
     if (!link->session || !link->session->established()) continue;
@@ -360,6 +366,7 @@ HealthFacts HealthAdmin::facts() const {
                     .joining = health.joining().state(),
                     .beginning = health.joining().beginning(),
                     .is_cut_off = health.doubts().is_cut_off(),
+                    .is_in_doubt = doubts_open_keyspace(turn.open_access().engine()),
                     .notices = health.recent_notices(now),
                     .was_refused = health.has_had(Notice::Kind::change_refused),
                     .drift_max = engine.options().drift_max,
