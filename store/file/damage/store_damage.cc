@@ -85,6 +85,7 @@ void SqliteStore::set_unsound(const std::string& keyspace, bool is_unsound) {
       is_unsound ? "INSERT OR REPLACE INTO meta VALUES ('unsound ' || hex(?1), ?1)"
                  : "DELETE FROM meta WHERE name IN ('unsound ' || hex(?1), 'mixed ' || hex(?1))");
   if (change) static_cast<void>(transact([&] { return change->bind(std::string_view(keyspace)).run(); }));
+  if (is_unsound) leaves_.damage().check_order();  // The stale page may also have broken the tree.
 }
 
 // ---- pages with unknown content ----

@@ -30,6 +30,19 @@ tl::unexpected<Error> LeafDamage::handle_disorder() {
   return damaged("the leaves of the store are out of order");
 }
 
+void LeafDamage::check_order() {
+  auto rows = database_.connection().prepare("SELECT keyspace, leaf FROM leaves");
+  if (!rows) return;
+  StoredPlace last;
+  // Other reads report a failure.
+  static_cast<void>(rows->each([&]() -> Result<void> {
+    StoredPlace place(rows->integer(0), rows->bytes(1));
+    if (place <= last) return handle_disorder();
+    last = std::move(place);
+    return {};
+  }));
+}
+
 // Checks the rows of a damaged page whose list of rows is known. Undamaged ones stay usable. For a damaged
 // one, not even the key is certain. If SQLite doesn't find a row, it may not find others, either.
 Result<void> LeafDamage::judge(const CheckedFiles::Suspect& suspect) {

@@ -35,6 +35,9 @@ class LeafDamage {
   // Returns the error for a row that SQLite has found out of order. If no damage explains that, a page is
   // intact but stale. No peer can repair the tree, so the page counts as damaged, and the store is rebuilt.
   tl::unexpected<Error> handle_disorder();
+  // Reads the keys of all rows, and calls handle_disorder() unless they ascend. A scan of one keyspace can't
+  // find all disorder, because it ends at a row of another.
+  void check_order();
   // Quarantines the row if it or its bundle is damaged.
   Result<RowState> examine(const StoredPlace& place);
   // Like examine(). If the bundle is damaged, finding its stub reads all rows.

@@ -455,6 +455,12 @@ TEST(Stories, AHubWhoseNameStillExistsCountsBeyondAPartition) {
       "start c ephemeral; await c; stop c; clock a 1h; isolate a; spread");
 }
 
+TEST(Stories, AMemberInDoubtWarnsIfItCannotCatchUp) {
+  expect_to_pass(
+      "start a lasting; start b lasting; start c lasting; members a; wait 1s; stop a; forget a; hand-over c; "
+      "wait 32s; expect-warning c; calm");
+}
+
 TEST(Stories, AThawedHubTakesNewHubsForSuccessorsOfTheDead) {
   expect_to_pass(
       "start a ephemeral; start b ephemeral; await b; wait 1s; start c ephemeral; freeze a; wait 1s; wait "
@@ -468,6 +474,14 @@ TEST(Stories, AStalePageWithRowsOutOfOrderIsRebuilt) {
       "start c device; wait 100ms; bootstrap b; settle; write c; wait 1s; discard b; wait 32s; lose-write a; "
       "wait 5ms; discard c; write c; leave a; wait 6s; start d lasting; await d; distance d 30ms; "
       "start e lasting; await e; start f memory-device; lose-write d; calm");
+}
+
+TEST(Stories, AStalePageThatEndsScansEarlyIsRebuilt) {
+  expect_to_pass(
+      "option b hold tenant/; option d hold tenant/; set join balancer; set delay 80ms; set writes steady; "
+      "start a lasting; start b lasting; bootstrap b; settle; attach a; wait 1s; outage d failing; start d "
+      "lasting; wait 32s; wait 1s; wait 1s; write d; damage-value d; wait 1s; start e lasting; wait 6s; "
+      "outage e over; lose-write e; overwrite e; wait 3s; lose-write e; calm");
 }
 
 TEST(Stories, ARestoredHubCanForgetTheStoreThatItReplaced) {
