@@ -94,6 +94,7 @@ void Oracle::check_lasting_hubs(Host& hub) {
       return copies_.contains(each) && copies_.at(each).host == &other && (each == store || !exists(store));
     };
     if (other.is_on() || std::ranges::any_of(retired_, is_of_machine)) continue;
+    if (hub.is_of_other_group(other) && !copy_of(hub).greeted.contains(store)) continue;
     report("healthy/lasting-hub-gone", fmt::format("{} is healthy, but {} is off", hub.name(), other.name()));
   }
 }
@@ -122,7 +123,19 @@ void Oracle::check_majorities(Host& hub) {
   };
   // Behind a slow link, an answer may need longer than `patience`.
   if (std::ranges::any_of(site_.running_hubs(), is_throttled)) return;
-  const bool is_excused = awaits_damaged_hub(hub);
+  const auto is_reported_by_another = [&](Finding::Code code) {
+    return std::ranges::any_of(site_.running_hubs(), [&](Host* other) {
+      return other != &hub && std::ranges::count(other->findings(), code, &Finding::code) > 0;
+    });
+  };
+  // Peers learn only from a failed call that a linked member is in doubt, or that a linked voter can't write.
+  const auto is_in_doubt = [](const Host* each) {
+    return each->has_logged("this member may run on an older");
+  };
+  const bool is_excused =
+      awaits_damaged_hub(hub) || (std::ranges::any_of(site_.running_hubs(), is_in_doubt) &&
+                                  is_reported_by_another(Finding::Code::members_missing));
+  const bool has_failed_voter = is_reported_by_another(Finding::Code::store_removed);
   hub.call([&](Replica& replica, Node& /*node*/) {
     if (!is_excused && !replica.members().value_or(std::vector<Member>()).empty())
       if (const auto fresh = replica.keyspace("app").catch_up(patience); !fresh)
@@ -131,6 +144,7 @@ void Oracle::check_majorities(Host& hub) {
     const std::vector<Voter> voters = replica.voting("agreed/jobs").voters;
     if (std::ranges::all_of(voters, [](const Voter& each) { return each.state == Voter::State::unknown; }))
       return;
+    if (has_failed_voter) return;
     const auto count = [](Update& tx) { tx.counter("checks").add(1); };
     if (const auto agreed = replica.keyspace("agreed/jobs").agree(count, patience); !agreed)
       report("healthy/voters", fmt::format("{} is healthy, but {}", hub.name(), to_string(agreed.error())));

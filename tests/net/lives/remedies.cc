@@ -82,8 +82,9 @@ bool Remedies::follow(Host& host, const Finding& finding, bool has_lasted) {
       host.kind().is_hub && !host.kind().is_lasting() ? replace(host) : crew_.restart(host, [] {});
       return true;
     case values_damaged:
-      // Votes can't be given up, and a backup from now would have their damage.
-      if (has_lasted && finding.keyspace.starts_with("votes/")) return empty_disk(host);
+      // Agreed data and votes can't be given up, and a backup from now would have their damage.
+      if (has_lasted && (finding.keyspace.starts_with("agreed/") || finding.keyspace.starts_with("votes/")))
+        return empty_disk(host);
       return has_lasted ? mend_data(host, finding) : adopt_devices();
     case peer_differs:
       return mend_data(host, finding);
