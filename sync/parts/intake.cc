@@ -6,12 +6,22 @@
 #include "crdt/moved_totals.h"
 #include "fmt/core.h"
 #include "sync/edits/edit_record.h"
+#include "sync/names/expiry_marks.h"
 #include "sync/names/names.h"
 #include "sync/pass/sliced_merge.h"
 #include "sync/pass/stamps_ahead.h"
 #include "sync/rules/own_change.h"
 
 namespace syncline {
+namespace {
+
+// Hubs end the link of a peer that writes a mark of expiry without the right to carry.
+void skip_marks_of_hubs(const OpenKeyspace& keyspace, std::vector<RowView>& rows) {
+  if (keyspace.deliveries.access() < Access::carry)
+    std::erase_if(rows, [](const RowView& row) { return row.leaf.starts_with(expiry_marks_prefix); });
+}
+
+}  // namespace
 
 Result<void> Intake::check_order(const OpenKeyspace& keyspace, const ActorId& actor) const {
   if (!is_agreed(keyspace.name())) return {};
@@ -162,6 +172,7 @@ Result<void> Intake::remove_again(OpenKeyspace& keyspace,
   if (keyspace.deliveries.access() < Access::carry &&
       edits_.covers(keyspace.name()))  // Hubs would refuse it.
     std::erase_if(again, [](const RowView& row) { return row.leaf.starts_with(edit_prefix); });
+  skip_marks_of_hubs(keyspace, again);
   return write_own(keyspace, again, now);
 }
 
@@ -189,6 +200,7 @@ Result<void> Intake::write_again(OpenKeyspace& keyspace, std::vector<OnlyHere> d
     if (!MovedTotals::concern(each.leaf) && sequence::object_of_any_page(each.leaf).empty() &&
         (rows.empty() || rows.back().leaf != each.leaf))
       rows.push_back({each.leaf, {}, true, each.stamp, each.payload});
+  skip_marks_of_hubs(keyspace, rows);
   return write_own(keyspace, rows, now);
 }
 

@@ -484,6 +484,12 @@ TEST(Stories, AStalePageThatEndsScansEarlyIsRebuilt) {
       "outage e over; lose-write e; overwrite e; wait 3s; lose-write e; calm");
 }
 
+TEST(Stories, ADevicesRepairWritesNoMarkOfExpiry) {
+  expect_to_pass(
+      "set seed 36520; set links certificates; set delay 10ms; set expiry on; start a lasting; "
+      "start b lasting; start c device; lose-write b; clock b -1h; wait 100ms; hand-over a; calm");
+}
+
 TEST(Stories, ARestoredHubCanForgetTheStoreThatItReplaced) {
   expect_to_pass(
       "set join addresses; start a lasting; force-backup a; start b lasting; wait 1s; restore b; wait 100ms; "
