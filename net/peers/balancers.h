@@ -21,7 +21,7 @@ namespace syncline {
 class Balancers {
  public:
   using Milliseconds = std::chrono::milliseconds;
-  // An address counts as this hub's own only after it has led back so many times in a row.
+  // An address counts as this hub's own, or as a tunnel to one other, only after so many equal answers.
   static constexpr int first_tries = 8;
 
   struct Pauses {
@@ -45,7 +45,7 @@ class Balancers {
     Route& route = routes_[address];
     Kind kind = route.remote == remote ? route.kind : Kind::direct;
     if (kind == Kind::detour && !on_same_store(*route.node, node)) kind = Kind::balancer;
-    route = {kind, node, remote, now, 0};
+    route = {kind, node, remote, now, 0, kind == Kind::detour ? std::min(route.repeats + 1, first_tries) : 0};
   }
   // Notes that the node can be dialled at this numeric address.
   void handle_address(const NodeId& node, const std::string& address) {
@@ -85,7 +85,7 @@ class Balancers {
     const Route& route = found->second;
     if (route.tries_left > 0) return route.dialled_at + pauses_.first;
     if (route.kind != Kind::direct && need == Need::looking) return route.dialled_at + pauses_.looking;
-    if (route.kind != Kind::balancer) return std::nullopt;
+    if (route.kind == Kind::direct || route.repeats == first_tries) return std::nullopt;
     return route.dialled_at + (need == Need::alone ? pauses_.alone : pauses_.usual);
   }
 
@@ -102,6 +102,7 @@ class Balancers {
     std::string remote{};
     Milliseconds dialled_at{0};
     int tries_left = 0;
+    int repeats = 0;  // How often a detour has led to its store again.
   };
 
   const Pauses pauses_;

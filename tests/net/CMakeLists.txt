@@ -62,6 +62,7 @@ syncline_test(net_attachments_test
 syncline_test(net_topology_test
   SOURCES
     address_book_test.cc
+    balancers_test.cc
     address_test.cc
     adoptions_test.cc
     liveness_test.cc
