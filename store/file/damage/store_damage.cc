@@ -113,6 +113,7 @@ bool SqliteStore::rebuild(Passes passes) {
   Result<void> done = write_draft_back(**draft, *database_);
   if (done) {
     database_->files().forget_damage();
+    leaves_.forget_rows();  // A search may now find another of two rows with one key.
     has_tried_rebuild_ = ++rebuilds_ == rebuilds_max;
     scrub_from_start();
     for (const StoredPlace& place : salvaged->lost) static_cast<void>(leaves_.damage().examine(place));

@@ -290,6 +290,11 @@ void StoredLeaves::forget_searches() {
   block_.reset();
 }
 
+void StoredLeaves::forget_rows() {
+  forget_searches();
+  cache_.clear();
+}
+
 void StoredLeaves::trim_memory() {
   cache_.release();
   scanned_.release();

@@ -58,6 +58,8 @@ class StoredLeaves {
   void trim_memory();
   // Makes the next scan ask the database for each row.
   void forget_searches();
+  // Like forget_searches(), and empties the cache. Call it when rows have changed other than by write().
+  void forget_rows();
 
   // ---- writing ----
   // Writes the leaves of a record in the running transaction. Call note() once it is committed.
