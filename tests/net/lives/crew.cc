@@ -256,8 +256,8 @@ void Crew::forget(const std::string& address) {
     oracle_.handle_retired(each->second);
 }
 
-void Crew::forget_former_owner(Host& host) {
-  host.call([&](Replica& /*replica*/, Node& node) { SYNCLINE_ASSERT(node.forget(site_.address_of(host))); });
+void Crew::forget_former_owner(Host& host, const std::string& address) {
+  host.call([&](Replica& /*replica*/, Node& node) { SYNCLINE_ASSERT(node.forget(address)); });
 }
 
 }  // namespace syncline::lives

@@ -57,7 +57,7 @@ class Crew {
   // Lets all hosts that run forget the address.
   void forget(const std::string& address);
   // Makes a hub forget the store that had its address before.
-  void forget_former_owner(Host& host);
+  void forget_former_owner(Host& host, const std::string& address);
 
  private:
   void launch(Host& host, Host::Plan plan, bool is_restored);

@@ -40,8 +40,9 @@ bool Remedies::follow(Host& host, const Finding& finding, bool has_lasted) {
     case hub_away:
     case seed_missing:
       if (finding.subject.empty()) return forget_gone_hubs(host);
-      if (finding.subject != site_.address_of(host)) return forget_if_gone(finding.subject);
-      crew_.forget_former_owner(host);
+      if (finding.what.find("this node now has that address") == std::string::npos)
+        return forget_if_gone(finding.subject);
+      crew_.forget_former_owner(host, finding.subject);
       return true;
     case joining:
       // A hub with a duration begins by itself, once the operator has forgotten the hubs that are gone.
