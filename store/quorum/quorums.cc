@@ -59,7 +59,10 @@ bool Quorums::tend_list(const WriteAccess& access) {
   const auto must_announce = members_.look(engine, *list);
   if (!must_announce) return false;
   if (*must_announce && (committer_.known_refusal() || !doubt_new_share(access))) return false;
-  if (*must_announce && members_.announce(engine, *list, access.now())) return true;
+  const auto is_damaged = [list] { return !list->leaves().lost().empty(); };
+  if (*must_announce && !is_damaged() && members_.announce(engine, *list, access.now())) return true;
+  // A repair changes no digest, so the list must stay outdated. The attempt may have found the damage.
+  if (*must_announce && is_damaged()) return false;
   if (members_.settle(engine, *list)) links_.wake_later();
   return false;
 }

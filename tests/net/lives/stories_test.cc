@@ -490,6 +490,19 @@ TEST(Stories, ADevicesRepairWritesNoMarkOfExpiry) {
       "start b lasting; start c device; lose-write b; clock b -1h; wait 100ms; hand-over a; calm");
 }
 
+TEST(Stories, ARebuildLeavesNoStaleRowInTheCache) {
+  expect_to_pass(
+      "set seed 45766; set delay 80ms; set writes steady; start a lasting; start b lasting; settle; wait "
+      "1s; wait 100ms; lose-write b; overwrite b; wait 3s; wait 32s; lose-write b; wait 3s; wait 3s; start "
+      "c device; wait 1s; wait 1s; leave c; lose-write a; calm");
+}
+
+TEST(Stories, AMemberAnnouncesItselfAfterItsListWasRepaired) {
+  expect_to_pass(
+      "set links secret; set delay 80ms; set writes steady; start a lasting; start b lasting; wait 13s; "
+      "members a; damage-value b; lose-write a; calm");
+}
+
 TEST(Stories, ARestoredHubCanForgetTheStoreThatItReplaced) {
   expect_to_pass(
       "set join addresses; start a lasting; force-backup a; start b lasting; wait 1s; restore b; wait 100ms; "
