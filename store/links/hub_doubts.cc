@@ -78,8 +78,16 @@ std::optional<Version> version_of_failing_hub(Engine& engine, const Links& links
 }
 
 void remember_differences(Engine& engine, const Links& links, std::span<const std::string> keyspaces) {
-  for (const std::string& name : keyspaces)
+  const auto remember = [&](const std::string& name) {
     if (!is_equal_to_a_hub(links, name)) engine.told().set(difference_fact(name), "1");
+  };
+  std::ranges::for_each(keyspaces, remember);
+  // The link to a damaged hub may end before its difference counts as a stall.
+  for (const auto& link : links.all()) {
+    if (!link->session || !link->session->established() || !link->session->is_to_hub()) continue;
+    for (const PeerGap& gap : link->session->gaps())
+      if (SessionInternals::peer_differs(*link->session, gap.keyspace)) remember(gap.keyspace);
+  }
   std::vector<std::string> ended;
   const ToldFacts::All& facts = engine.told().all();
   for (auto each = facts.lower_bound(difference_prefix);

@@ -490,6 +490,12 @@ TEST(Stories, ADevicesRepairWritesNoMarkOfExpiry) {
       "start b lasting; start c device; lose-write b; clock b -1h; wait 100ms; hand-over a; calm");
 }
 
+TEST(Stories, AnOfflineDeviceRemembersThatItsHubWasDamaged) {
+  expect_to_pass(
+      "set writes steady; start a lasting; start b device; wait 1s; start-over b; damage-value a; wait 6s; "
+      "start-over b");
+}
+
 TEST(Stories, ARebuildLeavesNoStaleRowInTheCache) {
   expect_to_pass(
       "set seed 45766; set delay 80ms; set writes steady; start a lasting; start b lasting; settle; wait "
