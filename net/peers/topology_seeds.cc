@@ -235,7 +235,7 @@ MetHubs::View Topology::view_of(const LinkPeers& links) const {
 
 // Among lasting hubs alone, HubList tells new ones of the absent. But hubs on loopback keep no such list.
 HubDoubts Topology::doubts(const MetHubs::View& view, bool is_cut_off) const {
-  const bool is_among_ephemeral = options_.ephemeral || has_met_ephemeral_;
+  const bool is_among_ephemeral = options_.ephemeral || has_met_ephemeral_ || met_.has_ephemeral();
   if (is_device() || (!is_among_ephemeral && may_leave_machine(options_))) return {};
   HubDoubts all = is_among_ephemeral ? met_.doubts(view, is_cut_off) : HubDoubts();
   for (const auto& [address, entry] : book_.entries()) {

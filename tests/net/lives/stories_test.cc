@@ -461,6 +461,12 @@ TEST(Stories, AMemberInDoubtWarnsIfItCannotCatchUp) {
       "wait 32s; expect-warning c; calm");
 }
 
+TEST(Stories, ASecondRestartHidesNoPartition) {
+  expect_to_pass(
+      "start a lasting; start b ephemeral; start c ephemeral; settle; write a; lose b; lose c; wait 32s; "
+      "restart a; wait 5s; restart a; wait 5s; expect-warning a");
+}
+
 TEST(Stories, AThawedHubTakesNewHubsForSuccessorsOfTheDead) {
   expect_to_pass(
       "start a ephemeral; start b ephemeral; await b; wait 1s; start c ephemeral; freeze a; wait 1s; wait "
