@@ -281,6 +281,7 @@ TEST(Doubt, AmongLastingHubsOnLoopbackEndsWithAReturnOrWithForgetting) {
   EXPECT_TRUE(eventually([&] { return missed() == 1; }));
   ASSERT_TRUE(survivor.node->forget(lost_address));
   EXPECT_TRUE(eventually([&] { return is_healthy(heir.replica.findings()); }));
+  ASSERT_TRUE(eventually([&] { return heir.connected() == 2 && returning.connected() == 2; }));
   returning.node->leave();
   EXPECT_TRUE(eventually([&] { return heir.node->peers().size() == 1; }));
 }
