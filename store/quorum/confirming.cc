@@ -99,7 +99,7 @@ class MemberCount {
     for (const Member& member : members_) {
       const auto links = links_to(links_, member);
       const bool has = member.self ? is_here : std::any_of(links.begin(), links.end(), [&](const auto& link) {
-        return link->session->peer_has(keyspace_, version);
+        return SessionInternals::peer_confirms(*link->session, keyspace_, version);
       });
       if (has) continue;
       found.push_back(&member);

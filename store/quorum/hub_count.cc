@@ -26,8 +26,9 @@ bool is_about_to_leave(const Session& hub) {
   return hub.health() != nullptr && hub.health()->is_peer_leaving();
 }
 
-std::string why_hub_is_missing(Session& hub, const std::string& keyspace) {
+std::string why_hub_is_missing(Session& hub, const std::string& keyspace, const Version& version) {
   if (is_about_to_leave(hub)) return "is leaving";
+  if (hub.peer_has(keyspace, version)) return "is damaged, and needs a repair";
   if (const auto refusal = LinkPoint::refusal_of_hub(hub, keyspace))
     return fmt::format("refuses it, because {}", reason_of(*refusal));
   return hub.lists_revision() == 0 || hub.peer_lists(keyspace) ? "hasn't confirmed it"
@@ -54,7 +55,7 @@ HubCount::~HubCount() {
 }
 
 bool HubCount::is_holder(const Session& hub) const {
-  return !is_about_to_leave(hub) && hub.peer_has(keyspace_, version_);
+  return !is_about_to_leave(hub) && SessionInternals::peer_confirms(hub, keyspace_, version_);
 }
 
 Reached HubCount::look(bool is_here) {
@@ -104,7 +105,7 @@ std::string HubCount::shortfall(const Reached& reached) const {
   for (const AskedPeer& hub : hubs_.all()) {
     if (is_holder(hub.session()) || ++named > named_max) continue;
     text += fmt::format("; hub {} {}", member_id_of(hub.session().peer_node()),
-                        why_hub_is_missing(hub.session(), keyspace_));
+                        why_hub_is_missing(hub.session(), keyspace_, version_));
   }
   if (std::ranges::any_of(hubs_.all(), &AskedPeer::has_open_count))
     return text + "; this device's hubs have found too few others: connect more hubs, or ask for fewer";

@@ -69,7 +69,7 @@ PeerKnowledge::Comparison PeerKnowledge::compare() {
 
 // A busy peer's digests often arrive before its changes, when compare() has no pair for them yet.
 bool PeerKnowledge::differs() const {
-  if (last_digests_.state == LeafDigests::unknown) return true;
+  if (has_skipped()) return true;
   const auto own = keyspace_.state.persisted_pair_at(last_digests_.context);
   return own ? own->state != last_digests_.state : has_diverged_;
 }

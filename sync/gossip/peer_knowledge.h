@@ -67,6 +67,8 @@ class PeerKnowledge {
   Comparison compare();
   // Returns whether the peer's copy is damaged, or was unlike ours when both last had the same version.
   bool differs() const;
+  // Returns whether a merge at the peer has skipped lost leaves. Its version then promises more than it has.
+  bool has_skipped() const { return last_digests_.state == LeafDigests::unknown; }
   // Notes that the peer has exactly what is on disk here.
   void assume_equal();
   // Returns whether both sides were ever equal on this link.

@@ -129,7 +129,9 @@ bool StatusSender::note_persisted_passes() {
   const bool is_from_peer = pass_to_acknowledge_ != 0 && pass_to_acknowledge_ <= on_disk;
   if (is_from_peer) pass_to_acknowledge_ = 0;
   const bool is_news = peer_.has_version() && !peer_.version().known.includes(state.persisted_version());
-  if (is_from_peer || is_news) request(Reason::tell);
+  // Only digests say that a merge has skipped lost leaves, so no acknowledgement may go out before them.
+  const bool has_skipped = state.persisted_digests().state == LeafDigests::unknown;
+  if (is_from_peer || is_news || has_skipped) request(Reason::tell);
   return is_from_peer;
 }
 

@@ -94,6 +94,16 @@ bool SessionInternals::peer_differs(const Session& session, std::string_view key
   return theirs && theirs->state == LeafDigests::unknown;
 }
 
+bool SessionInternals::peer_confirms(const Session& session, std::string_view keyspace,
+                                     const Version& version) {
+  if (!session.peer_has(keyspace, version)) return false;
+  SharedKeyspaces& shared = session.impl_->shared;
+  KeyspaceSession& each = *shared.find(keyspace);
+  const bool has_skipped = each.peer().has_skipped();
+  shared.rest(each);
+  return !has_skipped;
+}
+
 bool Session::owes_reread() const { return impl_->rereads && impl_->rereads->owes_answer() && established(); }
 
 std::optional<OwedReread> Session::next_reread() {

@@ -36,6 +36,8 @@ class SYNCLINE_EXPORT SessionInternals {
   // Returns whether the peer's copy is damaged, or was unlike this one when both last had the same version.
   // Known damage here doesn't count.
   static bool peer_differs(const Session& session, std::string_view keyspace);
+  // Like Session::peer_has(), but false while the peer's copy lacks changes that a merge has skipped.
+  static bool peer_confirms(const Session& session, std::string_view keyspace, const Version& version);
   // Returns once the keyspaces in which one side has rejected a pass, or equal versions had unequal data.
   // Either side may be the damaged one, so call Engine::scrub() for them. Works also after the session's end.
   static std::vector<std::string> take_disputed(Session& session);

@@ -293,6 +293,57 @@ TEST_P(DamagedLeaf, IsMendedByAPeerThatAScrubMadeUsAsk_R_DUR_6) {
 }
 
 // No peer has the leaf, but the log has the change that wrote it.
+// The hub has the only copy of the lost leaf, so it stays damaged. It and Ada are members.
+class DamagedHub : public DamageTest {
+ protected:
+  DamagedHub() {
+    fill(200);
+    must(open().purge());
+    damage(70, Rot::on_the_disk);
+    hub.emplace(open());
+    EXPECT_THAT(keys(must(hub->scrub())), ElementsAre("shop/" + key(70)));
+    for (const Replica* each : {&ada, &*hub}) must(ada.add_member(each->member_id()));
+  }
+  Version set(int item) {
+    return must(ada.keyspace("shop").update([&](Update& tx) { tx.reg(key(item)).set("new"); }));
+  }
+  Result<Reached> confirm(const Version& version, Quorum quorum) {
+    return ada.keyspace("shop").confirm(version, quorum, 0ms);
+  }
+
+  std::optional<Replica> hub;
+  Replica ada = open_replica(clock, 100);
+};
+
+TEST_F(DamagedHub, ConfirmsADeltaForAnotherKey) {
+  ada.keyspace("shop");
+  Wire wire(clock, ada, *hub);
+  wire.sync(2s);
+  const Version written = set(7);
+  wire.sync(2s);
+  EXPECT_TRUE(confirm(written, Quorum::hubs(1)));
+  EXPECT_TRUE(confirm(written, Quorum::all()));
+}
+
+TEST_F(DamagedHub, ConfirmsNoWriteThatItHasSkipped) {
+  const Version written = set(70);
+  Wire wire(clock, ada, *hub);
+  wire.sync(2s);
+  ASSERT_TRUE(hub->keyspace("shop").version().includes(written));
+  ASSERT_EQ(code_of(hub->keyspace("shop").reg(key(70)).value()), "damaged");
+
+  const Result<Reached> by_hubs = confirm(written, Quorum::hubs(1));
+  ASSERT_EQ(code_of(by_hubs), "timeout");
+  EXPECT_THAT(by_hubs.error().detail, HasSubstr("is damaged, and needs a repair"));
+  EXPECT_EQ(code_of(confirm(written, Quorum::all())), "timeout");
+
+  must(hub->give_up_damage("shop"));
+  ASSERT_TRUE(wire.sync());
+  EXPECT_EQ(must(hub->keyspace("shop").reg(key(70)).value()), Value("new"));
+  EXPECT_TRUE(confirm(written, Quorum::hubs(1)));
+  EXPECT_TRUE(confirm(written, Quorum::all()));
+}
+
 TEST_P(DamagedLeaf, ComesBackFromTheLogIfNoPeerHasItYet_R_DUR_6) {
   fill(200);
   damage(70, rot());

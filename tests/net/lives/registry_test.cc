@@ -222,6 +222,14 @@ TEST_F(EphemeralFleet, TagsBeyondTheLimitsChangeNothing) {
   EXPECT_EQ(tags_of(device(), hosts_[5]), most);
 }
 
+TEST(RegistryStories, AHubThatHasSkippedALostLeafConfirmsNothing) {
+  const Story story = parse_story(
+      "start a lasting; start b ephemeral-device; write b; leave b; damage-value a; "
+      "start c ephemeral-device; start d lasting; start e ephemeral; confirm-hubs c 3");
+  for (const Violation& each : play_apart(story).violations)
+    ADD_FAILURE() << each.check << " fails " << each.detail;
+}
+
 TEST(RegistryStories, ADeviceKeepsItsListWhenItsHubEnds) {
   for (const char* const verb : {"stop", "kill", "lose", "freeze"}) {
     const std::string story =
