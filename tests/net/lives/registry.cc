@@ -82,7 +82,7 @@ std::set<const Host*> Registry::prompt_hubs(Host& host) {
   for (const PeerState& peer : connected_hubs_of(host)) {
     for (const Host* const hub : site_.running_hubs())
       if (hub->store() == peer.store && peer.in_sync && site_.can_link(host, *hub) &&
-          !oracle_.is_damaged(*hub) && network.rate(hub->machine()) + network.rate(host.machine()) == 0)
+          !oracle_.is_damaged(*hub) && !network.is_slow(hub->machine()) && !network.is_slow(host.machine()))
         hubs.insert(hub);
   }
   return hubs;

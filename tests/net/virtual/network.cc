@@ -29,6 +29,16 @@ std::size_t Network::rate(const Machine& machine) const {
   return found == rates_.end() ? 0 : found->second;
 }
 
+bool Network::is_slow(const Machine& machine) const {
+  const auto until = slow_until_.find(machine.number());
+  return rate(machine) > 0 || (until != slow_until_.end() && Scheduler::get().now() < until->second);
+}
+
+void Network::note_slow_arrival(const Machine& machine, Micros arrival) {
+  Micros& until = slow_until_[machine.number()];
+  until = std::max(until, arrival);
+}
+
 Micros Network::distance(const Machine& machine) const {
   const auto found = distances_.find(machine.number());
   return found == distances_.end() ? Micros(0) : found->second;

@@ -44,6 +44,9 @@ class Network {
   // Lets the machine receive only so many bytes a second on each connection. With 0, there is no limit.
   void set_rate(const Machine& machine, std::size_t bytes) { rates_[machine.number()] = bytes; }
   std::size_t rate(const Machine& machine) const;
+  // Returns whether the machine has a rate, or bytes that were sent at a rate are still on their way to it.
+  bool is_slow(const Machine& machine) const;
+  void note_slow_arrival(const Machine& machine, Micros arrival);
   // Adds this to the delay of the bytes that the machine sends.
   void set_distance(const Machine& machine, Micros delay) { distances_[machine.number()] = delay; }
   Micros distance(const Machine& machine) const;
@@ -81,6 +84,7 @@ class Network {
   std::map<unsigned, int> sides_;  // By the numbers of the machines, like the cuts.
   std::set<std::pair<unsigned, unsigned>> cuts_;
   std::map<unsigned, std::size_t> rates_;
+  std::map<unsigned, Micros> slow_until_;
   std::map<unsigned, Micros> distances_;
   std::map<unsigned, Micros> interrupted_until_;
   std::optional<Family> dead_family_;

@@ -146,6 +146,7 @@ void Socket::transmit(Segment segment) {
   if (const std::size_t rate = network_.rate(*peer_machine_); rate > 0) {
     if (!wire_.empty()) delay = std::max(delay, wire_.back().arrival - now);
     delay += Micros(static_cast<Micros::rep>(segment.bytes.size() * 1'000'000 / rate));
+    network_.note_slow_arrival(*peer_machine_, now + delay);
   }
   segment.arrival = now + delay;
   wire_.push_back(std::move(segment));
