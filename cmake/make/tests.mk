@@ -114,8 +114,7 @@ damage: syncline
 	@python3 -B tests/service/damage_campaign.py
 lives: syncline
 	@$(BUILD) --preset release -j $(JOBS) --target lives_test
-	@build/release/tests/net/lives/lives_test search 1000 19000
-	@build/release/tests/net/lives/lives_test search 101000 1000
+	@build/release/tests/net/lives/lives_test search $(SEED) 20000
 # The history stays in its file, so that you can study a failure.
 HISTORY = $(CURDIR)/build/agreed-history.txt
 ifeq ($(shell command -v go),)

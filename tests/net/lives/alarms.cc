@@ -30,16 +30,14 @@ std::string slow_clock(Random& random) {
 
 }  // namespace
 
-Story with_alarms(Story story, std::uint64_t seed) {
-  constexpr std::uint64_t first_seed = 100'000;
+void add_alarms(Story& story, std::uint64_t seed) {
   Random random(seed ^ 0xa1a2'3500U);
-  if (seed < first_seed || random.chance(1, 2)) return story;
+  if (random.chance(1, 2)) return;
   const bool has_slow_clock = random.chance(1, 4);  // Its minutes cost as much as several other lives.
   const Story move = parse_story(has_slow_clock ? slow_clock(random) : freeze_after_kills(random));
   story.insert(story.end() - 1, move.begin(), move.end());
   if (has_slow_clock && setting(story, "expiry", "off") == "off")
     story.insert(story.begin(), {"set", {"expiry", "on"}});
-  return story;
 }
 
 void Alarms::write_brief_key(Host& host) {
@@ -65,9 +63,13 @@ void Alarms::check_counted(Host& hub) {
   if (!around) return;
   Counted& counted = counted_[hub.call([](Replica&, Node&) { return &virt::Scheduler::get().process(); })];
   const std::set<std::string> now(around->met.begin(), around->met.end());
-  for (const std::string& store : std::exchange(counted.now, now))
-    if (!now.contains(store) && !oracle_.exists(store))
-      counted.dead[store] = rests_on_names(hub, *hosts_.at(store));
+  for (const std::string& store : std::exchange(counted.now, now)) {
+    if (now.contains(store) || oracle_.exists(store)) continue;
+    const Host& ended = *hosts_.at(store);
+    const bool is_named = rests_on_names(hub, ended);
+    // A lasting hub stays missed until the operator has forgotten its name, too.
+    if (!is_named || !ended.kind().is_lasting()) counted.dead[store] = is_named;
+  }
   for (const std::string& store : now) {
     const auto dead = counted.dead.extract(store);
     if (dead && !(dead.mapped() && may_be_listed(hub, *hosts_.at(store))))

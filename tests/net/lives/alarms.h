@@ -12,8 +12,8 @@
 
 namespace syncline::lives {
 
-// Adds a slow clock, or a freeze after kills, to about half of the stories from the seed 100,000 on.
-Story with_alarms(Story story, std::uint64_t seed);
+// Adds a slow clock, or a freeze after kills, to about half of the stories.
+void add_alarms(Story& story, std::uint64_t seed);
 
 class Alarms {
  public:

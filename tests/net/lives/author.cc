@@ -453,11 +453,14 @@ class Author {
   Words far_side_;
 };
 
+bool has_costly_steps(std::uint64_t seed) { return seed < 1'000'000 ? seed >= 100'000 : seed % 20 == 0; }
+
 }  // namespace
 
 Story make_story(std::uint64_t seed) {
-  Story story = with_alarms(Author(seed).write(), seed);
-  if (seed >= 100'000) {
+  Story story = Author(seed).write();
+  if (has_costly_steps(seed)) {
+    add_alarms(story, seed);
     add_spreading(story, seed);
     add_registry_steps(story, seed);
     add_counting(story, seed);
