@@ -13,6 +13,11 @@ bool refuses_connections(const AddressBook& book, const std::string& address) {
                                            entry->second.fault == LinkFault::wrong_cluster);
 }
 
+bool has_other_owner(const AddressBook& book, const std::string& address, const NodeId& node) {
+  const auto entry = book.entries().find(address);
+  return entry != book.entries().end() && entry->second.node && entry->second.node != node;
+}
+
 // The name of one host keeps its last record when it no longer exists. It is then like a fixed address.
 bool is_listed(const SeedNames& names, const std::string& address) {
   return std::ranges::any_of(names.all(), [&](const auto& each) {
@@ -98,6 +103,7 @@ bool MetHubs::has_successor(const Hub& hub) const {
 MetHubs::Sign MetHubs::sign_of(const Hub& hub, const View& view) const {
   if (!hub.is_ephemeral || !has_successor(hub)) return Sign::none;
   if (hub.sign == Sign::refused || refuses_connections(view.book, hub.address)) return Sign::refused;
+  if (has_other_owner(view.book, hub.address, hub.node)) return Sign::refused;
   const bool trusts_names = view.reaches_all_records || hub.sign == Sign::unlisted;
   return trusts_names && !view.names.has_record(hub.address) ? Sign::unlisted : Sign::none;
 }
@@ -131,9 +137,8 @@ bool MetHubs::tend(const View& view, AddressBook& book, Milliseconds forget_afte
     const AddressBook::Entry* const entry = book.find(hub.address);
     if (entry != nullptr && entry->self) return true;  // A peer has missed the former owner of this address.
     // The address was forgotten, is of no use, or now belongs to another hub.
-    if (entry == nullptr ? !hub.address.empty()
-                         : entry->is_forgotten || entry->is_apart || (entry->node && entry->node != hub.node))
-      return true;
+    if (entry == nullptr ? !hub.address.empty() : entry->is_forgotten || entry->is_apart) return true;
+    if (has_other_owner(book, hub.address, hub.node)) return true;
     if (now - *hub.away_since < forget_after || !(may_forget || has_surely_ended(hub, view))) return false;
     if (entry == nullptr || !hub.is_ephemeral) return entry == nullptr;
     if (!entry->is_seed()) book.forget(hub.address);

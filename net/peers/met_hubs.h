@@ -70,7 +70,7 @@ class MetHubs {
   enum class Sign : std::uint8_t {
     none,
     unlisted,  // The joined names have dropped its address. It holds until one lists the address again.
-    refused,   // Its port has refused a connection.
+    refused,   // Its port has refused a connection, or another hub has answered there.
   };
   struct Hub {
     NodeId node{};

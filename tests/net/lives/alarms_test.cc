@@ -32,6 +32,12 @@ TEST(AlarmStories, AHubThatLeavesBringsNoDeadOneBack) {
       "start e ephemeral-device; await e; wait 2s; start f ephemeral; await f; stop f");
 }
 
+TEST(AlarmStories, ALookupBringsNoHubBackWhoseAddressHasHadAnotherOwner) {
+  expect_true_alarms(
+      "start a lasting; start b lasting; settle; start c ephemeral; wait 2s; kill c; lose-database b; "
+      "start c ephemeral; await c; count c; stop c");
+}
+
 TEST(AlarmStories, APartitionBringsNoHubBackWhosePortHasRefused) {
   expect_true_alarms(
       "start a ephemeral; start b ephemeral; settle; kill b; wait 1s; start c ephemeral; await c; isolate a; "
