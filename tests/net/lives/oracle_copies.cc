@@ -86,7 +86,9 @@ void Oracle::check_device_drop(Host& host, const std::string& call, const Writes
   const bool is_offline = std::ranges::none_of(host.linked_stores(), [&](const std::string& store) {
     return exists(store) && site_.can_link(host, *copies_.at(store).host);
   });
+  Writes anywhere = before;
   for (const auto& [store, copy] : copies_) {
+    if (exists(store)) anywhere |= copy.has | copy.aside;
     // No hub looks at its files again for these calls.
     if (copy.is_damaged && copy.host != &host) lost &= ~(copy.had & ledger_.of(Ledger::Sort::file));
     if (copy.host == &host || !is_offline) {
@@ -95,6 +97,8 @@ void Oracle::check_device_drop(Host& host, const std::string& call, const Writes
       lost &= ~copy.had;
     }
   }
+  // A device that has started over still caches the files of the values that it gave up then.
+  if (call == "evict") lost &= ~ledger_.files_named_by(~anywhere);
   if (lost.any())
     report("copy/" + call, fmt::format("{} has given up {}, which no store has or has set aside", host.name(),
                                        ledger_.describe(lost)));
