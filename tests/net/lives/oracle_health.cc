@@ -50,13 +50,15 @@ std::set<const Host*> Oracle::side_of(Host& hub) {
 // An ephemeral hub that no joined name lists looks dead once a new hub has started. Without any name, that
 // takes `forget_after`, which no partition may outlast.
 bool Oracle::seems_replaced(Host& hub, const Host& absent, Micros linked_at) {
+  // A hub knows only when it last heard the absent one, which can be a tick earlier.
+  const Micros heard_at = linked_at - std::chrono::seconds(1);
   const bool has_successor = std::ranges::any_of(copies_, [&](const auto& each) {
     const Copy& other = each.second;
     if (other.host == &hub) return other.started_at >= linked_at;
     // A hub can't tell when a newcomer has started.
     const auto greeted = copy_of(hub).greeted.find(each.first);
     return other.host->kind().is_hub && greeted != copy_of(hub).greeted.end() &&
-           std::max(other.started_at, greeted->second) >= linked_at;
+           std::max(other.started_at, greeted->second) >= heard_at;
   });
   if (!absent.kind().is_ephemeral || !has_successor) return false;
   if (!site_.has_names())
