@@ -64,7 +64,9 @@ bool is_share_key(std::string_view key, Type type, const ActorId& owner) {
 
 void write_entry(ByteWriter& out, std::uint64_t place, std::uint64_t counter, const Totals& totals) {
   char payload[payload_bytes_max];
-  detail::write_dot(out, {place, counter, {0, write_payload(ByteWriter(payload), totals)}});
+  // substr() cuts nothing. It tells g++ 16 the bound, which would otherwise warn of a read beyond it.
+  const std::string_view bytes = write_payload(ByteWriter(payload), totals).substr(0, sizeof payload);
+  detail::write_dot(out, {place, counter, {0, bytes}});
 }
 
 // A floor, and the position of its actor in the context.
