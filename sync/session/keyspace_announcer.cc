@@ -278,7 +278,8 @@ void KeyspaceAnnouncer::handle_timeout(Time now) {
     if (!shared_.lists().offers().contains(name) || link_.keyspaces.find(name) != nullptr) continue;
     if (!engine_.holds(name)) {
       link_.obstacles.say(name, Obstacle::not_held);
-    } else if (!take_offer(name, now)) {
+    } else {
+      take_offer(name, now);
       explain(name, now);
     }
   }

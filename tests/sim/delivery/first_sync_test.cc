@@ -130,5 +130,30 @@ TEST(FirstSync, TwoNewSeedsGoOnWithoutAThirdButOneNeverGoesOnWithoutTwo) {
   EXPECT_FALSE(one.is_ready(0));
 }
 
+TEST(FirstSync, ReadersThatCameEarlyHearWhatTheHubLacksOnceItHasBegun) {
+  Fleet fleet({});
+  ASSERT_TRUE(fleet.replica(0).keyspace("shop").update([](Update& tx) { tx.counter("apples").add(1); }));
+  const auto add_reader = [&] {
+    const Fleet::Host reader = fleet.add_device();
+    fleet.set_access(reader, Access::read);
+    fleet.replica(reader).keyspace("shop");
+    EXPECT_TRUE(fleet.set_online(reader, true));
+    fleet.run_for(5 * second);
+    return reader;
+  };
+  const Fleet::Host with_copy = add_reader();
+  fleet.restart(0, SmallDisk());
+  const HealthAdmin hub(fleet.replica(0));
+  hub.begin_transport({}, {.bootstrap_after = std::chrono::milliseconds::max()}, true);
+  const Fleet::Host newcomer = add_reader();
+  EXPECT_FALSE(fleet.replica(newcomer).keyspace("shop").delivery().loaded);
+
+  ASSERT_TRUE(hub.bootstrap().value());
+  fleet.run_for(5 * second);
+  EXPECT_TRUE(fleet.replica(newcomer).keyspace("shop").delivery().loaded);
+  EXPECT_EQ(fleet.replica(with_copy).keyspace("shop").delivery().obstacle, Obstacle::hub_lost_data);
+  EXPECT_FALSE(fleet.replica(with_copy).summary().safe);
+}
+
 }  // namespace
 }  // namespace syncline::sim
