@@ -116,6 +116,9 @@ void Diagnosis::check_joining() {
         .cause = link.fault;
   } else if (facts_.joining == awaits_operator) {
     add(Code::joining, Level::warning, {}, lack + ", and never begins a cluster by itself", wait + way_out);
+  } else if (facts_.joining == loading && !facts_.hubs.empty()) {
+    add(Code::joining, Level::warning, {}, lack,
+        wait + " If nothing arrives, read the findings of its hubs, because a damaged hub sends no data.");
   } else if (facts_.is_joining) {
     const bool finds_none = facts_.joining == looking || facts_.joining == awaits_seeds;
     add(Code::joining, Level::warning, {}, lack, finds_none ? wait + way_out : wait);

@@ -27,7 +27,7 @@ bool is_about_to_leave(const Session& hub) {
 }
 
 std::string why_hub_is_missing(Session& hub, const std::string& keyspace, const Version& version) {
-  if (is_about_to_leave(hub)) return "is leaving";
+  if (is_about_to_leave(hub)) return "is leaving, or has lost its store";
   if (hub.peer_has(keyspace, version)) return "is damaged, and needs a repair";
   if (const auto refusal = LinkPoint::refusal_of_hub(hub, keyspace))
     return fmt::format("refuses it, because {}", reason_of(*refusal));
