@@ -27,6 +27,15 @@ bool takes_earlier_rereads(Engine& engine, CopyProof::Asks asks) {
   return asks != CopyProof::Asks::versions || std::ranges::any_of(engine.keyspace_names(), is_withdrawn);
 }
 
+bool is_leaving_hub(const Session& hub) { return hub.health() != nullptr && hub.health()->is_peer_leaving(); }
+
+bool is_only_staying_hub(const Links& links, const Session& hub) {
+  return std::ranges::none_of(links.all(), [&](const auto& link) {
+    return link->session && !link->error && link->session->is_to_hub() && !is_leaving_hub(*link->session) &&
+           member_id_of(link->session->peer_node()) != member_id_of(hub.peer_node());
+  });
+}
+
 const char* words_about_heir(CopyProof::State state) {
   using State = CopyProof::State;
   switch (state) {
@@ -73,6 +82,7 @@ CopyProof::CopyProof(const WriteAccess& access, Links& links, FileConnector& fil
       rereads_since_(access.now().monotonic - (takes_earlier_rereads(access.engine(), asks)
                                                    ? reread_lifetime
                                                    : std::chrono::minutes(0))),
+      patient_until_(access.now().monotonic + ephemeral_patience),
       file_heirs_(files) {}
 
 // ---- the rules ----
@@ -81,7 +91,7 @@ std::optional<CopyProof::State> CopyProof::unfitness(Engine& engine, const Sessi
                                                      const std::string& keyspace) {
   if (is_lasting(engine) && (hub.is_to_ephemeral() || SessionInternals::is_to_memory(hub)))
     return State::fleeting;
-  if (hub.health() != nullptr && hub.health()->is_peer_leaving()) return State::leaving;
+  if (is_leaving_hub(hub)) return State::leaving;
   // No hub relies on a device, and no lasting hub on an ephemeral one.
   if (!engine.is_hub() || engine.is_ephemeral() || keyspace == members_keyspace) return std::nullopt;
   const bool may_hand_over_to_us =
@@ -138,8 +148,12 @@ std::optional<CopyProof::State> CopyProof::ask_version(AskedPeer& hub, const std
 }
 
 Reread CopyProof::ask_reread(const WriteAccess& access, AskedPeer& hub, const std::string& keyspace) const {
-  if (asks_ == Asks::nothing || access.engine().is_ephemeral()) return Reread::unsupported;
-  return hub.reread(keyspace, rereads_since_, access.now());
+  if (asks_ == Asks::nothing) return Reread::unsupported;
+  if (!access.engine().is_ephemeral()) return hub.reread(keyspace, rereads_since_, access.now());
+  // Instances come and go too often for a reread each. But the last one may have the last intact copy.
+  if (!access.engine().is_hub() || !is_only_staying_hub(links_, hub.session())) return Reread::unsupported;
+  const Reread result = hub.reread(keyspace, rereads_since_, access.now());
+  return result == Reread::awaited && access.now().monotonic >= patient_until_ ? Reread::unsupported : result;
 }
 
 bool CopyProof::lacks_files(const WriteAccess& access, const Session& hub, const std::string& keyspace) {

@@ -74,6 +74,8 @@ class CopyProof {
   // Asks the hub of this link unless that was done, and returns how it stands. Wake the links afterwards.
   State judge(const WriteAccess& access, const std::shared_ptr<LinkState>& link, const std::string& keyspace,
               const Version& version);
+  // Lets an ephemeral copy go without the rereads that haven't ended, because its process ends anyway.
+  void handle_time_up() { patient_until_ = std::chrono::milliseconds::min(); }
   // Call it when a hub's copy goes because of this heir. Warns once if the heir has only given its word.
   void note_heir(const WriteAccess& access, const Session& hub);
   // Ends the questions, and takes withdraw() back. The hubs' rereads then count for no other request. Wake
@@ -85,6 +87,8 @@ class CopyProof {
  private:
   // A call that repeats one that timed out takes its late answers. Otherwise a large keyspace could never go.
   static constexpr std::chrono::minutes reread_lifetime{1};
+  // How long an ephemeral copy waits for a reread. It leaves half of a usual stop for the rest.
+  static constexpr std::chrono::seconds ephemeral_patience{5};
 
   std::optional<State> ask_version(AskedPeer& hub, const std::string& keyspace) const;
   Reread ask_reread(const WriteAccess& access, AskedPeer& hub, const std::string& keyspace) const;
@@ -95,6 +99,7 @@ class CopyProof {
   ReplicaLog& log_;
   const Asks asks_;
   const std::chrono::milliseconds rereads_since_;
+  std::chrono::milliseconds patient_until_;
   FileHeirs file_heirs_;
   QuestionTable<> hubs_;
   std::set<std::string> withdrawn_;

@@ -203,6 +203,7 @@ void Departure::add_last_copy(LastCopy copy, Errc code) {
 }
 
 Result<void> Departure::decide(const Parts& parts) {
+  if (proof_) proof_->handle_time_up();
   review(parts, false);
   state_ = State::decided;
   last_copies_.clear();

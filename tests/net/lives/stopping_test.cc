@@ -2,7 +2,9 @@
 #include <gmock/gmock.h>
 
 #include <algorithm>
+#include <fstream>
 #include <optional>
+#include <sstream>
 #include <string>
 #include <vector>
 
@@ -154,6 +156,32 @@ TEST_F(Stopping, TheLastTwoHubsBothFindNoPeerAlthoughTheNameStillListsThem) {
   EXPECT_THAT(stop(second), StartsWith("no_peer"));
   EXPECT_THAT(first.outcome, StartsWith("no_peer"));
   EXPECT_GE(first.stop_took, 10s);
+}
+
+TEST_F(Stopping, TheLastInstanceRepairsDamageThatTheLastingHubHasNotNoticed) {
+  const ProfileOptions options = lasting_hub();
+  Pod& hub = begin_cluster(options);
+  Pod& last = join(instance());
+  world_.as(hub.process, [&] {
+    hub.instance->replica.keyspace("app").update([](Update& tx) { tx.reg("note").set("intact"); }).value();
+  });
+  world_.pass_time(5s);
+  world_.as(hub.process, [&] { hub.instance->replica.purge().value(); });
+  world_.pass_time(5s);
+  std::fstream file(options.replica.path, std::ios::binary | std::ios::in | std::ios::out);
+  const std::size_t place = (std::ostringstream() << file.rdbuf()).str().find("intact");
+  ASSERT_NE(place, std::string::npos);
+  file.seekp(static_cast<std::streamoff>(place)) << "rotten" << std::flush;
+
+  EXPECT_EQ(stop(last), "ok");
+  EXPECT_LT(last.stop_took, 5s);
+  world_.as(hub.process, [&] { hub.instance.reset(); });
+  Pod& restarted = start(options);
+  world_.as(restarted.process, [&] {
+    EXPECT_THAT(restarted.instance->replica.scrub().value().quarantined, testing::IsEmpty());
+    EXPECT_EQ(restarted.instance->replica.keyspace("app").reg("note").value().value_or(Value()),
+              Value("intact"));
+  });
 }
 
 TEST_F(Stopping, AHubThatExpectsNoSuccessorFailsAtOnce) {
