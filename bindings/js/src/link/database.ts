@@ -257,7 +257,7 @@ export class Database {
     if (this.#isLoggedOut()) return true;
     this.#checkOpen();
     let count = await this.#countLosses();
-    if (count.unsynced === 0 && this.status.connection === 'connected') {
+    if (count.unsynced === 0 && (await this.#isConnectedSoon())) {
       await this.#askHubAgain(); // Without an answer, the device goes by what it knew last.
       if (this.#isLoggedOut()) return true;
       this.#checkOpen();
@@ -302,6 +302,24 @@ export class Database {
     // The status lacks a keyspace that was only just opened.
     const deliveries = this.keyspaces().map((name) => this.#workspace.board.delivery(name));
     return lastCopiesOf(deliveries, this.status.unsentFiles, this.#evidence(), this.setAside.list());
+  }
+
+  // A page that only logs out calls this during the first attempt to connect, so it waits for that attempt.
+  async #isConnectedSoon(): Promise<boolean> {
+    const isUndecided = () => this.status.connection === 'connecting' && !this.status.error;
+    if (isUndecided())
+      await new Promise<void>((resolve) => {
+        const end = () => {
+          clearTimeout(timer);
+          stop();
+          resolve();
+        };
+        const timer = setTimeout(end, HUB_ANSWER_MS);
+        const stop = this.watchStatus(() => {
+          if (!isUndecided()) end();
+        });
+      });
+    return this.status.connection === 'connected';
   }
 
   // The hub may have been restored since its last word. Returns false if it is connected, but doesn't answer in time.

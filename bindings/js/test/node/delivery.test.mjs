@@ -224,6 +224,19 @@ test('logout() asks a hub that has only just connected what it has', async (t) =
   await assert.rejects(db.logout(), { code: 'unsynced' });
 });
 
+test('logout() waits for the first attempt to connect', async (t) => {
+  const [other, written] = await connect(t, 'bob', 'exit');
+  await written.register('r').set(1).synced();
+  await other.close();
+  const options = { directory: scratchFolder() };
+  const [before, shop] = await connect(t, 'ada', 'exit', options);
+  await shop.loaded();
+  await before.close();
+  await site.hub.wipe();
+  const [db] = await connect(t, 'ada', 'exit', options);
+  await assert.rejects(db.logout(), { code: 'unsynced' });
+});
+
 test('a reader keeps the last copy of a file after a restore without files, unless it was erased', async (t) => {
   const [writer, written] = await connect(t, 'ada', 'menu');
   const photo = await written.attach(new Uint8Array(randomBytes(5_000)), 'image/jpeg');
