@@ -45,10 +45,12 @@ class SeedNames {
     return six > 1 || records.size() - six > 1;
   }
 
-  // Returns whether the name had other records before.
+  // Returns whether the name had other records before. A host that gains or loses a family stays the same.
   bool handle_records(const std::string& name, Records records, Milliseconds now) {
     Name& known = names_[name];
-    const bool has_changed = !known.records_.empty() && known.records_ != records;
+    Records both = known.records_;
+    both.insert(records.begin(), records.end());
+    const bool has_changed = !known.records_.empty() && known.records_ != records && has_several_hosts(both);
     known.records_ = std::move(records);
     known.is_fresh_ = true;
     known.is_gone_ = false;

@@ -521,6 +521,12 @@ TEST(Stories, ARestoredHubCanForgetTheStoreThatItReplaced) {
       "stop b; calm");
 }
 
+TEST(Stories, ANameThatGainsAFamilyStillLeadsToItsLinkedHub) {
+  expect_to_pass(
+      "option b bootstrap_after 90s; set join pods; set families both; start b ephemeral; dns d partial; "
+      "start d ephemeral; wait 100ms; calm");
+}
+
 TEST(Stories, AHubFromAForcedBackupStillAwaitsItsData) {
   expect_to_pass(
       "set bootstrap never; start a lasting; bootstrap a; write a; stop a; start b lasting; write-early b; "
