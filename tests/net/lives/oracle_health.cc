@@ -23,7 +23,7 @@ void Oracle::check_timeout(const Host& host, const PeerState& peer) {
   const Host* const other = site_.host_at(peer.address);
   const virt::Network& network = site_.world().network();
   if (peer.state == PeerState::State::connected || other == nullptr || !site_.can_link(host, *other) ||
-      network.rate(host.machine()) + network.rate(other->machine()) > 0 ||
+      network.is_slow(host.machine()) || network.is_slow(other->machine()) ||
       site_.world().age() - changed_at_ < health_time + site_.lag())
     return;
   report("alarm/sound-link-ends",
@@ -121,7 +121,7 @@ bool Oracle::awaits_damaged_hub(Host& hub) {
 void Oracle::check_majorities(Host& hub) {
   constexpr std::chrono::seconds patience{5};
   const auto is_throttled = [this](const Host* each) {
-    return site_.world().network().rate(each->machine()) > 0;
+    return site_.world().network().is_slow(each->machine());
   };
   // Behind a slow link, an answer may need longer than `patience`.
   if (std::ranges::any_of(site_.running_hubs(), is_throttled)) return;
@@ -160,8 +160,7 @@ void Oracle::check_loads(Host& hub) {
   for (Host* const peer : site_.running()) {
     if (was_ready(*peer) || !copy_of(*peer).greeted.contains(hub.store()) || !site_.can_link(hub, *peer))
       continue;
-    if (is_damaged(*peer) || peer->is_of_other_group(hub) ||
-        site_.world().network().rate(peer->machine()) > 0)
+    if (is_damaged(*peer) || peer->is_of_other_group(hub) || site_.world().network().is_slow(peer->machine()))
       continue;
     // A silent hub may have the rest.
     const auto is_silent = [&](const Host* each) {

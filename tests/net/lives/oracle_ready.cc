@@ -85,7 +85,7 @@ bool Oracle::can_find(Host& host, Host& hub) {
 void Oracle::check_best_source(Host& host) {
   const Copy& copy = copy_of(host);
   if (changed_at_ > copy.started_at || copy.started_ready || copy.dropped_at || copy.is_damaged ||
-      site_.world().network().rate(host.machine()) > 0)
+      site_.world().network().is_slow(host.machine()))
     return;
   const bool is_beside_pair = copy.began_beside_pair && site_.running_hubs().size() <= 2;
   for (Host* const hub : site_.running_hubs()) {
@@ -172,7 +172,7 @@ void Oracle::check_devices_awaited(Host& hub, Host& device) {
   };
   // A slow link may need longer than `seed_patience`.
   const bool may_be_late =
-      site_.world().network().rate(hub.machine()) > 0 &&
+      site_.world().network().is_slow(hub.machine()) &&
       site_.world().age() - copy_of(hub).started_at >=
           hub.plan().node.bootstrap_after.value_or(std::chrono::seconds(0)) + hub.plan().node.seed_patience;
   if (may_be_late || site_.seeds() != Site::Seeds::name || !can_find(device, hub) ||
