@@ -101,10 +101,21 @@ bool Pusher::fits_push(const LogEntry& delta) const {
   return delta.size() <= link_.options.limits.message_bytes_max / 4;
 }
 
+// Returns whether the peer lacks a delta that no push can bring.
+bool Pusher::needs_pass() const {
+  const std::vector<IndexedDot> lacking = keyspace_.state.persisted_version().since(peer_.sent());
+  return std::ranges::any_of(lacking, [this](const IndexedDot& last) {
+    const std::optional<LogEntry> next = keyspace_.state.log().find(last.actor, peer_.sent()[last.actor] + 1);
+    return !next || !next->whole;
+  });
+}
+
 void Pusher::handle_feed() {
   // Goes back as far as this many pushes reach. A state transfer brings older deltas with less traffic.
   constexpr std::size_t pushes_again = 4;
   if (!peer_.was_equal() && peer_.sent().size() == 0) return;  // A new replica gets no erased data.
+  // On a slow link that breaks often, these pushes could keep the state transfer from ever arriving.
+  if (!peer_.was_equal() && needs_pass()) return;
   const RecentLog& log = keyspace_.state.log();
   cursor_ = std::clamp(cursor_, log.begin(), log.end());
   for (std::size_t bytes = 0; cursor_ > log.begin(); --cursor_) {

@@ -62,6 +62,7 @@ class Pusher {
   bool is_on_feed(const LogEntry& delta) const;
   bool is_next_for_peer(const LogEntry& delta);
   bool fits_push(const LogEntry& delta) const;
+  bool needs_pass() const;
   void return_to_skipped();
 
   LinkContext& link_;

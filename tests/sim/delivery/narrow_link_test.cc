@@ -161,6 +161,24 @@ TEST(BreakingLink, CarriesAChangeThatIsLargerThanAnyConnection) {
   }
 }
 
+// The links break in turns, so each becomes the active one. The device can't apply the writer's changes yet.
+TEST(BreakingLink, NoPushesGoAheadOfAFirstSyncWhenHubsTakeTurns) {
+  Outpost post(breaking, 2);
+  post.fill(first_hub, "shop", 60);
+  for (const Fleet::Host hub : {0U, 1U}) ASSERT_TRUE(post.replica(hub).purge());
+  const Fleet::Host writer = post.add_device();
+  post.replica(writer).keyspace("shop");
+  post.set_online(writer, true);
+  post.run_for(3 * second);
+  post.fill(writer, "shop", 60);
+  post.fill(post.device, "shop", 1);
+  post.set_online(1, false);
+  post.set_online(post.device, true);
+  post.run_for(6 * second);
+  post.set_online(1, true);
+  EXPECT_TRUE(post.run_until([&] { return post.is_equal(); }, 300 * second));
+}
+
 TEST(BreakingLink, AFirstSyncEndsAlthoughEachConnectionMeetsAnotherHub) {
   Outpost post(breaking, 2);
   post.fill(first_hub, "shop", 200);
