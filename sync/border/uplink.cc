@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "fmt/core.h"
+#include "sync/names/seed_id.h"
 
 namespace syncline {
 namespace {
@@ -52,7 +53,17 @@ bool Uplink::prefers_pass() const {
   const std::optional<IndexedDot> first = keyspace_.state.delivery.pushed_in_vain();
   const bool is_front = keyspace_.state.own_work.borrowed_at().has_value();  // A keeper takes only pushes.
   return first && !is_front && !judge_.has_breach() && !has_pushed_large_ &&
-         !peer_.version().known.contains(*first);
+         !peer_.version().known.contains(*first) && !has_seed_to_push();
+}
+
+// A hub takes a writer's pass only if all its news are under the writer's name, and no seed is.
+bool Uplink::has_seed_to_push() const {
+  const OpenKeyspace& state = keyspace_.state;
+  const auto is_of_seed = [&](const IndexedRange& range) {
+    return has_seed_mark(state.actors()[range.actor]);
+  };
+  return keyspace_.terms.here == Access::write &&
+         std::ranges::any_of(state.delivery.own_beyond(peer_.version().known), is_of_seed);
 }
 
 // Returns whether that change must wait, because the hub has promised to ask for a pass, or may still do so.

@@ -68,6 +68,7 @@ class Uplink {
 
   bool is_unwelcome_seed(const LogEntry& entry) const;
   bool prefers_pass() const;
+  bool has_seed_to_push() const;
   bool leaves_to_active_hub() const;
   bool awaits_pass(Time now);
   void redeliver(std::optional<std::uint64_t> lacking, Time now);

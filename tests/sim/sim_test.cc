@@ -152,6 +152,12 @@ TEST(SimulationRun, ABacklogInTinyPushesArrivesInTime_R_AE_3) {
   EXPECT_TRUE(sim.run()) << describe(sim, options);
 }
 
+TEST(SimulationRun, AWriterWithASeedAwaitsNoPass_R_AE_3) {
+  const SimOptions options{.seed = 584, .events = 5'000};
+  Sim sim(options);
+  EXPECT_TRUE(sim.run()) << describe(sim, options);
+}
+
 TEST(SimulationRun, ADeviceDoesNotSpinWhileAReserveHubAwaitsItsPass) {
   const SimOptions options{.seed = 575, .events = 1'500, .devices = true};
   Sim sim(options);
