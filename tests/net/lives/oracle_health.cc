@@ -162,13 +162,15 @@ void Oracle::check_loads(Host& hub) {
       continue;
     if (is_damaged(*peer) || peer->is_of_other_group(hub) || site_.world().network().is_slow(peer->machine()))
       continue;
-    // A silent hub may have the rest.
+    // A silent or damaged hub may have the rest.
     const auto is_silent = [&](const Host* each) {
       return each != peer && each->kind().is_hub && each->is_on() && !site_.can_link(*peer, *each);
     };
     if (hub.has_only_part_for(*peer) && peer->plan().node.bootstrap_after &&
         std::ranges::any_of(site_.hosts(), is_silent))
       continue;
+    const auto has_damage = [&](const Host* each) { return each != &hub && is_damaged(*each); };
+    if (hub.has_only_part_for(*peer) && std::ranges::any_of(site_.running_hubs(), has_damage)) continue;
     report("healthy/no-peer-loads",
            fmt::format("{} is healthy, but {} doesn't get its data", hub.name(), peer->name()));
   }
