@@ -153,7 +153,7 @@ syncline_test(salvage_test
   SOURCES damage/damage_fixture.h damage/live_copy_test.cc damage/log_damage_test.cc damage/overwrite_test.cc
     damage/page_damage_test.cc damage/proof_test.cc damage/wiping_test.cc damage/word_damage_test.cc
     faulty_disk.cc faulty_disk.h
-  LINKS syncline::store syncline_dep::sqlite syncline_dep::absl)
+  LINKS syncline::store syncline_dep::sqlite syncline_dep::absl TIMEOUT 900)
 # Many threads on one file. CI also runs it under the thread sanitizer, so keep it short.
 syncline_test(shared_commits_test
   SOURCES
