@@ -189,7 +189,8 @@ bool Joining::tend(Millis now) {
     return false;
   }
   has_agreed_ = true;
-  if (const std::uint8_t lowest = offers_.lowest_stage().value_or(last_stage); lowest < last_stage) {
+  const std::uint8_t last = offers_.sources().empty() ? last_stage : last_stage_with_data;
+  if (const std::uint8_t lowest = offers_.lowest_stage().value_or(last); lowest < last) {
     tell(static_cast<std::uint8_t>(lowest + 1));
     return false;
   }

@@ -6,10 +6,11 @@
 // New hubs begin a cluster together. For that, each tells the others a *stage*:
 //
 //   1        It isn't `agreeing`.
-//   2 to 4   It is. This is one more than the lowest stage of its linked hubs.
+//   2 to 5   It is. This is one more than the lowest stage of its linked hubs.
 //
 // A hub that would get beyond the last stage knows that no hub within that many hops waits, and begins the
-// cluster. The others then load from it.
+// cluster. The others then load from it. A hub that has loaded some data ends one stage earlier, so that the
+// empty ones aren't ready without that data.
 //
 // Internal to store/. Use it under the replica's lock.
 #pragma once
@@ -66,7 +67,8 @@ class Joining {
   const std::optional<ClusterBeginning>& beginning() const { return beginning_; }
 
  private:
-  static constexpr std::uint8_t last_stage = 4;
+  static constexpr std::uint8_t last_stage = 5;
+  static constexpr std::uint8_t last_stage_with_data = last_stage - 1;
   // A longer time between two looks means that the process was stopped, so it doesn't count as looking.
   static constexpr Millis look_pause_max{5'000};
   // How long a replica that has the data of one hub still waits for first dials. Those hubs may have more.
