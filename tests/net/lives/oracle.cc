@@ -113,21 +113,12 @@ void Oracle::note_links(Host& host) {
 void Oracle::excuse_by_clocks(Host& host) {
   const auto is_fast = [](const Host& each) { return each.machine().clock_lead() > Micros(0); };
   if (!is_fast(host) || !host.runs() || !was_ready(host)) return;
-  const std::map<std::string, Micros>& met = copy_of(host).met;
-  // A majority forgets an ephemeral hub after `forget_after`. A new partition shows only after ten seconds.
-  const auto may_be_forgotten = [&](const Host& other, Micros linked_at) {
-    const Micros due = linked_at + host.plan().node.forget_after;
-    const auto seemed_linked = [&](const auto& each) {
-      return each.second + std::chrono::seconds(10) >= due;
-    };
-    return other.kind().is_ephemeral && due <= site_.world().age() &&
-           2 * static_cast<std::size_t>(std::ranges::count_if(met, seemed_linked)) >= met.size();
-  };
   int lead = 1;
-  for (const auto& [store, linked_at] : met) {
+  for (const auto& [store, linked_at] : copy_of(host).met) {
     const Host& other = *copies_.at(store).host;
     if (!exists(store) || !other.is_on()) continue;
-    const bool may_be_gone = other.state() == Host::State::stopping || may_be_forgotten(other, linked_at) ||
+    const bool may_be_gone = other.state() == Host::State::stopping ||
+                             may_have_forgotten(host, other, linked_at) ||
                              (!site_.can_link(host, other) && seems_replaced(host, other, linked_at));
     lead += is_fast(other) ? 1 : may_be_gone ? 0 : -1;
   }

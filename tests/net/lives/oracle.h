@@ -136,6 +136,7 @@ class Oracle {
   void check_parting(const Parting& parting, const std::set<const Host*>& leaving);
 
   std::set<const Host*> side_of(Host& hub);
+  bool may_have_forgotten(Host& hub, const Host& absent, Micros linked_at);
   bool seems_replaced(Host& hub, const Host& absent, Micros linked_at);
   void check_partition(Host& hub, bool is_healthy);
   void check_lasting_hubs(Host& hub);

@@ -47,6 +47,15 @@ std::set<const Host*> Oracle::side_of(Host& hub) {
   return side;
 }
 
+// A majority forgets an ephemeral hub after `forget_after`. A new partition shows only after ten seconds.
+bool Oracle::may_have_forgotten(Host& hub, const Host& absent, Micros linked_at) {
+  const std::map<std::string, Micros>& met = copy_of(hub).met;
+  const Micros due = linked_at + hub.plan().node.forget_after;
+  const auto seemed_linked = [&](const auto& each) { return each.second + std::chrono::seconds(10) >= due; };
+  return absent.kind().is_ephemeral && due <= site_.world().age() &&
+         2 * static_cast<std::size_t>(std::ranges::count_if(met, seemed_linked)) >= met.size();
+}
+
 // An ephemeral hub that no joined name lists looks dead once a new hub has started. Without any name, that
 // takes `forget_after`, which no partition may outlast.
 bool Oracle::seems_replaced(Host& hub, const Host& absent, Micros linked_at) {
@@ -74,7 +83,7 @@ void Oracle::check_partition(Host& hub, bool is_healthy) {
   for (const auto& [store, linked_at] : met) {
     const Host* const other = copies_.at(store).host;
     if (exists(store) && other->is_on() && !side.contains(other) && !retired_.contains(store) &&
-        !seems_replaced(hub, *other, linked_at))
+        !may_have_forgotten(hub, *other, linked_at) && !seems_replaced(hub, *other, linked_at))
       ++hidden;
   }
   if (hidden > side.size() && is_healthy)

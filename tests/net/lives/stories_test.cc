@@ -496,6 +496,17 @@ TEST(Stories, ADevicesRepairWritesNoMarkOfExpiry) {
       "start b lasting; start c device; lose-write b; clock b -1h; wait 100ms; hand-over a; calm");
 }
 
+TEST(Stories, EmptyHubsLoadFromANewHubThatTookOverTheData) {
+  expect_to_pass(
+      "start a lasting; settle; write a; start b lasting; hand-over a; start c ephemeral; await c; calm");
+}
+
+TEST(Stories, AHubForgetsOthersJustBeforeItMissesItsMajority) {
+  expect_to_pass(
+      "start a ephemeral; start b ephemeral; start c ephemeral; start d ephemeral; start e ephemeral; "
+      "wait 1s; isolate d; isolate a; wait 51s; freeze c; wait 32s");
+}
+
 TEST(Stories, AnOfflineDeviceRemembersThatItsHubWasDamaged) {
   expect_to_pass(
       "set writes steady; start a lasting; start b device; wait 1s; start-over b; damage-value a; wait 6s; "
