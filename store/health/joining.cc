@@ -73,6 +73,8 @@ bool Joining::expects_data() const {
   return whole_since_ || offers_.has(Offer::coming) || offers_.has(Offer::stalled);
 }
 
+bool Joining::has_seen_data() const { return !offers_.sources().empty() || search_.has_met_device; }
+
 // Returns the state of a replica that lacks its cluster's data. The first row that fits counts.
 Joining::State Joining::assess(Millis now) {
   const auto is_refused = [](const auto& each) { return each.second.refusal.has_value(); };
@@ -189,7 +191,7 @@ bool Joining::tend(Millis now) {
     return false;
   }
   has_agreed_ = true;
-  const std::uint8_t last = offers_.sources().empty() ? last_stage : last_stage_with_data;
+  const std::uint8_t last = has_seen_data() ? last_stage_with_data : last_stage;
   if (const std::uint8_t lowest = offers_.lowest_stage().value_or(last); lowest < last) {
     tell(static_cast<std::uint8_t>(lowest + 1));
     return false;
@@ -209,8 +211,7 @@ bool Joining::bootstrap(Millis now) {
 
 void Joining::begin_cluster(bool was_ordered, Millis now) {
   using enum ClusterBeginning::Reason;
-  const bool has_seen_data = !offers_.sources().empty() || search_.has_met_device;
-  ClusterBeginning begun{now, was_ordered ? ordered : has_seen_data ? too_little : no_data, unanswered()};
+  ClusterBeginning begun{now, was_ordered ? ordered : has_seen_data() ? too_little : no_data, unanswered()};
   ReplicaLog::Fields fields{{"reason", std::string(begun.reason_text())}};
   if (!begun.passed_over.empty()) fields.emplace_back("without", absl::StrJoin(begun.passed_over, ", "));
   log_.add(begun.passed_over.empty() ? LogLevel::info : LogLevel::warning, "this hub began a cluster",

@@ -9,8 +9,8 @@
 //   2 to 5   It is. This is one more than the lowest stage of its linked hubs.
 //
 // A hub that would get beyond the last stage knows that no hub within that many hops waits, and begins the
-// cluster. The others then load from it. A hub that has loaded some data ends one stage earlier, so that the
-// empty ones aren't ready without that data.
+// cluster. The others then load from it. A hub that has seen some data, also a device's, ends one stage
+// earlier. So the empty ones aren't ready without that data.
 //
 // Internal to store/. Use it under the replica's lock.
 #pragma once
@@ -89,6 +89,7 @@ class Joining {
   bool has_data(Millis now) const;
   bool has_all_parts() const;
   bool expects_data() const;
+  bool has_seen_data() const;
   State assess(Millis now);
   bool has_looked_for(Millis time, Millis now);
   bool is_outnumbered() const;

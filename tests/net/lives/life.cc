@@ -79,6 +79,9 @@ class Life {
     } else if (step.verb == "expect-ready" || step.verb == "expect-unready") {
       if (Host& host = host_of(step); host.runs() && host.is_ready() != (step.verb == "expect-ready"))
         oracle_.report("story/ready", host.name() + (host.is_ready() ? " is ready" : " isn't ready"));
+    } else if (step.verb == "expect-loaded") {
+      if (Host& host = host_of(step); !host.is_ready() || host.has_logged("this hub began a cluster"))
+        oracle_.report("story/loaded", host.name() + " hasn't loaded its data from another hub");
     } else if (step.verb == "calm") {
       is_over_ = true;
       Ending(site_, ledger_, oracle_, crew_).run(has_successor_);

@@ -140,6 +140,8 @@ void Oracle::check_overlooked(Host& hub, Host& other) {
   };
   if (options.join == std::vector<std::string>{unknown_name} || other.plan().node.cluster != Keyring::cluster)
     return;
+  // After a hand-over of all its data, a hub is new again. It counts once it has some that this one lacks.
+  if (copy_of(other).dropped_at && (copy_of(other).has & comparable() & ~copy_of(hub).has).none()) return;
   // A hub may begin without a silent one, or begin its own group, once it has the other's part of the data.
   if (other.has_only_part_for(hub) && copy_of(hub).greeted.contains(other.store())) {
     const Writes had = copy_of(hub).others_at_start.at(other.store()) & copy_of(other).has;

@@ -498,7 +498,20 @@ TEST(Stories, ADevicesRepairWritesNoMarkOfExpiry) {
 
 TEST(Stories, EmptyHubsLoadFromANewHubThatTookOverTheData) {
   expect_to_pass(
-      "start a lasting; settle; write a; start b lasting; hand-over a; start c ephemeral; await c; calm");
+      "start a lasting; settle; write a; start b lasting; hand-over a; start c ephemeral; await c; "
+      "expect-loaded c; calm");
+}
+
+TEST(Stories, EmptyHubsLoadFromANewHubThatADeviceHasFilled) {
+  expect_to_pass(
+      "set profile instances; start a ephemeral; start b device; settle; write b; wait 1s; kill a; "
+      "start c ephemeral; start d ephemeral; start e ephemeral; await e; expect-loaded e; calm");
+}
+
+TEST(Stories, AHubThatHandedAllOverIsNoSignOfData) {
+  expect_to_pass(
+      "start a lasting; start b lasting; settle; attach a; wait 1s; hand-over b; isolate b; isolate c; "
+      "start c lasting; await c");
 }
 
 TEST(Stories, AHubForgetsOthersJustBeforeItMissesItsMajority) {
