@@ -171,9 +171,10 @@ void Oracle::check_loads(Host& hub) {
       continue;
     if (is_damaged(*peer) || peer->is_of_other_group(hub) || site_.world().network().is_slow(peer->machine()))
       continue;
-    // A silent or damaged hub may have the rest.
+    // A silent or damaged hub may have the rest. A newcomer can't know that a hub in its `join` has left.
     const auto is_silent = [&](const Host* each) {
-      return each != peer && each->kind().is_hub && each->is_on() && !site_.can_link(*peer, *each);
+      return each != peer && each->kind().is_hub && (each->is_on() || site_.names_in_join(*peer, *each)) &&
+             !site_.can_link(*peer, *each);
     };
     if (hub.has_only_part_for(*peer) && peer->plan().node.bootstrap_after &&
         std::ranges::any_of(site_.hosts(), is_silent))

@@ -94,6 +94,11 @@ std::string Site::address_of(const Host& host) const {
   return (families_.back() == virt::Family::ipv6 ? "[" + ip + "]" : ip) + port_suffix;
 }
 
+bool Site::names_in_join(const Host& host, const Host& hub) const {
+  const std::string entry = seeds_ == Seeds::pods ? pod_name(hub.name()) + port_suffix : address_of(hub);
+  return std::ranges::count(host.plan().node.join, entry) > 0;
+}
+
 bool Site::can_link(const Host& one, const Host& other) {
   const virt::Network& network = world_.network();
   return one.runs() && other.runs() && one.plan().node.cluster == other.plan().node.cluster &&

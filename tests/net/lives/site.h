@@ -56,6 +56,8 @@ class Site {
   // Returns the host that this address or name stands for, or null.
   Host* host_at(const std::string& address);
   std::string address_of(const Host& host) const;
+  // Returns whether the host's `join` has an entry for that hub alone.
+  bool names_in_join(const Host& host, const Host& hub) const;
   // Returns whether both are on, and the network and their secrets allow a link.
   bool can_link(const Host& one, const Host& other);
 

@@ -508,6 +508,13 @@ TEST(Stories, EmptyHubsLoadFromANewHubThatADeviceHasFilled) {
       "start c ephemeral; start d ephemeral; start e ephemeral; await e; expect-loaded e; calm");
 }
 
+TEST(Stories, ANewHubWithOnlyPartsAwaitsAHubInItsJoin) {
+  expect_to_pass(
+      "option a hold tenant/; option b hold nothing; set join pods; set bootstrap never; start a ephemeral; "
+      "start b ephemeral; start c ephemeral; bootstrap c; settle; stop c; start d ephemeral; wait 80s; "
+      "expect-unready d; expect-warning d");
+}
+
 TEST(Stories, AHubThatHandedAllOverIsNoSignOfData) {
   expect_to_pass(
       "start a lasting; start b lasting; settle; attach a; wait 1s; hand-over b; isolate b; isolate c; "
