@@ -6,10 +6,10 @@
 // New hubs begin a cluster together. For that, each tells the others a *stage*:
 //
 //   1        It isn't `agreeing`.
-//   2 to 5   It is. This is one more than the lowest stage of its linked hubs.
+//   2 to 6   It is. This is one more than the lowest stage of its linked hubs.
 //
 // A hub that would get beyond the last stage knows that no hub within that many hops waits, and begins the
-// cluster. The others then load from it. A hub that has seen some data, also a device's, ends one stage
+// cluster. The others then load from it. A hub that has seen some data, also a device's, ends two stages
 // earlier. So the empty ones aren't ready without that data.
 //
 // Internal to store/. Use it under the replica's lock.
@@ -67,8 +67,9 @@ class Joining {
   const std::optional<ClusterBeginning>& beginning() const { return beginning_; }
 
  private:
-  static constexpr std::uint8_t last_stage = 5;
-  static constexpr std::uint8_t last_stage_with_data = last_stage - 1;
+  // Both are even, so that the hub that agreed last begins. It is the one that has waited for a silent hub.
+  static constexpr std::uint8_t last_stage = 6;
+  static constexpr std::uint8_t last_stage_with_data = 4;
   // A longer time between two looks means that the process was stopped, so it doesn't count as looking.
   static constexpr Millis look_pause_max{5'000};
   // How long a replica that has the data of one hub still waits for first dials. Those hubs may have more.
