@@ -150,7 +150,9 @@ void KeyspaceBorder::before_status(const Status& status) {
 
 void KeyspaceBorder::after_status(const Status& status, Time now) {
   if (status.has_digests) delivery_.look_for_loss(now);
-  if (!link_.is_outdated()) uplink_.tend_deliveries(now);
+  if (link_.is_outdated()) return;
+  if (status.answer != 0) uplink_.show_awaited_changes();
+  uplink_.tend_deliveries(now);
 }
 
 void KeyspaceBorder::after_equal_tick(Time now) {

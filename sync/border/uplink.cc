@@ -113,6 +113,13 @@ void Uplink::tend_deliveries(Time now) {
   redeliver(lacking, now);
 }
 
+// Otherwise, a call that waits behind a silent active hub would wait for this device's next tick.
+void Uplink::show_awaited_changes() {
+  if (!link_.options.attached || link_.peer.gives() != Feed::Kind::none) return;
+  if (keyspace_.terms.here != Access::carry) return;  // Then must_help() holds, and the changes are pushed.
+  if (!peer_.version().known.includes(keyspace_.state.persisted_version())) status_.tell_if_changed();
+}
+
 // `lacking` is the place in the log of the first own change that the hub lacks.
 void Uplink::redeliver(std::optional<std::uint64_t> lacking, Time now) {
   bool was_sent = false;

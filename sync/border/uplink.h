@@ -48,6 +48,9 @@ class Uplink {
   void handle_answer() {
     if (!link_.peer.reads(Hello::reads_counts)) redelivery_.handle_answer();
   }
+  // Call it when the hub has answered a numbered question. A reserve hub that believes this device then
+  // learns what it lacks, and fetches that unless the active hub passes it on within `pass_grace`.
+  void show_awaited_changes();
   // Returns why the hub doesn't take the own changes that it lacks, although this replica may write.
   std::optional<Obstacle> obstacle() const;
   // Returns whether the peer is the reserve hub of this device, and no hub has the device's newest change.

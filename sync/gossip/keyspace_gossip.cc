@@ -157,7 +157,7 @@ bool KeyspaceGossip::send_status(Time now) {
                              peer_.version().is_within(state.persisted_version());
   const bool has_saved_peers_state = status_.note_persisted_passes() && peer_.digests();
   if (has_saved_peers_state || has_caught_up) compare_digests(now);
-  if (has_caught_up && peer_.is_equal()) status_.handle_equal();
+  if (has_caught_up && peer_.is_equal()) status_.tell_if_changed();
   return status_.send(now);
 }
 
@@ -172,7 +172,8 @@ Result<void> KeyspaceGossip::handle(const Status& status, Time now) {
   // If the peer has more of our own deltas than we do, this store was restored, and must not reuse dots.
   if (border_.trust().believes_peer) own_.check_amnesia(keyspace_.state, peer_.version().known);
   if (status.has_digests) compare_digests(now);
-  if (status.has_digests && peer_.is_equal()) status_.handle_equal();
+  // The peer may still take this side for behind, and no equal tick comes while other keyspaces are busy.
+  if (status.has_digests && peer_.is_equal()) status_.tell_if_changed();
   evaluate(now);
   return {};
 }

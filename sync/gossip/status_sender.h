@@ -84,9 +84,8 @@ class StatusSender {
   void pack(std::string& out) const;
   // Continues from pack(). `has_changed` says whether the disk here has changed since.
   void unpack(ByteReader& in, bool has_changed);
-  // Call it when the peer's digests were found equal. The peer may still take this side for behind, and no
-  // equal tick corrects that while other keyspaces are busy.
-  void handle_equal() {
+  // Requests a status, unless the last one still holds.
+  void tell_if_changed() {
     if (told() != Told::this_pair) request(Reason::tell);
   }
 

@@ -1,4 +1,5 @@
 // Writes that hubs confirm without members, and the tags of nodes.
+#include <fmt/core.h>
 #include <gmock/gmock.h>
 
 #include <algorithm>
@@ -228,6 +229,19 @@ TEST(RegistryStories, AHubThatHasSkippedALostLeafConfirmsNothing) {
       "start c ephemeral-device; start d lasting; start e ephemeral; confirm-hubs c 3");
   for (const Violation& each : play_apart(story).violations)
     ADD_FAILURE() << each.check << " fails " << each.detail;
+}
+
+TEST(RegistryStories, AReserveHubConfirmsWithoutWaitingForATick) {
+  for (const char* const kind : {"device", "ephemeral-device"}) {
+    for (const char* const silent : {"b", "c"}) {
+      const std::string story = fmt::format(
+          "option a tick_interval 12s; option b tick_interval 12s; option c tick_interval 12s; "
+          "start b ephemeral; start c ephemeral; settle; start a {}; wait 1s; isolate {}; confirm-hubs a 1",
+          kind, silent);
+      for (const Violation& each : play_apart(parse_story(story)).violations)
+        ADD_FAILURE() << story << ": " << each.check << " fails " << each.detail;
+    }
+  }
 }
 
 TEST(RegistryStories, ADeviceKeepsItsListWhenItsHubEnds) {
