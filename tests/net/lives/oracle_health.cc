@@ -48,12 +48,16 @@ std::set<const Host*> Oracle::side_of(Host& hub) {
 }
 
 // A majority forgets an ephemeral hub after `forget_after`. A new partition shows only after ten seconds.
+// Ephemeral hubs that have ended don't count against that majority.
 bool Oracle::may_have_forgotten(Host& hub, const Host& absent, Micros linked_at) {
   const std::map<std::string, Micros>& met = copy_of(hub).met;
   const Micros due = linked_at + hub.plan().node.forget_after;
   const auto seemed_linked = [&](const auto& each) { return each.second + std::chrono::seconds(10) >= due; };
+  const auto is_missed = [&](const auto& each) {
+    return !seemed_linked(each) && (exists(each.first) || !copies_.at(each.first).host->kind().is_ephemeral);
+  };
   return absent.kind().is_ephemeral && due <= site_.world().age() &&
-         2 * static_cast<std::size_t>(std::ranges::count_if(met, seemed_linked)) >= met.size();
+         std::ranges::count_if(met, seemed_linked) >= std::ranges::count_if(met, is_missed);
 }
 
 // An ephemeral hub that no joined name lists looks dead once a new hub has started. Without any name, that

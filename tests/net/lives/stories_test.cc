@@ -515,6 +515,13 @@ TEST(Stories, ANewHubWithOnlyPartsAwaitsAHubInItsJoin) {
       "expect-unready d; expect-warning d");
 }
 
+TEST(Stories, AMajorityOfTheLivingHubsForgetsTheOthers) {
+  expect_to_pass(
+      "start a ephemeral; start b ephemeral; start c ephemeral; start d ephemeral; settle; "
+      "start e ephemeral; kill d; start f ephemeral; isolate a e f; wait 52s; freeze f; spread; "
+      "expect-healthy a");
+}
+
 TEST(Stories, AHubThatHandedAllOverIsNoSignOfData) {
   expect_to_pass(
       "start a lasting; start b lasting; settle; attach a; wait 1s; hand-over b; isolate b; isolate c; "
