@@ -17,6 +17,11 @@ TEST(AlarmStories, ASlowClockThatStopsErasingIsAWarning) {
       "expire-at-once a; wait 390s; calm");
 }
 
+TEST(AlarmStories, ALostFileWithoutAReferenceIsAttachedAgain) {
+  expect_true_alarms(
+      "set writes steady; start a lasting; wait 1s; damage-value a; attach a; lose-files a; calm");
+}
+
 TEST(AlarmStories, AFrozenHubBringsNoDeadOneBack) {
   expect_true_alarms(
       "start a ephemeral; start b ephemeral; start c ephemeral; start d ephemeral; settle; lose a; lose b; "

@@ -81,8 +81,10 @@ void Ledger::attach(Host& host) {
   const Result<std::string> reference = host.call(
       [&](Replica& replica, Node& /*node*/) { return replica.keyspace("app").attach(bytes, "text/plain"); });
   if (!reference) return;
-  add({Sort::file, hash_text(FileReference::parse(*reference).value().hash), bytes});
-  commit(host, add({Sort::value, fmt::format("key/{:03}", entries_.size()), *reference}));
+  const auto file = add({Sort::file, hash_text(FileReference::parse(*reference).value().hash), bytes});
+  const Writes named =
+      commit(host, add({Sort::value, fmt::format("key/{:03}", entries_.size()), *reference}));
+  if (file && named.none()) unnamed_files_.set(*file);
 }
 
 void Ledger::attach_again(Host& host, const Writes& files) const {

@@ -55,6 +55,8 @@ class Ledger {
   Writes expiring() const { return of(Sort::timed) | of(Sort::session); }
   // Returns the files whose references are among these writes.
   Writes files_named_by(const Writes& writes) const { return (writes >> 1) & of(Sort::file); }
+  // Returns the files that were attached, but whose references couldn't be written.
+  Writes unnamed_files() const { return unnamed_files_; }
   // Returns the keys of the first few.
   std::string describe(const Writes& writes) const;
 
@@ -75,6 +77,7 @@ class Ledger {
   std::string next_value() const;
 
   std::vector<Entry> entries_;
+  Writes unnamed_files_;
   std::set<std::string> writers_;  // Their stores.
 };
 

@@ -206,6 +206,7 @@ bool Remedies::mend_data(Host& host, const Finding& finding) {
   using enum Finding::Code;
   if (finding.code == files_lost || finding.code == files_damaged) {
     ledger_.attach_again(host, ledger_.files_named_by(oracle_.look_at(host)));
+    if (finding.code == files_damaged) ledger_.attach_again(host, ledger_.unnamed_files());
     return true;
   }
   if (finding.code == values_damaged)
