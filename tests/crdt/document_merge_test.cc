@@ -175,6 +175,7 @@ TEST(DocumentMerge, AnElementThatBothReplaceStaysOne) {
 
 TEST(DocumentMerge, AnUntouchedElementStaysOnceAndInItsPlace) {
   EXPECT_EQ(merged(R"(["blurred","good"])", R"(["good"])", R"(["good","new"])"), R"(["good","new"])");
+  EXPECT_EQ(merged(R"(["a","b"])", R"(["a"])", R"(["b","new"])"), R"(["new"])");
   EXPECT_EQ(merged("[1,2,3]", "[1,3]", "[3,2,1]"), "[3,1]");
   EXPECT_THAT(merged("[1,2,3]", "[2,3]", "[3,2,1]"), AnyOf("[3,2]", "[3,2,1]"));
   EXPECT_EQ(merged("[20,20,50,10]", "[20,20,10]", "[20,20,10,30]"), "[20,20,10,30]");
