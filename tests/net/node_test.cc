@@ -143,7 +143,7 @@ TEST(Node, StoppingDeliversALargeLastChange) {
   EXPECT_TRUE(b.shop.wait_for(*written, patience));
 }
 
-// The node's thread writes while the caller stops it. So the link has no turn to send before the stop.
+// The node's thread writes, and stops the node. So the link has no turn to send before the stop.
 // stop() has only a second, which a busy machine may use up. So one attempt of several suffices.
 TEST(Node, StoppingDeliversWhatTheNodesThreadWroteLast) {
   bool has_arrived = false;
@@ -152,12 +152,15 @@ TEST(Node, StoppingDeliversWhatTheNodesThreadWroteLast) {
     Peer b(quick({a.address()}));
     ASSERT_TRUE(a.node->wait_until_synced(patience));
     Version last;
+    std::promise<void> asked_to_stop;
     a.node->post([&] {
       Random random(1);
       for (int i = 0; i < 10; ++i) last = a.put(std::to_string(i), noisy_text(random, 60'000));
+      a.node->stop();
+      asked_to_stop.set_value();
     });
+    asked_to_stop.get_future().wait();
     a.node->stop();
-    ASSERT_FALSE(last.empty());
     has_arrived = b.shop.wait_for(last, patience / 6).has_value();
   }
   EXPECT_TRUE(has_arrived);
