@@ -49,6 +49,10 @@ TEST(Stories, APartialAnswerIsNotTheLastWord) {
   expect_to_pass(
       "set bootstrap 30s; start a ephemeral; bootstrap a; settle; write a; dns b partial; "
       "start b ephemeral; await b; calm");
+  // The two new hubs first find only each other, and the old one doesn't dial them.
+  expect_to_pass(
+      "set bootstrap 30s; start c ephemeral; bootstrap c; settle; write c; dns c stale; dns a partial; "
+      "dns b partial; start a ephemeral; start b ephemeral; await a; calm");
 }
 
 TEST(Stories, ANewHubWaitsForTheKeyspaceOfItsVersion) {
@@ -370,7 +374,7 @@ TEST(Stories, AMemberThatLeavesTakesNoMajorityAlong) {
 }
 
 TEST(Stories, AHubThatNoPeerCanLoadFromIsNotHealthy) {
-  expect_to_pass("start a lasting; lose-write a; start b device; calm");
+  expect_to_pass("start a lasting; lose-write a; start b device; wait 2s; expect-warning a; calm");
 }
 
 TEST(Stories, AHubThatLacksTheChangesOfADamagedMemberWarnsInTime) {
