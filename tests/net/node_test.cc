@@ -148,19 +148,21 @@ TEST(Node, StoppingDeliversALargeLastChange) {
 TEST(Node, StoppingDeliversWhatTheNodesThreadWroteLast) {
   bool has_arrived = false;
   for (int attempt = 0; attempt < 6 && !has_arrived; ++attempt) {
-    Peer a(quick());
+    auto options = quick();
+    options.write_queue_bytes_max = 4096;  // Each turn sends one push, so the stop comes before the last.
+    options.session.push_bytes = 4096;
+    Peer a(options);
     Peer b(quick({a.address()}));
     ASSERT_TRUE(a.node->wait_until_synced(patience));
     Version last;
     std::promise<void> asked_to_stop;
     a.node->post([&] {
       Random random(1);
-      for (int i = 0; i < 10; ++i) last = a.put(std::to_string(i), noisy_text(random, 60'000));
+      for (int i = 0; i < 30; ++i) last = a.put(std::to_string(i), noisy_text(random, 20'000));
       a.node->stop();
       asked_to_stop.set_value();
     });
     asked_to_stop.get_future().wait();
-    a.node->stop();
     has_arrived = b.shop.wait_for(last, patience / 6).has_value();
   }
   EXPECT_TRUE(has_arrived);
