@@ -159,6 +159,26 @@ TEST(Error, PrintsItsCodeAndDetail) {
   EXPECT_EQ(to_string(Error{Errc::closed, ""}), "closed");
 }
 
+Result<int> half(int number) {
+  if (number % 2 != 0) return failure(Errc::invalid_argument, "odd");
+  return number / 2;
+}
+
+TEST(Result, ChainsLikeAnExpected) {
+  EXPECT_EQ(half(8).and_then(half).value(), 2);
+  EXPECT_EQ(half(6).and_then(half).error().detail, "odd");
+  EXPECT_EQ(half(3).or_else([](const Error&) { return half(2); }).value(), 1);
+  EXPECT_FALSE(half(3).and_then([](int) { return Result<void>(); }));
+}
+
+TEST(Result, IsMadeInPlaceOrFromAResultOfAnotherType) {
+  EXPECT_EQ(Result<std::string>(tl::in_place, 3U, 'x').value(), "xxx");
+  const Result<long> wide = half(4);
+  const Result<long> failed = half(5);
+  EXPECT_EQ(*wide, 2);
+  EXPECT_EQ(failed.error().detail, "odd");
+}
+
 // --- Versions ------------------------------------------------------------------
 
 Version version(std::initializer_list<Version::Entry> entries) {

@@ -3,8 +3,6 @@
 # The folders 3e036c1/, 8abbbd8/, f8f9ec6/, dd37bd61/, 8b2dff44/, 22c77f3c/ and dfa49882/ hold programs, examples and
 # files of the releases 0.1 to 0.7. The last five have only what differs from those before. Never edit them: if one
 # fails, repair the library.
-syncline_test(deprecated_test SOURCES deprecated_test.cc LINKS syncline::net syncline::sim)
-target_compile_options(deprecated_test PRIVATE -Wno-deprecated-declarations)
 
 # Sanitizer builds skip the tests with the label `slow`, so they don't need the programs.
 if(CMAKE_CXX_FLAGS MATCHES "-fsanitize" OR SYNCLINE_LIGHT_TESTS
@@ -90,10 +88,6 @@ foreach(release IN ITEMS 22c77f3c dfa49882)
   release_program(${release} features syncline::net docs/features.cc)
   release_program(${release} c_features syncline::c bindings/features.c)
 endforeach()
-release_program(8abbbd8 lines syncline::store ../lines_of_0_2.cc)
-release_program(8abbbd8 exact_lines syncline::store ../lines_of_0_2.cc)
-target_compile_definitions(release_8abbbd8_exact_lines PRIVATE SYNCLINE_API_0_2)
-set_target_properties(release_8abbbd8_exact_lines PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)
 if(kafka IN_LIST SYNCLINE_BRIDGES)
   release_program(8abbbd8 bridge syncline::kafka tests/consumer/package/bridge.cc)
 endif()

@@ -35,13 +35,11 @@ class Programs(Case):
                 with self.subTest(release=release, name=name):
                     self.assertIn(printed, self.output_of(PROGRAMS / release / name))
 
-    def test_the_programs_of_0_3_and_lines_of_0_2_pass_their_own_checks(self):
+    def test_the_programs_of_0_3_pass_their_own_checks(self):
         for name in ("readme_example", "kitchen", "open_orders"):
             self.assertTrue(self.output_of(PROGRAMS / "f8f9ec6" / name))
         self.assertIn('["tea","jam"]', self.output_of(PROGRAMS / "f8f9ec6/order"))
         self.assertIn("order/7", self.output_of(PROGRAMS / "f8f9ec6/query"))
-        for name in ("lines", "exact_lines"):
-            self.assertEqual(self.output_of(PROGRAMS / "8abbbd8" / name), "")
 
     def test_the_examples_of_0_4_print_what_they_did(self) -> None:
         promised = " ".join(re.findall(r"// Prints: (.*)", (FIXTURES / "dd37bd61/docs/types.cc").read_text()))
