@@ -13,7 +13,8 @@
 //
 // Fork: A child process must neither use nor free a handle of its parent. docs/c.md says what it may open.
 //
-// Compatibility: Later versions of libsyncline.so.0 only add functions, codes, options and members in JSON.
+// Compatibility: A program that follows the last release's docs keeps working, unless CHANGELOG.md names a
+// break and its upgrade step. Expect further functions, codes, options and members in JSON.
 #pragma once
 
 #include <stddef.h>

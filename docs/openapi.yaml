@@ -1945,15 +1945,15 @@ paths:
       operationId: convertStore
       tags: [Operating]
       x-needs: operating
-      summary: Change the format of the store
+      summary: Pack the documents of an older store
       description: >-
         Other requests go on meanwhile. After a failure, the data is whole, so repeat the request.
       parameters:
         - name: format
           in: query
           required: true
-          description: Format 7 keeps documents in compressed blocks. Release 0.6 reads only format 6.
-          schema: {type: integer, enum: [6, 7]}
+          description: Format 7 keeps documents in compressed blocks.
+          schema: {type: integer, enum: [7]}
       responses:
         '200':
           description: The store has the format.
@@ -2860,7 +2860,6 @@ components:
         next: {$ref: '#/components/schemas/Next'}
 
     Stage: {type: string, enum: [receiving, merging, moving, interrupted, paused]}
-    EditRows: {type: array, items: {$ref: '#/components/schemas/EditRow'}}
     # `make calls` writes this from calls/features/.
     Delivery:
       description: "How one keyspace stands with its hubs."

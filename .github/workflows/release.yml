@@ -1,4 +1,4 @@
-# For a tag such as v0.6.0, builds and tests what users install, and attaches it to the tag's release.
+# For a tag such as v0.9.0, builds and tests what users install, and attaches it to the tag's release.
 name: Release
 
 on:

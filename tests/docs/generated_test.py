@@ -79,11 +79,11 @@ class Reference(unittest.TestCase):
         api, internal = map(headers_in, (ROOT / "docs/headers.md").read_text().split("## Internal"))
         installed = set(Path(os.environ["SYNCLINE_BUILD"], "public_headers.txt").read_text().split())
         self.assertEqual(installed - api - internal, set(), "list it as API in docs/headers.md, or hide it")
-        self.assertEqual(len(internal), 108, "the internal headers are frozen")
+        self.assertEqual(len(internal), 98, "install no further internal header")
         self.assertEqual({path for path in api | internal if not (ROOT / path).is_file()}, set())
         # A build may leave the optional libraries out.
         core = {path for path in api | internal if path.startswith(("crdt/", "wire/", "sync/", "store/"))}
-        self.assertEqual(core - installed, set(), "programs of earlier releases may include it")
+        self.assertEqual(core - installed, set(), "install it, or remove it from docs/headers.md")
         documented = re.findall(r"[\w/]+/\w+\.h\b", (ROOT / "docs/reference/cpp.doxyfile").read_text())
         self.assertEqual(set(documented) - api, set())
 
