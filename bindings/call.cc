@@ -7,7 +7,6 @@
 #include <mutex>
 #include <set>
 
-#include "crdt/deprecated.h"
 #include "store/access/interruption.h"
 
 namespace syncline::bindings {
@@ -54,7 +53,6 @@ bool is_thread_busy() {
 
 }  // namespace
 
-SYNCLINE_DEPRECATED_USE_BEGIN
 sl_code code_of(Errc code) {
   switch (code) {
     case Errc::invalid_argument:
@@ -97,12 +95,9 @@ sl_code code_of(Errc code) {
       return sl_no_peer;
     case Errc::denied:
       return sl_denied;
-    case Errc::joining:  // No call fails with it.
-      break;
   }
   return sl_internal;
 }
-SYNCLINE_DEPRECATED_USE_END
 
 sl_code catch_errors(absl::FunctionRef<void()> body) noexcept {
   try {

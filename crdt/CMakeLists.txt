@@ -17,7 +17,6 @@ syncline_library(crdt UMBRELLA
     counter.h
     counter_logic.h
     crdt.h
-    deprecated.h
     distribution.h
     document.h
     document/calls.h
@@ -51,6 +50,7 @@ syncline_library(crdt UMBRELLA
     lww_logic.h
     moved_totals.h
     mv_logic.h
+    misuse.h
     mv_register.h
     operation.h
     or_map.h
@@ -96,10 +96,8 @@ syncline_library(crdt UMBRELLA
     uniques_logic.h
     uniques_summary.h
     value.h
-    value_content.h
     value_traits.h
     version.h
-    version_entries.h
     wide.h
   SOURCES
     actor_dots.cc

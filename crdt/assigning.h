@@ -101,19 +101,4 @@ void assign_elements(A& access, Place place, Type type, std::vector<Value> value
   }
 }
 
-// Adds one element to an object of the shape `elements`, unless it is there. Returns whether it wrote.
-template <LeafAccess A>
-[[deprecated("use assign_elements()")]] bool assign_element(A& access, Place place, Type type,
-                                                            const Value& value) {
-  if (type == Type::mv_register) {
-    const auto values = mv_get(access, type, place);
-    return std::find(values.begin(), values.end(), value) == values.end() &&
-           mv_set(access, type, place, value);
-  }
-  const std::string bytes = value.to_bytes();
-  if (set_contains(access, type, place, bytes)) return false;
-  set_insert(access, type, place, bytes);
-  return true;
-}
-
 }  // namespace syncline

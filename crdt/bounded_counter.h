@@ -24,7 +24,6 @@ template <class Home>
 class BasicBoundedView {
  public:
   explicit BasicBoundedView(Home&& home) : home_(std::move(home)) {}
-  [[deprecated("move the home")]] explicit BasicBoundedView(const Home& home) : home_(home) {}
 
   // Returns what is left of all that was added, or 0 if nothing was.
   typename Home::template Answer<std::int64_t> total() const {
@@ -84,8 +83,6 @@ template <LeafAccess A>
 class BasicBoundedWriter : public BasicBoundedView<WriteHome<A>> {
  public:
   using BasicBoundedView<WriteHome<A>>::BasicBoundedView;  // Takes a WriteHome<A>.
-  [[deprecated("pass a WriteHome")]] BasicBoundedWriter(A& access, Place place)
-      : BasicBoundedView<WriteHome<A>>(WriteHome<A>(access, place)) {}
 
   using BasicBoundedView<WriteHome<A>>::available;
   // Returns how much this change can still spend.

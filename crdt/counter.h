@@ -16,7 +16,6 @@ template <class Home, Type type>
 class BasicCounterView {
  public:
   explicit BasicCounterView(Home&& home) : home_(std::move(home)) {}
-  [[deprecated("move the home")]] explicit BasicCounterView(const Home& home) : home_(home) {}
 
   // Returns 0 if the counter doesn't exist. Clamped to 64 bits. O(actors that counted).
   typename Home::template Answer<std::int64_t> total() const {
@@ -38,8 +37,6 @@ template <LeafAccess A, Type type>
 class BasicCounterWriter : public BasicCounterView<WriteHome<A>, type> {
  public:
   using BasicCounterView<WriteHome<A>, type>::BasicCounterView;  // Takes a WriteHome<A>.
-  [[deprecated("pass a WriteHome")]] BasicCounterWriter(A& access, Place place)
-      : BasicCounterView<WriteHome<A>, type>(WriteHome<A>(access, place)) {}
 
   // Adds `by`, which may be negative. 0 writes nothing. Fails the change with `invalid_argument` if a
   // GCounter would count down, and with `overflow` if this actor's additions or subtractions would exceed 64

@@ -3,11 +3,8 @@
 #include <cstdio>
 #include <cstdlib>
 
-#include "crdt/deprecated.h"
-
 namespace syncline {
 
-SYNCLINE_DEPRECATED_USE_BEGIN
 const char* name(Errc code) noexcept {
   switch (code) {
     case Errc::invalid_argument:
@@ -50,12 +47,9 @@ const char* name(Errc code) noexcept {
       return "no_peer";
     case Errc::denied:
       return "denied";
-    case Errc::joining:
-      return "joining";
   }
   return "unknown";
 }
-SYNCLINE_DEPRECATED_USE_END
 
 std::string to_string(const Error& error) {
   return error.detail.empty() ? name(error.code) : std::string(name(error.code)) + ": " + error.detail;

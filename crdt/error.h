@@ -7,8 +7,8 @@
 #include <type_traits>
 #include <utility>
 
-#include "deprecated.h"
 #include "export.h"
+#include "misuse.h"
 
 namespace syncline {
 
@@ -35,7 +35,6 @@ enum class Errc {
   disk_full,         // The disk is full: the commit was undone. Reads still work; make room and try again.
   no_peer,           // No peer is connected that could be asked. Nothing changed; try again later.
   denied,            // The policy of the hubs forbids it. Nothing changed.
-  joining [[deprecated("no call fails with it: a keyspace is always usable"), maybe_unused]],
 };
 
 // Returns the code's name as it is written above.
@@ -73,7 +72,7 @@ concept CanBeFalse = std::constructible_from<bool, const T&>;
 //
 // It is a tl::expected that never returns a reference into a temporary. So this loop is safe:
 //   for (const Value& each : *shop.set("cart").elements())
-// `->` on a temporary is the exception, and is deprecated: give the result a name first.
+// `->` would return one, so it doesn't compile on a temporary.
 //
 // `if (result)` tests for success, also if T is a bool, a number or an optional. Testing such a temporary
 // gets a warning, because `if (shop.set("admins").contains("guest"))` is true for every guest.
@@ -112,8 +111,7 @@ class SYNCLINE_NODISCARD Result : public tl::expected<T, Error> {
   T operator*() && { return std::move(*checked()); }
   T* operator->() & { return checked(); }
   const T* operator->() const& { return checked(); }
-  [[deprecated("give the Result a name first")]] T* operator->() && { return checked(); }
-  [[deprecated("give the Result a name first")]] const T* operator->() const&& { return checked(); }
+  const T* operator->() const&& = delete;  // Give the Result a name first, or use value().
 
   T& value() & { return Base::value(); }
   const T& value() const& { return Base::value(); }

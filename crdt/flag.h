@@ -14,7 +14,6 @@ template <class Home, Type type>
 class BasicFlagView {
  public:
   explicit BasicFlagView(Home&& home) : home_(std::move(home)) {}
-  [[deprecated("move the home")]] explicit BasicFlagView(const Home& home) : home_(home) {}
 
   // Returns false if the flag was never touched. O(log leaves).
   typename Home::template Answer<bool> enabled() const {
@@ -31,8 +30,6 @@ template <LeafAccess A, Type type>
 class BasicFlagWriter : public BasicFlagView<WriteHome<A>, type> {
  public:
   using BasicFlagView<WriteHome<A>, type>::BasicFlagView;  // Takes a WriteHome<A>.
-  [[deprecated("pass a WriteHome")]] BasicFlagWriter(A& access, Place place)
-      : BasicFlagView<WriteHome<A>, type>(WriteHome<A>(access, place)) {}
 
   // The call that wins over concurrent ones writes even if the flag already is as wanted.
   void enable() { flag_enable(this->home_.access(), type, this->home_.place()); }

@@ -12,7 +12,6 @@
 #include <string_view>
 #include <utility>
 
-#include "deprecated.h"
 #include "leaf_access.h"
 #include "leaf_map.h"
 #include "operation.h"
@@ -63,33 +62,12 @@ class WriteHome {
   A& access() const { return access_; }
   // The place lives as long as this home.
   Place place() const& { return place_.get(); }
-  // The place of a temporary home lives as long as the change.
-  [[deprecated("give the home a name first")]] Place place() const&& {
-    SYNCLINE_DEPRECATED_USE_BEGIN
-    return Place::at(access_.keep(place_.get().path()));
-    SYNCLINE_DEPRECATED_USE_END
-  }
+  Place place() const&& = delete;  // Give the home a name first.
 
  private:
   A& access_;
   OwnedPlace place_;
 };
-
-// Makes the Writer of a data type from its home.
-template <class Writer, LeafAccess A>
-Writer make_writer(WriteHome<A>&& home) {
-  return Writer(std::move(home));
-}
-// Makes a Writer that takes an access and a place instead. The place lives as long as the change.
-template <class Writer, LeafAccess A>
-requires(!std::constructible_from<Writer, WriteHome<A>> && std::constructible_from<Writer, A&, Place>)
-    [[deprecated("construct the Writer of your type from a WriteHome, and keep that")]] Writer
-    make_writer(WriteHome<A>&& home) {
-  A& access = home.access();
-  SYNCLINE_DEPRECATED_USE_BEGIN
-  return Writer(access, std::move(home).place());
-  SYNCLINE_DEPRECATED_USE_END
-}
 
 // The home in leaves that are only read: those of a type that is used alone, or of a keyspace at one moment.
 // R is a LeafReader and must outlive the home.

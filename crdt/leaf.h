@@ -34,7 +34,6 @@ struct LiveDot {
 
 // The live dots of one leaf, sorted. An empty leaf doesn't exist.
 using LiveDots = std::vector<LiveDot>;
-using Leaf [[deprecated("use LiveDots")]] = LiveDots;
 
 // Merges two states of a leaf and appends the result to `merged`. O(dots).
 //

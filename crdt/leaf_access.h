@@ -104,13 +104,6 @@ inline std::string_view write_leaf_key(std::string& buffer, Place place, Type ty
   return out.view();
 }
 
-// Like write_leaf_key(), but `buffer` then holds exactly the key. That takes a little longer.
-inline std::string_view build_leaf_key(std::string& buffer, Place place, Type type,
-                                       std::string_view element) {
-  buffer.resize(write_leaf_key(buffer, place, type, element).size());
-  return buffer;
-}
-
 // Finds the path element of a leaf whose type isn't a map of objects: the bytes after the leaf_prefix(),
 // which has `prefix_size` bytes. Unescapes it into `buffer` only if needed. Returns false if more elements
 // follow, or if `leaf` isn't a leaf key.

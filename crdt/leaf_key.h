@@ -197,13 +197,11 @@ class Place {
   Place() = default;  // The empty key, where types used alone are.
   template <class Text>
   requires(std::convertible_to<const Text&, std::string_view>) Place(const Text& key) : Place(key, false) {}
-  [[deprecated("give the string a name first")]] Place(std::string&& key) : Place(key, false) {}
+  Place(std::string&& key) = delete;  // Give the string a name first.
   // Returns the place whose path() is `path`.
   static Place at(std::string_view path) { return {path, true}; }
   template <std::same_as<std::string> Text>
-  [[deprecated("give the string a name first")]] static Place at(Text&& path) {
-    return {path, true};
-  }
+  static Place at(Text&& path) = delete;  // Give the string a name first.
 
   // Appends what the keys of all leaves at this place start with.
   void append_to(std::string& out) const {
@@ -286,9 +284,7 @@ struct ObjectLeaf {
 // object. Borrows `leaf`.
 SYNCLINE_EXPORT std::optional<ObjectLeaf> object_leaf(std::string_view leaf);
 template <std::same_as<std::string> Text>
-[[deprecated("give the string a name first")]] std::optional<ObjectLeaf> object_leaf(Text&& leaf) {
-  return object_leaf(std::string_view(leaf));
-}
+std::optional<ObjectLeaf> object_leaf(Text&& leaf) = delete;  // Give the string a name first.
 
 // Returns the document that has this leaf, even in one of its arrays, texts or counters. Borrows `leaf`.
 SYNCLINE_EXPORT std::optional<ObjectLeaf> enclosing_document(std::string_view leaf);

@@ -301,20 +301,6 @@ bool LeafMap::write_row(detail::LoneRow& delta, const ActorId& actor, std::strin
   return true;
 }
 
-const ChainedLeaf* LeafMap::lone_leaf(const ActorId& actor) const {
-  const Chained* found = nullptr;
-  std::size_t count = 0;
-  for_each_place({actor, 0}, ~std::uint64_t{0},
-                 [&](const Dot&, const Chained& leaf) { found = &leaf, ++count; });
-  return count == 1 && found->dots().size() == 1 ? found : nullptr;
-}
-
-void LeafMap::renew(LeafMap& delta, const Chained& lone, std::string_view bytes, std::uint64_t first) {
-  const ActorId actor = lone.dots().front().dot.actor;
-  put(delta, actor, lone.key(), {0, std::string(bytes)});
-  repeat_writes(delta, actor, first);
-}
-
 void LeafMap::repeat_writes(LeafMap& delta, const ActorId& actor, std::uint64_t first) const {
   for_each_place({actor, 0}, ~std::uint64_t{0}, [&delta](const Dot& dot, const Chained& leaf) {
     if (!delta.context_.contains(dot))

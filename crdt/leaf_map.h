@@ -7,7 +7,6 @@
 // Not thread-safe. A copy is independent.
 #pragma once
 
-#include <forward_list>
 #include <functional>
 #include <map>
 #include <memory>
@@ -154,12 +153,6 @@ class SYNCLINE_EXPORT LeafMap {
   bool write_row(detail::LoneRow& delta, const ActorId& actor, std::string_view leaf,
                  const std::optional<PayloadView>& payload);
 
-  // Returns the leaf whose only dot is the actor's only live dot, or null.
-  [[deprecated("use dots_at()")]] const detail::ChainedLeaf* lone_leaf(const ActorId& actor) const;
-  // Calls put() for the actor and the key of a lone_leaf(), and then repeat_writes().
-  [[deprecated("use put() and repeat_writes()")]] void renew(LeafMap& delta, const detail::ChainedLeaf& lone,
-                                                             std::string_view bytes, std::uint64_t first);
-
   // Adds the actor's live dots to `delta`, and makes it cover the actor's counters from `first` on. So it
   // replaces earlier deltas that were lost. O(live dots of the actor * log leaves).
   void repeat_writes(LeafMap& delta, const ActorId& actor, std::uint64_t first) const;
@@ -285,11 +278,6 @@ class SYNCLINE_EXPORT LeafEdit {
   const ActorId& self() const { return self_; }
   std::uint64_t hlc() const { return hlc_; }
   std::string& key_buffer() { return key_buffer_; }
-  // Returns a copy that lives as long as this change.
-  [[deprecated("keep a WriteHome or an OwnedPlace, which own their bytes")]] std::string_view keep(
-      std::string_view bytes) {
-    return kept_.emplace_front(bytes);
-  }
   Slot open(std::string_view leaf) const { return Slot{std::string(leaf)}; }
   template <class See>
   void for_each_live(std::string_view leaf, See&& see) const {
@@ -347,7 +335,6 @@ class SYNCLINE_EXPORT LeafEdit {
   Undo undo_;
   std::uint64_t first_counter_ = 0;  // 0 until a row is written.
   std::string key_buffer_;
-  std::forward_list<std::string> kept_;
   std::vector<Written> written_;
   std::optional<Error> error_;
 };

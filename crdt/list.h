@@ -98,7 +98,7 @@ class BasicListWriter : public BasicListView<WriteHome<A>> {
   Place place() const { return this->home_.place(); }
   template <class T>
   typename T::template Writer<A> writer(std::string_view id) const {
-    return make_writer<typename T::template Writer<A>>(this->home_.below(Type::list, id));
+    return typename T::template Writer<A>(this->home_.below(Type::list, id));
   }
 };
 

@@ -28,15 +28,6 @@ struct AloneClock {
   std::uint64_t hlc() const { return now; }
   std::uint64_t now;
 };
-
-// Returns whether a live write to the register or field has this valid timestamp.
-template <LeafAccess A>
-bool has_timestamp(A& access, Place place, Type type, std::string_view field, std::uint64_t timestamp) {
-  bool found = false;
-  access.for_each_live(access.open(write_leaf_key(access.key_buffer(), place, type, field)),
-                       [&](const LiveDotView& seen) { found = found || seen.stamp == timestamp; });
-  return found && timestamp < Hlc::stamp_max;
-}
 }  // namespace detail
 
 // Reads a register. A value that isn't a T reads as nothing.
@@ -44,15 +35,11 @@ template <class Home, class T>
 class BasicRegisterView {
  public:
   explicit BasicRegisterView(Home&& home) : home_(std::move(home)) {}
-  [[deprecated("move the home")]] explicit BasicRegisterView(const Home& home) : home_(home) {}
 
   // Returns the value, or nothing if it was never set or was cleared. O(log leaves).
   typename Home::template Answer<std::optional<T>> value() const {
     return detail::look_repeatable<T>(
         home_, [](auto& reader, Place place) { return detail::object_of<T>(register_get(reader, place)); });
-  }
-  [[deprecated("use value()")]] typename Home::template Answer<std::optional<T>> get() const {
-    return value();
   }
 
  protected:
@@ -64,8 +51,6 @@ template <LeafAccess A, class T>
 class BasicRegisterWriter : public BasicRegisterView<WriteHome<A>, T> {
  public:
   using BasicRegisterView<WriteHome<A>, T>::BasicRegisterView;  // Takes a WriteHome<A>.
-  [[deprecated("pass a WriteHome")]] BasicRegisterWriter(A& access, Place place)
-      : BasicRegisterView<WriteHome<A>, T>(WriteHome<A>(access, place)) {}
 
   void set(const T& value) {
     register_set(this->home_.access(), this->home_.place(), ValueTraits<T>::to_value(value));
@@ -73,12 +58,6 @@ class BasicRegisterWriter : public BasicRegisterView<WriteHome<A>, T> {
   bool set_at(std::uint64_t timestamp, const T& value) {
     return register_set(this->home_.access(), this->home_.place(), ValueTraits<T>::to_value(value),
                         timestamp);
-  }
-  // Like set_at(), but changes nothing if the present value has an equal timestamp.
-  [[deprecated("use set_at(timestamp, value)")]] bool set(const T& value, std::uint64_t timestamp) {
-    return !detail::has_timestamp(this->home_.access(), this->home_.place(), Type::lww_register, {},
-                                  timestamp) &&
-           set_at(timestamp, value);
   }
   // Removes the value. A concurrent set() survives. Returns false if there was none.
   bool clear() { return register_clear(this->home_.access(), this->home_.place()); }
@@ -89,7 +68,6 @@ template <class Home, class T>
 class BasicFieldsView {
  public:
   explicit BasicFieldsView(Home&& home) : home_(std::move(home)) {}
-  [[deprecated("move the home")]] explicit BasicFieldsView(const Home& home) : home_(home) {}
 
   // Returns the field's value, or nothing if there is no such field. O(log leaves).
   typename Home::template Answer<std::optional<T>> find(std::string_view field) const {
@@ -100,10 +78,6 @@ class BasicFieldsView {
         return detail::object_of<T>(map_get(reader, place, field));
       }
     });
-  }
-  [[deprecated("use find()")]] typename Home::template Answer<std::optional<T>> get(
-      std::string_view field) const {
-    return find(field);
   }
   typename Home::template Answer<std::size_t> size() const {  // O(size).
     return detail::look_repeatable<T>(home_, [](auto& reader, Place place) {
@@ -147,8 +121,6 @@ template <LeafAccess A, class T>
 class BasicFieldsWriter : public BasicFieldsView<WriteHome<A>, T> {
  public:
   using BasicFieldsView<WriteHome<A>, T>::BasicFieldsView;  // Takes a WriteHome<A>.
-  [[deprecated("pass a WriteHome")]] BasicFieldsWriter(A& access, Place place)
-      : BasicFieldsView<WriteHome<A>, T>(WriteHome<A>(access, place)) {}
 
   // Writes a field. This write beats all that this replica has. Among concurrent writes, the greatest by
   // (timestamp, actor, counter) wins.
@@ -161,13 +133,6 @@ class BasicFieldsWriter : public BasicFieldsView<WriteHome<A>, T> {
   bool set_at(std::uint64_t timestamp, std::string_view field, const T& value) {
     return map_set(this->home_.access(), this->home_.place(), field, ValueTraits<T>::to_value(value),
                    timestamp);
-  }
-  // Like set_at(), but changes nothing if the present value has an equal timestamp.
-  [[deprecated("use set_at(timestamp, field, value)")]] bool set(std::string_view field, const T& value,
-                                                                 std::uint64_t timestamp) {
-    return !detail::has_timestamp(this->home_.access(), this->home_.place(), Type::lww_map, field,
-                                  timestamp) &&
-           set_at(timestamp, field, value);
   }
   // Removes a field. A concurrent set() survives. Returns false if there was none.
   bool erase(std::string_view field) { return map_remove(this->home_.access(), this->home_.place(), field); }
@@ -283,10 +248,6 @@ class LwwMap : public Standalone<LwwMap<T>> {
   template <class Visit>
   void for_each(std::string_view from, Visit&& visit) const {
     View<AloneHome>(this->home()).for_each(from, std::forward<Visit>(visit));
-  }
-  template <class Visit>
-  [[deprecated("use for_each(\"\", visit)")]] void for_each(Visit&& visit) const {
-    for_each({}, std::forward<Visit>(visit));
   }
 
   static bool dot_is_valid(std::string_view, const LiveDot& live) {

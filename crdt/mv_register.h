@@ -30,7 +30,6 @@ template <class Home, class T, Type type>
 class BasicMvView {
  public:
   explicit BasicMvView(Home&& home) : home_(std::move(home)) {}
-  [[deprecated("move the home")]] explicit BasicMvView(const Home& home) : home_(home) {}
 
   // Returns all values that no later write replaced, unique and in the order of their canonical bytes. There
   // are several only after concurrent writes. There is none if the register was never set or was cleared.
@@ -55,8 +54,6 @@ template <LeafAccess A, class T, Type type>
 class BasicMvWriter : public BasicMvView<WriteHome<A>, T, type> {
  public:
   using BasicMvView<WriteHome<A>, T, type>::BasicMvView;  // Takes a WriteHome<A>.
-  [[deprecated("pass a WriteHome")]] BasicMvWriter(A& access, Place place)
-      : BasicMvView<WriteHome<A>, T, type>(WriteHome<A>(access, place)) {}
 
   // Writes a value, which replaces the present ones. Returns whether it did: a MaxRegister or MinRegister
   // ignores a value that isn't greater, or less.

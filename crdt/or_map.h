@@ -17,7 +17,6 @@ template <class Home, Type type>
 class BasicMapView {
  public:
   explicit BasicMapView(Home&& home) : home_(std::move(home)) {}
-  [[deprecated("move the home")]] explicit BasicMapView(const Home& home) : home_(home) {}
 
   // Returns the object of type T under a name, whether it exists or not: map.at<PnCounter>("likes").total(),
   // or map.at<OrMap>("address").at<...>(...).
@@ -58,14 +57,12 @@ template <LeafAccess A, Type type>
 class BasicMapWriter : public BasicMapView<WriteHome<A>, type> {
  public:
   using BasicMapView<WriteHome<A>, type>::BasicMapView;  // Takes a WriteHome<A>.
-  [[deprecated("pass a WriteHome")]] BasicMapWriter(A& access, Place place)
-      : BasicMapView<WriteHome<A>, type>(WriteHome<A>(access, place)) {}
 
   // Returns the object of type T under a name, to read and write it. Writing creates it and the maps around
   // it. Maps nest at most 32 deep: below that the change fails with `too_large`.
   template <class T>
   typename T::template Writer<A> at(std::string_view name) const {
-    return make_writer<typename T::template Writer<A>>(this->home_.below(type, name));
+    return typename T::template Writer<A>(this->home_.below(type, name));
   }
   // Removes everything under a name, of every type and at every depth. Only concurrent writes survive.
   // Returns whether there was anything. O(leaves under the name).
@@ -110,10 +107,7 @@ requires(is_map(map_type)) class NestedMap : public Standalone<NestedMap<map_typ
     return View<AloneHome>(this->home()).template at<T>(name);
   }
   template <class T>
-  [[deprecated("give the map a name first")]] typename T::template View<AloneHome> at(
-      std::string_view name) const&& {
-    return at<T>(name);
-  }
+  void at(std::string_view name) const&& = delete;  // Give the map a name first.
   bool contains(std::string_view name) const { return View<AloneHome>(this->home()).contains(name); }
   std::vector<std::pair<std::string, Type>> children() const {
     return View<AloneHome>(this->home()).children();

@@ -16,7 +16,6 @@ template <class Home, class T, Type type>
 class BasicSetView {
  public:
   explicit BasicSetView(Home&& home) : home_(std::move(home)) {}
-  [[deprecated("move the home")]] explicit BasicSetView(const Home& home) : home_(home) {}
 
   typename Home::template Answer<bool> contains(const T& element) const {  // O(log leaves).
     return detail::look_repeatable<T>(home_, [&element](auto& reader, Place place) {
@@ -65,8 +64,6 @@ template <LeafAccess A, class T, Type type>
 class BasicSetWriter : public BasicSetView<WriteHome<A>, T, type> {
  public:
   using BasicSetView<WriteHome<A>, T, type>::BasicSetView;  // Takes a WriteHome<A>.
-  [[deprecated("pass a WriteHome")]] BasicSetWriter(A& access, Place place)
-      : BasicSetView<WriteHome<A>, T, type>(WriteHome<A>(access, place)) {}
 
   // Adds an element. An OrSet and an RwSet write even if it is there. In an OrSet it thus survives a
   // concurrent erase().

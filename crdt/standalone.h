@@ -132,16 +132,6 @@ class Standalone {
     return delta;
   }
 
-  // Works like LeafMap::renew().
-  [[deprecated("use put_leaf() and repeat_writes()")]] void renew_leaf(Derived& delta,
-                                                                       const detail::ChainedLeaf& lone,
-                                                                       std::string_view bytes,
-                                                                       std::uint64_t first) {
-    SYNCLINE_DEPRECATED_USE_BEGIN
-    state_.leaves().renew(delta.state_.leaves(), lone, bytes, first);
-    SYNCLINE_DEPRECATED_USE_END
-  }
-
   // Adds the actor's live dots to a delta, and makes it cover the actor's counters from `first` on.
   void repeat_writes(Derived& delta, const ActorId& actor, std::uint64_t first) const {
     state_.look([&](const LeafMap& leaves) { leaves.repeat_writes(delta.state_.leaves(), actor, first); });

@@ -15,10 +15,9 @@
 #include <utility>
 #include <variant>
 
-#include "deprecated.h"
 #include "error.h"
 #include "export.h"
-#include "value_content.h"
+#include "misuse.h"
 
 namespace syncline {
 
@@ -80,20 +79,11 @@ class SYNCLINE_EXPORT Value {
   const double* real() const& { return std::get_if<double>(&data_); }
   const std::string* text() const& { return std::get_if<std::string>(&data_); }
   const Blob* blob() const& { return std::get_if<Blob>(&data_); }
-  std::optional<bool> boolean() && { return boolean() != nullptr ? std::optional(*boolean()) : std::nullopt; }
-#ifdef SYNCLINE_API_0_2
-  SYNCLINE_FORM_0_2 std::optional<std::int64_t> integer() && {
-    return ValueContent<std::int64_t>::of(integer());
-  }
-  SYNCLINE_FORM_0_2 std::optional<double> real() && { return ValueContent<double>::of(real()); }
-  SYNCLINE_FORM_0_2 std::optional<std::string> text() && { return ValueContent<std::string>::of(text()); }
-  SYNCLINE_FORM_0_2 std::optional<Blob> blob() && { return ValueContent<Blob>::of(blob()); }
-#else
-  ValueContent<std::int64_t> integer() && { return ValueContent<std::int64_t>::of(integer()); }
-  ValueContent<double> real() && { return ValueContent<double>::of(real()); }
-  ValueContent<std::string> text() && { return ValueContent<std::string>::of(text()); }
-  ValueContent<Blob> blob() && { return ValueContent<Blob>::of(blob()); }
-#endif
+  std::optional<bool> boolean() && { return take<bool>(); }
+  std::optional<std::int64_t> integer() && { return take<std::int64_t>(); }
+  std::optional<double> real() && { return take<double>(); }
+  std::optional<std::string> text() && { return take<std::string>(); }
+  std::optional<Blob> blob() && { return take<Blob>(); }
 
   // Returns canonical bytes: a tag, then the content. An integer takes the fewest bytes that keep the order.
   std::string to_bytes() const;
@@ -116,6 +106,12 @@ class SYNCLINE_EXPORT Value {
     std::uint64_t number;  // The number that is out of range, or 0 for null.
   };
   using Data = std::variant<Empty, bool, std::int64_t, double, std::string, Blob>;
+
+  template <class T>
+  std::optional<T> take() {
+    T* const content = std::get_if<T>(&data_);
+    return content != nullptr ? std::optional<T>(std::move(*content)) : std::nullopt;
+  }
 
   Data data_;
 };

@@ -13,11 +13,9 @@
 #include <utility>
 #include <vector>
 
-#include "deprecated.h"
 #include "dot.h"
 #include "error.h"
 #include "export.h"
-#include "version_entries.h"
 
 namespace syncline {
 
@@ -50,12 +48,8 @@ class SYNCLINE_EXPORT Version {
   void merge(const Version& other);
 
   // Sorted by actor. All counters are above 0.
-#ifdef SYNCLINE_API_0_2
-  SYNCLINE_FORM_0_2 std::span<const Entry> entries() const& {
-#else
-  VersionEntries entries() const& {
-#endif
-    return VersionEntries(only_.second != 0 ? std::span(&only_, 1) : std::span<const Entry>(entries_));
+  std::span<const Entry> entries() const& {
+    return only_.second != 0 ? std::span(&only_, 1) : std::span<const Entry>(entries_);
   }
   std::vector<Entry> entries() && { return std::move(spread()); }
   bool empty() const { return entries().empty(); }

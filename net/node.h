@@ -40,7 +40,6 @@
 #include <string_view>
 #include <vector>
 
-#include "../crdt/deprecated.h"
 #include "../crdt/error.h"
 #include "../crdt/export.h"
 #include "../store/pending.h"
@@ -112,11 +111,10 @@ struct NodeInfo {
 
 struct NodeEvent {
   enum class Kind {
-    appeared,  // The node is connected to the cluster.
-    moved,     // The device gets all changes from another hub than before.
-    left,      // The node said goodbye, or its last link closed four to five ticks ago, or timed out.
-    // The node has other tags than in its last event. The attribute lets a `switch` leave this kind out.
-    tags_changed [[maybe_unused]],
+    appeared,      // The node is connected to the cluster.
+    moved,         // The device gets all changes from another hub than before.
+    left,          // The node said goodbye, or its last link closed four to five ticks ago, or timed out.
+    tags_changed,  // The node has other tags than in its last event.
   };
   Kind kind{};
   NodeInfo node;
@@ -163,7 +161,6 @@ struct NodeMetrics {
   FileHealth store;
 };
 
-SYNCLINE_DEPRECATED_USE_BEGIN
 struct NodeOptions {
   // The name of the cluster, in 1 to 255 bytes. Required. Peers compare it first in each handshake, and the
   // replica belongs to this cluster from then on.
@@ -192,7 +189,6 @@ struct NodeOptions {
   // Allows unencrypted connections with other machines. The node then logs a warning. `security` needs no
   // such switch.
   bool insecure_plaintext = false;
-  [[deprecated("has no effect: where nodes can't reach each other, set `attach`")]] bool relay = false;
 
   // The time between comparisons. Each link varies it by up to a fifth. See also `idle_interval`.
   std::chrono::milliseconds tick_interval{1'000};
@@ -274,8 +270,7 @@ struct NodeOptions {
   // erased this much later, so choose more than the longest partition. Give all hubs the same value.
   std::chrono::milliseconds forget_after = std::chrono::hours(1);
   // On a device: lets its hubs gather changes and acknowledgements for this long, and send them together.
-  // That trades delay for processor time; see docs/operate/instances.md. At most `tick_interval`. Older hubs
-  // ignore it.
+  // That trades delay for processor time; see docs/operate/instances.md. At most `tick_interval`.
   //
   // The device's own changes leave at once, and so does the first change after a pause. A hub holds nothing
   // back while either side waits for sync, confirms, reads fresh data or stops.
@@ -304,7 +299,6 @@ struct NodeOptions {
   // loses data.
   bool reuse_ids = false;
 };
-SYNCLINE_DEPRECATED_USE_END
 
 struct LeaveOptions {
   // Leaves although data or a majority is lost with this replica. The log then names what is lost.
@@ -473,11 +467,6 @@ class SYNCLINE_EXPORT Node {
 
   // Returns the metrics of the node and its replica. O(links), and O(changes) for what peers lack.
   NodeMetrics metrics() const;
-  [[deprecated("use metrics().traffic")]] SessionMetrics traffic() const { return metrics().traffic; }
-  [[deprecated("use metrics().addresses")]] AddressMetrics addresses() const { return metrics().addresses; }
-  [[deprecated("use metrics().links.refused")]] std::uint64_t refusals() const {
-    return metrics().links.refused;
-  }
 
  private:
   friend struct Entrance;

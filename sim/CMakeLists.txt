@@ -9,13 +9,6 @@ syncline_library(sim UMBRELLA
     schedule.h
     sim.h
     world.h
-    # Their former names.
-    ../tests/sim/clock.h
-    ../tests/sim/faults.h
-    ../tests/sim/network.h
-    ../tests/sim/rng.h
-    ../tests/sim/schedule.h
-    ../tests/sim/world.h
   SOURCES
     clock.cc
     disk.cc

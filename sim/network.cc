@@ -280,7 +280,9 @@ void Network::deliver(const Place& place) {
   const Damage damaged = bytes.empty() ? Damage::none : damage(sender, bytes);
   ++frames_;
   receiver.heard = schedule_.now();
-  trace_ = mix(trace_, hash_bytes(bytes) + schedule_.now());
+  // A replica's first frame names its release. Only its size counts, so that two releases can run alike.
+  const bool is_first = !std::exchange(receiver.has_received, true);
+  trace_ = mix(trace_, (is_first ? bytes.size() : hash_bytes(bytes)) + schedule_.now());
   const auto taken = receiver.end->receive(bytes);
   if (!taken) hosts_.refused(to, from, taken.error(), sender.damaged);
   if (!taken || damaged == Damage::reset) cut(place.connection);

@@ -105,12 +105,8 @@ class SYNCLINE_EXPORT Keyspace {
   static constexpr std::size_t token_bytes_max = 256;
   static constexpr std::size_t presence_bytes_max = 1'024;
 
-#ifdef SYNCLINE_API_0_2
-  SYNCLINE_FORM_0_2 std::string name() const { return kept_name(); }
-#else
   // The text lives as long as the replica or any handle on its keyspaces.
   const std::string& name() const;
-#endif
 
   // Runs `write` and commits what it wrote as one change. Returns a version that covers the change. By then
   // the change is on disk, unless there is a ReplicaOptions::commit_window. An update that writes nothing
@@ -270,15 +266,6 @@ class SYNCLINE_EXPORT Keyspace {
   // number, too. So store this number with your version, and read everything again if it differs. It survives
   // a restart.
   std::uint64_t repairs() const;
-  // Returns nothing. The state of a peer takes effect at once when it is complete.
-  [[deprecated("a keyspace is always usable; see version()")]] std::optional<JoinProgress> joining() const {
-    return std::nullopt;
-  }
-  // Waits until the keyspace has a change, from a peer or from this replica. Fails like wait_for().
-  [[deprecated("use wait_until() or catch_up()")]] Result<void> wait_joined(
-      std::chrono::milliseconds timeout) const {
-    return wait_until([](Reader& reader) { return !reader.version().empty(); }, timeout);
-  }
 
   // ---- what all members have; see "Members" in docs/guide.md ----
   // Returns the version that every member (Replica::add_member()) is known to have on disk, by the
@@ -497,7 +484,6 @@ class SYNCLINE_EXPORT Keyspace {
   bool durable(const Version& version) const;
 
  private:
-  const std::string& kept_name() const;
   friend class Agreeing;
   friend class GatheredCounter;
   friend class JudgeAccess;

@@ -55,7 +55,7 @@ class SYNCLINE_EXPORT Update {
   // is constructed from a WriteHome<Transaction> (crdt/home.h), keeps it, and writes through its LeafAccess.
   template <class T>
   typename T::template Writer<Transaction> at(std::string_view key) {
-    return make_writer<typename T::template Writer<Transaction>>(WriteHome<Transaction>(transaction_, key));
+    return typename T::template Writer<Transaction>(WriteHome<Transaction>(transaction_, key));
   }
 
   // Like Reader::keys() and Reader::docs(), with the writes of this update. The loop may write and erase.

@@ -26,7 +26,6 @@
 #include <variant>
 #include <vector>
 
-#include "../crdt/deprecated.h"
 #include "../crdt/error.h"
 #include "../crdt/export.h"
 #include "../crdt/row.h"
@@ -81,7 +80,6 @@ inline bool is_local_keyspace(std::string_view name) {
   return name == aside_keyspace || name == dropped_keyspace || name == told_keyspace;
 }
 
-SYNCLINE_DEPRECATED_USE_BEGIN
 struct EngineOptions {
   // Seeds the ids that this engine draws. Pass fresh random bits at every start.
   std::array<std::uint64_t, 4> entropy{};
@@ -98,7 +96,6 @@ struct EngineOptions {
   std::size_t log_unsent_bytes_max = 64 * 1024 * 1024;
   std::size_t early_bytes_max = 4 * 1024 * 1024;        // Changes of one keyspace that wait for earlier ones.
   std::size_t staged_bytes_max = std::size_t{1} << 30;  // The memory of one keyspace's incoming pass.
-  [[deprecated("has no effect: a pass is staged, up to staged_bytes_max")]] bool join_in_place = false;
   std::size_t keyspaces_max = 1'048'576;  // WireLimits::keyspaces_max: a link can't refer to more.
   std::size_t events_max = 65'536;        // Notices that wait for poll_event(). Further ones are dropped.
   std::chrono::milliseconds drift_max = std::chrono::minutes(10);
@@ -125,13 +122,6 @@ struct EngineOptions {
   // With 0, it is an eighth of ReplicaOptions::memory_bytes, or nothing without a replica.
   std::size_t index_memory_bytes = 0;
 };
-SYNCLINE_DEPRECATED_USE_END
-
-// What the deprecated joining() would return. It always returns nothing.
-struct JoinProgress {
-  std::uint64_t leaves = 0;
-  std::uint64_t bytes = 0;
-};
 
 // A problem or an event that the operator should know about. `detail` is for people.
 struct Notice {
@@ -150,13 +140,12 @@ struct Notice {
     delivery_lost,   // Too many changes waited for a hub that refused them. The oldest can't be sent now.
     name_limited,    // Peers of one name began too many actors or keyspaces (EngineOptions::begun_by_name).
     change_refused,  // A hub doesn't accept a change that no hub has. It waits here, with all later ones.
-    joined [[deprecated("never reported: watchers get the events of a pass"), maybe_unused]],
-    founded_twice,  // A peer follows another order of an agreed keyspace; see Replica::rejoin().
-    evicted,        // The keyspace was deleted or the user was removed, so this replica dropped its copy.
-    started_over,   // The user may only read now, or a copy moved the waiting work. It was set aside.
-    work_moved,     // Allowed changes have passed a forbidden one. The others were set aside.
-    work_arrived,   // Changes that were set aside have come back from a hub.
-    work_returned,  // The rules were corrected, so the device has restored an item that they had set aside.
+    founded_twice,   // A peer follows another order of an agreed keyspace; see Replica::rejoin().
+    evicted,         // The keyspace was deleted or the user was removed, so this replica dropped its copy.
+    started_over,    // The user may only read now, or a copy moved the waiting work. It was set aside.
+    work_moved,      // Allowed changes have passed a forbidden one. The others were set aside.
+    work_arrived,    // Changes that were set aside have come back from a hub.
+    work_returned,   // The rules were corrected, so the device has restored an item that they had set aside.
     change_forbidden,  // On a hub: the rules forbid a change of a device. `detail` names the device and the
                        // rule.
   };
@@ -305,15 +294,6 @@ class SYNCLINE_EXPORT Engine {
   Version persisted_version(const KeyspaceState& keyspace) const;
   DigestPair digests(const KeyspaceState& keyspace) const;
   DigestPair persisted_digests(const KeyspaceState& keyspace) const;
-  // A pass takes effect at once when it is complete, so no keyspace is ever joining.
-  [[deprecated("a keyspace is always usable; see version()")]] std::optional<JoinProgress> joining(
-      const KeyspaceState&) const {
-    return std::nullopt;
-  }
-  [[deprecated("a keyspace is always usable; see version()")]] Result<void> check_joined(
-      const KeyspaceState&) const {
-    return {};
-  }
   // Returns the actor under which this replica writes. Returns nothing before the first write.
   std::optional<ActorId> own_actor(const KeyspaceState& keyspace) const;
   // Draws the ids of new actors with this prefix, because hubs accept no others from this replica
@@ -384,9 +364,6 @@ class SYNCLINE_EXPORT Engine {
   std::size_t leaf_count(const KeyspaceState& keyspace) const;
   std::size_t leaf_memory_bytes(const KeyspaceState& keyspace) const;
   std::size_t log_bytes(const KeyspaceState& keyspace) const;
-  [[deprecated("use log_bytes()")]] std::size_t log_memory_bytes(const KeyspaceState& keyspace) const {
-    return log_bytes(keyspace);
-  }
   // Cuts the recent log to at most `bytes`. Peers that would have needed more of it get a larger pass. With
   // `keeps_unsent`, keeps own changes that no peer has, up to EngineOptions::log_unsent_bytes_max.
   void cut_log(KeyspaceState& keyspace, std::size_t bytes, bool keeps_unsent = false);

@@ -19,8 +19,6 @@ struct ChangedLeaf {
 // A change in a watched keyspace, or a merged pass, with the leaves that it touched. It comes after the
 // commit, in the order of commits.
 struct LeavesChanged {
-  using Leaf [[deprecated("use ChangedLeaf")]] = ChangedLeaf;
-
   std::string keyspace;
   // The actor that made the change, and the writer's timestamp. Nothing and 0 for a pass, because it brings
   // the result of many changes.

@@ -139,9 +139,6 @@ class SYNCLINE_EXPORT Transaction {
   const std::optional<Error>& error() const;
   // Returns a buffer for building leaf keys. Clear it before use.
   std::string& key_buffer() { return *key_buffer_; }
-  // Returns a copy that lives as long as this change.
-  [[deprecated("keep a WriteHome or an OwnedPlace, which own their bytes")]] std::string_view keep(
-      std::string_view bytes);
 
  private:
   friend class Council;

@@ -5,7 +5,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>syncline</groupId>
   <artifactId>syncline</artifactId>
-  <version>0.8.0</version>
+  <version>0.9.0</version>
   <name>Syncline</name>
   <description>Offline-first data for Kotlin and Java</description>
   <licenses><license><name>Apache-2.0</name></license></licenses>

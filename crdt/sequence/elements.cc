@@ -72,7 +72,6 @@ ListItem ElementDot::to_item() const {
 void Elements::add(ElementDot dot) {
   remove(dot.dot);
   if (!ranks_.empty()) ranks_.insert(rank_of(dot));
-  if (copy_) copy_->emplace(dot.dot, dot);
   content_bytes_ += dot.content.size();
   dots_.add(std::move(dot));
 }
@@ -81,7 +80,6 @@ void Elements::remove(const Dot& dot) {
   const ElementDot* const removed = dots_.find(dot);
   if (removed == nullptr) return;
   ranks_.erase(rank_of(*removed));
-  if (copy_) copy_->erase(removed->dot);
   content_bytes_ -= removed->content.size();
   dots_.remove(removed->dot);
 }
@@ -90,13 +88,6 @@ const ElementDot& Elements::at(const Dot& dot) const {
   const ElementDot* const found = dots_.find(dot);
   SYNCLINE_ASSERT(found != nullptr);
   return *found;
-}
-
-const std::map<Dot, ElementDot>& Elements::all() const {
-  if (copy_) return *copy_;
-  copy_.emplace();
-  for (const ElementDot* const each : dots_.sorted()) copy_->emplace(each->dot, *each);
-  return *copy_;
 }
 
 std::size_t Elements::memory_bytes() const {

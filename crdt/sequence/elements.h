@@ -10,7 +10,6 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -98,8 +97,6 @@ class SYNCLINE_EXPORT Elements {
   // Returns the dot, which must be here.
   const ElementDot& at(const Dot& dot) const;
   const ElementArray& dots() const { return dots_; }
-  // Deprecated: from the first call on, this keeps a copy of dots().
-  const std::map<Dot, ElementDot>& all() const;
   // Returns all dots of an element. The pointers live until these dots are removed.
   std::vector<const ElementDot*> dots_of(ElementId id) const;
   // Returns the position where readers see the element, or null. O(log dots).
@@ -125,7 +122,6 @@ class SYNCLINE_EXPORT Elements {
   const std::set<Rank>& ranks() const;
 
   ElementArray dots_;
-  mutable std::optional<std::map<Dot, ElementDot>> copy_;  // For all().
   // The ranks of all dots, or none. They are built on first use, because reading and inserting need none.
   mutable std::set<Rank> ranks_;
   std::size_t content_bytes_ = 0;

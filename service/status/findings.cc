@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "crdt/deprecated.h"
 #include "service/data/duration.h"
 #include "store/health/diagnosis.h"
 
@@ -45,7 +44,6 @@ std::string summary_of(const Survey& survey, std::chrono::milliseconds now, cons
                      peer_text(*worst, now));
 }
 
-SYNCLINE_DEPRECATED_USE_BEGIN
 Remark explain(const Notice& notice) {
   const auto finding = [&](LogLevel level, const char* what, const char* advice) {
     return Remark{level, fmt::format("{} ({})", what, notice.detail), advice};
@@ -66,8 +64,6 @@ Remark explain(const Notice& notice) {
       return finding(LogLevel::info, "The hubs changed what this replica may do", "");
     case leaf_mended:
       return finding(LogLevel::info, "A peer restored damaged values", "");
-    case joined:
-      return finding(LogLevel::info, "The state of a peer has arrived", "");
     case evicted:
       return finding(LogLevel::info, "A keyspace was deleted or its user removed, so this copy is gone", "");
     case started_over:
@@ -87,6 +83,5 @@ Remark explain(const Notice& notice) {
   }
   return finding(LogLevel::info, "A change came too early and will be fetched again", "");
 }
-SYNCLINE_DEPRECATED_USE_END
 
 }  // namespace syncline::service

@@ -2,14 +2,12 @@
 
 #include <algorithm>
 
-#include "crdt/deprecated.h"
 #include "store/access/guarded.h"
 #include "store/system/thread.h"
 
 namespace syncline {
 namespace {
 
-SYNCLINE_DEPRECATED_USE_BEGIN
 LogLevel level_of(Notice::Kind kind) {
   switch (kind) {
     case Notice::Kind::divergence_detected:
@@ -35,7 +33,6 @@ LogLevel level_of(Notice::Kind kind) {
     case Notice::Kind::work_moved:
     case Notice::Kind::work_arrived:
     case Notice::Kind::work_returned:
-    case Notice::Kind::joined:
       break;
   }
   return LogLevel::info;
@@ -69,8 +66,6 @@ const char* text_of(Notice::Kind kind) {
       return "a device exceeds EngineOptions::begun_by_name, so some of its changes wait";
     case Notice::Kind::change_refused:
       return "a hub doesn't accept a change, so it waits on this replica";
-    case Notice::Kind::joined:
-      return "the state of a peer has arrived";
     case Notice::Kind::founded_twice:
       return "an agreed keyspace was founded twice";
     case Notice::Kind::evicted:
@@ -90,7 +85,6 @@ const char* text_of(Notice::Kind kind) {
   }
   return "a change was dropped because an earlier one is missing; it will be fetched";
 }
-SYNCLINE_DEPRECATED_USE_END
 
 }  // namespace
 

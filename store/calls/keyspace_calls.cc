@@ -42,7 +42,6 @@ Result<std::vector<std::string>> keys_of_leaves(Result<std::vector<std::string>>
 Keyspace::Keyspace(const detail::ReplicaHandle& state, KeyspaceSlot& slot) : state_(state), slot_(&slot) {}
 
 const std::string& Keyspace::name() const { return slot_->name; }
-const std::string& Keyspace::kept_name() const { return slot_->name; }
 
 // ---- writing ----
 

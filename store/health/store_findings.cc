@@ -2,7 +2,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "crdt/deprecated.h"
 #include "fmt/core.h"
 #include "store/health/diagnosis.h"
 #include "store/health/lost_keys.h"
@@ -131,7 +130,6 @@ void Diagnosis::protect_good_copies(const FileHealth& file) {
   }
 }
 
-SYNCLINE_DEPRECATED_USE_BEGIN
 std::optional<Finding> past_fault_of(const Notice& notice) {
   const auto past = [&](const char* what, const char* remedy) {
     return Finding{Finding::Code::past_fault,
@@ -182,6 +180,5 @@ void Diagnosis::check_past() {
       found_.push_back(*std::move(finding));
   }
 }
-SYNCLINE_DEPRECATED_USE_END
 
 }  // namespace syncline

@@ -206,8 +206,6 @@ bool Transaction::can_append() const { return !scratch_->reads; }
   keyspace_->indexes().end_change(false);
 }
 
-std::string_view Transaction::keep(std::string_view bytes) { return scratch_->arena.copy(bytes); }
-
 bool Transaction::failed() const { return scratch_->error.has_value(); }
 const std::optional<Error>& Transaction::error() const { return scratch_->error; }
 void Transaction::submit_to(const rules::WriteCheck& write_check) { scratch_->write_check = &write_check; }

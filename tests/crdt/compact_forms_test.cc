@@ -266,10 +266,8 @@ class LatestNote : public Standalone<LatestNote> {
 
   LatestNote put(std::string text) { return put_leaf(a, leaf_key({}, type, "note"), {0, std::move(text)}); }
   LatestNote renew(std::string_view text) {
-    LatestNote delta;
-    SYNCLINE_DEPRECATED_USE_BEGIN
-    renew_leaf(delta, *state().lone_leaf(a), text, 1);
-    SYNCLINE_DEPRECATED_USE_END
+    LatestNote delta = put(std::string(text));
+    repeat_writes(delta, a, 1);
     return delta;
   }
   static bool dot_is_valid(std::string_view, const LiveDot& live) { return !live.payload.bytes.empty(); }

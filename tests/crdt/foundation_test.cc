@@ -97,7 +97,7 @@ TEST(ByteWriter, BuildsTheSameKeysAsStringsDo) {
       const OwnedPlace copy(owned.get());
       for (const Place place : {Place(key), owned.get(), copy.get()}) {
         std::string buffer;
-        const std::string_view built = build_leaf_key(buffer, place, Type::or_set, element);
+        const std::string_view built = write_leaf_key(buffer, place, Type::or_set, element);
         EXPECT_EQ(built, leaf_key(key, Type::or_set, element));
         EXPECT_LE(built.size(), buffer.size());
       }
@@ -289,7 +289,7 @@ TEST(LeafKey, SortsLikeItsParts) {
       const auto& [type, element] = one.elements[0];
       std::string buffer;
       ASSERT_EQ(leaf_key(one.key, type, element), leaf_key(one));
-      ASSERT_EQ(build_leaf_key(buffer, one.key, type, element), leaf_key(one));
+      ASSERT_EQ(write_leaf_key(buffer, one.key, type, element), leaf_key(one));
       std::string_view found;
       const std::string whole = leaf_key(one);
       ASSERT_TRUE(flat_element(whole, leaf_prefix(one.key, type).size(), buffer, found));

@@ -282,7 +282,6 @@ TEST(ListElements, KeepTheirDotsAndAddressesLikeAMap) {
   Random random(1);
   sequence::Elements elements;
   std::map<Dot, const sequence::ElementDot*> expected;
-  const std::map<Dot, sequence::ElementDot>& copy = elements.all();
   for (std::uint64_t step = 1; step < 5'000; ++step) {
     const Dot any{random.chance(1, 2) ? actor(1) : actor(2), random.below(400)};
     const Dot dot = step < 150 ? Dot{actor(1), 2 * step} : any;
@@ -297,10 +296,7 @@ TEST(ListElements, KeepTheirDotsAndAddressesLikeAMap) {
   }
   const std::vector<const sequence::ElementDot*> sorted = elements.dots().sorted();
   EXPECT_TRUE(std::equal(sorted.begin(), sorted.end(), expected.begin(), expected.end(),
-                         [&](const auto* dot, const auto& each) {
-                           return dot == each.second && dot->id == copy.at(each.first).id;
-                         }));
-  EXPECT_EQ(copy.size(), expected.size());
+                         [](const auto* dot, const auto& each) { return dot == each.second; }));
 }
 
 }  // namespace

@@ -224,8 +224,7 @@ void Liar::lie_want(std::uint32_t keyspace) {
     if (!want.resume.from_nothing) want.resume.base = some_version(keyspace, want.definitions);
     want.resume.cursor = some_leaves().front();
   }
-  want.knows_digests = rng_.one_in(2);
-  if (want.knows_digests) {
+  if (rng_.one_in(2)) {
     want.repair = rng_.one_in(2);
     want.by_digests = rng_.one_in(2);
     want.leaves = rng_.below(1'000);

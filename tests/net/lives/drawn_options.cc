@@ -190,7 +190,6 @@ std::map<std::string, std::string> excused_options() {
           {"log", "The oracle uses it."},
           {"on_node", "It only reports. registry_test.cc checks its events."},
           {"files", "Each machine has a folder. tests/net/attachments varies the limits."},
-          {"relay", "It has no effect."},
           {"keyspaces", "It leaves data out on purpose. Lives do that with `hold`."},
           {"session", "The simulator in tests/sim varies it."},
           {"engine", "The simulator in tests/sim varies it."},
