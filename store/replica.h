@@ -473,12 +473,13 @@ class SYNCLINE_EXPORT Replica {
   // All other calls wait meanwhile. Needs room for two more copies of the data. Fails with `disk_full`,
   // `damaged` or `storage`, and loses no data then.
   Result<Purged> purge();
-  // Returns the format of the replica's file, or 0 without a file. A new file has format 7.
+  // Returns the format of the replica's file, or 0 without a file. Opening gives each file format 7. On a
+  // full disk, a file keeps format 6 until its first commit.
   int disk_format() const;
-  // Gives the file format 7, which keeps documents in compressed blocks, or format 6, which release 0.6
-  // reads. Other calls go on meanwhile. Fails with `unsupported` without a file, `invalid_argument` for
-  // another format, `aborted` during another conversion, `disk_full`, `damaged` or `storage`. After a failure
-  // or a crash, the data is whole, and another call does the rest.
+  // Packs the documents that an older release has stored into the compressed blocks of format 7. Other calls
+  // go on meanwhile. Fails with `unsupported` without a file, `invalid_argument` unless `format` is 7,
+  // `aborted` during another conversion, `disk_full`, `damaged` or `storage`. After a failure or a crash, the
+  // data is whole, and another call does the rest.
   Result<void> convert(int format);
 
   // Binds this store to a cluster. Later calls only compare the name, and fail with `wrong_cluster` if it

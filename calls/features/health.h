@@ -96,7 +96,7 @@ inline void add_health_calls(CallTable& table) {
                });
   table.answer(
       {"convert",
-       "Gives the replica's file the compact format 7, or 6 for a rollback to 0.6.",
+       "Packs the documents of an older file into the compact format 7.",
        {{"format", Takes::count}}},
       [](const Call& call) {
         return call.replica().convert(static_cast<int>(std::min<std::uint64_t>(call.count("format"), 1'000)));

@@ -228,7 +228,7 @@ Response post_backup(Call& call) {
 
 Response post_convert(Call& call) {
   const std::string format = call.required("format");
-  if (format != "6" && format != "7") throw invalid("the format must be 7, or 6 for release 0.6");
+  if (format != "7") throw invalid("the format must be 7");
   const int before = call.daemon.replica.disk_format();
   or_refuse(call.daemon.replica.convert(std::stoi(format)));
   return json_response({{"before", before}, {"format", std::stoi(format)}});

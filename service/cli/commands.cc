@@ -134,7 +134,7 @@ std::span<const Command> all_commands() {
        "really dry-run timeout" + asks, run_delete_user},
       {"backup", "FILE", "Copy the store to a new file while it is in use", "files force" + asks, run_backup},
       {"purge", "", "Remove erased and overwritten values from the files of the store", asks, run_purge},
-      {"convert", "FORMAT", "Give the store the compact format 7, or 6 for a rollback to 0.6", asks,
+      {"convert", "FORMAT", "Pack the documents of an older store into the compact format 7", asks,
        run_convert},
       {"scrub", "", "Check the whole store, or a backup, for damage", reads, run_scrub},
       {"give-up", "[KEYSPACE]", "Stop waiting for a repair of damaged keys; needs --really",

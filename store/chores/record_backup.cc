@@ -18,12 +18,10 @@ constexpr std::size_t slice_bytes = std::size_t{1} << 20;
 
 Result<std::unique_ptr<RecordBackup>> RecordBackup::begin(const WriteAccess& access,
                                                           const SlotTable& keyspaces,
-                                                          const KnownCluster& cluster, std::string path,
-                                                          int format) {
+                                                          const KnownCluster& cluster, std::string path) {
   if (os::exists(path))
     return failure(Errc::invalid_argument, path + " already exists, and a backup overwrites nothing");
   std::unique_ptr<RecordBackup> backup(new RecordBackup(keyspaces, cluster, std::move(path)));
-  backup->format_ = format;
   backup->generation_ = access.engine().generation();
   backup->waiting_ = access.engine().keyspace_names();
   return backup;
@@ -47,7 +45,7 @@ Result<void> RecordBackup::save_step() {
     auto draft = begin_backup_draft(path_);
     if (!draft) return tl::unexpected(draft.error());
     draft_ = std::move(*draft);
-    auto opened = SqliteStore::open({.path = draft_->name(), .side_files = false, .new_format = format_});
+    auto opened = SqliteStore::open({.path = draft_->name(), .side_files = false});
     if (!opened) return tl::unexpected(opened.error());
     copy_ = std::move(*opened);
   }

@@ -23,8 +23,7 @@ class RecordBackup {
   // Starts a copy to `path`. Fails with `invalid_argument` if that file exists. `keyspaces` and
   // `cluster` must outlive the backup.
   static Result<std::unique_ptr<RecordBackup>> begin(const WriteAccess& access, const SlotTable& keyspaces,
-                                                     const KnownCluster& cluster, std::string path,
-                                                     int format);
+                                                     const KnownCluster& cluster, std::string path);
   // Removes an unfinished copy.
   ~RecordBackup();
   RecordBackup(const RecordBackup&) = delete;
@@ -54,7 +53,6 @@ class RecordBackup {
   std::unique_ptr<SqliteStore> copy_;  // Null before the first save_step().
   Record slice_;
   std::size_t changes_kept_ = 0;
-  int format_ = 0;                // Of the copy.
   std::uint64_t generation_ = 0;  // Of the engine. It changes when a keyspace is dropped.
   // Names of keyspaces whose leaves are still to be copied, the next one last.
   std::vector<std::string> waiting_;

@@ -173,7 +173,7 @@ Result<void> restore_page_checksums(Connection& connection, const std::set<std::
       header[16] != SqliteDatabase::page_bytes / 256 || header[20] != CheckedFiles::checksum_bytes)
     return damaged("the file has no known format");
   const bool has_quarantine = *format >= 2;
-  const bool has_bundles = format_of_version(*format) >= 6;
+  const bool has_bundles = format_of_version(*format) >= store_format_with_bundles;
   if (auto verified = verify_tables(connection, has_quarantine, has_bundles); !verified) return verified;
   const auto damaged_leaves = find_damaged_leaves(connection, has_quarantine, has_bundles);
   if (!damaged_leaves) return tl::unexpected(damaged_leaves.error());

@@ -16,15 +16,15 @@ Error busy(const SqliteStoreOptions& options) {
   return Error{Errc::storage, fmt::format("{} is in use: {}", options.path, held)};
 }
 
-std::string schema_since(std::int64_t format, int new_format) {
+std::string schema_since(std::int64_t format) {
   return fmt::format("{} {} {} {} PRAGMA user_version={};", format < 2 ? store_schema_since_1 : "",
                      format < 3 ? store_schema_since_2 : "", format < 4 ? store_schema_since_3 : "",
-                     store_schema_since_5, new_format);
+                     store_schema_since_5, store_format);
 }
 
-Result<void> make_tables(Connection& connection, int format) {
+Result<void> make_tables(Connection& connection) {
   return connection.execute(fmt::format("BEGIN IMMEDIATE; {} {} PRAGMA application_id={}; COMMIT",
-                                        store_schema, schema_since(1, format), store_application_id));
+                                        store_schema, schema_since(1), store_application_id));
 }
 
 // The old rows are valid as they are. Upkeep bundles them later.
@@ -34,7 +34,7 @@ Result<void> migrate(Connection& connection, const CheckedFiles& files, std::int
   if (done && files.damaged_pages() > 0)
     done = failure(Errc::damaged, "a page of the store fails its checksum");
   if (done) done = mark_log(connection);
-  if (done) done = connection.execute(schema_since(format, store_format_without_blocks));
+  if (done) done = connection.execute(schema_since(format));
   if (done)
     done =
         connection.execute("INSERT INTO meta VALUES ('bundling keyspace', 0), ('bundling rows', 0); COMMIT");
@@ -53,8 +53,7 @@ Result<int> check_format(Connection& connection, const CheckedFiles& files,
   const auto tables = connection.integer("SELECT count(*) FROM sqlite_schema");
   for (const auto& answer : {&id, &format, &tables})
     if (!*answer) return tl::unexpected(answer->error());
-  if (*id == 0 && *tables == 0)
-    return make_tables(connection, options.new_format).map([&] { return options.new_format; });
+  if (*id == 0 && *tables == 0) return make_tables(connection).map([] { return store_format; });
   // A later release may have other checksums, but no such number for its format.
   constexpr std::int64_t format_max = 0xffff;
   if ((*id != store_application_id || *format < 0 || *format > format_max) && files.has_met_damage() &&
@@ -64,10 +63,8 @@ Result<int> check_format(Connection& connection, const CheckedFiles& files,
   if (!is_known_format(*format))
     return failure(Errc::unsupported,
                    fmt::format("{} has format {}; this version reads up to {}", path, *format, store_format));
-  if (format_of_version(*format) >= store_format_without_blocks) return static_cast<int>(*format);
-  return migrate(connection, files, format_of_version(*format)).map([] {
-    return store_format_without_blocks;
-  });
+  if (format_of_version(*format) >= store_format_with_bundles) return static_cast<int>(*format);
+  return migrate(connection, files, format_of_version(*format)).map([] { return store_format; });
 }
 
 Result<void> set_up(Connection& connection, const SqliteStoreOptions& options) {
@@ -164,7 +161,7 @@ Result<std::unique_ptr<SqliteDatabase>> SqliteDatabase::open(const SqliteStoreOp
 
 // A damaged page may hide blocks. No commit follows then, until the file is rebuilt.
 Result<std::int64_t> SqliteDatabase::last_block() {
-  if (last_block_ || !allows_blocks()) return last_block_.value_or(0);
+  if (last_block_) return *last_block_;
   auto found = connection_.integer("SELECT max(number) FROM bundles WHERE number < 0");
   if (found && !files_->has_met_damage()) last_block_ = *found;
   return found;

@@ -36,7 +36,6 @@ struct SqliteStoreOptions {
   bool knows_start = true;             // A test clears it, to be like a system without a boot id.
   std::size_t upkeep_pages = 256;      // About how many pages a slice of Upkeep reads.
   std::size_t block_cache_bytes = std::size_t{16} << 20;  // See BlockCache.
-  int new_format = store_format;                          // The format that a new file gets.
   // A smaller keyspace begins no block. It would save little room, and damage would cost more of it.
   std::size_t block_keyspace_leaves_min = 4'096;
 };
@@ -63,12 +62,9 @@ class SqliteDatabase {
   const CheckedFiles& files() const { return *files_; }
 
   // ---- the format ----
+  // Returns `store_format`, or 6 until SqliteStore has raised that.
   int format() const { return format_; }
-  bool allows_blocks() const { return format_ > store_format_without_blocks; }
-  bool wants_blocks() const { return allows_blocks() && !is_leaving_blocks_; }
-  // Call it when a transaction has changed the format.
-  void note_format(int format) { format_ = format, last_block_ = 0; }
-  void set_leaving_blocks(bool is_leaving) { is_leaving_blocks_ = is_leaving; }
+  void note_raised_format() { format_ = store_format; }
   // Returns a number that no block exceeds, or 0 if there is no block.
   Result<std::int64_t> last_block();
   void note_block(std::int64_t number) { last_block_ = number; }
@@ -137,7 +133,6 @@ class SqliteDatabase {
   int format_ = store_format;
   std::optional<std::int64_t> last_block_;
   std::int64_t expanded_blocks_ = 0;
-  bool is_leaving_blocks_ = false;
   bool syncs_commits_ = false;
   bool is_log_marked_ = false;  // See mark_log().
   int log_pages_ = 0;           // Number of pages in the write-ahead log.

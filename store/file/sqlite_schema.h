@@ -18,8 +18,8 @@ constexpr int store_application_id = 0x534c7374;
 //   6  bundles; compressed rows in log, staged and merged
 //   7  blocks
 constexpr int store_format = 7;
-// Older formats are migrated to this one. Only its owner converts a store further.
-constexpr int store_format_without_blocks = 6;
+// The first format that has today's tables.
+constexpr int store_format_with_bundles = 6;
 
 // Returns the format of a file with this `user_version`. Format 5 had two more numbers, for files with a pass
 // or a drop that was half done.

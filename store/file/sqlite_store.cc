@@ -144,6 +144,8 @@ Result<void> SqliteStore::load_head(Head& head) {
   static_cast<void>(leaves_.damage().bound_ranges());
   // Another SQLite would stop at the damage. If this fails, the next opening mends the log again.
   if (database_->files().log().found() == LogGuard::Found::mended) static_cast<void>(empty_log());
+  // A store on a full disk must open, too. Its first record tries again.
+  if (database_->format() != store_format) static_cast<void>(finish_opening());
   return {};
 }
 
@@ -255,6 +257,7 @@ Result<void> SqliteStore::save_id() {
 Result<void> SqliteStore::finish_opening() {
   if (auto saved = save_id(); !saved) return saved;
   if (auto saved = save_loss(); !saved) return saved;
+  if (auto raised = raise_format(); !raised) return raised;
   if (unforgotten_.empty()) return {};
   if (auto forgotten = forget_writers(unforgotten_); !forgotten) return forgotten;
   unforgotten_.clear();

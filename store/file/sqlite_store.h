@@ -156,9 +156,9 @@ class SqliteStore final : public RecordStore {
   const Upkeep& upkeep() const { return upkeep_; }
   bool take_need_to_delay_upkeep() { return upkeep_.take_need_to_wait(); }
 
-  // ---- between formats 6 and 7 (converting.cc) ----
-  // Fails with `invalid_argument` for another format, and with `aborted` during another conversion.
-  Result<void> begin_conversion(int format);
+  // ---- packing documents into blocks (converting.cc) ----
+  // Fails with `aborted` during another conversion.
+  Result<void> begin_conversion();
   // Converts a slice, and returns whether more remain. The file is whole after each, and commits may come
   // between them. An error ends the conversion.
   Result<bool> convert_slice();
@@ -243,8 +243,7 @@ class SqliteStore final : public RecordStore {
   Result<void> scrub_page();
   Result<void> write_upkeep_slice();
   Result<bool> write_conversion_slice();
-  Result<bool> leave_blocks();
-  Result<void> set_format(int format);
+  Result<void> raise_format();
   std::vector<QuarantinedLeaf> describe(const std::vector<StoredPlace>& places) const;
 
   ProvenState
@@ -256,11 +255,7 @@ class SqliteStore final : public RecordStore {
   SqliteStaging staging_{*database_, numbers_, leaves_};
   PageScrub scrub_;
   Upkeep upkeep_{*database_, leaves_.damage()};
-  struct Conversion {
-    int format;
-    Repacking walk;
-  };
-  std::optional<Conversion> conversion_;
+  std::optional<Repacking> conversion_;
   VoteSealer seal_;
   DiskReserve reserve_{*database_};
   std::shared_ptr<const os::Folder> folder_;  // Null unless the files are real ones.

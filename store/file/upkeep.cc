@@ -27,8 +27,8 @@ Result<void> Upkeep::plan() {
   if (*percent < 100 || percent_) percent_ = static_cast<int>(*percent);
   const auto free = database_[Sql::free_pages].bind().only_integer();
   if (!free) return tl::unexpected(free.error());
-  const bool goes_on = (task_ == Task::shrinking && *free > 0) ||
-                       (task_ == Task::compressing && !walk_.has_ended() && database_.wants_blocks());
+  const bool goes_on =
+      (task_ == Task::shrinking && *free > 0) || (task_ == Task::compressing && !walk_.has_ended());
   if (!goes_on) task_ = *percent < 100 ? Task::bundling : Task::none;
   if (auto counted = count_blocks(); !counted) return counted;
   auto looked = look_for_free_pages();
@@ -54,7 +54,7 @@ Result<void> Upkeep::count_blocks() {
 void Upkeep::note_last_block(std::int64_t number) {
   if (number == 0) return;
   last_block_ = number;
-  if (task_ != Task::none || !database_.wants_blocks() || !damage_.is_none()) return;
+  if (task_ != Task::none || !damage_.is_none()) return;
   const std::int64_t pages = database_.files().database_bytes() / std::int64_t{SqliteDatabase::page_bytes};
   const std::int64_t expanded = database_.expanded_blocks() - expanded_before_;
   if (number - compressed_block_ - expanded <
@@ -101,7 +101,6 @@ Result<void> Upkeep::write_slice() {
 
 // If the transaction fails, its blocks stay plain until the next walk.
 Result<void> Upkeep::compress_slice() {
-  if (!database_.wants_blocks()) return {};
   auto rest = walk_.after_slice(database_, damage_, std::max<std::size_t>(slice_pages_ / 4, 1));
   if (!rest) return tl::unexpected(rest.error());
   walk_ = std::move(*rest);

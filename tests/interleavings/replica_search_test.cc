@@ -155,7 +155,7 @@ class Run {
       case 0:
         return shop_.back_up(*replica_, folder_ + std::to_string(own.next()) + ".db");
       case 1:
-        if (!options_.path.empty()) check(replica_->convert(replica_->disk_format() == 7 ? 6 : 7));
+        if (!options_.path.empty()) check(replica_->convert(7));
         return;
       case 2:
         return check(replica_->purge());

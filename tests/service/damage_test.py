@@ -139,9 +139,8 @@ class OnlyHub(DamageRound):
             self.assertEqual(Path("bad.db").read_bytes(), content)
 
     def test_the_status_shows_the_format(self) -> None:
-        self.hub.cli("convert", "6")
-        self.assertIn("The store has format 6.", self.hub.cli("status"))
-        self.assertIn("syncline_store_format 6", self.hub.ask("GET", "/metrics").body)
+        self.assertIn("The store has format 7.", self.hub.cli("status"))
+        self.assertIn("syncline_store_format 7", self.hub.ask("GET", "/metrics").body)
 
     def test_a_damaged_large_value_costs_only_itself(self) -> None:
         note = self.written["card/8"]["note"]
@@ -304,13 +303,10 @@ class LostDescriptions(Case):
         roots = dict(self.ask_store("SELECT name, rootpage FROM sqlite_schema")) | {"schema": 1}
         overwrite(STORE, (roots[table] - 1) * PAGE + sector * SECTOR, bytes(SECTOR))
 
-    def test_a_new_first_page_keeps_the_free_pages_the_log_and_the_format(self) -> None:
+    def test_a_new_first_page_keeps_the_free_pages_and_the_log(self) -> None:
         self.hub.stop()
         self.assertNotEqual(self.ask_store("PRAGMA freelist_count"), [(0,)])
-        for sector, version in (0, "7"), (1, "6"):
-            self.hub.start()
-            self.hub.cli("convert", version)
-            self.hub.stop()
+        for sector in 0, 1:
             self.hub.start()
             self.hub.update({"counter": "visits", "add": 1})
             written = self.hub.cli("export", "shop")
@@ -318,7 +314,6 @@ class LostDescriptions(Case):
             self.lose("schema", sector)
             self.hub.start()
             self.assertEqual(self.hub.cli("export", "shop"), written)
-            self.assertIn(f"The store has format {version}.", self.hub.cli("status"))
             self.hub.stop()
             self.assertEqual(self.ask_store("PRAGMA integrity_check"), [("ok",)])
 

@@ -283,7 +283,7 @@ class Answers(Case):
             self.call(hub, "GET " + path)
         for path in ("/v1/reload", "/v1/scrub", "/v1/backup", "/v1/purge", "/v1/bootstrap"):
             self.call(hub, "POST " + path)
-        self.call(hub, "POST /v1/convert", format=6)
+        self.call(hub, "POST /v1/convert", format=7)
         self.call(hub, "PUT /v1/tags", {"zone": "a"})
         self.call(hub, "GET /v1/nodes")
         self.call(hub, "POST /v1/backup", force="")

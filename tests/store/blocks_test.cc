@@ -43,43 +43,35 @@ TEST_F(Blocks, TheGoldenFileOpensWhole_R_UPG_1) {
   EXPECT_TRUE(must(replica.scrub()).unsound.empty());
 }
 
-TEST_F(Blocks, AnOlderStoreGetsThemOnlyByAConversionAndCanGoBack) {
-  copy(source_path("tests/store/golden_records/format-6.db"), path);
+TEST_F(Blocks, AConversionPacksTheDocumentsThatAreInBundles) {
   {
-    Replica replica = open_records();
+    const std::shared_ptr<SqliteStore> store =
+        must(SqliteStore::open({.path = path, .block_keyspace_leaves_min = SIZE_MAX}));
+    Replica replica = open_replica(clock, ++seed, {.store = store});
     put_records(replica, records);
-    run_chores(replica);
-    must(replica.purge());
-    must(replica.backup(folder / "copy.db"));
-    EXPECT_EQ(code_of(replica.convert(5)), "invalid_argument");
   }
-  EXPECT_EQ(open(folder / "copy.db").disk_format(), 6);
-  EXPECT_EQ(ask("PRAGMA user_version"), 6);
   EXPECT_EQ(ask(count_of_blocks), 0);
   const std::string bytes = "SELECT total(length(bytes)) FROM bundles";
   const std::int64_t bundled_bytes = ask(bytes);
 
   must(open_records().convert(7));
-  EXPECT_EQ(ask("PRAGMA user_version"), 7);
-  EXPECT_LT(ask(bytes), bundled_bytes / 5);
 
-  must(open_records().convert(6));
-  EXPECT_EQ(ask("PRAGMA user_version"), 6);
-  EXPECT_EQ(ask(bytes), bundled_bytes);
+  EXPECT_LT(ask(bytes), bundled_bytes / 5);
   Replica replica = open_records();
   expect_all(replica);
+  EXPECT_EQ(code_of(replica.convert(6)), "invalid_argument");
   EXPECT_EQ(code_of(open_replica(clock, 99).convert(7)), "unsupported");
 }
 
 TEST_F(Blocks, AConversionThatStopsTheStoreIsReportedBeforeTheNextWrite) {
   Replica replica = open(path);
-  put_records(replica, 10);
+  put_records(replica, records);
   rlimit before{};
   ASSERT_EQ(::getrlimit(RLIMIT_FSIZE, &before), 0);
   const rlimit nothing{0, before.rlim_max};
   const auto handler = std::signal(SIGXFSZ, SIG_IGN);
   ::setrlimit(RLIMIT_FSIZE, &nothing);
-  const Result<void> converted = replica.convert(6);
+  const Result<void> converted = replica.convert(7);
   ::setrlimit(RLIMIT_FSIZE, &before);
   static_cast<void>(std::signal(SIGXFSZ, handler));
 
@@ -160,7 +152,7 @@ TEST_F(Blocks, KeepNoErasedKeyNameOrValueAfterAPurge) {
   EXPECT_EQ(all.find("secret"), std::string::npos);
 }
 
-// Each step moves records between bundles, plain blocks and compressed ones.
+// Opening raises the format. Then the records move from bundles into plain blocks, and into compressed ones.
 TEST_F(Blocks, KeepEverythingThroughPowerCutsAndFullDisks_R_DUR_4_R_DUR_5) {
   constexpr int few = 150;
   FaultyDisk disk;
@@ -180,20 +172,16 @@ TEST_F(Blocks, KeepEverythingThroughPowerCutsAndFullDisks_R_DUR_4_R_DUR_5) {
     auto replica = Replica::open({.store = store, .host_runs = true});
     if (!replica) return tl::unexpected(replica.error());
     is_acknowledged = replica->keyspace("shop")
-                          .update([](Update& tx) { tx.reg(record_key(70) + "/cut").set(1); })
+                          .update([](Update& tx) {
+                            for (int i = golden_records; i < few; ++i)
+                              tx.doc(record_key(i)).put(record_json(i));
+                          })
                           .has_value();
-    for (const int format : {6, 7}) {
-      Result<bool> has_more = store->begin_conversion(format).map([] { return true; });
-      while (has_more == true) has_more = store->convert_slice();
-      if (!has_more) return tl::unexpected(has_more.error());
-    }
-    return {};
+    Result<bool> has_more = store->begin_conversion().map([] { return true; });
+    while (has_more == true) has_more = store->convert_slice();
+    return has_more.map([](bool) {});
   };
-  {
-    Replica replica = open_replica(clock, ++seed, {.store = must(open_store())});
-    put_records(replica, few);
-  }
-  const FaultyDisk::Image start = disk.files();
+  const FaultyDisk::Image start{{path, read(source_path("tests/store/golden_records/format-6.db"))}};
   disk.set(start);
   must(live());
   const std::size_t calls = disk.calls(), cases = std::max<std::size_t>(scaled(600), 24);
@@ -208,11 +196,12 @@ TEST_F(Blocks, KeepEverythingThroughPowerCutsAndFullDisks_R_DUR_4_R_DUR_5) {
     disk.set(disk.after_power_cut(static_cast<Damage>(random.below(damages)), random));
     {
       const std::shared_ptr<SqliteStore> store = must(open_store());
-      EXPECT_TRUE(store->database().allows_blocks() ||
+      EXPECT_TRUE(store->database().format() == 7 ||
                   store->database().connection().integer(count_of_blocks) == 0);
       Replica replica = open_replica(clock, ++seed, {.store = store});
-      expect_all(replica, few);
-      EXPECT_TRUE(!is_acknowledged || must(replica.keyspace("shop").reg(record_key(70) + "/cut").value()));
+      const bool has_more = read_record(replica, few - 1) != "absent";
+      EXPECT_TRUE(has_more || !is_acknowledged);
+      expect_all(replica, has_more ? few : golden_records);
     }
     must(live());
   }
@@ -285,12 +274,12 @@ TEST_P(DamagedBlock, HidesNoRecordAndIsRepairedByAPeer_R_DUR_6) {
   }
   EXPECT_EQ(read_record(replica, inside), "damaged");
   EXPECT_LT(lost, GetParam() == BlockRot::whole_page ? records : records / 4);
-  EXPECT_EQ(code_of(replica.convert(6)), "damaged");
+  EXPECT_EQ(code_of(replica.convert(7)), "damaged");
 
   ASSERT_TRUE(Wire(clock, replica, peer).sync());
 
   expect_all(replica);
-  must(replica.convert(6));
+  must(replica.convert(7));
   const FileHealth health = must(replica.scrub());
   EXPECT_EQ(health.quarantined.size() + health.unsound.size() + health.damaged_pages, 0U);
 }

@@ -125,24 +125,23 @@ TEST_F(Bundles, AndBlocksActLikeAMapDuringUpkeepAndConversions) {
                                   .side_files = false,
                                   .upkeep_pages = 16,
                                   .block_cache_bytes = 40'000,
-                                  .block_keyspace_leaves_min = 0}));
+                                  .block_keyspace_leaves_min = 400}));
   must(store->load());
   Random random(1);
   LeafMapping expected;
   bool is_converting = false;
-  std::int64_t compressed = 0, rounds_without_blocks = 0;
+  std::int64_t compressed = 0;
   for (std::size_t round = 1; round < 150 + scaled(2'000) && !HasFailure(); ++round) {
     const LeafMapping edits = some_record_edits(random, expected);
-    const Record record = record_of(edits);
+    Record record = record_of(edits);
+    record.keyspaces[0].leaf_count = round % 70 < 20 ? 0 : 400;  // A small keyspace begins no block.
 
     must(store->find("shop", edits.begin()->first));
     must(store->write(record));
     expect_leaves(expected, edits);
     must(store->finish(record, store->sync()));
     must(store->keep_up());
-    const bool allows_blocks = store->database().allows_blocks();
-    if (!is_converting && round % (allows_blocks ? 70 : 10) == 0)
-      is_converting = store->begin_conversion(allows_blocks ? 6 : 7).has_value();
+    if (!is_converting && round % 70 == 30) is_converting = store->begin_conversion().has_value();
     if (is_converting) is_converting = must(store->convert_slice());
 
     for (const auto& [leaf, value] : edits)
@@ -152,12 +151,8 @@ TEST_F(Bundles, AndBlocksActLikeAMapDuringUpkeepAndConversions) {
     EXPECT_EQ(count("SELECT total(leaves) + (SELECT count(*) - count(bundle) FROM leaves) FROM bundles"),
               std::ssize(expected));
     compressed += count("SELECT count(*) FROM bundles WHERE number < 0 AND bytes >= x'01'");
-    if (count("PRAGMA user_version") == 7) continue;
-    ++rounds_without_blocks;
-    EXPECT_EQ(count("SELECT count(*) FROM leaves WHERE bundle < 0"), 0);
   }
   EXPECT_GT(compressed, 100);
-  EXPECT_GT(rounds_without_blocks, 0);
 }
 
 // Reads a store that has room to remember what was read, and counts its statements.

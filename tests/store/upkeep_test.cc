@@ -59,7 +59,64 @@ TEST_F(Migration, EachGoldenFileOpensWholeAndEndsInBundles_R_UPG_1) {
     }
     EXPECT_EQ(ask("SELECT count(*) FROM bundles"), golden_records);
     EXPECT_EQ(ask("SELECT count(*) FROM meta WHERE name GLOB 'bundling *'"), 0);
+    EXPECT_EQ(ask("PRAGMA user_version"), 7);
   }
+}
+
+TEST_F(Migration, OpeningRaisesFormat6AlsoIfTheProcessIsKilledThen_R_UPG_1) {
+  copy(golden_folder + "format-6.db", path);
+  Child child([&](int pipe) {
+    const auto store = open_store({});
+    const Acknowledged opened;
+    if (store && (*store)->load() && ::write(pipe, &opened, sizeof opened) > 0) ::pause();
+    return 1;
+  });
+  Acknowledged opened;
+  ASSERT_TRUE(child.read(opened));
+  child.end(SIGKILL);
+
+  EXPECT_EQ(must(open_store({}))->database().format(), 7);
+  EXPECT_EQ(expect_whole({}), golden_records);
+}
+
+TEST_F(Migration, Format6OpensOnAFullDiskAndIsRaisedBeforeItsFirstCommit_R_DUR_4) {
+  disk.set({{path, read(golden_folder + "format-6.db")}});
+  disk.fail(disk.calls() + 1, Fault::full, true);
+  const std::shared_ptr<SqliteStore> store = must(open_store(disk.vfs()));
+  Replica replica = open_replica(clock, ++seed, {.store = store});
+  const auto write = [&] { return replica.keyspace("new").update([](Update& tx) { tx.reg("k").set(1); }); };
+  expect_records(replica, golden_records);
+  EXPECT_EQ(code_of(write()), "disk_full");
+  EXPECT_EQ(store->database().format(), 6);
+
+  disk.heal();
+  clock.advance(1min);
+  replica.run();
+
+  must(write());
+  EXPECT_EQ(store->database().connection().integer("PRAGMA user_version"), 7);
+  expect_records(replica, golden_records);
+}
+
+TEST_F(Migration, GoesOnBetweenWritesThatBeginBlocks) {
+  const std::shared_ptr<SqliteStore> store = must(
+      SqliteStore::open({.path = path, .relaxed = true, .upkeep_pages = 2, .block_keyspace_leaves_min = 0}));
+  Replica replica = open_replica(clock, ++seed, {.store = store, .host_runs = true});
+  for (int first = 0; first < 7; ++first) {
+    must(replica.keyspace("shop").update([&](Update& tx) {
+      for (int i = first; i < 2 * golden_records; i += 7) {
+        tx.erase(record_key(i));
+        tx.doc(record_key(i)).put(record_json(i));
+      }
+    }));
+    must(store->keep_up());
+    expect_records(replica, golden_records);
+  }
+  while (store->needs_upkeep() && !HasFailure()) must(store->keep_up());
+
+  EXPECT_NE(must(store->database().last_block()), 0);
+  EXPECT_EQ(store->upkeep().percent_bundled(), 100);
+  expect_records(replica, 2 * golden_records);
 }
 
 TEST_F(Migration, KeepsEverythingThroughAnyFailureAndGoesOn_R_DUR_5) {

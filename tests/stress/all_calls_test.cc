@@ -137,8 +137,7 @@ class AllCalls : public LinkedPair {
       if (GetParam().is_file()) worked(replica().scrub());
     });
     if (GetParam().is_file())
-      operators().add("convert", 1s,
-                      [this](Random& random) { worked(replica().convert(random.chance(1, 3) ? 6 : 7)); });
+      operators().add("convert", 1s, [this](Random&) { worked(replica().convert(7)); });
   }
 
   // Checks that the file has exactly the transfers that succeeded, and each add that did.

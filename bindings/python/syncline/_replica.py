@@ -115,7 +115,7 @@ class Replica:
         return _native.sl_purge(self._handle)
 
     def convert(self, format: int) -> None:
-        """Gives the file the compact format 7, or 6 for a rollback to 0.6. Repeat it after a failure."""
+        """Packs the documents of an older file into the compact format 7. Repeat it after a failure."""
         call(self._handle, "convert", format=integer(format))
 
     def trim_memory(self) -> None:

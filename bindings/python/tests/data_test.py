@@ -63,10 +63,9 @@ class Updates(Case):
             db.keyspace("shop")["a"] = [1]
             self.assertRaises(syncline.StorageError, syncline.open, "a.db")
             self.assertEqual(db.purge(), 0)
-            db.convert(6)
-            self.assertRaises(ValueError, db.convert, 5)
+            db.convert(7)
+            self.assertRaises(ValueError, db.convert, 6)
             db.backup("b.db")
-        self.assertEqual(Path("b.db").read_bytes()[63], 6)  # SQLite's user_version.
         for path in ("a.db", "b.db"):
             self.assertEqual(self.open(path).keyspace("shop")["a"], [1])
         for path in ("", "c\0.db"):

@@ -163,8 +163,7 @@ Result<MadeBackup> make_backup(const detail::ReplicaHandle& state, const std::st
     return SqliteBackup::begin(state->file.store(), access.engine(), path);
   };
   const auto of_records = [&](const WriteAccess& access) {
-    const int format = state->file.store() ? state->file.store()->database().format() : store_format;
-    return RecordBackup::begin(access, state->keyspaces, state->committer.cluster(), path, format);
+    return RecordBackup::begin(access, state->keyspaces, state->committer.cluster(), path);
   };
   const auto run = [&](const auto& begin) {
     return back_up(turns_of(state), state->committer, state->file, state->log, begin);

@@ -13,6 +13,9 @@ int Replica::disk_format() const {
 
 Result<void> Replica::convert(int format) {
   if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
+  if (format != store_format)
+    return failure(Errc::invalid_argument, "a store can't get format " + std::to_string(format) +
+                                               ": the only format is " + std::to_string(store_format));
   const detail::ReplicaHandle state = state_;  // Another thread may destroy this object meanwhile.
   for (bool is_first = true;; is_first = false) {
     CallTurn turn(state);
@@ -20,7 +23,7 @@ Result<void> Replica::convert(int format) {
     if (!access) return turn.fail(access.error());
     SqliteStore* const store = turn->file.store().get();
     if (store == nullptr) return turn.fail({Errc::unsupported, "this replica isn't in a file"});
-    if (const auto begun = is_first ? store->begin_conversion(format) : Result<void>(); !begun)
+    if (const auto begun = is_first ? store->begin_conversion() : Result<void>(); !begun)
       return turn.fail(begun.error());
     const Result<bool> has_more = store->convert_slice();
     turn->file.report_damage(access->engine(), turn->log);

@@ -107,13 +107,11 @@ std::optional<std::string> first_page_for(std::string_view model, std::uint32_t 
     for (std::size_t i = 0; i < 4; ++i) page[at + i] = static_cast<char>(number >> (24 - 8 * i) & 0xff);
   };
   static_cast<void>(read(1, old));
-  // Without a header, the file gets the newest format, because it may have blocks.
   if (old.starts_with(model.substr(0, mark_bytes))) {
     const std::uint32_t format = number32(old, user_version);
-    if (number32(old, application_id) != store_application_id || format < store_format_without_blocks ||
+    if (number32(old, application_id) != store_application_id || format < store_format_with_bundles ||
         format > store_format)
       return std::nullopt;
-    put(user_version, format);
   }
   const auto free = free_pages_of(pages, roots_end, read);
   if (!free || !has_roots_of(model, read)) return std::nullopt;

@@ -327,8 +327,7 @@ Result<void> run_salvage(SqliteDatabase& from, const Draft& to,
                          absl::FunctionRef<Result<void>(Salvage&)> run) {
   const auto pages = from.merge_log(SQLITE_CHECKPOINT_TRUNCATE).and_then([&] { return from.page_count(); });
   if (!pages) return tl::unexpected(pages.error());
-  const auto copy = SqliteDatabase::open(
-      {.path = to.name(), .vfs = from.options().vfs, .side_files = false, .new_format = from.format()});
+  const auto copy = SqliteDatabase::open({.path = to.name(), .vfs = from.options().vfs, .side_files = false});
   if (!copy) return tl::unexpected(copy.error());
   Salvage salvage(from, static_cast<std::uint32_t>(*pages), **copy);
   return run(salvage);

@@ -158,7 +158,7 @@ std::vector<QuarantinedLeaf> SqliteStore::describe(const std::vector<StoredPlace
   for (const auto& [id, leaf] : places) {
     if (names[id].empty()) continue;  // The keyspace was dropped.
     LeafGroup group;
-    parse_group(database_->allows_blocks() ? start_of_loss(*database_, id, leaf) : leaf, group);
+    parse_group(start_of_loss(*database_, id, leaf), group);
     leaves.push_back({std::string(names[id]), std::move(group.key), leaf});
   }
   std::stable_sort(leaves.begin(), leaves.end(), [](const QuarantinedLeaf& a, const QuarantinedLeaf& b) {

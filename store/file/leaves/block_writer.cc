@@ -45,7 +45,7 @@ struct BlockWriter::Plan {
 Result<void> BlockWriter::begin(std::int64_t keyspace, std::size_t leaves, FormerLeaves* former) {
   keyspace_ = keyspace;
   former_ = former;
-  begins_blocks_ = database_.wants_blocks() && leaves >= database_.options().block_keyspace_leaves_min;
+  begins_blocks_ = leaves >= database_.options().block_keyspace_leaves_min;
   return rows_.begin(keyspace);
 }
 

@@ -34,9 +34,8 @@ class BlockWriter {
   // Like write_some(), if the caller has read the block to which the first edit belongs.
   Result<std::size_t> edit_block(Edits edits, const std::shared_ptr<const Block>& block, std::int64_t number);
 
-  // Both write new leaves of documents, between which no row lies.
+  // Writes new leaves of documents, between which no row lies.
   Result<void> add_compressed(Edits leaves);
-  Result<void> add_without_blocks(Edits leaves);
 
   std::int64_t last_number() const { return rows_.last_number(); }
 
@@ -55,6 +54,7 @@ class BlockWriter {
   Result<std::size_t> rewrite(const Target& target, Edits edits, BlockRows::Cut cut);
   bool merge(const BlockRecord* stored, Edits edits);
   Result<void> store(const Target& target, const Plan& plan, BlockRows::Cut cut);
+  Result<void> add_without_blocks(Edits leaves);
 
   SqliteDatabase& database_;
   LeafDamage& damage_;

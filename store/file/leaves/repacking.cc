@@ -20,7 +20,7 @@ class Repacking::Slice {
   // Walks a keyspace with so many leaves, and advances `from`. Returns whether it has reached the end.
   Result<bool> walk(std::int64_t keyspace, std::size_t leaves, std::string& from) {
     ++work_;
-    if (goal_ != Goal::no_blocks && leaves < database_.options().block_keyspace_leaves_min) return true;
+    if (leaves < database_.options().block_keyspace_leaves_min) return true;
     bundles_.begin(keyspace, nullptr);
     if (const auto begun = blocks_.begin(keyspace, leaves, nullptr); !begun)
       return tl::unexpected(begun.error());
@@ -45,7 +45,6 @@ class Repacking::Slice {
 
   Result<bool> is_wanted(const LeafRow& row) {
     if (!row.names_block()) return goal_ == Goal::only_blocks && !record_prefix(row.leaf).empty();
-    if (goal_ == Goal::no_blocks) return true;
     Statement& find = database_[Sql::find_bundle];
     auto is_loose = find.bind(row.bundle).step().map([&](bool is_found) {
       return is_found &&
@@ -83,8 +82,7 @@ class Repacking::Slice {
       for (const auto& [place, bundle] : rows_)
         if (done)
           done = erase_row(database_, {.keyspace = place.first, .leaf = place.second, .bundle = bundle});
-      if (done)
-        done = goal_ == Goal::no_blocks ? blocks_.add_without_blocks(taken_) : blocks_.add_compressed(taken_);
+      if (done) done = blocks_.add_compressed(taken_);
     }
     rows_.clear();
     taken_.clear();

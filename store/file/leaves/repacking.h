@@ -1,4 +1,4 @@
-// One walk over all rows of a store, which moves documents into compressed blocks, or out of blocks.
+// One walk over all rows of a store, which moves documents into compressed blocks.
 //
 // It changes no data, and commits may come between its slices. It leaves damaged rows alone.
 //
@@ -18,7 +18,6 @@ class Repacking {
   enum class Goal {
     compressed_blocks,  // Takes the blocks that are plain or half empty.
     only_blocks,        // Also takes the documents that are in no block.
-    no_blocks,
   };
 
   explicit Repacking(Goal goal) : goal_(goal) {}

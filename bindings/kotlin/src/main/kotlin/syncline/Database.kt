@@ -224,7 +224,7 @@ class Database internal constructor(
     /** Removes erased values from the files. Returns how many changes stay whole, since they wait. */
     suspend fun purge(): Long = replica.direct(Native::sl_purge)
 
-    /** Gives the store the compact [format] 7, or 6 for a rollback to 0.6. */
+    /** Packs the documents of an older store into the compact [format] 7. */
     suspend fun convert(format: Int): Unit = replica.call("convert", "format" to format.toLong())
 
     /** Like [close], but doesn't block the thread. */
