@@ -1,12 +1,13 @@
-"""Today's daemon with the data folders and the configuration of the releases 0.4 to 0.7.
+"""Today's daemon with the data folders of each release, and with the backup and the configuration of 0.8.
 
-The daemon of each made its folders.tar.gz, and gave the answers in answers.json. The hub was stopped. Bob's
-device was killed while it had work that was set aside, and an unsent issue with a file.
+From 0.4 on, the daemon of each release made its folders.tar.gz, and gave the answers in answers.json. The hub
+was stopped. Bob's device was killed while it had work that was set aside, and an unsent issue with a file.
 """
 
 import contextlib
 import itertools
 import json
+import os
 import shutil
 import sqlite3
 import subprocess
@@ -20,6 +21,7 @@ from harness import Case, Daemon, eventually, syncline
 from secured_cluster import answer_of
 
 RELEASES = Path(__file__).resolve().parent
+LAST = RELEASES / "79eb2261"
 PLANS = "project/ada/1"
 PAY = "agreed/pay"
 
@@ -30,6 +32,53 @@ def without_new_members(now: Any, before: Any) -> Any:
     if isinstance(now, list) and isinstance(before, list) and len(now) == len(before):
         return [without_new_members(*pair) for pair in zip(now, before, strict=True)]
     return now
+
+
+def check_answers(case: Case, daemon: Daemon, answers: dict[str, Any]) -> None:
+    case.assertTrue(answers)
+    for command, before in answers.items():
+        with case.subTest(command):
+            now = json.loads(daemon.cli(*command.split()))
+            case.assertEqual(without_new_members(now, before), before)
+
+
+def check_orders(case: Case, daemon: Daemon, paid: set[int]) -> None:
+    orders = json.loads(daemon.cli("export", "orders"))
+    case.assertEqual(len(orders), 2_000)
+    for number in range(2_000):
+        key, status = f"order/{number:04}", "paid" if number in paid else "open"
+        case.assertEqual(orders[key]["value"], {"id": key, "status": status, "total": number})
+
+
+class FirstStores(Case):
+    """Each release before 0.4 has closed one store, and was killed with another. stores.json has their data.
+
+    Release 0.1 had no daemon, so a program made its stores with the library.
+    """
+
+    def check_stores(self, release: str) -> None:
+        subprocess.run(["tar", "-xzf", RELEASES / release / "stores.tar.gz"], check=True)
+        self.assertGreater(Path("killed/replica.db-wal").stat().st_size, 0)
+        expected = json.loads((RELEASES / release / "stores.json").read_text())
+        for folder in "closed", "killed":
+            with self.subTest(folder):
+                daemon = Daemon(self, folder)
+                found = {name: json.loads(daemon.cli("export", name)) for name in ("diary", "shop")}
+                self.assertEqual(found, expected)
+                daemon.update({"counter": "n", "add": 1}, once="second")
+                daemon.stop()
+                daemon.start()
+                self.assertEqual(daemon.value("n"), 2)
+                daemon.cli("scrub")
+
+    def test_those_of_0_1_open_whole_and_take_changes(self) -> None:
+        self.check_stores("3e036c1")
+
+    def test_those_of_0_2_open_whole_and_take_changes(self) -> None:
+        self.check_stores("8abbbd8")
+
+    def test_those_of_0_3_open_whole_and_take_changes(self) -> None:
+        self.check_stores("f8f9ec6")
 
 
 class Folders(Case):
@@ -46,11 +95,7 @@ class Folders(Case):
 
     def check_answers(self, daemon: Daemon) -> None:
         answers = json.loads((self.release / "answers.json").read_text())[daemon.folder]
-        self.assertTrue(answers)
-        for command, before in answers.items():
-            with self.subTest(command):
-                now = json.loads(daemon.cli(*command.split()))
-                self.assertEqual(without_new_members(now, before), before)
+        check_answers(self, daemon, answers)
 
     def test_the_hub_has_its_data_files_edits_and_rules(self) -> None:
         self.check_answers(self.hub)
@@ -147,18 +192,11 @@ class FoldersOf07(Folders):
 
     release = RELEASES / "dfa49882"
 
-    def check_orders(self, paid: set[int]) -> None:
-        orders = json.loads(self.hub.cli("export", "orders"))
-        self.assertEqual(len(orders), 2_000)
-        for number in range(2_000):
-            key, status = f"order/{number:04}", "paid" if number in paid else "open"
-            self.assertEqual(orders[key]["value"], {"id": key, "status": status, "total": number})
-
     def test_the_blocks_have_all_documents_and_take_changes(self) -> None:
-        self.check_orders(paid=set())
+        check_orders(self, self.hub, paid=set())
         self.hub.update({"document": "order/0700", "merge": {"status": "paid"}}, keyspace="orders")
-        self.hub.cli("convert", "6")
-        self.check_orders(paid={700})
+        self.hub.cli("convert", "7")
+        check_orders(self, self.hub, paid={700})
         self.hub.cli("scrub")
 
     def test_a_new_instance_adds_to_the_visits_of_the_reused_id(self) -> None:
@@ -166,6 +204,40 @@ class FoldersOf07(Folders):
         eventually(lambda: instance.ask("GET", "/readyz").status == 200)
         instance.update({"counter": "visits", "add": 1}, keyspace="edge")
         eventually(lambda: self.hub.value("visits", keyspace="edge") == 4)
+
+
+class FoldersOf08(FoldersOf07):
+    """This hub has the profile `lasting-hub`, and the same data as that of 0.7."""
+
+    release = LAST
+
+
+class BackupOf08(Case):
+    """The hub in folders.tar.gz made backup.tar.gz and export.json just before it stopped."""
+
+    def setUp(self) -> None:
+        super().setUp()
+        subprocess.run(["tar", "-xzf", LAST / "backup.tar.gz"], check=True)
+        self.export = json.loads((LAST / "export.json").read_text())
+
+    def test_it_is_restored_with_its_files_and_grants(self) -> None:
+        Path("hub").mkdir(0o700)
+        shutil.move("backup.db", "hub/replica.db")
+        shutil.move("saved-files", "hub/replica.db-files")
+        hub = Daemon(self, "hub", "--dev", "--config", str(LAST / "hub.toml"))
+        check_answers(self, hub, json.loads((LAST / "answers.json").read_text())["hub"])
+        check_orders(self, hub, paid=set())
+        self.assertEqual(get(hub, reference_of(b"on the hub")).body, b"on the hub")
+        hub.cli("scrub")
+
+    def test_it_is_read_without_a_daemon(self) -> None:
+        done = syncline("export", "types", "--from-backup", "backup.db")
+        self.assertEqual(json.loads(done.stdout), self.export, done)
+
+    def test_the_export_is_imported_whole(self) -> None:
+        daemon = Daemon(self, "a")
+        daemon.cli("import", "copy", str(LAST / "export.json"))
+        self.assertEqual(json.loads(daemon.cli("export", "copy")), self.export)
 
 
 class MarksOf07(Case):
@@ -200,22 +272,18 @@ class MarksOf07(Case):
 
 class Configuration(Case):
     def test_each_file_is_accepted(self) -> None:
-        for name, text in (("pg.password", "example\n"), ("s3.keys", "id\nexample\n")):
+        secrets = dict.fromkeys(["pg.password", "kafka.password", "consul.token"], "example\n")
+        secrets |= {"s3.keys": "id\nexample\n", "cluster.secret": os.urandom(32).hex()}
+        for name, text in secrets.items():
             Path(name).touch(0o600)
             Path(name).write_text(text)
         Path("policy.txt").write_text("user:* shop write\n")
-        for name, *more in (
-            ["dd37bd61/demos/postgres/hub.toml"],
-            ["8b2dff44/docs/apps.toml"],
-            ["22c77f3c/docs/apps.toml"],
-            ["22c77f3c/docs/instance.toml"],
-            ["dfa49882/docs/instance.toml"],
-            ["dfa49882/docs/device.toml"],
-            ["dd37bd61/docs/bucket.toml"],
-            ["dd37bd61/docs/login.toml", "--policy", "policy.txt", "--behind-proxy"],
-        ):
-            with self.subTest(name):
-                done = syncline("config", "check", shutil.copy(RELEASES / name, "."), "--data", "a", *more)
+        files = sorted((LAST / "configuration").iterdir())
+        self.assertTrue(files)
+        for file in files:
+            with self.subTest(file.name):
+                more = ["--policy", "policy.txt", "--behind-proxy"] if file.name == "login.toml" else []
+                done = syncline("config", "check", shutil.copy(file, "."), "--data", "a", *more)
                 if "built without the bridge" in done.stderr:
                     self.skipTest(done.stderr)
                 self.assertEqual(done.returncode, 0, done)
