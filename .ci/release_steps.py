@@ -67,7 +67,7 @@ STEPS = {
         (*BESIDE_WEB, *tests_except("releases", "service"), *DAEMON_TESTS),
         not_run=("tests/releases/*/*", "bindings/js/test/package/*", "!bindings/js/test/package/earlier.mjs"),
     ),
-    "upgrade-from-0.1": Step(
+    "upgrade-from-0.8": Step(
         (*BESIDE_CPP, "demos/*", *tests_except("cluster"), "tests/*_test.py")
         + ("!tests/earlier_commit", "!tests/store/sample_store.*")
     ),

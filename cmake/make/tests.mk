@@ -131,8 +131,8 @@ test-java-servers: syncline
 	@for server in kafka kafka3 keycloak; do cmake/install-java-server $$server; done
 	@$(BUILD) --preset release -j $(JOBS) --target kafka_broker_test
 	@cmake/run-tests --test-dir build/release -C java -L '^java$$'
-upgrade-from-0.1:
-	@$(MAKE) --no-print-directory upgrade COMMIT=3e036c1
+upgrade-from-0.8:
+	@$(MAKE) --no-print-directory upgrade COMMIT=79eb2261
 
 deep: deps build/release/build.ninja
 	@$(BUILD) --preset release -j $(JOBS)
@@ -168,6 +168,6 @@ same-trace: deps deps-clang build/release/build.ninja build/release-clang/build.
 
 .PHONY: partners-build tests-build warnings \
   test-java-servers test-searches test-full asan tsan tsan-quick shared clang asan-clang asan-quick asan-core-build \
-  tsan-quick-build asan-core asan-wide tsan-wide test-all release-check test-newest test-earlier upgrade-from-0.1 deep \
+  tsan-quick-build asan-core asan-wide tsan-wide test-all release-check test-newest test-earlier upgrade-from-0.8 deep \
   test-first-run-sudo test-first-run-conda damage lives soak fuzz mutants cluster upgrade same-trace \
   tsan-stress linearizability

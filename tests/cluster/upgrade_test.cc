@@ -36,9 +36,7 @@ class Cluster {
   }
   void add_device(int number, const std::string& hub) {
     const std::string name = "phone" + std::to_string(number);
-    if (add(name, earlier_version(), {"--attach", hub}).answer() == "device") return;
-    peers_.pop_back();  // The earlier version has no devices.
-    EXPECT_EQ(add(name, this_version, {"--attach", hub}).answer(), "device");
+    EXPECT_EQ(add(name, earlier_version(), {"--attach", hub}).answer(), "device");
   }
   Peers all() {
     Peers all;

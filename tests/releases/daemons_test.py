@@ -1,19 +1,22 @@
-"""Today's daemon with the stores and settings of earlier releases, and with their real daemons.
+"""Today's daemon with the store and the settings of release 0.3, and with the real daemon of release 0.8.
 
-tests/releases/earlier_daemons builds those, and names the folder of one in SYNCLINE_EARLIER.
+tests/releases/earlier_daemons builds that daemon, and names its folder in SYNCLINE_EARLIER.
 """
 
 import contextlib
 import functools
+import http.client
 import json
 import os
 import shutil
 import subprocess
+import threading
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from unittest import mock
 
-from harness import Case, Daemon, eventually, syncline
+from harness import PATIENCE, Case, Daemon, eventually, syncline
 
 RELEASE = Path(__file__).resolve().parent / "f8f9ec6"
 EARLIER = os.environ.get("SYNCLINE_EARLIER")
@@ -39,11 +42,6 @@ def earlier():
     return mock.patch.dict(os.environ, PATH=f"{EARLIER}:{os.environ['PATH']}")
 
 
-def release() -> tuple[int, ...]:
-    """Returns the first two numbers of the program's version. Releases before 0.4 all say 0.1."""
-    return tuple(map(int, syncline("--version").stdout.split()[1].split(".")[:2]))
-
-
 def export(daemon):
     return json.loads(daemon.cli("export", "shop"))
 
@@ -51,6 +49,42 @@ def export(daemon):
 def tags(daemon: Daemon) -> dict[str, str]:
     nodes = daemon.ask("GET", "/v1/nodes").body["nodes"]
     return {name: value for node in nodes for name, value in node["tags"].items()}
+
+
+class Writer:
+    """Writes to one daemon without a pause. Repeats each write with its token until it is acknowledged."""
+
+    def __init__(self, daemon: Daemon) -> None:
+        self.daemon = daemon
+        self.acknowledged: list[str] = []
+        self._serves, self._ends = threading.Event(), threading.Event()
+        self._serves.set()
+
+    def run(self) -> None:
+        while not self._ends.is_set():
+            key = f"order/{self.daemon.folder}/{len(self.acknowledged)}"
+            eventually(functools.partial(self._try_write, key))
+            self.acknowledged.append(key)
+
+    def end(self) -> None:
+        self._ends.set()
+
+    def restart_daemon(self) -> None:
+        """Stops the daemon while a write is likely under way, and starts today's in its place."""
+        self._serves.clear()
+        self.daemon.stop()
+        self.daemon.start()
+        self._serves.set()
+
+    def _try_write(self, key: str) -> bool:
+        assert self._serves.wait(PATIENCE), "the daemon hasn't come back"
+        operations = [{"document": key, "put": {"status": "open"}}, {"counter": "orders", "add": 1}]
+        try:
+            answer = self.daemon.ask("POST", "/v1/update", operations, once=key)
+        except (OSError, http.client.HTTPException):
+            return False
+        assert answer.status in (200, 503), answer
+        return answer.status == 200
 
 
 class Files(Case):
@@ -77,6 +111,12 @@ class Files(Case):
 
 
 class RealDaemons(Case):
+    def setUp(self):
+        super().setUp()
+        with earlier():
+            version = syncline("--version").stdout
+        self.assertNotEqual(version, syncline("--version").stdout, "both daemons are of the same release")
+
     def old(self, folder, *options):
         with earlier():
             return Daemon(self, folder, *options)
@@ -91,29 +131,7 @@ class RealDaemons(Case):
             self.assertEqual(daemon.keys(types=""), before)
             self.assertTrue(daemon.update(*ALL_TYPES, once="first")["repeated"])
 
-    def test_release_0_6_opens_a_store_before_a_conversion_and_after_the_way_back(self):
-        with earlier():
-            if release() != (0, 6):
-                self.skipTest("only release 0.6 needs a conversion")
-        daemon = self.old("a")
-        for formats in ("", "76"):
-            daemon.stop()
-            daemon.start()
-            lines = (json.dumps({"id": f"{n}/{formats}", "a": n, "b": [n]}) for n in range(2_000))
-            daemon.cli("import", "shop", "--key-member", "id", stdin="\n".join(lines))
-            before = export(daemon)
-            for each in formats:
-                daemon.cli("convert", each)
-            daemon.stop()
-            with earlier():
-                daemon.start()
-            self.assertEqual(export(daemon), before)
-            daemon.cli("scrub")
-
     def test_tags_and_reused_ids_pass_between_both_releases(self) -> None:
-        with earlier():
-            if release() < (0, 7):
-                self.skipTest("this release has neither tags nor reused ids")
         for folder, start in (("old", self.old), ("new", functools.partial(Daemon, self))):
             hub = start(folder, "--reuse-ids", "--tags", "role=hub")
             hub.update({"counter": "n", "add": 1})
@@ -138,26 +156,53 @@ class RealDaemons(Case):
                 new.cli("import", "shop", stdin=old.cli("export", "shop"))
             self.assertEqual(new.keys(types=""), old.keys(types=""))
 
-    def test_hubs_are_upgraded_one_at_a_time(self):
+    def test_a_cluster_is_upgraded_one_node_at_a_time_and_loses_no_write(self):
         hubs = [self.old("a")]
         hubs += [self.old(name, "--join", hubs[0].address) for name in "bc"]
-        for step, hub in enumerate(hubs, 1):
-            hub.keep_ports()
-            for each in hubs:
-                each.update({"counter": "n", "add": 1})
-            hub.stop()
-            hub.start()
-            eventually(lambda: [each.value("n") for each in hubs] == [3 * step] * 3)
+        for hub in hubs:
+            hub.listen = hub.address
+        doors = "--attach", ",".join(hub.address for hub in hubs), "--keyspaces", "shop"
+        nodes = [self.old("early", *doors), *hubs, self.old("late", *doors)]
+        writers = [Writer(node) for node in nodes]
 
-    def test_an_older_device_syncs_with_todays_hub(self):
-        hub = Daemon(self, "hub")
+        def await_new_writes_everywhere():
+            counts = [len(each.acknowledged) + 10 for each in writers]
+            for writer, count in zip(writers, counts):
+                key = f"order/{writer.daemon.folder}/{count}"
+                eventually(lambda key=key: all(node.value(key) for node in nodes))
+
+        with ThreadPoolExecutor(len(writers)) as threads:
+            runs = [threads.submit(each.run) for each in writers]
+            try:
+                await_new_writes_everywhere()
+                for writer in writers:
+                    writer.restart_daemon()
+                    await_new_writes_everywhere()
+            finally:
+                for writer in writers:
+                    writer.end()
+                for run in runs:
+                    run.result()
+
+        written = {key: {"status": "open"} for each in writers for key in each.acknowledged}
+        written["orders"] = len(written)
+        for node in nodes:
+            eventually(lambda node=node: node.value("orders") >= written["orders"])
+            self.assertEqual({key: form["value"] for key, form in export(node).items()}, written)
+
+    def test_devices_of_both_releases_sync_with_todays_hub(self):
+        self.check_devices(Daemon(self, "hub"))
+
+    def test_devices_of_both_releases_sync_with_an_earlier_hub_and_after_its_upgrade(self):
+        self.check_devices(self.old("hub"))
+
+    def check_devices(self, hub):
         hub.keep_ports()
-        with earlier():
-            has_websockets = "wss://" in syncline("serve", "--help").stdout
-        doors = [hub.address] + [f"ws://127.0.0.1:{hub.port}"] * has_websockets
+        doors = [hub.address, f"ws://127.0.0.1:{hub.port}"]
         hub.update(*ALL_TYPES)
         devices = [self.old(f"old{n}", "--attach", to, "--keyspaces", "shop") for n, to in enumerate(doors)]
-        devices.append(Daemon(self, "new", "--attach", hub.address, "--keyspaces", "shop"))
+        for number, door in enumerate(doors):
+            devices.append(Daemon(self, f"new{number}", "--attach", door, "--keyspaces", "shop"))
         everyone = [hub, *devices]
         for each in everyone:
             each.update({"counter": "n", "add": 1})
@@ -169,65 +214,6 @@ class RealDaemons(Case):
         eventually(lambda: all(each.value("n") == len(everyone) + 10 * len(devices) for each in everyone))
         for each in devices:
             self.assertEqual(each.keys(types=""), hub.keys(types=""))
-
-    def test_empty_defaults_merge_beside_a_peer_of_0_4(self):
-        with earlier():
-            if release() != (0, 4):
-                self.skipTest("only release 0.4 merges first edits")
-        hub = self.old("hub")
-        hub.keep_ports()
-        a, b = (Daemon(self, name, "--attach", hub.address, "--keyspaces", "shop") for name in "ab")
-        old = self.old("old", "--attach", hub.address, "--keyspaces", "shop")
-        hub.update({"document": "reused", "put": {"items": ["erased"]}})
-        hub.update({"erase": "reused"})
-        hub.update({"document": "card", "put": {"title": "Tea"}})
-        eventually(lambda: all(each.value("card") for each in (a, b, old)))
-        hub.stop()
-        for device in a, b:
-            device.update({"document": "card", "pointer": "/items", "put": []})
-            device.update({"document": "reused", "put": {"items": []}})
-        for device, keys in (a, ["card", "reused"]), (b, ["card", "reused"]), (old, ["card"]):
-            for key in keys:
-                device.update({"document": key, "pointer": "/items", "insert": {"value": 1}})
-        with earlier():
-            hub.start()
-        merged = [{"title": "Tea", "items": [1, 1, 1]}, {"items": [1, 1]}]
-        for each in a, b, old, hub:
-            eventually(lambda each=each: [each.value("card"), each.value("reused")] == merged)
-
-    def test_first_edits_pass_through_an_older_hub(self):
-        hub = self.old("hub")
-        hub.keep_ports()
-        a, b = (Daemon(self, name, "--attach", hub.address, "--keyspaces", "shop") for name in "ab")
-        plain = {"stock": 10, "title": "figs"}
-        a.update({"document": "both", "put": plain}, {"document": "one", "put": plain})
-        eventually(lambda: b.value("both"))
-        has_documents = hub.value("both") == plain
-        hub.stop()
-        for device, key, at in [(a, "both", 0), (b, "both", 4), (a, "one", 0)]:
-            device.update(
-                {"document": key, "pointer": "/stock", "add": -2},
-                {"document": key, "pointer": "/title", "splice": {"at": at, "insert": "*"}},
-                {"document": key, "pointer": "/votes", "insert": {"value": 1}},
-            )
-        with earlier():
-            hub.start()
-        merged = {"stock": 6, "title": "*figs*", "votes": [1, 1]}
-        eventually(lambda: a.value("both") == b.value("both") == merged)
-        with earlier():
-            merges_first_edits = release() >= (0, 4)
-        if merges_first_edits:
-            eventually(lambda: hub.value("both") == merged)
-        elif has_documents:  # docs/types/document.md says what release 0.3 shows.
-            eventually(lambda: hub.value("one") == {"stock": 8, "title": "*figs", "votes": [1]})
-            shown = hub.value("both")
-            self.assertEqual((shown["stock"], shown["title"].count("figs"), shown["votes"]), (8, 2, [1, 1]))
-            hub.update({"document": "both", "pointer": "/stock", "add": -1})
-            merged["stock"] = 5
-            eventually(lambda: a.value("both") == merged)
-        hub.stop()
-        hub.start()
-        self.assertEqual(hub.value("both"), merged)
 
 
 if __name__ == "__main__":

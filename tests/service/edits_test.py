@@ -1,10 +1,8 @@
 """Judged keyspaces in the daemon. tests/scenarios has their verdicts, and the bridge's tests the rest."""
 
 import json
-import os
 import unittest
 from pathlib import Path
-from unittest import mock
 
 from harness import ROOT, Case, Daemon, also_on_websockets, eventually, syncline
 
@@ -92,27 +90,6 @@ class Devices(Case):
         self.assertRegex(till.cli("rejections", "shop"), r"r1 +- +a +23514 +too low")
         till.cli("dismiss-rejection", "shop", "r1")
         self.assertIn("$rejected/r1", till.cli("edits", "shop"))
-
-
-@unittest.skipUnless("SYNCLINE_EARLIER" in os.environ, "SYNCLINE_EARLIER names no older daemon")
-class EarlierRelease(Case):
-    def test_its_device_only_reads_and_its_hub_passes_records_on(self) -> None:
-        hub = Daemon(self, "hub", "--judged", "customer/")
-        hub.cli("doc", "put", "customer/7", "invoice/1", '{"total":1}')
-        with mock.patch.dict(os.environ, PATH=f"{os.environ['SYNCLINE_EARLIER']}:{os.environ['PATH']}"):
-            device, old = (
-                Daemon(self, "device", "--attach", hub.address),
-                Daemon(self, "old", "--join", hub.address),
-            )
-        eventually(lambda: device.value("invoice/1", keyspace="customer/7") == {"total": 1})
-        device.ask("PUT", "/v1/documents", {"total": 2}, keyspace="customer/7", key="invoice/2")
-        device.update({"counter": "n", "add": 1})
-        eventually(lambda: old.value("n") == 1)
-        self.assertIsNone(hub.value("invoice/2", keyspace="customer/7"))
-        eventually(lambda: old.value("invoice/1", keyspace="customer/7"))
-        hub.stop()
-        later = Daemon(self, "later", "--judged", "customer/", "--join", old.address)
-        eventually(lambda: "invoice/1" in syncline("--data", later.folder, "edits", "customer/7").stdout)
 
 
 unittest.main()

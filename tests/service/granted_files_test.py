@@ -1,12 +1,10 @@
-"""Attached files of devices that lose their role, or whose hub is too old."""
+"""Attached files of devices that lose their role."""
 
 import json
-import os
 import unittest
 from typing import Any
-from unittest import mock
 
-from attached import PHOTO, await_state, files_in, findings, get, keep, post, reference_of
+from attached import PHOTO, files_in, get, post, reference_of
 from grants_test import PLANS, Hub, answer_of, mine
 from harness import Case, Daemon, eventually, syncline
 
@@ -133,22 +131,6 @@ class EvictionsAfterARestore(Case):
             eventually(lambda: PLANS not in device.cli("keyspaces"))
         self.assertEqual(await_item(bob)["values"], {"by": "ada"})
         self.assertEqual(answer_of(ada, "set-aside")["items"], [])
-
-
-@unittest.skipUnless("SYNCLINE_EARLIER" in os.environ, "SYNCLINE_EARLIER names no older daemon")
-class EarlierHub(Case):
-    def test_a_file_stays_unsent_until_the_hub_is_upgraded(self) -> None:
-        with mock.patch.dict(os.environ, PATH=f"{os.environ['SYNCLINE_EARLIER']}:{os.environ['PATH']}"):
-            hub = Daemon(self, "hub")
-        hub.keep_ports()
-        ada = Daemon(self, "ada", "--attach", hub.address)
-        file = keep(ada, PHOTO)
-        eventually(lambda: hub.value("photo") == {"file": file})
-        await_state(ada, file, "unsent", "older_hub")
-        self.assertIn("upgrade", findings(ada).lower())
-        hub.stop()
-        hub.start()
-        await_state(ada, file, "here")
 
 
 if __name__ == "__main__":

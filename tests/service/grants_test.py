@@ -371,23 +371,5 @@ class ThreeHubs(Case):
         self.assertEqual([a.write("ada"), a.write("bob")], [403, 200])
 
 
-class EarlierRelease(Case):
-    """tests/releases/earlier_daemons builds the earlier daemon, and runs this."""
-
-    def test_its_device_syncs_by_a_role_and_its_hub_brings_nothing_deleted_back(self) -> None:
-        hub = Hub(self, "hub")
-        hub.write("ada")
-        hub.grant("ada", "bob", "editor")
-        with mock.patch.dict(os.environ, PATH=f"{os.environ['SYNCLINE_EARLIER']}:{os.environ['PATH']}"):
-            bob, old = hub.device("bob"), Daemon(self, "old", "--join", hub.address)
-        bob.update({"counter": "n", "add": 1}, keyspace=PLANS)
-        eventually(lambda: old.value("n", keyspace=PLANS) == 1)
-        hub.cli("delete-keyspace", PLANS, "--really", PLANS)
-        for peer in (bob, old):
-            peer.update({"counter": "n", "add": 1})
-        eventually(lambda: hub.value("n") == 2)
-        self.assertEqual([has(hub), has(bob), has(old)], [False, True, True])
-
-
 if __name__ == "__main__":
     unittest.main(defaultTest=["OneHub", "ThreeHubs"])

@@ -268,7 +268,7 @@ class Ephemeral(Case):
             self.assertEqual(new.value("route"), 7)
             with balancer:
                 old, serving = serving[0], [*serving[1:], new]
-            if number < 3:  # An earlier daemon can't leave.
+            if number < 3:  # These are lasting hubs, which hand nothing over when they stop.
                 eventually(lambda: len(peers(new)) == 3)
                 new.cli("status", "--wait-equal", "50s")
             old.stop()
@@ -284,8 +284,6 @@ class Ephemeral(Case):
     @unittest.skipUnless("SYNCLINE_EARLIER" in os.environ, "SYNCLINE_EARLIER names no older daemon")
     def test_they_reuse_ids_while_they_replace_earlier_instances_under_load(self):
         with mock.patch.dict(os.environ, PATH=f"{os.environ['SYNCLINE_EARLIER']}:{os.environ['PATH']}"):
-            if "--ephemeral" not in syncline("serve", "--help").stdout:
-                self.skipTest("this release has no ephemeral nodes")
             serving = [self.instance("old0")]
             serving += [self.instance(f"old{n}", serving[0]) for n in (1, 2)]
             # It sees all changes of reused ids, and never leaves.

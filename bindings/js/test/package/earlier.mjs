@@ -1,4 +1,4 @@
-// Today's package together with the real one of release 0.5, 0.6 or 0.7, at the daemons of both.
+// Today's package together with the real one of release 0.8, at the daemons of both.
 // tests/releases/earlier_daemons builds those, and runs this.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
@@ -95,7 +95,7 @@ test('the earlier package reads a Y.Doc with a version, and keeps that in its sn
   now.wiki.doc('body').put(today.stored());
   const newer = now.edit({ version: 2 });
   type(newer, 'new');
-  const older = old.edit({ version: 2 }); // The package of 0.5 ignores the option.
+  const older = old.edit({ version: 2 });
   await until(() => older.doc.getText().toString(), 'new');
   type(older, ['!'.repeat(100_000)]);
   await until(() => newer.doc.getText().length, 100_003);
