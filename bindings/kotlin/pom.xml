@@ -68,9 +68,7 @@
               <sourceDirs>
                 <dir>src/test/kotlin</dir>
                 <dir>${project.build.directory}/manual</dir>
-                <dir>../../tests/releases/8b2dff44/bindings/kotlin</dir>
-                <dir>../../tests/releases/22c77f3c/bindings/kotlin</dir>
-                <dir>../../tests/releases/dfa49882/bindings/kotlin</dir>
+                <dir>../../tests/releases/79eb2261/kotlin</dir>
               </sourceDirs>
             </configuration>
           </execution>

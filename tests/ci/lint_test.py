@@ -32,8 +32,8 @@ class Lint(ScratchCase):
 
     def test_leaves_out_older_files_and_fixtures(self):
         self.write("net/new.cc", '#include "net/old.h"\n')
-        self.write("tests/releases/3e036c1/app.cc", UNTIDY)
-        self.write("tests/releases/8abbbd8/app.py", "import os\n")
+        self.write("tests/releases/79eb2261/app.cc", UNTIDY)
+        self.write("tests/releases/79eb2261/app.py", "import os\n")
         self.write("build/release/generated.cc", UNTIDY)
         self.assertEqual(self.must(".ci/lint"), "lint: 1 C++ files, clean\n")
 

@@ -1,4 +1,4 @@
-"""Replays the commands and `curl` lines of the manual of 8abbbd8 against today's programs.
+"""Replays the commands and `curl` lines of the manual of release 0.8 against today's programs.
 
 Only addresses are replaced: each daemon listens on loopback, on ports that the kernel picks.
 """
@@ -13,11 +13,11 @@ from pathlib import Path
 
 from harness import PATIENCE, Case, Daemon, eventually, needs, read_line, syncline
 
-RELEASE = Path(__file__).resolve().parent / "8abbbd8"
+RELEASE = Path(__file__).resolve().parent / "79eb2261/commands"
 
 
 def blocks_of(page):
-    return re.findall(r"```sh\n(.*?)```", (RELEASE / "docs" / f"{page}.txt").read_text(), re.DOTALL)
+    return re.findall(r"```sh\n(.*?)```", (RELEASE / f"{page}.txt").read_text(), re.DOTALL)
 
 
 def pattern_of(shown):
@@ -28,7 +28,7 @@ def pattern_of(shown):
 
 
 def options_in(text):
-    return set(re.findall(r"--[a-z][a-z-]*", text))
+    return set(re.findall(r"--[a-z][a-z0-9-]*", text))
 
 
 class Commands(Case):
@@ -88,35 +88,38 @@ class Commands(Case):
 
     @needs("curl")
     def test_two_daemons_on_one_machine(self):
-        self.assertTrue(self.replay(blocks_of("daemon")[1]).endswith('["apples"]\n'))
+        paid = '{"lines":["tea","jam","tea"],"status":"paid"}\n'
+        self.assertTrue(self.replay(blocks_of("daemon")[0]).endswith(paid))
 
     def test_peers_with_a_secret(self):
-        make_secret, serve = blocks_of("daemon")[2].splitlines()
+        make_secret, serve = blocks_of("security")[0].split("\n", 1)
         self.replay(make_secret)
         first = Daemon(self, "first", "--secret", "shop.secret")
+        first.cli("bootstrap")
         first.cli("put", "shop", "greeting", '"hello"')
-        self.addresses["first-machine"] = first.address
+        self.addresses["first-machine,second-machine"] = first.address
         self.replay(serve)
         eventually(lambda: syncline("--data", "syncline-data", "get", "shop", "greeting").returncode == 0)
 
     def test_callers_with_a_token(self):
-        self.replay(blocks_of("daemon")[3])
+        start, call = blocks_of("daemon")[1].split("\n\n")
+        self.replay(f"{start}\nsyncline bootstrap\n{call}")
         self.assertEqual(syncline("--data", "syncline-data", "get", "shop", "greeting").stdout, '"hello"\n')
 
     def test_keys_and_the_policy(self):
-        shutil.copy(RELEASE / "docs/policy.txt", "policy.txt")
-        printed = self.replay("".join(blocks_of("encryption") + blocks_of("access")))
+        shutil.copy(RELEASE / "policy.txt", "policy.txt")
+        printed = self.replay("".join(blocks_of("security")[1:]))
         self.assertIn("certificate of corner-shop/till-1, expires", printed)
         self.assertTrue(printed.endswith("write (line 2)\n"), printed)
         self.assertIn("phone/ada", Path("tokens.txt").read_text())
         self.assertIn("none (line 4)", self.bash("syncline-keys check policy.txt phone/ada orders; true"))
         self.bash("syncline-keys device phone/eve --formerly phone/eva")
-        for name in ("shop.secret", "till-1.key", "phone-ada.token", "phone-bob.pem", "phone-eve.key"):
+        for name in ("till-1.key", "phone-ada.token", "phone-bob.pem", "phone-eve.key"):
             self.assertTrue(Path(name).exists(), name)
 
     def test_the_commands_that_the_tables_name(self):
         a, b = self.pair()
-        a.cli("put", "shop", "cart", '["apples"]')
+        a.cli("put", "shop", "cart", '["apples"]', "--type", "or_set")
         a.cli("add", "shop", "sold", "2")
         a.cli("update", "shop", stdin='[{"counter":"sold","add":1}]')
         a.cli("import", "copy", stdin=a.cli("export", "shop"))
@@ -140,14 +143,15 @@ class Commands(Case):
         Daemon(self, "alone").cli("doctor")
 
     def test_no_command_and_no_option_is_missing(self):
-        helps = "".join(path.read_text() for path in RELEASE.parent.glob("*/syncline_help.txt"))
-        sections = re.split(r"^\$ syncline help ([\w -]+)\n", helps, flags=re.MULTILINE)[1:]
-        self.assertGreater(len(sections), 40)
-        for command, before in zip(sections[::2], sections[1::2], strict=True):
+        lines = re.findall(r"^([a-z -]+):(.*(?:\n .*)*)", (RELEASE / "options.txt").read_text(), re.MULTILINE)
+        self.assertEqual(len(lines), 76)
+        options = {}
+        for command, words in lines:
+            options[command] = {each for word in words.split() for each in options.get(word, [word])}
             with self.subTest(command):
                 now = syncline("help", *command.split())
                 self.assertEqual(now.returncode, 0, now)
-                self.assertEqual(options_in(before) - options_in(now.stdout), set())
+                self.assertEqual(options[command] - options_in(now.stdout), set())
         before, now = (RELEASE / "syncline-keys_help.txt").read_text(), self.bash("syncline-keys --help")
         for word in options_in(before) | set(re.findall(r"syncline-keys \w+", before)):
             self.assertIn(word, now)

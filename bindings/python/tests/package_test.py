@@ -6,12 +6,14 @@ import os
 import re
 import runpy
 import sys
+import tempfile
 from pathlib import Path
 
 import syncline
 from support import BUILD, ROOT, Case
 
 PACKAGE = Path(syncline.__file__).parent
+LAST_RELEASE = ROOT / "tests/releases/79eb2261/python"
 MANUAL = (ROOT / "docs/python.md").read_text().split("## gunicorn and Flask")[0]
 
 
@@ -37,32 +39,22 @@ class Package(Case):
         }.items():
             self.assertEqual(needed(versions, 41), glibc)
 
-    def test_the_example_of_release_0_3_still_works(self):
-        example = (ROOT / "tests/releases/f8f9ec6/docs/python.py").read_text()
-        self.assertEqual(self.program(example, HUB=self.daemon().split()[-1]), "order/7 paid\n")
+    def test_the_examples_of_release_0_8_sync_with_a_daemon(self) -> None:
+        hub = self.daemon().split()[-1]
+        for name, printed in ("manual.py", "order/7 paid\n"), ("devices.py", "['sensor/7/2027-03-03']\n"):
+            self.assertEqual(self.program((LAST_RELEASE / name).read_text(), HUB=hub), printed)
 
-    def test_the_examples_of_release_0_4_still_work(self) -> None:
-        docs = ROOT / "tests/releases/dd37bd61/docs"
-        example, models = ((docs / name).read_text() for name in ("python.py", "modelling.py"))
-        self.assertEqual(self.program(example, HUB=self.daemon().split()[-1]), "order/7 paid\n")
-        self.assertEqual(self.program(models).splitlines(), re.findall(r"# Prints: (.*)", models))
+    def test_the_examples_of_release_0_8_print_what_they_did(self) -> None:
+        for name in "cluster", "documents", "health", "modelling":
+            with self.subTest(name):
+                os.chdir(tempfile.mkdtemp(dir="."))
+                example = (LAST_RELEASE / f"{name}.py").read_text()
+                self.assertEqual(self.program(example).splitlines(), re.findall(r"# Prints: (.*)", example))
+
+    def test_the_tutorial_of_release_0_8_works_as_written(self) -> None:
         follow = runpy.run_path(str(ROOT / "tests/docs/tutorial.py"))["follow"]
         path = f"{sys.prefix}/bin:{BUILD}/service:{os.environ['PATH']}"
-        follow(self, docs / "python_tutorial.txt", os.environ | {"PATH": path})
-
-    def test_the_examples_of_release_0_5_still_work(self) -> None:
-        docs = ROOT / "tests/releases/8b2dff44/docs"
-        sensor, features = ((docs / name).read_text() for name in ("devices.py", "features.py"))
-        self.assertEqual(self.program(sensor, HUB=self.daemon().split()[-1]), "['sensor/7/2027-03-03']\n")
-        self.assertEqual(self.program(features).splitlines(), re.findall(r"# Prints: (.*)", features))
-
-    def test_the_example_of_release_0_6_still_works(self) -> None:
-        features = (ROOT / "tests/releases/22c77f3c/docs/features.py").read_text()
-        self.assertEqual(self.program(features).splitlines(), re.findall(r"# Prints: (.*)", features))
-
-    def test_the_example_of_release_0_7_still_works(self) -> None:
-        features = (ROOT / "tests/releases/dfa49882/docs/features.py").read_text()
-        self.assertEqual(self.program(features).splitlines(), re.findall(r"# Prints: (.*)", features))
+        follow(self, LAST_RELEASE / "tutorial.txt", os.environ | {"PATH": path})
 
     def test_the_example_of_the_readme_syncs_with_a_daemon(self):
         (block,) = re.findall(r"```python\n(.*?)```", (ROOT / "bindings/python/README.md").read_text(), re.S)

@@ -62,12 +62,9 @@ const endings = {
     shop.erase('order/7');
     statuses; // → ['open', 'paid']`,
 };
-// The pages of earlier releases must keep working, too.
-endings['tests/releases/8b2dff44/docs/rich_text.txt'] = endings['docs/apps/rich-text.md'];
-endings['tests/releases/8b2dff44/docs/frameworks.txt'] = endings['docs/apps/frameworks.md'];
-endings['tests/releases/22c77f3c/docs/web.txt'] = endings['docs/web.md'];
-endings['tests/releases/22c77f3c/docs/rich_text.txt'] = endings['docs/apps/rich-text.md'];
-endings['tests/releases/dfa49882/docs/summary.txt'] = '';
+// The examples of the last release must keep working, too.
+for (const page of ['web', 'rich_text', 'frameworks', 'summary'])
+  endings[`tests/releases/79eb2261/js/${page}.txt`] = '';
 
 function programOf(file) {
   const blocks = readFileSync(join(checkout, file), 'utf8').matchAll(/^```tsx?\n(.*?)^```$/gms);

@@ -60,17 +60,13 @@ test('the types accept a typed app, and refuse its mistakes', () => {
   }
 });
 
-test('the script and the typed apps of releases 0.3 and 0.4 still work', () => {
+test('the script and the typed app of release 0.8 still work', () => {
   const older = join(app, 'older');
-  cpSync(join(packageFolder, '../../tests/releases/f8f9ec6/bindings/js/test/package/app'), older, {
-    recursive: true,
-  });
+  cpSync(join(packageFolder, '../../tests/releases/79eb2261/js/app'), older, { recursive: true });
   assert.equal(run(process.execPath, ['script.mjs'], older), '{"runs":1}\n');
   const tsc = join(packageFolder, 'node_modules/typescript/bin/tsc');
   const options = '--noEmit --strict --skipLibCheck --target es2022 --module nodenext'.split(' ');
-  const typed = join(packageFolder, '../../tests/releases/dd37bd61/bindings/js/test/package/app/typed.ts');
-  cpSync(typed, join(older, 'later.ts'));
-  assert.equal(run(process.execPath, [tsc, ...options, 'typed.ts', 'later.ts'], older), '');
+  assert.equal(run(process.execPath, [tsc, ...options, 'typed.ts'], older), '');
 });
 
 const servers = {
