@@ -185,9 +185,8 @@ std::string held_data_of(const CommandLine& line) {
     client.ask({Client::Method::get, "/readyz"});
   } catch (const Failure& failure) {
     if (failure.is_unreachable()) throw;
-    // The status of an older daemon doesn't tell why it waits for a peer.
     if (failure.error == name(Errc::no_peer))
-      return client.ask({Client::Method::get, "/v1/status"}).value("data", "none");
+      return client.ask({Client::Method::get, "/v1/status"}).at("data").get<std::string>();
   }
   return "cluster";
 }

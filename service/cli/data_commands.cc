@@ -32,9 +32,9 @@ std::optional<std::string> next_of_page(std::string_view body) {
 }
 
 // Prints the keys of all pages, one in each line, and counts them in `printed`.
-void print_exported_keys(const CommandLine& line, Fields query, std::size_t& printed) {
+void print_exported_keys(const CommandLine& line, std::size_t& printed) {
   Client client(line);
-  Client::Ask ask = keys_request(line, std::move(query));
+  Client::Ask ask = keys_request(line, {{"types", ""}, {"formats", ""}});
   std::string member;
   for (std::string body = fetch_page(client, ask);;) {
     // The daemon reads the following page while this one is parsed and printed.
@@ -144,19 +144,14 @@ int run_export(const CommandLine& line) {
   if (!line.has("force") && !line.has("from-backup")) check_has_data(line);
   std::size_t keys = 0;
   try {
-    print_exported_keys(line, {{"types", ""}, {"formats", ""}}, keys);
+    print_exported_keys(line, keys);
   } catch (const std::exception&) {
+    if (keys == 0 || !line.has("json")) throw;
+    // No key has this name, so `import` refuses the document.
     const Failure failure = current_failure();
-    if (keys > 0 && line.has("json")) {
-      // No key has this name, so `import` refuses the document.
-      fmt::print(",\n\"$error\":{}\n}}\n", shown_json(failure_json(failure)));
-      tell(failure.what());
-      return failure.exit;
-    }
-    if (keys > 0 || !std::string_view(failure.what()).starts_with(R"(there is no parameter "formats")"))
-      throw;
-    tell("warning: this daemon is older, and exports no formats of texts");
-    print_exported_keys(line, {{"types", ""}}, keys);
+    fmt::print(",\n\"$error\":{}\n}}\n", shown_json(failure_json(failure)));
+    tell(failure.what());
+    return failure.exit;
   }
   fmt::print("{}}}\n", keys == 0 ? '{' : '\n');
   return done;

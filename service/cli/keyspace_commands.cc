@@ -73,7 +73,6 @@ constexpr const char* advice_before_loss =
     "So may a backup: start a second daemon from it, with --join to this one.\n";
 constexpr const char* advice_after_loss = "Export the data on such a device before it connects again.\n";
 
-// Older daemons count no values.
 std::string loss_text(const Json& answer) {
   std::string text = answer.at("done") ? "Gave up" : "This would give up";
   text += " the damaged data at or after these keys:\n";
@@ -87,9 +86,8 @@ std::string loss_text(const Json& answer) {
   if (answer.at("unsound")) text += "  unknown keys, which are missing or outdated\n";
   for (const Json& key : answer.value("outdated", Json::array()))
     text += "  " + shown_json(key) + " is outdated: write it again\n";
-  if (answer.contains("values"))
-    text += fmt::format("That is {} of {}. Each field of a document counts as one.\n",
-                        answer.at("values_lost").dump(), counted(answer["values"], "value"));
+  text += fmt::format("That is {} of {}. Each field of a document counts as one.\n",
+                      answer.at("values_lost").dump(), counted(answer["values"], "value"));
   if (!answer.at("unsound"))
     text += "Without them, the digest can't show whether the disk has also lost a write of other keys.\n";
   if (answer.contains("from_peers"))

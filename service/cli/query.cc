@@ -114,7 +114,7 @@ void stream_csv(Client& client, Client::Ask ask, CsvStyle style) {
 }
 
 // Returns false if lines can't help with the failure of an ordinary query. That query comes first, because it
-// also works for users, on a full disk, and with older daemons.
+// also works for users, and on a full disk.
 bool streams_csv_after(const Failure& first, Client& client, const Client::Ask& ask, CsvStyle style) {
   if (first.error != "too_large" && first.error != "timeout") return false;
   try {

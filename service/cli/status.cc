@@ -140,12 +140,11 @@ std::string mark_text(const Json& status, bool has_succeeded) {
   return text;
 }
 
-// Returns a line that says where to look the findings up, in their order. Older daemons give them no codes.
+// Returns a line that says where to look the findings up, in their order.
 std::string pointer_to_manual(const Json& findings) {
   std::vector<std::string> codes;
   for (const Json& finding : findings) {
-    if (!finding.value("code", Json()).is_string()) continue;
-    std::string code = printable(finding.value("code", ""));
+    std::string code = printable(finding.at("code").get<std::string>());
     if (std::ranges::count(codes, code) == 0) codes.push_back(std::move(code));
   }
   if (codes.empty()) return {};

@@ -168,7 +168,7 @@ std::uint64_t count_files_of_daemon(const CommandLine& line) {
       sum += counts.value(state, std::uint64_t{0});
     return sum;
   } catch (const std::exception&) {
-    return 0;  // The backup is complete, even if the daemon is older or has stopped since.
+    return 0;  // The backup is complete, even if the daemon has stopped since.
   }
 }
 

@@ -44,9 +44,8 @@ export function setParked(key: string, slot: number, isParked: boolean): void {
 export function markLogin(key: string): () => boolean {
   const name = `${key}/login`;
   write(name, read(name) ?? crypto.randomUUID());
-  const [login, store] = [read(name), read(key)];
-  // The logout of an older release removes only the id of the journal.
-  return () => read(name) !== login || (store !== undefined && read(key) === undefined);
+  const login = read(name);
+  return () => read(name) !== login;
 }
 
 export function removeMarkers(key: string): void {

@@ -12,7 +12,7 @@ export interface Wish {
   readonly at: number;
 }
 
-/** A front asks for a line. Every release must keep `type`, `protocol` and `release`. */
+/** A front asks for a line. Every release must keep `type`, `protocol`, `release`, `line` and `keyspaces`. */
 export interface Hello {
   readonly type: 'hello';
   readonly protocol: number;
@@ -22,15 +22,13 @@ export interface Hello {
   /** The name of the channel on which the front waits. */
   readonly line: string;
   readonly keyspaces: readonly string[];
-  /** Those of them that this store had before, and that it must not add again. Older releases leave it out. */
-  readonly held?: { readonly store: string | undefined; readonly keyspaces: readonly string[] };
-  /** The actors under which the front can go on writing, by keyspace. Older releases leave it out. */
-  readonly actors?: ReadonlyMap<string, string | undefined>;
-  /** Says that the front takes partial reports. Older releases leave it out. */
-  readonly takesPartial?: boolean;
+  /** Those of them that this store had before, and that it must not add again. */
+  readonly held: { readonly store: string | undefined; readonly keyspaces: readonly string[] };
+  /** The actors under which the front can go on writing, by keyspace. */
+  readonly actors: ReadonlyMap<string, string | undefined>;
   readonly wish: Wish;
-  /** The tab's option `judged`. Older releases leave it out. */
-  readonly judged?: readonly string[] | undefined;
+  /** The tab's option `judged`. */
+  readonly judged: readonly string[] | undefined;
 }
 
 /** Messages for all tabs of a database. Every release must keep `ready`, `release` and the census. */
@@ -48,17 +46,17 @@ export type LobbyMessage =
   | { type: 'census'; id: string }
   | { type: 'count'; id: string; unsaved: number; unsynced: number };
 
-/** A keyspace that the keeper serves. Older releases leave out the optional members. */
+/** A keyspace that the keeper serves. */
 export interface Lent {
   readonly keyspace: string;
   readonly bytes: Uint8Array;
-  readonly actor?: string;
+  readonly actor: string;
   readonly wasGivenUp: boolean;
   /** Says that the keeper has last given up the keyspace to move its work past a forbidden change. */
-  readonly wasMoved?: boolean;
-  readonly copy?: KeyspaceCopy | undefined;
+  readonly wasMoved: boolean;
+  readonly copy: KeyspaceCopy | undefined;
   /** Says that the copy includes the first sync. */
-  readonly isLoaded?: boolean;
+  readonly isLoaded: boolean;
 }
 
 export type Loan =
@@ -77,7 +75,7 @@ export interface News {
   readonly report: Report;
   /** Versions that include the first sync, by keyspace. Each comes once after a loan. */
   readonly firstSyncs: Versions;
-  /** The lent keyspaces, if the keeper has become current since the last news. Older releases leave it out. */
+  /** The lent keyspaces, if the keeper has become current since the last news. */
   readonly current?: Versions | undefined;
   /** The list as JSON, if it is new on this line. */
   readonly setAside: string | undefined;
@@ -92,14 +90,14 @@ export type ToFront =
   | { type: 'answer'; id: number; problem: Problem | undefined; versions?: Versions } // The front must have these.
   | { type: 'bye' };
 
-/** Asks for a loan. Older releases leave out the optional members. */
+/** Asks for a loan. */
 export interface Borrowing {
   readonly type: 'borrow';
   readonly keyspace: string;
-  /** The release of a front that takes a copy. */
-  readonly copyFor?: string;
+  /** The front's release. Only a keeper of the same release gives it a copy. */
+  readonly copyFor: string;
   /** Says that the keeper must not add the keyspace if it has dropped it. */
-  readonly ifStored?: boolean;
+  readonly ifStored: boolean;
 }
 
 export type ToKeeper =

@@ -20,7 +20,7 @@ import {
   type ToKeeper,
   type Versions,
 } from './messages.js';
-import { RELEASE } from './release.js';
+import { isTooOld, RELEASE } from './release.js';
 
 // A frozen tab reads nothing. It gets no more than this many messages, and catches up when it wakes.
 const UNSEEN_NEWS_MAX = 64;
@@ -60,7 +60,8 @@ export class ServedFront {
   /** Whether the front has heard that the keeper is current, and that has been so since. */
   #knowsCurrent = false;
   readonly #answers: ToFront[] = [];
-  readonly #takesPartial: boolean;
+  /** What the front gets instead of each loan if its release is too old. */
+  readonly #outdated: Problem | undefined;
   /** The changed work of which the front has yet to hear. It is absent if the front needs all work. */
   #untold: Map<string, Work> | undefined;
   #setAside: string | undefined;
@@ -74,24 +75,34 @@ export class ServedFront {
     this.#link = link;
     this.#host = host;
     this.#judged = hello.judged ?? [];
-    this.#takesPartial = hello.takesPartial ?? false;
+    if (isTooOld(hello.release)) {
+      const message = `another tab runs ${RELEASE}, which can't serve ${hello.release}: reload this page`;
+      this.#outdated = { code: 'unsupported', message };
+    }
     this.#line = new Channel(hello.line, ({ keeper, message }) => {
       if (keeper === host.keeper) host.handleMessage(this, message);
     });
-    const held = new Set(hello.held?.store === host.replica.storeId ? hello.held.keyspaces : []);
-    const actors = hello.release === RELEASE ? hello.actors : undefined;
-    for (const keyspace of hello.keyspaces) {
-      if (this.#refuseIfLost(keyspace, held.has(keyspace))) continue;
-      this.#lend(keyspace, false, (actor) => !!actors?.has(keyspace) && actors.get(keyspace) !== actor);
-    }
+    const problem = this.#outdated;
+    if (problem) this.#loans.push(...hello.keyspaces.map((keyspace) => ({ keyspace, problem })));
+    else this.#renewLoans(hello);
     const leave = (): void => void setTimeout(host.handleGone.bind(host, this), FAREWELL_MS);
     navigator.locks
       .request(lockNames.tab(host.key, hello.tab), { signal: this.#closed.signal }, leave)
       .catch(() => undefined); // close() has withdrawn the request.
   }
 
-  handleBorrowing({ keyspace, copyFor, ifStored = false }: Borrowing): void {
-    if (!this.#refuseIfLost(keyspace, ifStored)) this.#lend(keyspace, copyFor === RELEASE);
+  handleBorrowing({ keyspace, copyFor, ifStored }: Borrowing): void {
+    if (this.#outdated) this.#loans.push({ keyspace, problem: this.#outdated });
+    else if (!this.#refuseIfLost(keyspace, ifStored)) this.#lend(keyspace, copyFor === RELEASE);
+  }
+
+  #renewLoans({ release, keyspaces, held, actors }: Hello): void {
+    const stored = new Set(held.store === this.#host.replica.storeId ? held.keyspaces : []);
+    for (const keyspace of keyspaces) {
+      if (this.#refuseIfLost(keyspace, stored.has(keyspace))) continue;
+      const takesCopy = release === RELEASE && actors.has(keyspace);
+      this.#lend(keyspace, false, (actor) => takesCopy && actors.get(keyspace) !== actor);
+    }
   }
 
   // A loan adds its keyspace. So a front that knows of the keyspace from before a drop must get none.
@@ -216,7 +227,7 @@ export class ServedFront {
   }
 
   #takeReport({ connection, problem, summary }: Report): Report {
-    const untold = this.#takesPartial ? this.#untold : undefined;
+    const untold = this.#untold;
     this.#untold = new Map();
     if (untold) return { connection, problem, summary, work: [...untold.values()], isPartial: true };
     return { connection, problem, summary, work: this.#host.work.all() };

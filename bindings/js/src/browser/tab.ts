@@ -16,7 +16,7 @@ import { Election } from './election.js';
 import { eraseStorage } from './erase.js';
 import { storageError } from './indexed-journal.js';
 import { Channel, type LobbyMessage, type ToFront, type Wish } from './messages.js';
-import { isNewer, PROTOCOL, RELEASE } from './release.js';
+import { isNewer, isTooOld, PROTOCOL, RELEASE } from './release.js';
 import { Seat } from './seat.js';
 import { Watchdog } from './watchdog.js';
 
@@ -219,7 +219,6 @@ export class Tab implements Backend {
       slot: this.#visit.slot,
       wish: this.#wish,
       judged: this.#parts.identity.judged,
-      takesPartial: true,
       ...line,
     });
   }
@@ -247,11 +246,6 @@ export class Tab implements Backend {
     if (message.type !== 'news') return;
     this.#visit?.watchdog.noteHeard();
     this.#adoptWish(message.wish);
-    // The keeper of an older build knows no files. It may have the same release number.
-    if (!Object.hasOwn(message, 'files')) {
-      this.#visit?.election.takeOver();
-      return;
-    }
     this.#borrower.handleNews(message);
     const { unsaved, storage } = this.#workspace.board.status;
     // A keeper may start well and still fail at each attempt to save our changes.
@@ -305,6 +299,7 @@ export class Tab implements Backend {
       const message = `another tab runs ${release}, which can't serve ${RELEASE}: reload this page`;
       this.#showProblem('outdated', { code: 'unsupported', message });
     } else if (protocol < PROTOCOL || isNewer(RELEASE, release)) {
+      if (isTooOld(release)) this.#borrower.closeLine(); // This tab couldn't read that keeper's news.
       this.#visit?.election.takeOver();
     }
   }

@@ -19,7 +19,7 @@ export interface FileNews {
   readonly reference: string;
   /** Whether it waits for a hub. A file that was set aside doesn't. */
   readonly isUnsent: boolean;
-  /** Whether it was given up with its keyspace. Older releases leave it out. */
+  /** Whether it was given up with its keyspace. */
   readonly isSetAside?: boolean;
   /** The error of a call that meets the obstacle. */
   readonly code: ErrorCode;

@@ -57,7 +57,7 @@ export interface Status {
   readonly summary: Summary;
 }
 
-/** The unfinished work in one keyspace of the keeper. Tabs of older releases know only the first four members. */
+/** The unfinished work in one keyspace of the keeper. */
 export interface Work {
   readonly keyspace: string;
   readonly unsynced: number;
@@ -82,7 +82,6 @@ export interface Report {
   readonly work: readonly Work[];
   /** Says that the keyspaces are those of the last report, and that `work` has only the changed ones. */
   readonly isPartial?: boolean;
-  /** Keepers of older releases leave it out. */
   readonly summary?: SyncSummary | undefined;
 }
 

@@ -48,34 +48,29 @@ test('the keeper asks its module nothing about them', async (t) => {
   await until(() => [states(db), db.status.unsynced], [allAre('synced'), 0]);
 });
 
-test('the keeper tells a tab nothing about them, unless the tab is of an older release', async () => {
+test('the keeper tells a tab nothing about them', async () => {
   const page = await openTab(browser, site, 'ada');
   await page.evaluate(
     (names) => Promise.all(names.map((name) => window.db.keyspace(name).then(() => 0))),
     names,
   );
-  const namesInReports = async (isOlder) => {
-    await page.reload();
-    await page.evaluate((isOlder) => {
-      const post = BroadcastChannel.prototype.postMessage;
-      BroadcastChannel.prototype.postMessage = function (message) {
-        if (message.type === 'hello') {
-          window.line = message.line;
-          if (isOlder) delete message.takesPartial;
-        }
-        post.call(this, message);
-      };
-    }, isOlder);
-    await loadPackage(page);
-    await tryOpen(page, 'ada');
-    await until(() => page.evaluate(`(${states})(db)`), allAre('synced'));
-    return page.evaluate(async () => {
-      const heard = new Set();
-      const line = new BroadcastChannel(window.line);
-      line.onmessage = ({ data }) => data.message.report?.work.forEach(({ keyspace }) => heard.add(keyspace));
-      for (const letter of 'tea') await window.data.text('note').insert(0, letter).synced();
-      return heard.size;
-    });
-  };
-  assert.deepEqual([await namesInReports(false), await namesInReports(true)], [1, names.length + 1]);
+  await page.reload();
+  await page.evaluate(() => {
+    const post = BroadcastChannel.prototype.postMessage;
+    BroadcastChannel.prototype.postMessage = function (message) {
+      if (message.type === 'hello') window.line = message.line;
+      post.call(this, message);
+    };
+  });
+  await loadPackage(page);
+  await tryOpen(page, 'ada');
+  await until(() => page.evaluate(`(${states})(db)`), allAre('synced'));
+  const namesInReports = await page.evaluate(async () => {
+    const heard = new Set();
+    const line = new BroadcastChannel(window.line);
+    line.onmessage = ({ data }) => data.message.report?.work.forEach(({ keyspace }) => heard.add(keyspace));
+    for (const letter of 'tea') await window.data.text('note').insert(0, letter).synced();
+    return heard.size;
+  });
+  assert.equal(namesInReports, 1);
 });

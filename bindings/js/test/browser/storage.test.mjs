@@ -261,6 +261,18 @@ test('a newer release takes over the keeper, serves the older tab, and stays off
   assert.equal(await status(newer, 'connection'), 'offline');
 });
 
+test('a tab from before 0.8 is told to reload, while a tab of 0.8 goes on', async () => {
+  const tooOld = await tab('too-old', { path: '/package-0.7.0-1' });
+  await add(tooOld, 1);
+  const last = await tab('too-old', { path: '/package-0.8.0-1' });
+  const newest = await tab('too-old');
+  await until(() => runsKeeper(newest));
+  await until(() => status(tooOld, 'storage'), 'failed');
+  await assert.rejects(add(tooOld, 10), /reload this page/);
+  await add(last, 100);
+  await until(() => count(newest), 101);
+});
+
 test('a tab that a newer keeper cannot serve asks for a reload', async () => {
   const older = await tab('protocol');
   await add(older, 1);

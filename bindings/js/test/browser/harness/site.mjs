@@ -40,6 +40,7 @@ async function readPath(root, path) {
   if (!release || file !== 'browser/release.js') return [extname(name), content];
   const changed = String(content)
     .replace(/@[\d.]+'/, `@${release}'`)
+    .replace(/OLDEST_VERSION = '.*'/, "OLDEST_VERSION = '0'") // Only today's package refuses old tabs.
     .replace(/PROTOCOL = \d+/, `PROTOCOL = ${protocol}`);
   return ['.js', changed];
 }
