@@ -136,6 +136,7 @@ class Network {
     Micros busy_until = 0;       // When the link will have sent all bytes so far.
     Micros timer = 0;
     Micros heard = 0;
+    bool has_received = false;
   };
   struct Connection {
     std::uint32_t link = 0;

@@ -3,12 +3,10 @@ syncline_library(sync
   HEADERS
     attachment.h
     attachments/file_peer.h
-    changed.h
     edits/edit_record.h
     engine.h
     events.h
     leaf_source.h
-    leaf_table.h
     loan.h
     member_list.h
     member_share.h
@@ -459,6 +457,8 @@ syncline_library(sync
     syncline_dep::fmt
     syncline_dep::md
     syncline_dep::xxhash)
+target_compile_definitions(syncline_sync PRIVATE
+  SYNCLINE_RELEASE=${PROJECT_VERSION_MAJOR},${PROJECT_VERSION_MINOR},${PROJECT_VERSION_PATCH})
 syncline_compile_alone(syncline_sync "^state/(digest|keyspace_(state|version)|leaf_|log_|open_|persistence|r.*_|sketch)")
 syncline_compile_alone(syncline_sync "/(change_applier|engine(_commit)?|intake|run_edits|transaction)[.]")
 syncline_compile_alone(syncline_sync "^pass/(digest_pass|leaf_symbols|merging|outbound_pass|sliced_merge|staged_)")

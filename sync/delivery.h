@@ -25,7 +25,7 @@ enum class Obstacle : std::uint8_t {
   quota,             // The device's name began too many keyspaces or writers, or the hub has too many.
   foreign_actor,     // The device wrote changes under another name, or under none.
   hub_cannot_write,  // The hub's store takes no writes.
-  hub_too_old,       // The hub's release can't read a change.
+  hub_too_old,       // The hub's release couldn't read a change. Only stored work still has this cause.
   forbidden,         // The hub's write rules forbid a change.
   needs_judged,      // The hub judges the keyspace, and the device lacks it in ReplicaOptions::judged.
   store_stopped,     // The device's own store takes no writes, so nothing arrives. No message has this one.

@@ -20,7 +20,6 @@
 #include <variant>
 #include <vector>
 
-#include "../crdt/deprecated.h"
 #include "../crdt/error.h"
 #include "../crdt/export.h"
 #include "../crdt/version.h"
@@ -37,7 +36,6 @@ namespace syncline {
 
 class HealthExchange;
 
-SYNCLINE_DEPRECATED_USE_BEGIN
 struct SessionOptions {
   std::string cluster = "default";  // Peers of another cluster are refused.
   // Identifies this run of this replica. Copies of a store share the first 8 bytes; the others are random.
@@ -50,7 +48,6 @@ struct SessionOptions {
   std::chrono::milliseconds ack_delay{20};         // Acknowledgements are collected for this long.
   std::chrono::milliseconds pass_grace{200};       // How long to wait for pushes before asking for a pass.
   std::chrono::milliseconds pass_timeout{5'000};   // How long a pass from the peer may make no progress.
-  [[deprecated("has no effect; see pass_timeout")]] std::chrono::milliseconds join_patience{60'000};
   std::size_t chunk_bytes = 128 * 1024;  // Target size of a pass's chunk. Keep it below the frame limit.
   std::size_t push_bytes = 64 * 1024;    // Target size of a push.
   // How many recent writers of a keyspace a status names, unless the peer asks for more. One hash covers all
@@ -67,7 +64,7 @@ struct SessionOptions {
   // Other hubs serve these keyspaces, too, though perhaps none is linked yet. Then this replica, a hub, first
   // waits up to a second for them before it shows a change to a peer that may not pass on others' changes.
   bool has_hubs = false;
-  // Compress passes if that saves at least an eighth and the peer can read it.
+  // Compress passes if that saves at least an eighth.
   bool compress = true;
   WireLimits limits{};
   // Makes this an inner link: the peer is a front of this replica, and has this slot (sync/loan.h). The
@@ -79,8 +76,7 @@ struct SessionOptions {
   // Announce that this end exchanges attached files. Replica::connect() sets it.
   bool files = false;
   // On a device: the time between two ticks while there is nothing to do, in whole seconds, up to 18 hours.
-  // Older hubs ignore it. The transports of both ends must follow Session::pace(). With 0, `tick_interval`
-  // always counts.
+  // The transports of both ends must follow Session::pace(). With 0, `tick_interval` always counts.
   std::chrono::milliseconds idle_interval{0};
   // On a device without `keyspaces`: the hub names all keyspaces that the device may read, for offered().
   // Turn it off if these are many.
@@ -94,10 +90,9 @@ struct SessionOptions {
   // That halves the packets of a large mesh. A Node sets it, unless `ack_delay` was changed.
   bool acks_ride = false;
   // On a device: asks the hub to gather changes for this long; see NodeOptions::push_interval. Keep it within
-  // `tick_interval`. Older hubs ignore it.
+  // `tick_interval`.
   std::chrono::milliseconds push_interval{0};
 };
-SYNCLINE_DEPRECATED_USE_END
 
 // What the silence of a peer means.
 enum class Pace : std::uint8_t {
@@ -130,6 +125,10 @@ struct PeerAdopted {
 };
 // The peer's node leaves the cluster for good. The conversation ends.
 struct PeerLeft {};
+// The peer has ended the conversation for another reason. handle_frame() fails as `closed`, with its text.
+struct PeerClosed {
+  std::uint16_t code = 0;  // The peer's Errc. A later release may send one that this release lacks.
+};
 // Changes on this replica's disk that the peer isn't known to have.
 struct PeerLag {
   // If the recent log no longer has a change, each of its leaves counts as one.
@@ -153,7 +152,7 @@ struct Arrivals {
 };
 // What a peer has found when it read its stored copy of a keyspace again.
 enum class Reread : std::uint8_t {
-  unsupported,  // The peer is of an older release, or has no file.
+  unsupported,  // The peer is a device, has no file, or doesn't serve rereads to this replica.
   awaited,
   sound,    // The data fits its digest.
   damaged,  // It doesn't, or it can't be read.
@@ -164,8 +163,8 @@ struct OwedReread {
   bool is_new = false;  // What was read before doesn't count.
 };
 // A Feed says which changes the peer wants, and a Presence which nodes it sees.
-using SessionEvent =
-    std::variant<PeerGreeted, PeersLearned, KeyspaceCompared, PeerAdopted, Feed, Presence, PeerLeft>;
+using SessionEvent = std::variant<PeerGreeted, PeersLearned, KeyspaceCompared, PeerAdopted, Feed, Presence,
+                                  PeerLeft, PeerClosed>;
 
 class SYNCLINE_EXPORT Session {
  public:
@@ -224,7 +223,7 @@ class SYNCLINE_EXPORT Session {
   // Returns whether this inner link has ended, because its slot has a newer one or lent actors were retired.
   bool has_lost_slot() const;
   // Chooses which changes are pushed on this link from now on. Call it after the peer has greeted this
-  // replica. Peers of older versions ignore it.
+  // replica.
   void choose_feed(Feed::Kind kind);
   // Returns what the peer has sent since the last call.
   Arrivals take_arrivals();
@@ -243,7 +242,7 @@ class SYNCLINE_EXPORT Session {
   // Like send_addresses(), for hubs that hold these prefixes. Leaves out those under which the peer may read
   // nothing. `prefixes` must be within held_prefixes_max and held_prefix_bytes_max.
   void send_group(std::vector<std::string> addresses, const std::vector<std::string>& prefixes);
-  // Sends the peer which nodes are connected. Does nothing if the peer's version doesn't know this message.
+  // Sends the peer which nodes are connected.
   void send_presence(const Presence& presence);
   // Tells the peer that this node leaves the cluster for good, and ends the conversation. Send the frames
   // that poll_frame() still returns.
@@ -275,8 +274,7 @@ class SYNCLINE_EXPORT Session {
   bool ask(std::string_view keyspace, std::string_view leaf, std::string_view request);
 
   // Asks the peer which version of a keyspace it has on disk, after everything that was pushed before.
-  // Returns the number of the question for answer(), or nothing if the peer doesn't share the keyspace. Peers
-  // of older versions never answer.
+  // Returns the number of the question for answer(), or nothing if the peer doesn't share the keyspace.
   std::optional<std::uint64_t> ask_version(std::string_view keyspace);
   // Returns what the peer had on disk when it answered this question, or later. Returns nothing until then,
   // if the peer may not speak for the keyspace, and while the peer is in doubt (sync/doubts.h).

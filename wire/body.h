@@ -158,16 +158,15 @@ inline constexpr std::string_view runs_mark = "R";
 // Stands for `runs_mark` in a chunk whose headers are apart (header_bytes.h).
 inline constexpr std::string_view headers_mark = "H";
 
-// With `may_pad`, fills a body with zeros if it has too many elements for its size.
-void put_push(std::string& out, const Push& push, KeyspaceStreams& streams, const WireLimits& limits,
-              bool may_pad);
+// Fills the body with zeros if it has too many elements for its size.
+void put_push(std::string& out, const Push& push, KeyspaceStreams& streams, const WireLimits& limits);
 Result<void> take_push(std::string_view body, Push& push, MessageStorage& storage, KeyspaceStreams& streams,
                        const WireLimits& limits);
 
 // Writes a chunk without the fields of its Cap'n Proto struct: keyspace, pass, number, flags and coding.
-// With `may_split`, writes the headers of texts apart.
+// Writes the headers of texts apart.
 BodyContent put_chunk(std::string& out, const Chunk& chunk, KeyspaceStreams& streams,
-                      const WireLimits& limits, bool may_split);
+                      const WireLimits& limits);
 // Write and read Chunk::erasures, which stand beside the body.
 std::string erasures_to_bytes(std::span<const IndexedRange> erasures);
 Result<std::vector<IndexedRange>> erasures_from_bytes(std::string_view bytes);

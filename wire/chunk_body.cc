@@ -160,25 +160,21 @@ void put_run_columns(std::string& out, std::string_view mark, const ChunkColumns
   put_column(out, columns.dead_counts, form);
 }
 
-// Writes what follows the columns. Returns BodyContent::text_parts, provided that the chunk has text.
-std::vector<std::size_t> put_payloads(std::string& out, const Chunk& chunk, const ChunkColumns& columns,
-                                      ColumnForm form) {
-  std::vector<std::size_t> parts{out.size()};
+// Writes what follows the columns of a chunk without text.
+void put_payloads(std::string& out, const Chunk& chunk, const ChunkColumns& columns, ColumnForm form) {
   for (const LeafView& leaf : chunk.leaves) {
     for (const IndexedLiveDot& live : leaf.dots) out.append(live.payload);
   }
-  parts.push_back(out.size());
   const auto all_are = [](const Column& values, std::uint64_t value) {
     return std::all_of(values.begin(), values.end(), [&](std::uint64_t each) { return each == value; });
   };
   if (!all_are(columns.run_codes, 0) || !all_are(columns.dead_counts, 1))
     put_run_columns(out, runs_mark, columns, form);
-  return parts;
 }
 
-// Like the above, with the headers apart.
-std::vector<std::size_t> put_payloads(std::string& out, const SplitPayloads& split,
-                                      const ChunkColumns& columns, ColumnForm form) {
+// Like put_payloads(), for a chunk with text, whose headers come apart. Returns BodyContent::text_parts.
+std::vector<std::size_t> put_split_payloads(std::string& out, const SplitPayloads& split,
+                                            const ChunkColumns& columns, ColumnForm form) {
   std::vector<std::size_t> parts{out.size()};
   out.append(split.payloads);
   parts.push_back(out.size());
@@ -372,7 +368,7 @@ Result<void> take_frontier(ByteReader& in, std::vector<std::uint32_t>& frontier,
 }  // namespace
 
 BodyContent put_chunk(std::string& out, const Chunk& chunk, KeyspaceStreams& streams,
-                      const WireLimits& limits, bool may_split) {
+                      const WireLimits& limits) {
   put_definitions(out, chunk.definitions, streams[chunk.keyspace]);
   put_version(out, chunk.version);
   if (chunk.closing) put_digests(out, chunk.digests);
@@ -389,15 +385,18 @@ BodyContent put_chunk(std::string& out, const Chunk& chunk, KeyspaceStreams& str
     columns.dead_counters.push_back(row.dot.counter);
     columns.dead_counts.push_back(row.count);
   }
-  const bool is_text = has_text(chunk);
-  const auto split = is_text && may_split ? std::optional(split_payloads(chunk, columns)) : std::nullopt;
+  const auto split = has_text(chunk) ? std::optional(split_payloads(chunk, columns)) : std::nullopt;
   const auto put_as = [&](ColumnForm form) {
     out.resize(head_bytes);
     const LeafWriter leaves = leaf_keys(chunk, form);
     const LeafWriter dead = dead_keys(chunk, form);
     put_columns(out, columns, leaves, dead, form);
-    auto parts = split ? put_payloads(out, *split, columns, form) : put_payloads(out, chunk, columns, form);
-    if (!is_text) parts.clear();
+    std::vector<std::size_t> parts;
+    if (split) {
+      parts = put_split_payloads(out, *split, columns, form);
+    } else {
+      put_payloads(out, chunk, columns, form);
+    }
     return BodyContent{.elements = chunk.leaves.size() + columns.actors.size() + chunk.dead.size(),
                        .key_bytes = leaves.key_bytes() + dead.key_bytes(),
                        .text_parts = std::move(parts)};

@@ -87,22 +87,15 @@ class SYNCLINE_EXPORT Encoder {
   //
   // Takes O(bytes), and O(dots log dots) for chunks.
   std::vector<std::string> encode(const Message& message);
-  // Like encode(). Call it only if the peer's Hello has `reads_features`.
+  // Like encode(), for the message of an optional feature.
   std::vector<std::string> encode_feature(const FeatureMessage& message);
 
   // Returns why a message gave no frames: `too_large`, or `invalid_argument` for a malformed message, for
   // unusable limits and after a move. From then on, only a Bye is encoded. Send it, and close the connection.
   std::optional<Error> error() const;
 
-  // Compresses chunks from now on if that saves at least an eighth. Call it only if the peer's Hello has
-  // `reads_zstd`.
+  // Compresses chunks from now on if that saves at least an eighth.
   void compress_chunks();
-  // From now on, writes the headers of texts apart from the characters, so that chunks compress better. Call
-  // it only if the peer's Hello has `reads_headers_apart`.
-  void put_headers_apart();
-  // From now on, pads very regular pushes to the size that WireLimits demands. Otherwise they are written out
-  // in full, which is several times as long. Call it only if the peer's Hello has `reads_runs`.
-  void pad_pushes();
 
  private:
   struct State;

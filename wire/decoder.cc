@@ -130,14 +130,14 @@ struct Decoder::State {
       case MessageType::hello:
         return take(reader.getRoot<schema::Hello>(), message.emplace<Hello>());
       case MessageType::keyspaces:
-        return take(reader.getRoot<schema::KeyspacesWithRefusals>(), message.emplace<Keyspaces>());
+        return take(reader.getRoot<schema::Keyspaces>(), message.emplace<Keyspaces>());
       case MessageType::tick: {
         const auto root = reader.getRoot<schema::Tick>();
         message = Tick{.hash = {root.getLow(), root.getHigh()}};
         return {};
       }
       case MessageType::status: {
-        const auto root = reader.getRoot<schema::StatusInDoubt>();
+        const auto root = reader.getRoot<schema::Status>();
         Status& status = message.emplace<Status>();
         status.question = root.getQuestion();
         status.answer = root.getAnswer();
@@ -150,11 +150,11 @@ struct Decoder::State {
       case MessageType::want:
         return take(reader.getRoot<schema::Want>(), message.emplace<Want>(), whole);
       case MessageType::chunk:
-        return take(reader.getRoot<schema::ChunkWithErasures>(), message.emplace<Chunk>(), whole);
+        return take(reader.getRoot<schema::Chunk>(), message.emplace<Chunk>(), whole);
       case MessageType::refuse:
         return take(reader.getRoot<schema::Refuse>(), message.emplace<Refuse>());
       case MessageType::addresses:
-        return take(reader.getRoot<schema::AddressesWithPrefixes>(), message.emplace<Addresses>());
+        return take(reader.getRoot<schema::Addresses>(), message.emplace<Addresses>());
       case MessageType::bye: {
         const auto root = reader.getRoot<schema::Bye>();
         Bye& bye = message.emplace<Bye>();
@@ -201,7 +201,7 @@ struct Decoder::State {
         return {};
       }
       case MessageType::presence: {
-        const auto root = reader.getRoot<schema::PresenceWithTags>();
+        const auto root = reader.getRoot<schema::Presence>();
         Presence& presence = message.emplace<Presence>();
         if (auto taken = take_presence(view(root.getBody()), presence); !taken) return taken;
         return take_presence_tags(view(root.getTags()), presence);
@@ -237,6 +237,7 @@ struct Decoder::State {
     hello.idle_seconds = root.getIdleSeconds();
     hello.chooses_keyspaces = root.getChoosesKeyspaces();
     hello.ephemeral = root.getEphemeral();
+    hello.release = {root.getReleaseMajor(), root.getReleaseMinor(), root.getReleasePatch()};
     const auto node = root.getNode();
     if (node.size() != hello.node.size()) return failure(Errc::malformed, "hello: node isn't 16 bytes");
     std::copy(node.begin(), node.end(), hello.node.begin());
@@ -259,13 +260,12 @@ struct Decoder::State {
     return {};
   }
 
-  Result<void> take(schema::AddressesWithPrefixes::Reader root, Addresses& addresses) const {
+  Result<void> take(schema::Addresses::Reader root, Addresses& addresses) const {
     if (auto ok = take_prefixes(root, addresses.prefixes); !ok) return ok;
     return take_texts(root.getAddresses(), addresses.addresses, limits, limits.list_entries_max);
   }
 
-  // Fields that a message or an older peer leaves out read as empty.
-  Result<void> take(schema::KeyspacesWithRefusals::Reader root, Keyspaces& keyspaces) {
+  Result<void> take(schema::Keyspaces::Reader root, Keyspaces& keyspaces) {
     if (auto ok = take_prefixes(root, keyspaces.prefixes); !ok) return ok;
     std::vector<std::string> refused;
     if (auto ok = take_texts(root.getRefused(), refused, limits, limits.keyspaces_max); !ok) return ok;
@@ -318,7 +318,7 @@ struct Decoder::State {
     return take_want(view(root.getBody()), want, streams, limits);
   }
 
-  Result<void> take(schema::ChunkWithErasures::Reader root, Chunk& chunk, MessageStorage& whole) {
+  Result<void> take(schema::Chunk::Reader root, Chunk& chunk, MessageStorage& whole) {
     chunk.keyspace = root.getKeyspace();
     chunk.pass = root.getPass();
     chunk.number = root.getNumber();

@@ -88,7 +88,6 @@ Result<void> take_request(std::string_view body, Want& want, MessageStorage& sto
   std::vector<std::uint64_t> salt(1);
   if (!flags || *flags > request_flags_max || !leaves || !take_words(in, salt))
     return failure(Errc::malformed, "want: malformed request");
-  want.knows_digests = true;
   want.by_digests = (*flags & request_by_digests) != 0;
   want.repair = (*flags & request_repair) != 0;
   want.leaves = *leaves;

@@ -182,25 +182,13 @@ struct Encoder::State {
           root.setIdleSeconds(hello.idle_seconds);
           root.setChoosesKeyspaces(hello.chooses_keyspaces);
           root.setEphemeral(hello.ephemeral);
+          root.setReleaseMajor(hello.release.major);
+          root.setReleaseMinor(hello.release.minor);
+          root.setReleasePatch(hello.release.patch);
         });
   }
 
   std::vector<std::string> encode(const Keyspaces& keyspaces) {
-    if (!keyspaces.refusals.empty()) return encode_with_drop<schema::KeyspacesWithRefusals>(keyspaces);
-    if (keyspaces.prefixes) return encode_with_drop<schema::KeyspacesWithPrefixes>(keyspaces);
-    if (keyspaces.withdrawn || keyspaces.answers_drop)
-      return encode_with_drop<schema::KeyspacesWithDrop>(keyspaces);
-    if (!keyspaces.access.empty()) return encode_with_access(keyspaces);
-    if (!keyspaces.hashes.empty()) return encode_with_hashes(keyspaces);
-    return build<schema::Keyspaces>(
-        MessageType::keyspaces, list_words(keyspaces.names), [&](schema::Keyspaces::Builder root) {
-          fill(root.initNames(static_cast<unsigned>(keyspaces.names.size())), keyspaces.names);
-        });
-  }
-
-  // `Root` is KeyspacesWithDrop, or a struct that extends it.
-  template <class Root>
-  std::vector<std::string> encode_with_drop(const Keyspaces& keyspaces) {
     for (const Digest& hash : keyspaces.hashes) put_digest(body, hash);
     std::string access;
     for (const Access each : keyspaces.access) access.push_back(static_cast<char>(each));
@@ -212,54 +200,27 @@ struct Encoder::State {
       refused.push_back(each.name);
       causes.push_back(static_cast<char>(each.cause));
     }
-    return build<Root>(MessageType::keyspaces,
-                       list_words(keyspaces.names) + words_for(body.size()) + words_for(access.size()) +
-                           words_for(withdrawn.name.size()) + list_words(refused) + words_for(causes.size()) +
-                           (keyspaces.prefixes ? list_words(*keyspaces.prefixes) : 0),
-                       [&](typename Root::Builder root) {
-                         fill(root.initNames(static_cast<unsigned>(keyspaces.names.size())), keyspaces.names);
-                         root.setHashes(as_data(body));
-                         root.setAccess(as_data(access));
-                         root.setWithdrawnName(as_data(withdrawn.name));
-                         root.setWithdrawnIndex(withdrawn.index);
-                         root.setAnswersDrop(keyspaces.answers_drop);
-                         if constexpr (!std::is_same_v<Root, schema::KeyspacesWithDrop>)
-                           if (keyspaces.prefixes) fill_prefixes(root, *keyspaces.prefixes);
-                         if constexpr (std::is_same_v<Root, schema::KeyspacesWithRefusals>) {
-                           fill(root.initRefused(static_cast<unsigned>(refused.size())), refused);
-                           root.setCauses(as_data(causes));
-                         }
-                       });
+    const std::size_t words = list_words(keyspaces.names) + words_for(body.size()) +
+                              words_for(access.size()) + words_for(withdrawn.name.size()) +
+                              list_words(refused) + words_for(causes.size()) +
+                              (keyspaces.prefixes ? list_words(*keyspaces.prefixes) : 0);
+    return build<schema::Keyspaces>(MessageType::keyspaces, words, [&](schema::Keyspaces::Builder root) {
+      fill(root.initNames(static_cast<unsigned>(keyspaces.names.size())), keyspaces.names);
+      root.setHashes(as_data(body));
+      root.setAccess(as_data(access));
+      root.setWithdrawnName(as_data(withdrawn.name));
+      root.setWithdrawnIndex(withdrawn.index);
+      root.setAnswersDrop(keyspaces.answers_drop);
+      if (keyspaces.prefixes) fill_prefixes(root, *keyspaces.prefixes);
+      fill(root.initRefused(static_cast<unsigned>(refused.size())), refused);
+      root.setCauses(as_data(causes));
+    });
   }
 
   template <class Builder>
   void fill_prefixes(Builder root, const std::vector<std::string>& prefixes) {
     root.setHasPrefixes(true);
     fill(root.initPrefixes(static_cast<unsigned>(prefixes.size())), prefixes);
-  }
-
-  std::vector<std::string> encode_with_access(const Keyspaces& keyspaces) {
-    for (const Digest& hash : keyspaces.hashes) put_digest(body, hash);
-    std::string access;
-    for (const Access each : keyspaces.access) access.push_back(static_cast<char>(each));
-    return build<schema::KeyspacesWithAccess>(
-        MessageType::keyspaces,
-        list_words(keyspaces.names) + words_for(body.size()) + words_for(access.size()),
-        [&](schema::KeyspacesWithAccess::Builder root) {
-          fill(root.initNames(static_cast<unsigned>(keyspaces.names.size())), keyspaces.names);
-          root.setHashes(as_data(body));
-          root.setAccess(as_data(access));
-        });
-  }
-
-  std::vector<std::string> encode_with_hashes(const Keyspaces& keyspaces) {
-    for (const Digest& hash : keyspaces.hashes) put_digest(body, hash);
-    return build<schema::KeyspacesWithHashes>(
-        MessageType::keyspaces, list_words(keyspaces.names) + words_for(body.size()),
-        [&](schema::KeyspacesWithHashes::Builder root) {
-          fill(root.initNames(static_cast<unsigned>(keyspaces.names.size())), keyspaces.names);
-          root.setHashes(as_data(body));
-        });
   }
 
   std::vector<std::string> encode(const Tick& tick) {
@@ -271,33 +232,26 @@ struct Encoder::State {
 
   std::vector<std::string> encode(const Status& status) {
     put_status(body, status, streams);
-    if (status.answer_in_doubt != 0) {
-      return build<schema::StatusInDoubt>(MessageType::status, words_for(body.size()),
-                                          [&](schema::StatusInDoubt::Builder root) {
-                                            root.setBody(as_data(body));
-                                            root.setQuestion(status.question);
-                                            root.setAnswer(status.answer);
-                                            root.setAnswerInDoubt(status.answer_in_doubt);
-                                          });
-    }
-    if (status.question == 0 && status.answer == 0) return build_body<schema::Status>(MessageType::status);
-    return build<schema::StatusWithQuestion>(MessageType::status, words_for(body.size()),
-                                             [&](schema::StatusWithQuestion::Builder root) {
-                                               root.setBody(as_data(body));
-                                               root.setQuestion(status.question);
-                                               root.setAnswer(status.answer);
-                                             });
+    if (status.question == 0 && status.answer == 0 && status.answer_in_doubt == 0)
+      return build_body<schema::ShortStatus>(MessageType::status);
+    return build<schema::Status>(MessageType::status, words_for(body.size()),
+                                 [&](schema::Status::Builder root) {
+                                   root.setBody(as_data(body));
+                                   root.setQuestion(status.question);
+                                   root.setAnswer(status.answer);
+                                   root.setAnswerInDoubt(status.answer_in_doubt);
+                                 });
   }
 
   std::vector<std::string> encode(const Push& push) {
-    put_push(body, push, streams, limits, pads);
+    put_push(body, push, streams, limits);
     return build_body<schema::Push>(MessageType::push);
   }
 
   std::vector<std::string> encode(const Want& want) {
     put_want(body, want, streams);
     std::string request;
-    if (want.knows_digests) put_request(request, want);
+    put_request(request, want);
     return build<schema::Want>(
         MessageType::want,
         words_for(body.size()) + words_for(want.resume.cursor.size()) + words_for(request.size()),
@@ -307,7 +261,7 @@ struct Encoder::State {
           root.setFull(want.full);
           root.setHasResume(want.has_resume);
           root.setBody(as_data(body));
-          if (want.knows_digests) root.setRequest(as_data(request));
+          root.setRequest(as_data(request));
           if (!want.has_resume) return;
           root.setFromNothing(want.resume.from_nothing);
           root.setCursor(as_data(want.resume.cursor));
@@ -315,16 +269,11 @@ struct Encoder::State {
   }
 
   std::vector<std::string> encode(const Chunk& chunk) {
-    return chunk.erasures ? encode_chunk<schema::ChunkWithErasures>(chunk, erasures_to_bytes(*chunk.erasures))
-                          : encode_chunk<schema::Chunk>(chunk, {});
-  }
-
-  template <class Root>
-  std::vector<std::string> encode_chunk(const Chunk& chunk, const std::string& erasures) {
-    const BodyContent content = put_chunk(body, chunk, streams, limits, splits_headers);
+    const BodyContent content = put_chunk(body, chunk, streams, limits);
     const bool compressed = compresses && compress_body(content);
-    const std::size_t words = words_for(body.size()) + (erasures.empty() ? 0 : words_for(erasures.size()));
-    return build<Root>(MessageType::chunk, words, [&](typename Root::Builder root) {
+    const std::string erasures = chunk.erasures ? erasures_to_bytes(*chunk.erasures) : std::string();
+    const std::size_t words = words_for(body.size()) + words_for(erasures.size());
+    return build<schema::Chunk>(MessageType::chunk, words, [&](schema::Chunk::Builder root) {
       root.setKeyspace(chunk.keyspace);
       root.setPass(chunk.pass);
       root.setNumber(chunk.number);
@@ -336,7 +285,7 @@ struct Encoder::State {
       root.setRoundSize(chunk.round_size);
       root.setHasFrontier(!chunk.frontier.empty());
       root.setBody(as_data(body));
-      if constexpr (std::is_same_v<Root, schema::ChunkWithErasures>) root.setErasures(as_data(erasures));
+      if (chunk.erasures) root.setErasures(as_data(erasures));
     });
   }
 
@@ -361,18 +310,12 @@ struct Encoder::State {
   }
 
   std::vector<std::string> encode(const Addresses& addresses) {
-    if (addresses.prefixes) {
-      return build<schema::AddressesWithPrefixes>(
-          MessageType::addresses, list_words(addresses.addresses) + list_words(*addresses.prefixes),
-          [&](schema::AddressesWithPrefixes::Builder root) {
-            fill(root.initAddresses(static_cast<unsigned>(addresses.addresses.size())), addresses.addresses);
-            fill_prefixes(root, *addresses.prefixes);
-          });
-    }
-    return build<schema::Addresses>(
-        MessageType::addresses, list_words(addresses.addresses), [&](schema::Addresses::Builder root) {
-          fill(root.initAddresses(static_cast<unsigned>(addresses.addresses.size())), addresses.addresses);
-        });
+    const std::size_t words =
+        list_words(addresses.addresses) + (addresses.prefixes ? list_words(*addresses.prefixes) : 0);
+    return build<schema::Addresses>(MessageType::addresses, words, [&](schema::Addresses::Builder root) {
+      fill(root.initAddresses(static_cast<unsigned>(addresses.addresses.size())), addresses.addresses);
+      if (addresses.prefixes) fill_prefixes(root, *addresses.prefixes);
+    });
   }
 
   std::vector<std::string> encode(const Bye& bye) {
@@ -432,12 +375,11 @@ struct Encoder::State {
   std::vector<std::string> encode(const Presence& presence) {
     put_presence(body, presence);
     const std::string tags = presence_tags(presence);
-    if (tags.empty()) return build_body<schema::Presence>(MessageType::presence);
-    return build<schema::PresenceWithTags>(MessageType::presence,
-                                           words_for(body.size()) + words_for(tags.size()), [&](auto root) {
-                                             root.setBody(as_data(body));
-                                             root.setTags(as_data(tags));
-                                           });
+    const std::size_t words = words_for(body.size()) + words_for(tags.size());
+    return build<schema::Presence>(MessageType::presence, words, [&](schema::Presence::Builder root) {
+      root.setBody(as_data(body));
+      root.setTags(as_data(tags));
+    });
   }
 
   std::vector<std::string> encode(const AskCount& ask) {
@@ -476,8 +418,6 @@ struct Encoder::State {
   WireLimits limits;
   std::optional<Error> error;
   bool compresses = false;
-  bool splits_headers = false;
-  bool pads = false;
   KeyspaceStreams streams;
 };
 
@@ -505,14 +445,6 @@ std::optional<Error> Encoder::error() const {
 
 void Encoder::compress_chunks() {
   if (state_) state_->compresses = true;
-}
-
-void Encoder::put_headers_apart() {
-  if (state_) state_->splits_headers = true;
-}
-
-void Encoder::pad_pushes() {
-  if (state_) state_->pads = true;
 }
 
 }  // namespace syncline

@@ -134,24 +134,19 @@ struct RowName {
 
 // The first message in each direction. The receiver checks the cluster before it parses anything else.
 struct Hello {
-  // Optional features that the sender can read. Each is a bit of `reads`.
-  static constexpr std::uint16_t reads_zstd = 1;        // Compressed chunks.
-  static constexpr std::uint16_t reads_prints = 2;      // Prints and AskPrints.
-  static constexpr std::uint16_t reads_feed = 4;        // Feed.
-  static constexpr std::uint16_t reads_presence = 8;    // Presence.
-  static constexpr std::uint16_t reads_counts = 16;     // AskCount and Counted.
-  static constexpr std::uint16_t reads_proposals = 32;  // Proposal.
-  static constexpr std::uint16_t reads_runs = 64;  // Runs and ranges of dots, and payloads that are left out.
-  static constexpr std::uint16_t reads_offers = 128;         // Offers and receipts in Prints.
-  static constexpr std::uint16_t reads_headers_apart = 256;  // Chunks with the headers of texts at their end.
-  static constexpr std::uint16_t reads_seeds = 512;          // Seeds from a device that may only write.
-  static constexpr std::uint16_t reads_drops = 1024;         // Keyspaces that withdraw a name.
-  static constexpr std::uint16_t reads_beacons = 2048;       // Beacon.
-  static constexpr std::uint16_t reads_features = 4096;      // FeatureMessage.
-  static constexpr std::uint16_t reads_pace = 8192;          // FeatureMessage::pace, and `idle_seconds`.
+  // A release of Syncline, such as 0.9.0.
+  struct Release {
+    std::uint16_t major = 0;
+    std::uint16_t minor = 0;
+    std::uint16_t patch = 0;
+    friend auto operator<=>(const Release&, const Release&) = default;
+  };
+  // The bits of `reads` that each peer must have. Each stands for a part of the protocol, which release 0.8
+  // uses only with a peer that has the bit.
+  static constexpr std::uint16_t reads_required = 0x3fff;
 
   std::uint16_t protocol = 1;
-  std::uint16_t reads = 0;
+  std::uint16_t reads = reads_required;
   std::string cluster;
   std::array<std::uint8_t, 16> node{};  // Identifies this run of this replica; see SessionOptions.
   std::string address;                  // Where peers can dial the sender; empty if they can't.
@@ -161,6 +156,7 @@ struct Hello {
   std::uint16_t idle_seconds = 0;       // The device asks for this pause between the ticks of an idle link.
   bool chooses_keyspaces = false;       // The device needs to hear only of the keyspaces that it names.
   bool ephemeral = false;               // The sender ends with its process, and never comes back.
+  Release release{0, 8, 0};             // The sender's. A peer that names none counts as 0.8.0.
 };
 
 // Chooses which changes are pushed on this connection. Holds until the sender's next Feed.
@@ -194,7 +190,6 @@ struct Keyspaces {
   // What the receiver may do in each keyspace. Empty if it may do everything.
   std::vector<Access> access;
 
-  // The rest is only for peers with Hello::reads_drops.
   struct Withdrawn {
     std::uint32_t index = 0;  // Its place in the sender's list, which is never used again.
     std::string name;
@@ -204,10 +199,10 @@ struct Keyspaces {
   // Answers the receiver's oldest message that withdrew a name and was no answer itself.
   bool answers_drop = false;
 
-  // What the sender holds. Counts only in its first message. Older peers ignore it.
+  // What the sender holds. Counts only in its first message.
   HeldPrefixes prefixes{};
 
-  // Between a device and its hub: why a keyspace on the device's list doesn't sync. Older peers ignore it.
+  // Between a device and its hub: why a keyspace on the device's list doesn't sync.
   struct Refusal {
     std::string name;
     std::uint8_t cause = 0;  // An Obstacle (sync/delivery.h). 0 takes the last one back.
@@ -298,8 +293,7 @@ struct Want {
   bool full = false;       // Asks for all leaves, even if the log could name those that differ.
   bool has_resume = false;
   Resume resume;
-  // The fields of digest passes. Peers that don't know digest passes leave out all of them.
-  bool knows_digests = false;
+  // The fields of digest passes.
   bool repair = false;            // Versions can't be trusted. The asker won't remove anything.
   bool by_digests = false;        // Digests are to find the leaves that differ. `ranges` has the asker's.
   std::uint64_t leaves = 0;       // How many leaves the asker has.
@@ -375,7 +369,7 @@ struct Refuse {
 // Addresses at which other peers of the cluster can be dialled.
 struct Addresses {
   std::vector<std::string> addresses;
-  HeldPrefixes prefixes{};  // What each of these peers holds. Older peers ignore it.
+  HeldPrefixes prefixes{};  // What each of these peers holds.
 };
 
 // Says why the sender closes the connection.
@@ -425,7 +419,7 @@ struct Presence {
   std::vector<Entry> present;
   std::vector<Id> gone;
   std::vector<Id> left;  // Nodes that left the cluster for good, so nobody needs to dial them.
-  Tags tags{};           // The sender's own. Older peers ignore all tags.
+  Tags tags{};           // The sender's own.
 };
 
 // What the members are known to have of a keyspace. Peers pass it on unchanged, as gossip. While an epoch is
@@ -569,8 +563,8 @@ using Message = std::variant<Hello, Keyspaces, Tick, Status, Push, Want, Chunk, 
                              Ranges, Sketch, MoreSymbols, Ask, AskPrints, Prints, Feed, Presence, AskCount,
                              Counted, Proposal, Beacon>;
 
-// A message of an optional feature, whose own code reads the body. A peer with Hello::reads_features ignores
-// the types that it doesn't know.
+// A message of an optional feature, whose own code reads the body. A peer ignores the types that it doesn't
+// know.
 struct FeatureMessage {
   static constexpr std::uint8_t type_min = 24;  // Files have 24 to 27.
   static constexpr std::uint8_t list = 28;      // The features that the sender serves.

@@ -1,5 +1,5 @@
 // The body of Presence. It is short for many devices of one hub: each entry names its hub only if the
-// previous one has another. Tags are in a field of their own, which older peers ignore.
+// previous one has another. Tags are in a field of their own.
 #include <algorithm>
 
 #include "wire/body.h"

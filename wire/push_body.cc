@@ -89,8 +89,8 @@ void gather_change(const ChangeView& change, PushStream& stream, PushColumns& co
   stream.set_last(change.actor, counter - 1);
 }
 
-LeafWriter gather_leaves(const Push& push, std::string_view previous, ColumnForm form) {
-  LeafWriter leaves(previous, form);
+LeafWriter gather_leaves(const Push& push, std::string_view previous) {
+  LeafWriter leaves(previous, ColumnForm::compact);
   for (const ChangeView& change : push.changes) {
     for (const RowView& row : change.rows) leaves.add(row.leaf);
   }
@@ -98,21 +98,21 @@ LeafWriter gather_leaves(const Push& push, std::string_view previous, ColumnForm
 }
 
 void put_columns(std::string& out, const Push& push, const PushColumns& columns, const LeafWriter& leaves,
-                 std::uint64_t hlc_before, ColumnForm form) {
-  put_column(out, columns.actors, form);
-  put_column(out, columns.jumps, form);
-  put_times(out, columns.hlcs, hlc_before, form);
-  put_column(out, columns.shapes, form);
-  put_column(out, columns.dependency_counts, form);
-  put_column(out, columns.dependency_actors, form);
-  put_column(out, columns.dependency_counters, form);
+                 std::uint64_t hlc_before) {
+  put_column(out, columns.actors);
+  put_column(out, columns.jumps);
+  put_times(out, columns.hlcs, hlc_before, ColumnForm::compact);
+  put_column(out, columns.shapes);
+  put_column(out, columns.dependency_counts);
+  put_column(out, columns.dependency_actors);
+  put_column(out, columns.dependency_counters);
   leaves.put(out);
-  put_column(out, columns.kinds, form);
-  put_column(out, columns.stamps, form);
-  put_column(out, columns.removed_own, form);
-  put_column(out, columns.removed_actors, form);
-  put_column(out, columns.removed_counters, form);
-  put_column(out, columns.payload_lengths, form);
+  put_column(out, columns.kinds);
+  put_column(out, columns.stamps);
+  put_column(out, columns.removed_own);
+  put_column(out, columns.removed_actors);
+  put_column(out, columns.removed_counters);
+  put_column(out, columns.payload_lengths);
   for (const ChangeView& change : push.changes) {
     for (const RowView& row : change.rows) {
       if (row.has_payload) out.append(row.payload);
@@ -369,8 +369,7 @@ class PushReader {
 
 }  // namespace
 
-void put_push(std::string& out, const Push& push, KeyspaceStreams& streams, const WireLimits& limits,
-              bool may_pad) {
+void put_push(std::string& out, const Push& push, KeyspaceStreams& streams, const WireLimits& limits) {
   KeyspaceStream& keyspace = streams[push.keyspace];
   std::uint64_t flags = std::uint64_t{push.keyspace} << push_flag_bits;
   if (!push.definitions.empty()) flags |= defines_actors;
@@ -379,21 +378,15 @@ void put_push(std::string& out, const Push& push, KeyspaceStreams& streams, cons
   if (!push.definitions.empty()) put_definitions(out, push.definitions, keyspace);
   PushStream& stream = keyspace.pushes();
   if (push.changes.size() != 1) put_varint(out, push.changes.size());
-  const std::size_t head_bytes = out.size();
 
   PushColumns columns;
   for (const ChangeView& change : push.changes) gather_change(change, stream, columns);
-  const LeafWriter compact = gather_leaves(push, stream.leaf, ColumnForm::compact);
-  put_columns(out, push, columns, compact, stream.hlc, ColumnForm::compact);
+  const LeafWriter leaves = gather_leaves(push, stream.leaf);
+  put_columns(out, push, columns, leaves, stream.hlc);
   // If the columns are very regular, the receiver would take them for an attack. Then the body must be
   // longer.
-  const bool is_too_short = !within(columns, compact, out.size(), limits);
-  const std::size_t padded = is_too_short && may_pad ? padded_size(columns, compact, limits) : 0;
-  if (is_too_short && !may_pad) {
-    out.resize(head_bytes);
-    put_columns(out, push, columns, gather_leaves(push, stream.leaf, ColumnForm::literal), stream.hlc,
-                ColumnForm::literal);
-  }
+  const std::size_t padded =
+      within(columns, leaves, out.size(), limits) ? 0 : padded_size(columns, leaves, limits);
   const auto has_runs = [](const ChangeView& change) { return change.has_runs; };
   if (padded > 0 || std::any_of(push.changes.begin(), push.changes.end(), has_runs)) put_counts(out, push);
   if (out.size() < padded) out.resize(padded);

@@ -14,13 +14,17 @@ struct Hello {
   cluster @1 :Data;
   node @2 :Data;  # 16 bytes.
   address @3 :Data;
-  reads @4 :UInt16;  # Bits for each optional feature that the sender can read.
+  reads @4 :UInt16;  # Bits for the parts of the protocol that the sender can read.
   attached @5 :Bool;
   hasWaiting @6 :Bool;
   guardsDrops @7 :Bool;
   idleSeconds @8 :UInt16;
   choosesKeyspaces @9 :Bool;
   ephemeral @10 :Bool;
+  # The sender's release. The defaults make a Hello without these fields one of 0.8.0.
+  releaseMajor @11 :UInt16 = 0;
+  releaseMinor @12 :UInt16 = 8;
+  releasePatch @13 :UInt16 = 0;
 }
 
 struct Feed {
@@ -29,49 +33,9 @@ struct Feed {
 
 struct Keyspaces {
   names @0 :List(Data);
-}
-
-# Extends Keyspaces. Older peers read this message as Keyspaces and ignore the hashes.
-struct KeyspacesWithHashes {
-  names @0 :List(Data);
   hashes @1 :Data;  # 16 bytes for each name, low half first. May be empty.
-}
-
-# Extends KeyspacesWithHashes. Only sent to peers that don't get full access everywhere.
-struct KeyspacesWithAccess {
-  names @0 :List(Data);
-  hashes @1 :Data;
   access @2 :Data;  # One byte for each name, an Access. Empty stands for full access.
-}
-
-# Extends KeyspacesWithAccess. Only sent to peers that read drops.
-struct KeyspacesWithDrop {
-  names @0 :List(Data);
-  hashes @1 :Data;
-  access @2 :Data;
   withdrawnName @3 :Data;  # Empty if none is withdrawn.
-  withdrawnIndex @4 :UInt32;
-  answersDrop @5 :Bool;
-}
-
-# Extends KeyspacesWithDrop. Only sent as the first list of a hub that holds prefixes.
-struct KeyspacesWithPrefixes {
-  names @0 :List(Data);
-  hashes @1 :Data;
-  access @2 :Data;
-  withdrawnName @3 :Data;
-  withdrawnIndex @4 :UInt32;
-  answersDrop @5 :Bool;
-  hasPrefixes @6 :Bool;
-  prefixes @7 :List(Data);
-}
-
-# Extends KeyspacesWithPrefixes. Only sent with refusals, which older peers ignore.
-struct KeyspacesWithRefusals {
-  names @0 :List(Data);
-  hashes @1 :Data;
-  access @2 :Data;
-  withdrawnName @3 :Data;
   withdrawnIndex @4 :UInt32;
   answersDrop @5 :Bool;
   hasPrefixes @6 :Bool;
@@ -87,21 +51,14 @@ struct Tick {
 
 struct Status {
   body @0 :Data;
-}
-
-# Extends Status. Only sent with a question or an answer. Older peers read this message as Status.
-struct StatusWithQuestion {
-  body @0 :Data;
-  question @1 :UInt64;
-  answer @2 :UInt64;
-}
-
-# Extends StatusWithQuestion. Only sent with an answer in doubt, which older peers ignore.
-struct StatusInDoubt {
-  body @0 :Data;
   question @1 :UInt64;
   answer @2 :UInt64;
   answerInDoubt @3 :UInt64;
+}
+
+# A Status without a question or an answer. It saves 24 bytes in each acknowledgement.
+struct ShortStatus {
+  body @0 :Data;
 }
 
 struct Push {
@@ -131,21 +88,6 @@ struct Chunk {
   coding @8 :UInt8;  # How the body is coded: 0 for plain, 1 for one Zstandard frame.
   hasFrontier @9 :Bool;
   roundSize @10 :UInt16;  # About how many leaves the round has, or 0.
-}
-
-# Extends Chunk, for a closing one. Older peers read this message as Chunk and ignore the erasures.
-struct ChunkWithErasures {
-  keyspace @0 :UInt32;
-  pass @1 :UInt32;
-  number @2 :UInt32;
-  newRound @3 :Bool;
-  full @4 :Bool;
-  closing @5 :Bool;
-  body @6 :Data;
-  byDigests @7 :Bool;
-  coding @8 :UInt8;
-  hasFrontier @9 :Bool;
-  roundSize @10 :UInt16;
   erasures @11 :Data;  # Three varints for each range: actor, first counter, count. Null means unknown.
 }
 
@@ -156,11 +98,6 @@ struct Refuse {
 }
 
 struct Addresses {
-  addresses @0 :List(Data);
-}
-
-# Extends Addresses. Only sent for hubs that hold prefixes.
-struct AddressesWithPrefixes {
   addresses @0 :List(Data);
   hasPrefixes @1 :Bool;
   prefixes @2 :List(Data);
@@ -207,11 +144,6 @@ struct Prints {
 }
 
 struct Presence {
-  body @0 :Data;
-}
-
-# Extends Presence. Only sent with tags, which older peers ignore.
-struct PresenceWithTags {
   body @0 :Data;
   tags @1 :Data;
 }

@@ -105,7 +105,7 @@ std::optional<std::string> GuestLink::send() {
   return std::nullopt;
 }
 
-// A peer that knows of paces takes several small frames in one message.
+// A peer that has asked for a slower pace takes several small frames in one message.
 std::optional<std::string> GuestLink::take_frames() {
   constexpr std::size_t joined_bytes_max = 4'096;
   std::optional<std::string> frames = next_frame_ ? std::exchange(next_frame_, std::nullopt) : link_->send();

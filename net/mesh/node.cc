@@ -121,7 +121,7 @@ struct Node::Impl final : Dependent, FindingSource {
     const auto hub = grants();
     return hub && is_retired(hub->report(), keyspace);
   }
-  // A hub of 0.5 doesn't say whom it reaches, but names its devices.
+  // A hub without `tells_health` doesn't say whom it reaches, but names its devices.
   void add_connected(std::vector<std::string>& stores) const override {
     for (NodeInfo& each : roster->nodes()) stores.push_back(std::move(each.store));
   }

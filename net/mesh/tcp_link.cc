@@ -29,11 +29,15 @@ std::string about_peer(std::string reason) {
   return reason;
 }
 
-// A session ends with `closed` when the peer says goodbye. A hub does so before its list if it denies a
-// device.
-LinkFault fault_of_session(const Error& error, const LinkPeer& peer, const NodeOptions& options) {
+// A session ends with `closed` when the peer says goodbye, whatever the peer's own code is. A hub that gives
+// a device no access says `denied` before its list.
+LinkFault fault_of_session(const Error& error, std::optional<PeerClosed> bye, const LinkPeer& peer,
+                           const NodeOptions& options) {
   if (error.code != Errc::closed) return LinkFault::none;
-  return !options.attach.empty() && !peer.listed ? LinkFault::no_access : LinkFault::ended;
+  const auto says = [&](Errc code) { return bye && bye->code == static_cast<std::uint16_t>(code); };
+  if (says(Errc::unsupported)) return LinkFault::other_protocol;
+  return says(Errc::denied) && !options.attach.empty() && !peer.listed ? LinkFault::no_access
+                                                                       : LinkFault::ended;
 }
 
 }  // namespace
@@ -265,7 +269,7 @@ bool TcpLink::receive(std::string_view bytes) {
   if (link_->in_sync()) gauges_->last_synced_ms = shared_.replica.now().monotonic.count();
   if (!received) {
     send_what_fits();  // Tells the peer the reason.
-    if (!ended()) end({received.error(), fault_of_session(received.error(), peer_, shared_.options)});
+    if (!ended()) end({received.error(), fault_of_session(received.error(), bye_, peer_, shared_.options)});
     return false;
   }
   return true;
@@ -316,6 +320,8 @@ void TcpLink::drain_events() {
     if (!event) return;
     if (const auto* greeted = std::get_if<PeerGreeted>(&*event)) {
       if (!peer_.node) handle_greeting(*greeted);
+    } else if (const auto* closed = std::get_if<PeerClosed>(&*event)) {
+      bye_ = *closed;
     } else {
       owner_.handle_event(*this, *event);
     }

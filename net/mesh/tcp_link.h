@@ -180,6 +180,7 @@ class TcpLink final : private Socket::User {
   Milliseconds reported_{0};        // When the session last heard that bytes have arrived.
   std::size_t greeting_bytes_ = 0;  // Read for the handshake of TLS, and then for the greeting.
   std::string token_;               // What has arrived of the peer's token.
+  std::optional<PeerClosed> bye_;   // Set once the peer has said why it ends the link.
   bool in_sync_ = false;
   Pace pace_ = Pace::steady;
   bool owes_commit_ = false;                  // See Replica::Link::hand_in().

@@ -44,7 +44,7 @@ const char* words_about_heir(CopyProof::State state) {
     case State::fleeting:
       return "is ephemeral or in memory, so no disk would keep the data";
     case State::unguarded:
-      return "may give its copy up, since it is of an older release or doesn't replicate the keyspace";
+      return "may give its copy up, since it syncs only some keyspaces or doesn't replicate this one";
     case State::leaving:
       return "is leaving, or has lost its store";
     case State::refuses:
@@ -136,11 +136,11 @@ CopyProof::State CopyProof::judge(const WriteAccess& access, const std::shared_p
 
 // Returns nothing once the hub's version counts.
 std::optional<CopyProof::State> CopyProof::ask_version(AskedPeer& hub, const std::string& keyspace) const {
-  // A hub of an older release may have dropped its copy since its last report, relying on the copy here.
+  // A hub without Hello::guards_drops may have dropped its copy since its last report, relying on this one.
   if (asks_ == Asks::nothing || (asks_ == Asks::checks && hub.session().peer_guards_drops()))
     return std::nullopt;
   if (hub.ask_version(keyspace) || !hub.version(keyspace)) return State::unanswered;
-  // An older hub's drop may have got its answer from here before this hub said that it leaves.
+  // A hub without `tells_health` never hears that this hub leaves, so its drop may count an earlier answer.
   const bool may_rely_on_us =
       withdrawn_.contains(keyspace) && !SessionInternals::peer_heeds_leaving(hub.session());
   if ((asks_ == Asks::promises || may_rely_on_us) && !hub.is_sure(keyspace)) return State::in_doubt;
@@ -192,8 +192,8 @@ void CopyProof::note_heir(const WriteAccess& access, const Session& hub) {
   const std::string store = member_id_of(hub.peer_node());
   if (!warned_of_.insert(store).second) return;
   log_.add(LogLevel::warning,
-           "a hub has confirmed a drop without reading its copy again, because it is of an older release "
-           "or has no file: run a scrub there",
+           "a hub has confirmed a drop without reading its copy again, because it has no file or limits "
+           "this hub's access: run a scrub there",
            {{"store", store}});
 }
 

@@ -158,7 +158,7 @@ Standing PeerProgress::standing(Engine& engine, const Session* session, const st
   if (session == nullptr || here == nullptr || standing.state == equal) return standing;
   const Delivery delivery = engine.is_hub() ? Delivery() : engine.delivery_desk().state_of(*here, now);
   if (delivery.state == Delivery::State::refused) standing.state = refused;
-  // The hub's answer may be on its way, and an older hub gives none.
+  // The hub's answer may be on its way.
   if (standing.state == absent && (session->may_soon_share(keyspace) || delivery.waiting > 0))
     standing.state = comparing;
   return standing;

@@ -30,7 +30,7 @@ class SYNCLINE_EXPORT RulesAdmin {
 
   // Tells the other hubs which rules this one enforces.
   void announce(const RulesFile& file) const;
-  // Returns the linked hubs that enforce other rules, or none. A hub of an earlier release has none.
+  // Returns the linked hubs that enforce other rules, or none.
   std::vector<OtherHub> differing_hubs() const;
   // Like Keyspace::may_write() or may_remove(), but the keyspace need not exist.
   bool allows(std::string_view keyspace, std::string_view key, bool removes) const;

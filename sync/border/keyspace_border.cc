@@ -144,10 +144,6 @@ void KeyspaceBorder::after_begin_equal() {
   link_.reports.queue_events(state);  // The log may drop changes that two hubs have.
 }
 
-void KeyspaceBorder::before_status(const Status& status) {
-  if (status.has_digests && gossip_.status().awaits_answer()) uplink_.handle_answer();
-}
-
 void KeyspaceBorder::after_status(const Status& status, Time now) {
   if (status.has_digests) delivery_.look_for_loss(now);
   if (link_.is_outdated()) return;

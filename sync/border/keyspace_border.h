@@ -43,7 +43,6 @@ class KeyspaceBorder final : public GossipBorder {
   // ---- the border's own turns, around those of the gossip ----
   void after_begin_equal();
   void after_unpack() { delivery_.resume(); }
-  void before_status(const Status& status);
   void after_status(const Status& status, Time now);
   void after_equal_tick(Time now);
   void after_want();

@@ -25,7 +25,7 @@ bool Uplink::may_send(const LogEntry& entry) const {
   const Access access = keyspace_.terms.here;
   if (access != Access::write) return access == Access::carry;
   // A peer that lets us only write refuses the changes of others.
-  return keyspace_.state.writers.is_mine(entry.actor) && !is_unwelcome_seed(entry);
+  return keyspace_.state.writers.is_mine(entry.actor);
 }
 
 GossipBorder::Turn Uplink::turn_of(const GossipBorder::Outgoing& delta, Time now) {
@@ -39,12 +39,6 @@ GossipBorder::Turn Uplink::turn_of(const GossipBorder::Outgoing& delta, Time now
   keyspace_.state.delivery.note_large_push({entry.actor, entry.first});
   has_pushed_large_ = true;
   return send;
-}
-
-// Returns whether the peer is an older hub that would end the link, because a seed isn't under our name.
-bool Uplink::is_unwelcome_seed(const LogEntry& entry) const {
-  return keyspace_.terms.here < Access::carry && !link_.peer.reads(Hello::reads_seeds) &&
-         is_seed(keyspace_.state, entry);
 }
 
 // Returns whether earlier links broke before a large change had arrived. A push starts again on each link,
@@ -125,7 +119,6 @@ void Uplink::redeliver(std::optional<std::uint64_t> lacking, Time now) {
   bool was_sent = false;
   if (lacking) {
     const LogEntry entry = keyspace_.state.log()[*lacking];
-    if (is_unwelcome_seed(entry)) report_refusal(*lacking, Obstacle::hub_too_old);
     if (judge_.is_forbidden() && !judge_.is_passing()) report_refusal(*lacking, Obstacle::forbidden);
     was_sent = peer_.sent()[entry.actor] >= entry.first;
   }
@@ -133,11 +126,7 @@ void Uplink::redeliver(std::optional<std::uint64_t> lacking, Time now) {
     case Redelivery::Step::none:
       return;
     case Redelivery::Step::ask:
-      if (link_.peer.reads(Hello::reads_counts)) {
-        question_ = link_.questions.ask(keyspace_.terms.number);
-      } else {
-        status_.request(StatusSender::Reason::ask);
-      }
+      question_ = link_.questions.ask(keyspace_.terms.number);
       break;
     case Redelivery::Step::send:
       if (const auto found = obstacle(); found && was_sent) report_refusal(*lacking, *found);
@@ -182,7 +171,6 @@ std::optional<Obstacle> Uplink::find_gap() const {
     if (!state.writers.is_mine(range.actor)) return Obstacle::foreign_actor;
     const auto entry = state.log().find(range.actor, range.counter);
     if (!entry || !entry->whole) return Obstacle::log_lost;
-    if (is_unwelcome_seed(*entry)) return Obstacle::hub_too_old;
   }
   if (!own.empty() && state.version().since(hub).size() > own.size()) return Obstacle::hub_lost_data;
   return std::nullopt;
@@ -219,8 +207,7 @@ std::optional<Obstacle> Uplink::obstacle() const {
   if (earlier && earlier == find_gap()) return earlier;  // A new link needn't prove it again.
   if (!gap_) return redelivery_.misses() >= misses_max ? std::optional(Obstacle::not_accepted) : std::nullopt;
   const bool is_answered =
-      gap_->question != 0 && (!link_.peer.reads(Hello::reads_counts) ||
-                              link_.questions.is_answered_at_all(keyspace_.terms.number, gap_->question));
+      gap_->question != 0 && link_.questions.is_answered_at_all(keyspace_.terms.number, gap_->question);
   return is_answered || redelivery_.misses() > 0 ? std::optional(gap_->obstacle) : std::nullopt;
 }
 

@@ -44,10 +44,6 @@ class Uplink {
   void handle_due(Time now);
   // Notes which of our changes the hub has, and sends those again that it doesn't get in another way.
   void tend_deliveries(Time now);
-  // Notes that the hub answered a status that asked. This counts only if it knows no numbered questions.
-  void handle_answer() {
-    if (!link_.peer.reads(Hello::reads_counts)) redelivery_.handle_answer();
-  }
   // Call it when the hub has answered a numbered question. A reserve hub that believes this device then
   // learns what it lacks, and fetches that unless the active hub passes it on within `pass_grace`.
   void show_awaited_changes();
@@ -69,7 +65,6 @@ class Uplink {
     std::uint64_t question = 0;
   };
 
-  bool is_unwelcome_seed(const LogEntry& entry) const;
   bool prefers_pass() const;
   bool has_seed_to_push() const;
   bool leaves_to_active_hub() const;

@@ -44,8 +44,7 @@ bool has_a_dot_twice(std::string_view value) {
 // Gives `chunk` the leaves and names that were read. It borrows from `read` and `live`.
 void PassSender::fill_chunk(const OutboundPass::Chunk& read, Chunk& chunk,
                             std::vector<IndexedLiveDot>& live) const {
-  const bool reads_runs = link_.peer.reads(Hello::reads_runs);
-  const bool may_leave_out = reads_runs && !needs_payloads_ && !chunk.full && !chunk.by_digests;
+  const bool may_leave_out = !needs_payloads_ && !chunk.full && !chunk.by_digests;
   std::vector<std::size_t> ends;
   ends.reserve(read.leaves.size());
   live.reserve(read.leaves.size());
@@ -56,11 +55,8 @@ void PassSender::fill_chunk(const OutboundPass::Chunk& read, Chunk& chunk,
         const IndexedLive piece = run.take(known - run.dot.counter + 1);
         live.push_back({keyspace_.names.named(piece.dot), 0, {}, piece.count, true});
       }
-      while (run.count > 0) {
-        const IndexedLive piece = run.take(reads_runs ? run.count : 1);
-        live.push_back(
-            {keyspace_.names.named(piece.dot), piece.payload.stamp, piece.payload.bytes, piece.count});
-      }
+      if (run.count > 0)
+        live.push_back({keyspace_.names.named(run.dot), run.payload.stamp, run.payload.bytes, run.count});
     });
     ends.push_back(live.size());
   }
@@ -68,13 +64,8 @@ void PassSender::fill_chunk(const OutboundPass::Chunk& read, Chunk& chunk,
   for (std::size_t i = 0, at = 0; i < ends.size(); at = ends[i++])
     chunk.leaves.push_back({read.leaves[i].first, {live.data() + at, ends[i] - at}});
 
-  // A peer that lacks some names finds the leaves for its own passes by digests.
-  constexpr std::uint64_t single_names_max = 64;
-  for (const auto& [range, leaf] : read.dead) {
-    RowName name{keyspace_.names.named(range.first()), leaf, range.count};
-    if (!reads_runs && name.count > single_names_max) continue;
-    while (name.count > 0) chunk.dead.push_back(name.take(reads_runs ? name.count : 1));
-  }
+  for (const auto& [range, leaf] : read.dead)
+    chunk.dead.push_back({keyspace_.names.named(range.first()), leaf, range.count});
   std::sort(chunk.dead.begin(), chunk.dead.end(),
             [](const RowName& a, const RowName& b) { return a.dot < b.dot; });
 }

@@ -53,7 +53,6 @@ double count_symbols(double leaves, std::uint64_t mine, std::uint64_t theirs, bo
 // Adds to a Want what the peer needs to choose a kind of pass.
 void PassReceiver::add_digests(Want& want) {
   StagedPass& current = pass();
-  want.knows_digests = true;
   want.leaves = keyspace_.state.leaves().count();
   want.repair = current.is_repair();
   current.basis.reset();
@@ -90,8 +89,7 @@ Result<OverlaidLeaves::Summary> PassReceiver::summarise_leaves() {
 bool PassSender::begin_digest_pass(const Want& want) {
   OpenKeyspace& state = keyspace_.state;
   const std::uint64_t mine = state.leaves().count();
-  if (want.full || !want.knows_digests || want.leaves == 0 || std::max(mine, want.leaves) < leaves_min)
-    return false;
+  if (want.full || want.leaves == 0 || std::max(mine, want.leaves) < leaves_min) return false;
   if (!want.by_digests && names_all_since(state, asked_)) return false;
   const double missing = count_missing(state.persisted_version(), asked_);
   if (!want.by_digests &&

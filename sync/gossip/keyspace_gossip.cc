@@ -146,7 +146,7 @@ void KeyspaceGossip::handle_equal_tick(Time now) {
   gate_.learn({keyspace_.state.persisted_version(), {}});
   peer_.learn_digests(keyspace_.state.persisted_digests());
   compare_digests(now);
-  gate_.try_open(now, true);
+  gate_.try_open(true);
 }
 
 bool KeyspaceGossip::send_status(Time now) {
@@ -207,7 +207,7 @@ void KeyspaceGossip::compare_digests(Time now) {
 // ---- step 4: asking for state ----
 
 void KeyspaceGossip::evaluate(Time now) {
-  gate_.try_open(now);
+  gate_.try_open();
   if (!link_.is_outdated()) receiver_.plan(now);
 }
 
@@ -225,8 +225,7 @@ Result<void> KeyspaceGossip::handle(const Want& want, Time now) {
   // The chunks must tell the peer that we have none of these actors' deltas.
   keyspace_.names.name_strangers(versions->asked);
   peer_.complete();
-  gate_.try_open(now);
-  if (link_.is_outdated()) return {};
+  gate_.try_open();
   if (border_.is_closed()) {
     sender_.refuse(want, Error{Errc::invalid_argument, std::string(border_.why_closed())});
   } else {

@@ -21,7 +21,7 @@ void add_unsent_print(const OpenKeyspace& state, const IndexedDot& last, std::ve
 
 }  // namespace
 
-void OwnWorkGate::try_open(Time now, bool is_equal) {
+void OwnWorkGate::try_open(bool is_equal) {
   if (state_ != State::unknown) return;
   // A peer that may not speak for others can't know better than we what we wrote.
   if (!keyspace_.border.takes_state()) return open();
@@ -43,25 +43,12 @@ void OwnWorkGate::try_open(Time now, bool is_equal) {
   if (!in_doubt) return open();
   // A read-only store couldn't save moved changes.
   if (link_.admission.is_read_only()) return;
-  if (link_.peer.reads(Hello::reads_prints)) {
-    state_ = State::asked;
-    return link_.outbox.send(ask);
-  }
-  // An older peer can't say whose changes it has. Ours got fingerprints when a link opened. Assume that the
-  // peer has these, or a lost acknowledgement would move them and count them twice.
-  Prints told;
-  for (const Dot& mine : ask.above) {
-    const std::uint32_t actor = keyspace_.state.actors().find(mine.actor);
-    const std::vector<ChangePrint>& linked = keyspace_.state.prints.kept().of(actor);
-    if (linked.empty() || linked.back().last < peer_.version()[actor])
-      told.known.push_back({mine.actor, peer_.version()[actor], linked});
-  }
-  // Errors need no handling: all sessions are void then, or the disk failed.
-  static_cast<void>(compare(told, now));
+  state_ = State::asked;
+  link_.outbox.send(ask);
 }
 
 Result<void> OwnWorkGate::compare(const Prints& prints, Time now) {
-  if (link_.peer.reads(Hello::reads_prints) && keyspace_.state.prints.has_rival_move(prints.known)) {
+  if (keyspace_.state.prints.has_rival_move(prints.known)) {
     own_.note_overtaken(keyspace_.state);  // The gate stays shut.
     return {};
   }
@@ -86,12 +73,6 @@ void OwnWorkGate::open() {
   open_at_once();
   if (link_.is_inner()) return;
   keyspace_.state.prints.add_own();
-  // An older peer won't keep the fingerprints, so they must survive a restart here.
-  if (!link_.peer.reads(Hello::reads_prints) && !keyspace_.state.own_work.all_sent() &&
-      !link_.admission.is_read_only()) {
-    keyspace_.state.note_change();
-    keyspace_.state.note_unrecorded();
-  }
   note_received();
   if (keyspace_.border.trust().believes_peer) own_.check_amnesia(keyspace_.state, peer_.version().known);
 }
@@ -110,9 +91,8 @@ bool OwnWorkGate::shut_if_surprised_by(const IndexedDot& has) {
     return last.actor == has.actor && has.counter <= last.counter;
   };
   if (std::any_of(receipts_.begin(), receipts_.end(), covers)) return false;
-  // An older peer gives no receipts. Without its log, this store can't make the offers for them.
-  const bool gets_receipts = link_.peer.reads(Hello::reads_offers) && !keyspace_.state.log().expects_older();
-  if (!gets_receipts && peer_.sent().contains(has)) return false;
+  // Without its log, this store can't make offers, and so gets no receipts.
+  if (keyspace_.state.log().expects_older() && peer_.sent().contains(has)) return false;
   peer_.learn_doubtful(has);
   state_ = State::unknown;
   keyspace_.state.own_work.close_link();
@@ -195,9 +175,7 @@ void OwnWorkGate::handle_receipt(const Prints& receipt) {
 // can't give a receipt.
 std::vector<IndexedDot> OwnWorkGate::offers() const {
   std::vector<IndexedDot> found;
-  if (!link_.peer.reads(Hello::reads_offers) || keyspace_.state.log().expects_older() ||
-      !keyspace_.border.trust().believes_peer)
-    return found;
+  if (keyspace_.state.log().expects_older() || !keyspace_.border.trust().believes_peer) return found;
   for (const OwnWork::Unsent& mine : keyspace_.state.own_work.unsent()) {
     const auto is_same = [&](const IndexedDot& earlier) { return earlier.actor == mine.actor; };
     if (found.size() < AskPrints::actors_max && std::none_of(found.begin(), found.end(), is_same))
@@ -249,7 +227,6 @@ void OwnWorkGate::send_prints(const LocalVersion& asked, const LocalVersion& ver
 
 // Sends fingerprints and offers, in as many messages as they need.
 void OwnWorkGate::send_found(PrintsByActor& found, const std::vector<IndexedDot>& offered) const {
-  if (!link_.peer.reads(Hello::reads_prints)) return;
   Prints prints;
   prints.keyspace = keyspace_.index;
   const auto put = [&](const IndexedDot& dot, std::vector<ChangePrint> known) {

@@ -42,8 +42,8 @@ class OwnWorkGate {
 
   // ---- opening ----
   // Opens if the peer has no different changes under the dots of our unsent ones. If that isn't known, asks
-  // the peer. `is_equal` means that both sides have the same data. The link may be outdated afterwards.
-  void try_open(Time now, bool is_equal = false);
+  // the peer. `is_equal` means that both sides have the same data.
+  void try_open(bool is_equal = false);
   // Opens at the start of a link. No change may be unsent.
   void open_at_once();
   // Continues a gate that was open when its keyspace came to rest.

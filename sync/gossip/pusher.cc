@@ -94,7 +94,6 @@ void Pusher::return_to_skipped() {
 
 // Returns false if only a state transfer can bring the delta to this peer, leaf by leaf.
 bool Pusher::fits_push(const LogEntry& delta) const {
-  if (delta.has_runs && !link_.peer.reads(Hello::reads_runs)) return false;  // The peer is too old.
   // Such a peer takes no state. Our deltas are smaller then (check_limits() in engine_commit.cc).
   if (!border_.trust().peer_believes_us) return true;
   // With its removed dots, a larger one might not fit into a message.

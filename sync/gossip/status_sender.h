@@ -52,8 +52,6 @@ class StatusSender {
 
   // Takes the questions and answers in a status of the peer. Fails as `malformed` if it answers no question.
   Result<void> handle(const Status& status);
-  // Returns whether our last status asked for the peer's digests, and handle_digests() hasn't followed.
-  bool awaits_answer() const { return awaits_answer_; }
   void handle_digests() { awaits_answer_ = false; }
   // Makes sure that both sides know each other's version after ticks differed. `answers_come` means that
   // answers from the peer are still arriving.

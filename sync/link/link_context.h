@@ -76,7 +76,7 @@ struct LinkContext {
   std::shared_ptr<const WriteTerms> terms;  // What the peer, a hub, demands of this device. May be null.
   RequestQueue requests;
   PassBorrower borrower;
-  StallProbe stalls{borrower, questions, peer};
+  StallProbe stalls{borrower, questions};
   SlowStart slow_start;
   AckTimer acks{options.ack_delay};
   ChangeTranslator translator;

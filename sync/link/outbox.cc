@@ -4,13 +4,6 @@
 
 namespace syncline {
 
-void Outbox::encode_for(const Hello& hello, bool may_compress) {
-  const auto reads = [&](std::uint16_t feature) { return (hello.reads & feature) != 0; };
-  if (may_compress && reads(Hello::reads_zstd)) encoder_.compress_chunks();
-  if (reads(Hello::reads_runs) && reads(Hello::reads_headers_apart)) encoder_.put_headers_apart();
-  if (reads(Hello::reads_runs)) encoder_.pad_pushes();
-}
-
 void Outbox::send(const Message& message) {
   needs_answer_ = needs_answer_ || needs_answer(message);
   queue(encoder_.encode(message));

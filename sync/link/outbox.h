@@ -28,10 +28,9 @@ class Outbox {
   explicit Outbox(const WireLimits& limits) : encoder_(limits) {}
 
   // ---- frames ----
-  // Uses the encodings that a peer with this greeting can read.
-  void encode_for(const Hello& hello, bool may_compress);
+  void compress_chunks() { encoder_.compress_chunks(); }
   void send(const Message& message);
-  // Sends a FeatureMessage. The peer must have Hello::reads_features.
+  // Sends a FeatureMessage.
   void send_feature(std::uint8_t type, std::string_view body);
   // Returns the caller's mistake that ends the session, such as limits that a message doesn't fit.
   const std::optional<Error>& mistake() const { return mistake_; }

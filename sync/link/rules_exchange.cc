@@ -15,8 +15,7 @@ enum class RulesWord : char { terms = 1, breach = 2, fingerprint = 3 };
 constexpr std::size_t terms_bytes_max = std::size_t{8} << 20;
 
 void send_word(LinkContext& link, RulesWord word, std::string_view rest) {
-  if (link.peer.reads(Hello::reads_features))
-    link.outbox.send_feature(FeatureMessage::rules, std::string(1, static_cast<char>(word)).append(rest));
+  link.outbox.send_feature(FeatureMessage::rules, std::string(1, static_cast<char>(word)).append(rest));
 }
 
 bool is_believed_hub(const LinkContext& link) {
@@ -67,7 +66,6 @@ void RulesExchange::renew_terms() {
 }
 
 bool RulesExchange::send() {
-  if (!link_.peer.reads(Hello::reads_features)) return false;
   if (link_.terms && !link_.is_outdated()) {
     for (const auto& [keyspace, sentence] : write_rules_.take_unreported())
       send_breach(link_, keyspace, sentence);

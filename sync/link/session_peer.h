@@ -1,4 +1,4 @@
-// The other end of a link: who it is, what it can read, what it may do, and which changes it wants.
+// The other end of a link: who it is, what it serves, what it may do, and which changes it wants.
 //
 // Internal to sync/.
 #pragma once
@@ -32,7 +32,6 @@ class SessionPeer {
     if (!hello.attached) address_ = hello.address;
     std::memcpy(&store_, node_.data(), sizeof store_);
     guards_drops_ = hello.guards_drops;
-    features_ = hello.reads;
     is_attached_ = hello.attached;
     is_ephemeral_ = hello.ephemeral;
   }
@@ -40,8 +39,6 @@ class SessionPeer {
   const std::string& address() const { return address_; }
   // Returns the half of node() that identifies the peer's store.
   std::uint64_t store() const { return store_; }
-  // Returns whether it can read a feature of Hello::reads.
-  bool reads(std::uint16_t feature) const { return (features_ & feature) != 0; }
   // Returns whether it is a device, and this replica is one of its hubs.
   bool is_attached() const { return is_attached_; }
   bool is_ephemeral() const { return is_ephemeral_; }
@@ -91,10 +88,8 @@ class SessionPeer {
   void handle_feed(const Feed& feed) { wants_ = feed.kind; }
   // Returns the feed that this side chose.
   Feed::Kind gives() const { return gives_; }
-  // Chooses a feed, unless the peer can't read that message. Returns whether the peer must be told.
-  bool choose_feed(Feed::Kind kind) {
-    return reads(Hello::reads_feed) && std::exchange(gives_, kind) != kind;
-  }
+  // Chooses a feed. Returns whether the peer must be told.
+  bool choose_feed(Feed::Kind kind) { return std::exchange(gives_, kind) != kind; }
 
   // ---- what it may do here ----
   // Returns the name that it has proved to the transport. Empty if it has none.
@@ -117,7 +112,6 @@ class SessionPeer {
   std::array<std::uint8_t, 16> node_{};
   std::uint64_t store_ = 0;
   bool guards_drops_ = false;
-  std::uint16_t features_ = 0;
   FeatureList served_;
   bool is_attached_ = false;
   bool is_ephemeral_ = false;

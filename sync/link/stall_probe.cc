@@ -9,7 +9,6 @@ bool StallProbe::check(std::uint32_t keyspace, Millis progress, Millis now) {
   const Millis since = borrower_.waits_since(progress);
   if (now - since < borrower_.timeout() / 2) return false;
   collect_reply();
-  if (!peer_.reads(Hello::reads_counts)) borrower_.note_drained(now);  // Such a peer may never reply.
   if (borrower_.has_drained(since)) return now - since >= borrower_.timeout();
   if (!open_) open_ = Question{keyspace, questions_.ask(keyspace), now};
   return false;

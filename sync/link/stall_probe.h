@@ -11,7 +11,6 @@
 #include <cstdint>
 #include <optional>
 
-#include "sync/link/session_peer.h"
 #include "sync/link/version_questions.h"
 #include "sync/pass/pass_slot.h"
 
@@ -21,8 +20,8 @@ class StallProbe {
  public:
   using Millis = std::chrono::milliseconds;
 
-  StallProbe(PassBorrower& borrower, VersionQuestions& questions, const SessionPeer& peer)
-      : borrower_(borrower), questions_(questions), peer_(peer) {}
+  StallProbe(PassBorrower& borrower, VersionQuestions& questions)
+      : borrower_(borrower), questions_(questions) {}
 
   // Returns whether a pass has stalled that last made progress at this time. May add a question about the
   // keyspace with this number, which the caller must then send.
@@ -41,7 +40,6 @@ class StallProbe {
 
   PassBorrower& borrower_;
   VersionQuestions& questions_;
-  const SessionPeer& peer_;
   std::optional<Question> open_;
   Millis last_asked_ = Millis::min();  // When the last question was asked that got a reply.
 };

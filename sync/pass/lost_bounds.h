@@ -13,8 +13,7 @@
 
 namespace syncline {
 
-// Returns whether `want.lost` has bounds, and not single leaves. Earlier releases never send this
-// combination, and answer it with a full pass.
+// Returns whether `want.lost` has bounds, and not single leaves.
 inline bool has_lost_bounds(const Want& want) { return want.full && want.repair && !want.lost.empty(); }
 
 // Returns the bounds of the leaves that wait for a repair, or nothing if leaf keys can't express them.

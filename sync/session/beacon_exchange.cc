@@ -99,7 +99,6 @@ void BeaconExchange::look_at_new_keyspaces() {
 }
 
 void BeaconExchange::note_change(std::uint32_t number, const std::string& name) {
-  if (!link_.peer.reads(Hello::reads_beacons)) return;
   Room& room = room_of(number, name);
   if (room.state == Room::State::sending) room.is_outdated = true;
   if (room.state != Room::State::idle) return;

@@ -64,7 +64,6 @@ FeatureList Session::Impl::served_features() const {
 }
 
 void Session::Impl::begin_features(Time now) {
-  if (!link.peer.reads(Hello::reads_features)) return link.peer.handle_judged({});
   if (parts.spares.is_on() && !link.is_inner())
     ids = std::make_unique<IdExchange>(link, shared, parts.spares);
   const FeatureList served = served_features();

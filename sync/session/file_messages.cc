@@ -19,7 +19,7 @@ std::optional<FilePeer> Session::file_peer() const {
   return FilePeer{.name = link.peer.name(),
                   .store = link.peer.store(),
                   .is_hub = link.peer.is_hub(),
-                  .reads_files = link.peer.reads(Hello::reads_features) && link.peer.serves(Feature::files),
+                  .reads_files = link.peer.serves(Feature::files),
                   .takes_uploads = !link.options.attached || is_to_active_hub(),
                   .serves_device = link.options.attached};
 }

@@ -39,7 +39,7 @@ void GrantExchange::add_entry(std::string& entries, Grant grant) const {
 }
 
 void GrantExchange::say(GrantMessage kind, std::string_view bytes) {
-  if (bytes.empty() || !link_.peer.reads(Hello::reads_features)) return;
+  if (bytes.empty()) return;
   link_.outbox.send_feature(FeatureMessage::grants, std::string(1, static_cast<char>(kind)).append(bytes));
 }
 

@@ -19,7 +19,7 @@ constexpr std::size_t offers_asked_max = 4'096;
 constexpr int opening_ticks = 3;
 // After this time, an offer that a limit has stopped gets another try.
 constexpr std::chrono::minutes quota_pause{1};
-// An older hub doesn't say that it declines a keyspace, so a device waits for only so many of its ticks.
+// A hub that is undecided about a keyspace says nothing, so a device waits for only so many of its ticks.
 constexpr std::uint64_t creation_ticks = 10;
 
 std::uint64_t ticks_heard_on(const LinkContext& link) {
@@ -127,38 +127,35 @@ void KeyspaceAnnouncer::add_name(const OpenKeyspace& keyspace, Keyspaces& messag
     message.access.push_back(link_.access_of_peer(keyspace.name()));
 }
 
-bool KeyspaceAnnouncer::withdraw(const OpenKeyspace& dropped) {
+void KeyspaceAnnouncer::withdraw(const OpenKeyspace& dropped) {
   const std::uint32_t index = shared_.unlist_here(dropped);
   if (index != KeyspaceLists::none) link_.obstacles.forget(dropped.name());
   shared_.move_last(link_.keyspaces.all().back()->place, dropped.place);
   scope_.handle_drop(dropped);
-  return index == KeyspaceLists::none || tell_withdrawal(index, dropped.name());
+  if (index != KeyspaceLists::none) tell_withdrawal(index, dropped.name());
 }
 
-bool KeyspaceAnnouncer::tell_withdrawal(std::uint32_t index, const std::string& name) {
+void KeyspaceAnnouncer::tell_withdrawal(std::uint32_t index, const std::string& name) {
   link_.listener.call();
-  if (!link_.peer.reads(Hello::reads_drops)) return false;
   unanswered_.push_back(name);
   withdrawn_.insert(name);
   link_.outbox.send(Keyspaces{.withdrawn = {{index, name}}});
-  return true;
 }
 
 // The peer's answer to the withdrawal leads to the next look at the keyspace.
-bool KeyspaceAnnouncer::relist(const std::string& name, Time now) {
+void KeyspaceAnnouncer::relist(const std::string& name, Time now) {
   const OpenKeyspace* const here = link_.keyspaces.find(name);
   if (here != nullptr && shared_.lists().has_announced(here->place)) {
     const std::uint32_t index = shared_.unlist_here(*here);
     link_.obstacles.forget(name);
     return tell_withdrawal(index, name);
   }
-  if (withdrawn_.contains(name)) return true;
+  if (withdrawn_.contains(name)) return;
   if (here == nullptr && shared_.lists().offers().contains(name) && !take_offer(name, now))
     link_.reports.events().add(KeyspacesOffered{{name}});
   scope_.add_granted(name);
   scope_.reconsider(name);
   explain(name, now);
-  return true;
 }
 
 // Answers a withdrawal of the peer. If the keyspace was shared, the answer also lists it under a new index.

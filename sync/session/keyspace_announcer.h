@@ -47,11 +47,10 @@ class KeyspaceAnnouncer {
   bool has_news() const { return scope_.has_news(); }
   // Announces these keyspaces. The first call sends a list even if it is empty.
   void announce_news();
-  // Takes a keyspace off the list before the engine destroys it. Returns false if the peer must hear of that
-  // and can't read the message.
-  [[nodiscard]] bool withdraw(const OpenKeyspace& dropped);
-  // Follows a change of the peer's rights in a keyspace. Returns false like withdraw().
-  [[nodiscard]] bool relist(const std::string& name, Time now);
+  // Takes a keyspace off the list before the engine destroys it.
+  void withdraw(const OpenKeyspace& dropped);
+  // Follows a change of the peer's rights in a keyspace.
+  void relist(const std::string& name, Time now);
   // Returns whether the peer hasn't answered a withdrawal yet.
   bool awaits_answer() const { return !unanswered_.empty(); }
   // Returns whether this replica is a device, and its hub is about to create a keyspace from our list.
@@ -88,7 +87,7 @@ class KeyspaceAnnouncer {
 
  private:
   void announce(std::vector<OpenKeyspace*> fresh);
-  bool tell_withdrawal(std::uint32_t index, const std::string& name);
+  void tell_withdrawal(std::uint32_t index, const std::string& name);
   HeldPrefixes own_prefixes() const;
   void add_name(const OpenKeyspace& keyspace, Keyspaces& message) const;
   Result<void> handle_drop(const Keyspaces::Withdrawn& withdrawn);

@@ -17,7 +17,6 @@ void KeyspaceSession::unpack(ByteReader& kept, bool has_changed) {
 // ---- events ----
 
 Result<void> KeyspaceSession::handle(const Status& status, Time now) {
-  border_.before_status(status);
   auto handled = gossip_.handle(status, now);
   if (handled) border_.after_status(status, now);
   return handled;

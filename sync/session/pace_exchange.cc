@@ -20,9 +20,8 @@ void PaceExchange::begin(const Hello& hello, Time now) {
   // The hub ticks only if the device is late, as in a tab whose timers the browser has slowed down.
   constexpr std::chrono::seconds hub_delay{5};
   const std::chrono::seconds wished(wished_seconds());
-  owes_interval_ = link_.options.attached && link_.options.push_interval.count() > 0 &&
-                   link_.peer.reads(Hello::reads_pace);
-  if (!link_.peer.reads(Hello::reads_pace) || (wished.count() == 0 && hello.idle_seconds == 0)) return;
+  owes_interval_ = link_.options.attached && link_.options.push_interval.count() > 0;
+  if (wished.count() == 0 && hello.idle_seconds == 0) return;
   pause_ = wished.count() > 0 ? wished : std::chrono::seconds(hello.idle_seconds) + hub_delay;
   pace_ = Pace::busy;
   link_.acks.be_prompt(now.monotonic);
@@ -150,7 +149,7 @@ void PaceExchange::end_round_first() {
 }
 
 void PaceExchange::follow_joining(std::uint8_t stage, Time now) {
-  if (link_.options.attached || !link_.peer.reads(Hello::reads_pace)) return;
+  if (link_.options.attached) return;
   if (link_.peer.is_attached()) stage = std::min<std::uint8_t>(stage, 1);  // Only hubs need the stages.
   if (std::exchange(joining_, stage) == stage) return;
   owes_joining_ = stage == 0 && shared_.is_ticking();
@@ -195,20 +194,11 @@ std::uint64_t PaceExchange::begin_probe() {
   return probes_.wanted;
 }
 
-// An older peer doesn't answer. But its statuses come before the second tick after ours.
-std::uint64_t PaceExchange::answered() {
-  const std::uint64_t ticks = link_.metrics.ticks_equal + link_.metrics.ticks_unequal;
-  if (!link_.peer.reads(Hello::reads_pace) && ticks >= probes_.ticks + 2) probes_.told = probes_.answered;
-  return std::max(probes_.told, confirmed());
-}
+std::uint64_t PaceExchange::answered() { return std::max(probes_.told, confirmed()); }
 
 void PaceExchange::send_probe(Time now) {
   probes_.sent = probes_.wanted;
-  if (link_.peer.reads(Hello::reads_pace)) return say(Kind::probe, probes_.sent, now);
-  // The next tick of an older peer has to do.
-  note_answer(probes_.sent);
-  probes_.ticks = link_.metrics.ticks_equal + link_.metrics.ticks_unequal;
-  shared_.send_tick(now);
+  say(Kind::probe, probes_.sent, now);
 }
 
 void PaceExchange::note_answer(std::uint64_t number) {

@@ -3,8 +3,8 @@
 //
 //   steady -> busy <-> quiet
 //
-// A link stays steady unless a device asks for a slower pace, and its hub knows these messages. A busy link
-// ticks like a steady one. It is quiet while all keyspaces are equal and the peer owes no answer.
+// A link stays steady unless a device asks for a slower pace. A busy link ticks like a steady one. It is
+// quiet while all keyspaces are equal and the peer owes no answer.
 //
 // Internal to sync/.
 #pragma once
@@ -79,7 +79,6 @@ class PaceExchange {
     std::uint64_t confirmed = 0;
     std::uint64_t times_equal = 0;  // SharedKeyspaces::times_equal() before the answer.
     std::uint64_t told = 0;         // Like `answered`, but the peer's statuses are known to have come, too.
-    std::uint64_t ticks = 0;        // How many an older peer had sent at the last probe.
   };
 
   void say(Kind kind, std::uint64_t number, Time now);

@@ -99,6 +99,7 @@ Result<void> Session::Impl::on(const Hello& hello, Time now) {
   if (hello.protocol != Hello{}.protocol)
     return failure(Errc::unsupported, "protocol " + std::to_string(hello.protocol) + "; this replica uses " +
                                           std::to_string(Hello{}.protocol));
+  if (auto supported = check_release(hello); !supported) return supported;
   refusals.handle(hello, now);
   if (link.peer.rules().is_nothing())
     return failure(Errc::denied, "the hub's policy gives this device no access to any keyspace");
@@ -113,7 +114,7 @@ Result<void> Session::Impl::on(const Hello& hello, Time now) {
                {},
                hello.address.empty() ? "at an unknown address" : "at " + hello.address});
   decoder.accept_all();
-  link.outbox.encode_for(hello, link.options.compress);
+  if (link.options.compress) link.outbox.compress_chunks();
   link.outbox.emit(PeerGreeted{hello.node, hello.address, hello.attached, hello.ephemeral});
   pace.begin(hello, now);
   announcer.scope().begin(hello);
@@ -159,7 +160,7 @@ Result<void> Session::Impl::on(const Presence& presence, Time) {
 }
 
 Result<void> Session::Impl::on(const Bye& bye, Time) {
-  if (bye.leaves) link.outbox.emit(PeerLeft{});
+  link.outbox.emit(bye.leaves ? SessionEvent(PeerLeft{}) : SessionEvent(PeerClosed{bye.code}));
   // A peer that rejects a small pass ends the link, and doesn't name the keyspace.
   if (bye.code == static_cast<std::uint16_t>(Errc::malformed) && link.metrics.passes_out > 0)
     shared.for_each_unequal([this](const std::string& name, const PeerLag&) { disputed.insert(name); });

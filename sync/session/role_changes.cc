@@ -36,9 +36,7 @@ std::vector<std::string> Session::change_roles(AccessRules rules, Time now) {
   // Equal rights at this hub may be news to the device, which can know a removal that the hub has lost.
   if (!keyspaces.empty()) impl.write_rules.renew_terms();
   std::erase_if(keyspaces, [&](const std::string& each) { return has_equal_rights(before, after, each); });
-  for (const std::string& each : keyspaces)
-    if (impl.is_open() && !impl.announcer.relist(each, now))
-      static_cast<void>(impl.close(Errc::closed, "the access has changed: connect again"));
+  for (const std::string& each : keyspaces) impl.announcer.relist(each, now);
   return keyspaces;
 }
 

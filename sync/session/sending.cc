@@ -1,11 +1,15 @@
 // Begins and ends a session, and decides who sends next.
 #include <utility>
 
+#include "fmt/core.h"
 #include "sync/session/health_exchange.h"
 #include "sync/session/session_impl.h"
 
 namespace syncline {
 namespace {
+
+constexpr Hello::Release own_release{SYNCLINE_RELEASE};  // The build takes the numbers from version.txt.
+constexpr Hello::Release oldest_release{0, 8, 0};        // Of a peer.
 
 // Otherwise, a device would fetch by a pass what its active hub is about to push.
 SessionOptions with_grace_for_rounds(SessionOptions chosen) {
@@ -24,16 +28,25 @@ Session::Impl::Impl(Engine& of, SessionOptions options, Time now)
   // Without this replica's prefixes, the peer can't tell which keyspaces it may hand over.
   const KeyspacePrefixes& held = link.admission.holding().prefixes();
   hello.guards_drops = !held.is_narrow() || (held.fit_message() && link.options.keyspaces.empty());
-  hello.reads = Hello::reads_zstd | Hello::reads_prints | Hello::reads_feed | Hello::reads_presence |
-                Hello::reads_counts | Hello::reads_proposals | Hello::reads_runs | Hello::reads_offers |
-                Hello::reads_headers_apart | Hello::reads_seeds | Hello::reads_drops | Hello::reads_beacons |
-                Hello::reads_features | Hello::reads_pace;
   hello.attached = link.options.attached;
   hello.has_waiting = hello.attached && parts.names.writes_as && parts.delivery.has_waiting();
   hello.idle_seconds = pace.wished_seconds();
   hello.chooses_keyspaces = announcer.scope().chooses();
   hello.ephemeral = parts.names.is_ephemeral;
+  hello.release = own_release;
   link.outbox.send(hello);
+}
+
+Result<void> Session::Impl::check_release(const Hello& hello) {
+  // Releases before 0.8 count as 0.8, so only missing bits show that they can't sync.
+  if (hello.release >= oldest_release && (hello.reads & Hello::reads_required) == Hello::reads_required)
+    return {};
+  // Both sides show this text, and old programs add no advice to it.
+  return failure(Errc::unsupported,
+                 fmt::format("Syncline {}.{}.{} syncs only with {}.{} or later: upgrade the older program. "
+                             "Its data and its unsent changes are kept",
+                             own_release.major, own_release.minor, own_release.patch, oldest_release.major,
+                             oldest_release.minor));
 }
 
 Session::Impl::~Impl() {
@@ -46,8 +59,7 @@ Session::Impl::~Impl() {
 }
 
 void Session::Impl::let_go(OpenKeyspace& keyspace) {
-  if (parts.sessions.generation() != link.generation || announcer.withdraw(keyspace)) return;
-  static_cast<void>(close(Errc::closed, "a keyspace was dropped: connect again"));
+  if (parts.sessions.generation() == link.generation) announcer.withdraw(keyspace);
 }
 
 Result<void> Session::Impl::close(Errc code, std::string reason) {

@@ -133,7 +133,7 @@ void Session::send_group(std::vector<std::string> addresses, const std::vector<s
 }
 
 void Session::send_presence(const Presence& presence) {
-  if (established() && impl_->link.peer.reads(Hello::reads_presence)) impl_->link.outbox.send(presence);
+  if (established()) impl_->link.outbox.send(presence);
 }
 
 void Session::leave() {
@@ -246,7 +246,7 @@ bool Session::is_to_active_hub() const {
 
 std::optional<std::uint64_t> Session::ask_count(std::string_view keyspace, const AskCount& question) {
   Impl& impl = *impl_;
-  if (!established() || !impl.link.peer.reads(Hello::reads_counts)) return std::nullopt;
+  if (!established()) return std::nullopt;
   if (question.counts_hubs() && !impl.link.peer.serves(Feature::hub_counts)) return std::nullopt;
   KeyspaceSession* const each = impl.shared.find(keyspace);
   if (each == nullptr) return std::nullopt;
@@ -261,9 +261,7 @@ CountTalk& Session::counts() { return impl_->link.counts; }
 
 bool Session::send_proposal(const EarlyVote& proposal) {
   Impl& impl = *impl_;
-  if (!established() || !impl.link.peer.reads(Hello::reads_proposals) || impl.link.peer.is_attached() ||
-      impl.link.outbox.frames() > 0)
-    return false;
+  if (!established() || impl.link.peer.is_attached() || impl.link.outbox.frames() > 0) return false;
   KeyspaceSession* const each = impl.shared.find(proposal.keyspace);
   if (each == nullptr) return false;
   each->keyspace().wake();

@@ -63,6 +63,8 @@ struct Session::Impl final : KeyspaceUser {
   }
 
   // ---- messages to the peer (sending.cc) ----
+  // Fails as `unsupported` if the peer is too old to sync with this release.
+  static Result<void> check_release(const Hello& hello);
   // Creates the next frames. Returns false if there is nothing to send.
   bool send_next(Time now);
   bool send_count();

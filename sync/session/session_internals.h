@@ -29,9 +29,9 @@ class SYNCLINE_EXPORT SessionInternals {
 
   // ---- the peer's copy ----
 
-  // Returns whether the peer says that it is a hub without a store. Older releases don't say so.
+  // Returns whether the peer says that it is a hub without a store. Only one with `tells_health` does.
   static bool is_to_memory(const Session& session);
-  // Returns whether the peer says that its drops count no hub that leaves. Older releases don't say so.
+  // Returns whether the peer says that its drops count no hub that leaves. That needs `tells_health`.
   static bool peer_heeds_leaving(const Session& session);
   // Returns whether the peer's copy is damaged, or was unlike this one when both last had the same version.
   // Known damage here doesn't count.

@@ -57,7 +57,6 @@ std::string encode(std::uint8_t type, sim::Rng& rng) {
   Encoder encoder({.frame_bytes_max = type != hello_type && random.one_in(4) ? 100U : 60'000U});
   const bool compresses = random.one_in(4);
   if (compresses) encoder.compress_chunks();
-  if (random.one_in(2)) encoder.put_headers_apart();
   std::string stream;
   for (std::uint64_t left = 1 + random.below(messages_max); left > 0; --left) {
     const std::size_t index = type == any_type ? random.below(messages) : type - std::size_t{1};

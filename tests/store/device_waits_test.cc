@@ -58,7 +58,6 @@ class HubsWithDevices {
   Random random;
   std::vector<Replica> replicas;
   std::array<bool, 7> is_apart{};  // Frames between hubs wait if exactly one of the two is apart.
-  bool hubs_are_old = false;       // Greetings don't offer AskCount.
 
   // Replaces the link if there is one.
   void connect(std::size_t a, std::size_t b) {
@@ -68,11 +67,6 @@ class HubsWithDevices {
         End{a, b, replicas[a].connect({.relay = false, .attached = a >= hubs}, [this] { wake(); })});
     End& right = ends_.emplace_back(End{b, a, replicas[b].connect({.relay = a >= hubs}, [this] { wake(); })});
     left.other = &right, right.other = &left;
-    if (!hubs_are_old) return;
-    Decoder decoder;
-    Hello hello = std::get<Hello>(decoder.decode(*right.link->send()).value()->message);
-    hello.reads ^= Hello::reads_counts;
-    must(left.link->receive(Encoder().encode(hello).front()));
   }
 
  private:
@@ -213,16 +207,6 @@ TEST(DeviceWaits, AHubThatCountsNoHubsIsNotAskedAndCountsItself_R_UPG_1) {
   EXPECT_TRUE(world.confirm(till, written, Quorum::hubs(1)));
   EXPECT_THAT(world.confirm(till, written, Quorum::hubs(2)).error().detail,
               testing::HasSubstr("has links to 1"));
-}
-
-TEST(DeviceWaits, AHubOfAnOlderVersionIsNotAsked_R_UPG_1) {
-  HubsWithDevices world(1);
-  world.hubs_are_old = true;
-  world.connect(till, 0);
-  world.run(500);
-  const Version written = world.write(till);
-  EXPECT_FALSE(world.confirm(till, written, Quorum::majority()));
-  EXPECT_TRUE(world.confirm(till, written, Quorum::members(1)));
 }
 
 TEST(DeviceWaits, CallsThatFailedLeaveRoomForOthers) {

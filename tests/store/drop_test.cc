@@ -57,21 +57,6 @@ TEST_F(Dropping, ThePeerNoLongerOffersIt) {
   EXPECT_THAT(bob.offered(), testing::IsEmpty());
 }
 
-TEST_F(Dropping, EndsALinkToAnOlderPeerOnlyIfThatKnowsOfTheKeyspace) {
-  count(ada, "private");
-  Wire wire(clock, ada, bob, {.keyspaces = {"shop"}});
-  Hello hello = std::get<Hello>(Decoder().decode(*wire.b().send()).value()->message);
-  hello.reads ^= Hello::reads_drops;
-  must(wire.a().receive(Encoder().encode(hello).front()));
-  ASSERT_TRUE(wire.sync());
-  must(ada.drop_keyspace("private"));
-  EXPECT_TRUE(wire.sync());
-  must(ada.drop_keyspace("shop"));
-  ASSERT_TRUE(wire.a().error());
-  EXPECT_EQ(wire.a().error()->code, Errc::closed);
-  EXPECT_EQ(wire.a().send(), std::nullopt);
-}
-
 TEST_F(Dropping, AWithdrawalOrAnswerThatFitsNothingEndsTheLink) {
   const std::array<Keyspaces, 4> wrong{{{.withdrawn = {{0, "notes"}}},
                                         {.withdrawn = {{7, "shop"}}},

@@ -55,7 +55,7 @@ class Eviction : public DeviceAndHub {
   // Gives a new link these messages of features.
   static Result<void> tell(Replica& replica, bool attached, const std::vector<FeatureMessage>& messages) {
     Encoder encoder;
-    std::string bytes = encoder.encode(Hello{.reads = Hello::reads_features, .cluster = "default"}).front();
+    std::string bytes = encoder.encode(Hello{.cluster = "default"}).front();
     for (const FeatureMessage& each : messages) bytes += encoder.encode_feature(each).front();
     return replica.connect({.attached = attached}, nullptr)->receive(bytes);
   }

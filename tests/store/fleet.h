@@ -27,7 +27,6 @@ class Fleet {
     End device;
     End hub;
     bool is_dead = false;  // Frames vanish.
-    bool has_old_hub = false;
 
     bool is_quiet() const { return device.link->pace() == Pace::quiet && hub.link->pace() == Pace::quiet; }
     bool in_sync() const { return device.link->in_sync() && hub.link->in_sync(); }
@@ -67,7 +66,6 @@ class Fleet {
     if (is_due) end.link->run();
     End& other = &end == &line.hub ? line.device : line.hub;
     Lane lane(*end.link, *other.link, [&](std::string& frame) {
-      if (line.has_old_hub && end.link->metrics().frames_out == 1) frame = as_older(frame);
       end.sent += frame;
       return !line.is_dead;
     });
@@ -102,15 +100,6 @@ class Fleet {
       end.is_woken = true;
       ++end.wakes;
     };
-  }
-  // Takes out of a greeting what release 0.4 neither writes nor reads.
-  static std::string as_older(const std::string& frame) {
-    Decoder decoder;
-    Hello hello = std::get<Hello>((*decoder.decode(frame))->message);
-    hello.reads &= Hello::reads_pace - 1;
-    hello.idle_seconds = 0;
-    hello.chooses_keyspaces = false;
-    return Encoder().encode(hello).front();
   }
   Replica& open(ReplicaOptions options) {
     options.host_runs = true;

@@ -121,24 +121,11 @@ TEST(QuietLink, TakesTheMessagesOfThisRelease) {
   const auto feature = [&](std::uint8_t type, std::string_view body) {
     return encoder.encode_feature({type, body});
   };
-  answer_to(encoder.encode(
-      Hello{.reads = 0x3000, .cluster = "default", .attached = true, .chooses_keyspaces = true}));
+  answer_to(encoder.encode(Hello{.cluster = "default", .attached = true, .chooses_keyspaces = true}));
   EXPECT_EQ(answer_to(feature(41, "\4shop")), "");
   EXPECT_NE(answer_to(encoder.encode(Keyspaces())).find("shop"), std::string::npos);
   EXPECT_EQ(answer_to(feature(40, "\2\7\0\0"sv)), feature(40, "\3\7\0\0"sv).front());
   EXPECT_FALSE(link->receive(feature(40, "\2\7").front()));
-}
-
-TEST(QuietLink, AnOlderHubKeepsThePaceAndStillConfirmsProbes) {
-  Fleet fleet;
-  Fleet::Line& line = fleet.connect(fleet.add("shop"));
-  line.has_old_hub = true;
-  fleet.run(20s);
-  EXPECT_EQ(line.device.link->pace(), Pace::steady);
-  EXPECT_GE(line.hub.link->metrics().ticks_equal, 15U);
-  line.device.link->probe(1);
-  fleet.run(2s);
-  EXPECT_EQ(line.device.link->probe(1), 1U);
 }
 
 // Every order of five events on one link ends equal and quiet, long before an idle tick.

@@ -232,18 +232,6 @@ TEST_F(PresenceTest, EndsWithTheKeyspace) {
   EXPECT_THAT(seen_by(ada), ElementsAre("=b"));
 }
 
-TEST_F(PresenceTest, IsNotSentToAnOlderPeer) {
-  End& link = connect(ada, hub);
-  link.edit = [](Message& message) { std::get<Hello>(message).reads ^= Hello::reads_beacons; };
-  connect(bob, hub);
-  show(bob, "b");
-  show(hub, "h");
-  type_letter(bob);
-  run(15s);
-  EXPECT_TRUE(link.link->in_sync());
-  EXPECT_THAT(link.other->beacons, IsEmpty());
-}
-
 TEST_F(PresenceTest, RefusesLargeValuesAndSystemKeyspaces) {
   connect(ada, hub);
   const std::string largest(Keyspace::presence_bytes_max, 'x');

@@ -241,15 +241,10 @@ TEST(Access, AWriterCanNotRemoveAVote_R_SEC_3) {
 }
 
 // The hub has room for no change that comes too early, so it drops x2.
-void expect_dropped_change_to_come_again(bool numbers_questions) {
+TEST(Access, AChangeThatTheHubDroppedIsSentAgain_R_SEC_3) {
   Shop shop;
   Peer hub(5, {.early_bytes_max = 0});
   Border link(shop.clock, hub, shop.x, may(Access::write));
-  link.operate_on(0, [&](Message& message) {
-    if (auto* const hello = std::get_if<Hello>(&message); hello != nullptr && !numbers_questions)
-      hello->reads ^= Hello::reads_counts;
-    return true;
-  });
   link.run(milliseconds(300));
   bool lost = false;
   link.operate_on(1, [&lost](Message& message) {
@@ -265,11 +260,6 @@ void expect_dropped_change_to_come_again(bool numbers_questions) {
   EXPECT_TRUE(hub.version().empty());
   link.run(milliseconds(6'000));
   expect_equal(hub, shop.x);
-}
-
-TEST(Access, AChangeThatTheHubDroppedIsSentAgain_R_SEC_3) {
-  expect_dropped_change_to_come_again(true);
-  expect_dropped_change_to_come_again(false);  // As devices of earlier releases do.
 }
 
 // A hub asks a hub for a pass instead.

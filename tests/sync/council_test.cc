@@ -300,17 +300,6 @@ TEST_F(EarlyProposal, DoesNotCountAsItsMakersVote_R_ORD_1) {
   EXPECT_EQ(guests.position(shop), before);
 }
 
-TEST_F(EarlyProposal, IsNotSentToOlderPeers_R_UPG_1) {
-  Link link(clock, peer, guest);
-  link.operate_on(1, [](Message& message) {
-    if (auto* hello = std::get_if<Hello>(&message)) hello->reads ^= Hello::reads_proposals;
-    return true;
-  });
-  link.run(milliseconds(500));
-  EXPECT_FALSE(link.session(0).send_proposal(proposal));
-  EXPECT_TRUE(link.session(1).send_proposal(proposal));
-}
-
 TEST_F(EarlyProposal, IsIgnoredFromAPeerThatMayOnlyWrite_R_SEC_3) {
   Peer device{3};
   ASSERT_TRUE(device.engine->open_keyspace("votes/shop"));

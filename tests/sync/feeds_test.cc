@@ -103,26 +103,5 @@ TEST(Feeds, AChangeThatHadToWaitIsPushedOn) {
   expect_equal(shop.x, shop.h);
 }
 
-TEST(Feeds, APeerOfAnOlderVersionIsNotTold) {
-  TestClock clock;
-  Peer hub(1), device(2);
-  Link link(clock, hub, device, {.relay = false}, true);
-  int told = 0;
-  link.operate_on(0, [](Message& message) {
-    if (auto* const hello = std::get_if<Hello>(&message)) hello->reads ^= Hello::reads_feed;
-    return true;
-  });
-  link.operate_on(1, [&told](Message& message) {
-    told += std::holds_alternative<Feed>(message) ? 1 : 0;
-    return true;
-  });
-  link.run(milliseconds(300));
-  link.session(1).choose_feed(Feed::Kind::none);
-  device.put(clock, {k});
-  link.run(milliseconds(300));
-  EXPECT_EQ(told, 0);
-  expect_equal(hub, device);
-}
-
 }  // namespace
 }  // namespace syncline

@@ -17,24 +17,21 @@ class OfflineOffers : public testing::Test {
   Peer x{1}, y{1}, hub{9};  // X and Y write under one actor.
 };
 
-TEST_F(OfflineOffers, CostNoRoundTripAndOlderPeersGetNone_R_ID_4) {
-  for (const bool is_old : {false, true}) {
-    for (const char* each : {"a", "b", "c"}) y.put(clock, {leaf(each)});
-    Border link(clock, hub, y, may(Access::write), {.push_bytes = 1});
-    int receipts = 0;
-    link.operate_on(0, [&](Message& message) {
-      if (auto* hello = std::get_if<Hello>(&message); hello && is_old) hello->reads ^= Hello::reads_offers;
-      if (const auto* prints = std::get_if<Prints>(&message)) {
-        EXPECT_EQ(prints->kind, Prints::Kind::receipt);
-        ++receipts;
-      }
-      return true;
-    });
-    link.run(std::chrono::milliseconds(500));
-    EXPECT_EQ(receipts, is_old ? 0 : 3);
-    EXPECT_TRUE(link.session(1).peer_has("shop", y.version()));
-    expect_equal(y, hub);
-  }
+TEST_F(OfflineOffers, CostNoRoundTrip_R_ID_4) {
+  for (const char* each : {"a", "b", "c"}) y.put(clock, {leaf(each)});
+  Border link(clock, hub, y, may(Access::write), {.push_bytes = 1});
+  int receipts = 0;
+  link.operate_on(0, [&](Message& message) {
+    if (const auto* prints = std::get_if<Prints>(&message)) {
+      EXPECT_EQ(prints->kind, Prints::Kind::receipt);
+      ++receipts;
+    }
+    return true;
+  });
+  link.run(std::chrono::milliseconds(500));
+  EXPECT_EQ(receipts, 3);
+  EXPECT_TRUE(link.session(1).peer_has("shop", y.version()));
+  expect_equal(y, hub);
 }
 
 TEST_F(OfflineOffers, AChangeOfTheCopyConfirmsNothing_R_ID_4) {

@@ -101,16 +101,14 @@ struct Scene {
   bool crashes = false;
   bool direct = false;  // The copies also meet each other, not only the hub.
   bool rots = false;
-  bool is_older =
-      false;  // Y writes nothing, and each store takes its peers for release 0.1, which has no prints.
   Defect defect = Defect::none;
 };
 
-// Returns the Hello in `frame` as a store would send it that can't read prints.
-std::string without_prints(std::string_view frame) {
+// Returns the frame, unless it is a Prints. That comes back without its fingerprints and offers.
+std::string without_prints(const std::string& frame) {
+  if (frame[3] != Encoder().encode(Prints()).front()[3]) return frame;  // This byte is the type.
   const auto alter = [](Message& message) {
-    std::get<Hello>(message).reads &=
-        static_cast<std::uint16_t>(~(Hello::reads_prints | Hello::reads_offers));
+    std::get<Prints>(message).known.clear();
     return true;
   };
   return FrameSurgeon().operate(frame, alter).at(0);
@@ -122,7 +120,6 @@ bool meet(TestClock& clock, bool has_prints, Peer& a, Peer& b, std::size_t frame
   const std::array<Peer*, 2> ends{&a, &b};
   for (int links = 0; links < 6; ++links) {
     std::array<std::unique_ptr<Session>, 2> sessions;
-    std::array<bool, 2> alters_hello{!has_prints, !has_prints};
     for (std::size_t i = 0; i < 2; ++i) {
       ends[i]->persist();
       const SessionOptions options{.node = ends[i]->node, .chunk_bytes = 1, .actors_named = 1};
@@ -137,7 +134,7 @@ bool meet(TestClock& clock, bool has_prints, Peer& a, Peer& b, std::size_t frame
           if (!frame) continue;
           if (frames_max-- == 0) return true;
           any = true;
-          if (std::exchange(alters_hello[i], false)) frame = without_prints(*frame);
+          if (!has_prints) frame = without_prints(*frame);
           broken = !sessions[1 - i]->handle_frame(clock.now, *frame);
           for (Peer* const end : ends) end->persist();
         }
@@ -226,7 +223,7 @@ class World {
     for (std::uint8_t who = 0; who < stores; ++who) {
       if (who == y && scene_.rots && !has_rotted_) add(Act::rot, who, 0), add(Act::rot, who, 1);
       // A write to a damaged leaf would fail.
-      if (writes_ < scene_.writes && !(who == y && (has_rotted_ || scene_.is_older))) {
+      if (writes_ < scene_.writes && !(who == y && has_rotted_)) {
         if (who != hub) add(Act::add, who, elements_);
         add(Act::add_again, who), add(Act::count, who);
         if (total(who) != 0) add(Act::reset, who);
@@ -299,7 +296,7 @@ class World {
   }
 
   bool has_prints() const {
-    return !scene_.is_older && scene_.defect != Defect::no_prints && scene_.defect != Defect::false_proof;
+    return scene_.defect != Defect::no_prints && scene_.defect != Defect::false_proof;
   }
   void restart(std::uint8_t who) {
     if (scene_.defect == Defect::false_proof) peers_[who]->proven = true;
@@ -410,7 +407,6 @@ TEST_P(OwnWorkTrace, LosesNoWrite_R_ID_4) {
 
 constexpr Scene killed = {.name = "killed copies", .crashes = true};
 constexpr Scene copied_file = {.name = "a copied file", .copied_with_unsent = true, .reopened = true};
-constexpr Scene older = {.name = "older peers", .crashes = true, .is_older = true};
 
 INSTANTIATE_TEST_SUITE_P(
     Found, OwnWorkTrace,
@@ -430,9 +426,6 @@ INSTANTIATE_TEST_SUITE_P(
         Trace{"AnUnsentLeafIsLost", {{Act::add, y, 1}, {Act::rot, y, 0}}},
         Trace{"AMovingLeafIsLost", {{Act::add, x, 1}, {Act::add, y, 2}, {Act::rot, y, 0}}},
         Trace{"AMovingShareIsLost", {{Act::count, x}, {Act::count, y}, {Act::rot, y, 1}}},
-        // An earlier version took its own change for that of a copy, and counted it twice.
-        Trace{"AnOlderPeerCantAcknowledge", {{Act::count, hub}, {Act::part, x, hub, 12}}, older},
-        Trace{"AnOlderPeerHasTheWorkOfACopy", {{Act::add, x, 1}, {Act::count, y}}, older},
         Trace{"ACopiedFile", {{Act::meet, x, hub}, {Act::cut, hub}, {Act::remove, x, 1}}, copied_file}),
     [](const auto& param) { return std::string(param.param.name); });
 
@@ -483,20 +476,6 @@ TEST(OwnWorkSearch, ACopiedMachineCountsNothingTwice_R_ID_4) {
 }
 TEST(OwnWorkSearch, ACopyWithDamagedLeavesLosesNothing_R_ID_4_R_DUR_6) {
   search({.name = "a damaged copy", .rots = true}, Defect::hides_damage, depth(3, 3, 5));
-}
-TEST(OwnWorkSearch, OlderPeersMakeNothingCountTwice_R_ID_4) {
-  search(older, Defect::saves_late, depth(2, 3, 5));
-}
-TEST(OwnWorkSearch, ALinkToAnOlderPeerMayBreakAfterAnyFrame_R_ID_4) {
-  for (const unsigned writes : {1U, 40U}) {
-    for (std::uint8_t frames = 4; frames < 64; ++frames) {
-      World world(older);
-      for (unsigned i = 0; i < writes; ++i) world.take(Step{Act::count, x});
-      for (const Step& step : Path{{Act::part, x, hub, frames}, {Act::crash, x}, {Act::count, x}})
-        world.take(step);
-      ASSERT_EQ(world.verdict(), "") << writes << " writes, " << +frames << " frames";
-    }
-  }
 }
 TEST(OwnWorkSearch, CopiesThatMeetLoseNothing_R_ID_4) {
   search({.name = "copies that meet", .direct = true}, Defect::no_prints, depth(3, 3, 5));

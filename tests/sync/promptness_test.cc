@@ -206,18 +206,6 @@ TEST(Rounds, NeedNoPassUnderSteadyWritesTicksAndDelay) {
   EXPECT_EQ(pair.passes(), passes);
 }
 
-TEST(Rounds, AreNotAskedOfAHubWithoutPaces) {
-  InRounds pair;
-  pair.link.operate_on(0, [](Message& message) {
-    if (auto* const hello = std::get_if<Hello>(&message)) hello->reads ^= Hello::reads_pace;
-    return true;
-  });
-  pair.begin_to_hold();
-  pair.put(pair.hub);
-  pair.link.settle();
-  expect_equal(pair.hub, pair.device);
-}
-
 enum class RoundStep : std::uint8_t { hub_writes, device_writes, frame_down, frame_up, pause, count };
 
 void play(InRounds& pair, RoundStep step) {

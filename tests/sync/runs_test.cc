@@ -391,53 +391,6 @@ TEST_F(RunsOnLinks, AnAskerThatLostTheLeafStillGetsAllPayloads_R_DUR_6) {
   EXPECT_EQ(text(bob), "the known sentence");
 }
 
-TEST_F(RunsOnLinks, AnOlderPeerGetsSingleDotsWithAllPayloads_R_UPG_1) {
-  Link link(clock, ada, bob);
-  link.operate_on(1, [](Message& message) {
-    if (auto* hello = std::get_if<Hello>(&message)) hello->reads ^= Hello::reads_runs;
-    return true;
-  });
-  bool saw_runs = false;
-  link.operate_on(0, [&](Message& message) {
-    if (const auto* push = std::get_if<Push>(&message))
-      for (const ChangeView& change : push->changes) saw_runs |= change.has_runs;
-    if (const auto* chunk = std::get_if<Chunk>(&message)) {
-      for (const RowName& name : chunk->dead) saw_runs |= name.count > 1;
-      for (const LeafView& each : chunk->leaves)
-        for (const IndexedLiveDot& live : each.dots) saw_runs |= live.count > 1 || live.is_left_out;
-    }
-    return true;
-  });
-  for (int round = 0; round < 3; ++round) {
-    splice(ada, 0, 0, "one more sentence "), splice(ada, 3, 5, "");
-    link.run(2s);
-    expect_equal(ada, bob);
-  }
-  EXPECT_FALSE(saw_runs);
-}
-
-TEST_F(RunsOnLinks, OnlyAPeerThatReadsThemGetsHeadersApart_R_UPG_1) {
-  splice(ada, 0, 0, "world"), splice(ada, 0, 0, "hello ");
-  for (const bool is_old : {true, false}) {
-    Peer asker(is_old ? 3 : 4);
-    Link link(clock, ada, asker);
-    link.operate_on(1, [&](Message& message) {
-      if (auto* hello = std::get_if<Hello>(&message); hello && is_old)
-        hello->reads ^= Hello::reads_headers_apart;
-      return true;
-    });
-    std::string sent;
-    for (int step = 0; step < 100; ++step, clock.pass(50ms)) {
-      for (const std::size_t end : {0U, 1U}) link.session(end).handle_timeout(clock.now);
-      link.collect(1), link.deliver(1), link.collect(0);
-      if (!link.frames(0).empty()) sent += link.frames(0).front();
-      link.deliver(0);
-    }
-    EXPECT_EQ(sent.find("world\x81hello H") == std::string::npos, is_old);
-    EXPECT_EQ(text(asker), "hello world");
-  }
-}
-
 TEST_F(RunsOnLinks, ErasingAWriterKeepsTheOrderOfWhatOthersWrote) {
   for (const char* letter : {"c", "b", "a"}) splice(ada, 0, 0, letter);
   payloads_of_pass();

@@ -79,17 +79,8 @@ TEST(SeedSearch, DamagedLeavesOfASeedAreRepaired) {
 TEST(SeedSearch, WorkThatMovesStillWaitsForItsSeed) {
   search({.access = Access::write,
           .nameless = true,
-          .hub_lacks = Hello::reads_seeds,
+          .loses_seeds = true,
           .steps = {{x, seed}, {x, edit}, {x, erase}, {x, meet}}});
-}
-
-TEST(SeedSearch, AnOlderHubLosesNothing) {
-  for (const Access access : {Access::write, Access::carry})
-    search({.access = access,
-            .hub_lacks = access == Access::write ? Hello::reads_seeds
-                                                 : std::uint16_t{Hello::reads_seeds | Hello::reads_runs},
-            .start = {{x, seed}},
-            .steps = {{x, erase}, {x, meet}, {y, seed}, {y, meet}}});
 }
 
 }  // namespace

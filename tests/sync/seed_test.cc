@@ -48,7 +48,7 @@ TEST(SeedTrace, TheLogKeepsASeedThatNoPeerHas) {
 TEST(SeedTrace, WorkThatMovesDependsOnASeedInItsMiddle) {
   play({.access = Access::write,
         .nameless = true,
-        .hub_lacks = Hello::reads_seeds,
+        .loses_seeds = true,
         .start = {{x, edit}, {x, seed}, {x, edit}, {x, meet}}});
 }
 
@@ -56,10 +56,6 @@ TEST(SeedTrace, WorkThatMovesDependsOnASeedInItsMiddle) {
 TEST(SeedTrace, PurgedWorkMovesWithWhatItErasedOfASeed) {
   play({.access = Access::write, .nameless = true, .start = {{x, seed}, {x, erase}, {x, purge}}});
   play({.access = Access::write, .nameless = true, .start = {{x, seed}, {x, edit}, {x, purge}, {x, erase}}});
-}
-
-TEST(SeedTrace, AWriterPushesNoSeedToAnOlderHub) {
-  play({.access = Access::write, .hub_lacks = Hello::reads_seeds, .start = {{x, seed}, {x, meet}}});
 }
 
 // With only one draft, the elements of both lists would get one id and become one element.
@@ -140,7 +136,7 @@ class SeedBorder : public ::testing::Test {
   // Gives the hub a change that depends on the seed, but not the seed.
   void push_order_without_seed() {
     plant(device, defaults);
-    Meeting meeting(clock, hub, device, may(Access::write), Hello::reads_seeds);
+    Meeting meeting(clock, hub, device, may(Access::write), /*loses_seeds=*/true);
     EXPECT_TRUE(meeting.run());
     device.put(clock, {leaf("order")});
     EXPECT_TRUE(meeting.run());
@@ -206,15 +202,6 @@ TEST_F(SeedBorder, SeedsCountAgainstTheQuotaOfIds_R_SEC_3) {
   clock.pass(hours(24));
   Border(clock, strict, device, may(Access::write)).run(seconds(2));
   expect_equal(strict, device);
-}
-
-TEST_F(SeedBorder, ADeviceSaysThatItsHubIsTooOldAndStillReceives) {
-  plant(device, defaults);
-  hub.put(clock, {leaf("menu")});
-  Meeting meeting(clock, hub, device, may(Access::write), Hello::reads_seeds);
-  EXPECT_TRUE(meeting.run());
-  EXPECT_TRUE(contains(device.notices(), Notice::Kind::change_refused));
-  EXPECT_EQ(device.live(leaf("menu")).size(), 1U);
 }
 
 TEST_F(SeedBorder, ChangesThatWaitedForASeedFollowIt) {

@@ -57,7 +57,7 @@ struct Scene {
   Access access = Access::carry;  // What the hub lets the devices do.
   bool copies = false;            // X and Y write under one actor.
   bool nameless = false;          // A device learns its name when it first meets the hub.
-  std::uint16_t hub_lacks = 0;    // Features that the hub only gets after the last step.
+  bool loses_seeds = false;       // Until the last step, no seed that a device pushes reaches the hub.
   std::size_t frames = 12;        // After so many, a meeting that only begins stands still.
   Path start;                     // Comes before each path.
   Path steps;                     // What a path may consist of.
@@ -82,11 +82,8 @@ inline Seed seed_of(char letter, std::string_view keyspace = "shop") {
 // A connection that can stand still, and that ends if the device moves its changes to a fresh actor.
 class Meeting {
  public:
-  Meeting(TestClock& clock, Peer& hub, Peer& device, AccessRules rules, std::uint16_t hub_lacks)
-      : clock_(clock),
-        ends_{&hub, &device},
-        hub_lacks_(hub_lacks),
-        carries_(rules.of("shop") == Access::carry) {
+  Meeting(TestClock& clock, Peer& hub, Peer& device, AccessRules rules, bool loses_seeds)
+      : clock_(clock), ends_{&hub, &device}, loses_seeds_(loses_seeds) {
     for (std::size_t i = 0; i < 2; ++i) {
       const SessionOptions options{.node = ends_[i]->node, .chunk_bytes = 1, .relay = false};
       sessions_[i] = std::make_unique<Session>(*ends_[i]->engine, with_role(options, i), clock.now);
@@ -121,17 +118,13 @@ class Meeting {
   }
 
   bool deliver(std::size_t from, const std::string& frame) {
-    const auto as_older_hub = [&](Message& message) {
-      if (auto* const hello = std::get_if<Hello>(&message); hello != nullptr && from == 0)
-        hello->reads &= static_cast<std::uint16_t>(~hub_lacks_);
-      if (const auto* const push = std::get_if<Push>(&message); push != nullptr && from == 1 && !carries_) {
-        for (const ChangeView& change : push->changes)
-          EXPECT_NE(change.hlc, 0U) << "an older hub ends the link when a writer pushes a seed";
-      }
+    const auto without_seeds = [](Message& message) {
+      if (auto* const push = std::get_if<Push>(&message))
+        std::erase_if(push->changes, [](const ChangeView& change) { return change.hlc == 0; });
       return true;
     };
     for (const std::string& each :
-         hub_lacks_ == 0 ? std::vector{frame} : surgeons_[from].operate(frame, as_older_hub)) {
+         loses_seeds_&& from == 1 ? surgeon_.operate(frame, without_seeds) : std::vector{frame}) {
       const auto taken = sessions_[1 - from]->handle_frame(clock_.now, each);
       ends_[1 - from]->persist();
       if (taken) continue;
@@ -143,17 +136,16 @@ class Meeting {
 
   TestClock& clock_;
   std::array<Peer*, 2> ends_;
-  std::uint16_t hub_lacks_;
-  bool carries_;
+  bool loses_seeds_;
   std::array<std::unique_ptr<Session>, 2> sessions_;
-  std::array<FrameSurgeon, 2> surgeons_;
+  FrameSurgeon surgeon_;
 };
 
 class World {
  public:
   explicit World(const Scene& scene)
       : scene_(scene),
-        hub_lacks_(scene.hub_lacks),
+        loses_seeds_(scene.loses_seeds),
         peers_{Peer(1, {}, true), Peer(2, {}, true), Peer(scene.copies ? 2 : 3, {}, true)} {
     peers_[y].node[2] = 1;
     if (!scene.nameless) take_name(x), take_name(y);
@@ -209,7 +201,7 @@ class World {
 
   // Lets all stores meet and then seed again, as apps do at every start.
   void expect_each_letter_once() {
-    hub_lacks_ = 0;
+    loses_seeds_ = false;
     for (const Who who : {x, y, x}) meet(who);
     std::string letters = written_;
     std::erase_if(letters, [this](char letter) { return erased_.find(letter) != std::string::npos; });
@@ -310,7 +302,7 @@ class World {
     if (meetings_[who] == nullptr) {
       take_name(who);
       meetings_[who] = std::make_unique<Meeting>(clock_, peers_[h], peers_[who],
-                                                 may(scene_.access, name(who)), hub_lacks_);
+                                                 may(scene_.access, name(who)), loses_seeds_);
     }
     return *meetings_[who];
   }
@@ -323,7 +315,7 @@ class World {
   }
 
   const Scene& scene_;
-  std::uint16_t hub_lacks_;
+  bool loses_seeds_;
   TestClock clock_;
   std::array<Peer, 3> peers_;
   std::array<std::unique_ptr<Meeting>, 3> meetings_;  // By device.

@@ -347,6 +347,7 @@ TEST(Names, AWantIsRefusedUntilTheWholeVersionIsKnown) {
   EXPECT_EQ(answers[chunk], 0U);
   status.rest.reset();  // Nothing is left to summarize: the peer has no changes.
   say(status);
+  say(Prints{.kind = Prints::Kind::answer});  // The session has asked about its unsent change.
   answers = say(Want{.pass = 2});
   EXPECT_EQ(answers[refuse], 0U);
   EXPECT_EQ(answers[chunk], 1U);

@@ -188,16 +188,13 @@ TEST_F(SessionRoles, OneStatusServesAllRequestsAndAsksIfAnyDid) {
   ASSERT_TRUE(roles.status.send(at(0s)));
   EXPECT_TRUE(roles.sent<Status>().reply);
   EXPECT_FALSE(roles.status.send(at(0s)));
-  EXPECT_TRUE(roles.status.awaits_answer());
-  roles.status.handle_digests();
-  EXPECT_FALSE(roles.status.awaits_answer());
 }
 
 TEST_F(SessionRoles, TheGateShutsIfThePeerHasAnUnsentDotThatItNeverGot) {
   write("milk");
   EXPECT_FALSE(roles.gate.may_merge());
   roles.peer.complete();
-  roles.gate.try_open(at(0s));
+  roles.gate.try_open();
   ASSERT_TRUE(roles.gate.is_open());
   EXPECT_TRUE(roles.gate.shut_if_surprised_by(IndexedDot{shop.self(), 1}));
   EXPECT_FALSE(roles.gate.may_merge());

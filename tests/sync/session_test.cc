@@ -4,7 +4,9 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <fstream>
 
+#include "tests/support/source_path.h"
 #include "tests/sync/example_leaves.h"
 #include "tests/sync/peers.h"
 
@@ -31,6 +33,55 @@ TEST(Session, AnotherClusterIsRefusedBeforeAnything_R_MEM_1) {
   ASSERT_TRUE(bye.has_value());
   EXPECT_FALSE(theirs.poll_frame(clock.now).has_value());
   EXPECT_FALSE(mine.handle_frame(clock.now, *bye).has_value());
+}
+
+// Returns all that a new session sends to a peer with this Hello.
+std::vector<Message> answer_to(const Hello& hello) {
+  TestClock clock;
+  Peer peer(1);
+  Session session(*peer.engine, SessionOptions{.node = peer.node}, clock.now);
+  static_cast<void>(session.handle_frame(clock.now, Encoder().encode(hello).front()));
+  Decoder decoder;
+  decoder.accept_all();
+  std::vector<Message> messages;
+  while (const auto frame = session.poll_frame(clock.now))
+    messages.push_back(decoder.decode(*frame).value()->message);
+  return messages;
+}
+
+void expect_refusal_as_too_old(const Hello& hello) {
+  const std::vector<Message> answer = answer_to(hello);
+  ASSERT_EQ(answer.size(), 2U);
+  EXPECT_TRUE(std::holds_alternative<Hello>(answer[0]));
+  const Bye* const bye = std::get_if<Bye>(&answer[1]);
+  ASSERT_NE(bye, nullptr);
+  EXPECT_EQ(bye->code, static_cast<std::uint16_t>(Errc::unsupported));
+  EXPECT_TRUE(bye->reason.ends_with("upgrade the older program. Its data and its unsent changes are kept"));
+}
+
+TEST(Session, APeerThatIsTooOldGetsHelloAndThenTheReason_R_UPG_1) {
+  for (unsigned bit = 0; bit < 14; ++bit) {
+    SCOPED_TRACE(bit);
+    expect_refusal_as_too_old(
+        {.reads = static_cast<std::uint16_t>(0x3fffU ^ (1U << bit)), .cluster = "default"});
+  }
+  expect_refusal_as_too_old({.cluster = "default", .release = {0, 7, 9}});
+}
+
+TEST(Session, TakesPeersOfTheLastReleaseAndOfLaterOnes_R_UPG_1) {
+  EXPECT_TRUE(std::holds_alternative<Keyspaces>(
+      answer_to({.reads = 0x3fff, .cluster = "default", .release = {0, 8, 0}}).at(1)));
+  EXPECT_TRUE(std::holds_alternative<Keyspaces>(
+      answer_to({.reads = 0xffff, .cluster = "default", .release = {7, 0, 0}}).at(1)));
+}
+
+TEST(Session, HelloNamesTheReleaseAndHasAllBits_R_UPG_1) {
+  const Hello hello = std::get<Hello>(answer_to({.cluster = "default"}).at(0));
+  std::string version;
+  std::ifstream(source_path("version.txt")) >> version;
+  const auto [major, minor, patch] = hello.release;
+  EXPECT_EQ(std::to_string(major) + "." + std::to_string(minor) + "." + std::to_string(patch), version);
+  EXPECT_EQ(hello.reads, 0x3fff);
 }
 
 TEST(Session, WhatIsWrittenIsPushedOnce) {
@@ -218,9 +269,8 @@ TEST(Session, ALeafLargerThanAFrameTravelsInSeveral_R_RES_3) {
   expect_equal(a, b);
 }
 
-// Returns how many bytes a fresh peer receives when it joins a keyspace of similar orders. `alter` changes
-// the messages of the fresh peer.
-std::uint64_t bytes_of_joining(const SessionOptions& options, const std::function<bool(Message&)>& alter) {
+// Returns how many bytes a fresh peer receives when it joins a keyspace of similar orders.
+std::uint64_t bytes_of_joining(const SessionOptions& options) {
   TestClock clock;
   Peer a(1), fresh(2);
   for (int i = 0; i < 2'000; ++i)
@@ -229,22 +279,13 @@ std::uint64_t bytes_of_joining(const SessionOptions& options, const std::functio
               "}");
   a.engine->cut_log(*a.shop, 0);
   Link link(clock, a, fresh, options);
-  link.operate_on(1, alter);
   link.settle();
   EXPECT_EQ(fresh.content(), a.content());
   return link.session(0).metrics().bytes_out;
 }
 
-TEST(Session, PassesAreCompressedIfThePeerCanReadThat) {
-  const auto as_it_is = [](Message&) { return true; };
-  const auto of_an_older_peer = [](Message& message) {
-    if (auto* const hello = std::get_if<Hello>(&message)) hello->reads ^= Hello::reads_zstd;
-    return true;
-  };
-  const std::uint64_t compressed = bytes_of_joining({}, as_it_is);
-  const std::uint64_t plain = bytes_of_joining({.compress = false}, as_it_is);
-  EXPECT_LT(compressed * 3, plain);
-  EXPECT_EQ(bytes_of_joining({}, of_an_older_peer), plain);
+TEST(Session, PassesAreCompressed) {
+  EXPECT_LT(bytes_of_joining({}) * 3, bytes_of_joining({.compress = false}));
 }
 
 TEST(Session, APassWithoutProgressIsGivenUp) {

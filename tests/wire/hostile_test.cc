@@ -91,7 +91,6 @@ std::vector<std::string> samples(std::uint64_t seeds, std::size_t size) {
     MessageBox box;
     for (std::size_t index = 0; index < std::variant_size_v<Message>; ++index) {
       Encoder encoder;
-      if (seed % 2 == 1) encoder.put_headers_apart();
       auto made = encoder.encode(random_message(random, box, index, size));
       EXPECT_EQ(made.size(), 1U);
       frames.push_back(std::move(made.front()));

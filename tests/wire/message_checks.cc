@@ -98,6 +98,7 @@ class Describer {
     if (hello.idle_seconds != 0) add("idles for " + std::to_string(hello.idle_seconds));
     if (hello.chooses_keyspaces) add("chooses keyspaces");
     if (hello.ephemeral) add("ephemeral");
+    add("release", hello.release.major, hello.release.minor, hello.release.patch);
   }
   void operator()(const Keyspaces& keyspaces) {
     list("keyspaces", keyspaces.names);
@@ -137,7 +138,6 @@ class Describer {
     dots("version", want.version);
     dots("base", want.resume.base);
     dots("start", want.resume.start);
-    if (!want.knows_digests) return;
     add(" request", want.by_digests, want.repair, want.leaves, want.salt);
     ranges(want.ranges);
     list("lost", want.lost);

@@ -211,8 +211,7 @@ Want random_want(Random& random) {
     want.resume.from_nothing = random.one_in(2);
     if (!random.one_in(3)) want.resume.cursor = random_leaf(random);
   }
-  want.knows_digests = random.one_in(2);
-  if (!want.knows_digests) return want;
+  if (random.one_in(2)) return want;
   want.by_digests = random.one_in(2);
   want.repair = random.one_in(2);
   want.leaves = random.skewed();
@@ -316,6 +315,8 @@ Hello random_hello(Random& random) {
   for (std::uint8_t& byte : hello.node) byte = static_cast<std::uint8_t>(random.next());
   hello.address = random.bytes(random.below(30));
   hello.attached = random.one_in(2);
+  for (std::uint16_t* const number : {&hello.release.major, &hello.release.minor, &hello.release.patch})
+    *number = static_cast<std::uint16_t>(random.skewed());
   return hello;
 }
 

@@ -10,6 +10,7 @@ tools   := $(abspath $(TOOLS))
 debian  := $(tools)/sources/packages
 out     := $(root)/build/web
 package := $(root)/bindings/js
+release := $(shell tr . , < $(root)/version.txt)
 
 .DELETE_ON_ERROR:
 .PHONY: all check notices always
@@ -86,7 +87,7 @@ common := -fwasm-exceptions -fno-sized-deallocation -DNDEBUG -DCAPNP_LITE=1 -DFM
           -ffile-prefix-map=$(root)/= -ffile-prefix-map=$(tools)/=
 # Only the code for files asks for the type of an object, and the module never exits.
 ours   := -std=c++20 $(common) -fno-rtti -fno-c++-static-destructors -DSYNCLINE_WITHOUT_FILES \
-          -I$(root) -I$(out) -isystem $(debian)/usr/include
+          -DSYNCLINE_RELEASE=$(release) -I$(root) -I$(out) -isystem $(debian)/usr/include
 
 # Only Cap'n Proto throws, and wire/ catches that. Elsewhere, code that cleans up after an exception is dead.
 sort_header := bindings/js/module/compact/sort.h

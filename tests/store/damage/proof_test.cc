@@ -147,10 +147,9 @@ std::string reread_answers(Replica& hub, std::string_view question, const Access
   decoder.accept_all();
   const auto link = hub.connect({}, nullptr);
   link->limit_peer(rules);
-  const auto received =
-      link->receive(encoder.encode(Hello{.reads = Hello::reads_features, .cluster = "default"}).front() +
-                    encoder.encode(Keyspaces{.names = {"absent", "shop"}}).front() +
-                    encoder.encode_feature({42, question}).front());
+  const auto received = link->receive(encoder.encode(Hello{.cluster = "default"}).front() +
+                                      encoder.encode(Keyspaces{.names = {"absent", "shop"}}).front() +
+                                      encoder.encode_feature({42, question}).front());
   if (!received) return code_of(received);
   link->run();
   std::string answers;

@@ -278,13 +278,12 @@ TEST_F(JudgedEdits, StaySoundWhenTheyMoveToANamedWriter) {
 class AnnouncedPrefixes : public JudgedEdits {
  protected:
   // Returns the error of the link, or else the access that the hub lists for the keyspace.
-  std::string answer_to(std::uint16_t reads, const std::vector<std::string>& bodies) {
+  std::string answer_to(const std::vector<std::string>& bodies) {
     hubs();
     const auto link = hub->connect({.relay = false}, nullptr);
     Encoder encoder;
     Hello hello;
     hello.cluster = "default";
-    hello.reads = reads;
     hello.attached = true;
     must(link->receive(encoder.encode(hello).at(0)));
     for (const std::string& body : bodies)
@@ -301,17 +300,16 @@ class AnnouncedPrefixes : public JudgedEdits {
   }
 };
 
-TEST_F(AnnouncedPrefixes, DecideTheAccessAndAnOlderDeviceHasNone) {
-  EXPECT_EQ(answer_to(0, {}), "read");
-  EXPECT_EQ(answer_to(Hello::reads_features, {}), "no list");
-  EXPECT_EQ(answer_to(Hello::reads_features, {"\5shops"}), "read");
-  EXPECT_EQ(answer_to(Hello::reads_features, {"\1x\4shop"}), "more");
+TEST_F(AnnouncedPrefixes, DecideTheAccess) {
+  EXPECT_EQ(answer_to({}), "no list");
+  EXPECT_EQ(answer_to({"\5shops"}), "read");
+  EXPECT_EQ(answer_to({"\1x\4shop"}), "more");
 }
 
 TEST_F(AnnouncedPrefixes, ComeOnceAndWithinTheirLimit) {
-  EXPECT_EQ(answer_to(Hello::reads_features, {"\5shop"}), "malformed");
-  EXPECT_EQ(answer_to(Hello::reads_features, {"", "\4shop"}), "malformed");
-  EXPECT_EQ(answer_to(Hello::reads_features, {std::string(held_prefixes_max + 1, '\0')}), "limit");
+  EXPECT_EQ(answer_to({"\5shop"}), "malformed");
+  EXPECT_EQ(answer_to({"", "\4shop"}), "malformed");
+  EXPECT_EQ(answer_to({std::string(held_prefixes_max + 1, '\0')}), "limit");
 }
 
 TEST_F(JudgedEdits, ObeyRulesThatNameNoReservedKey) {
