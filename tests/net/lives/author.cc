@@ -22,10 +22,12 @@ namespace {
 
 class Author {
  public:
-  explicit Author(std::uint64_t seed) : random_(seed) { add("set", {"seed", std::to_string(seed)}); }
+  Author(std::uint64_t seed, bool takes_defaults) : random_(seed), takes_defaults_(takes_defaults) {
+    add("set", {"seed", std::to_string(seed)});
+  }
 
   Story write() {
-    choose_subjects();
+    takes_defaults_ ? choose_everyday_subjects() : choose_subjects();
     set_up();
     open();
     for (std::size_t left = 4 + random_.below(8); left > 0; --left) {
@@ -75,12 +77,21 @@ class Author {
       if (has(first) && random_.chance(1, 2)) subjects_.push_back(second);
     subjects_.push_back(&Author::use);
   }
+  void choose_everyday_subjects() {
+    const std::vector<Subject> all = {
+        &Author::deploy,  &Author::redeploy, &Author::redeploy, &Author::deliver, &Author::deliver,
+        &Author::scale,   &Author::crash,    &Author::replace,  &Author::split,   &Author::freeze,
+        &Author::confuse, &Author::save,     &Author::lose_hubs};
+    for (std::size_t left = 1 + random_.below(3); left > 0; --left) subjects_.push_back(pick(all));
+    subjects_.push_back(&Author::use);
+  }
   bool has(Subject subject) const { return std::ranges::count(subjects_, subject) > 0; }
 
   void set_up() {
     // A handshake of TLS costs as much as minutes of a link, so few other stories use it.
     std::string links = random_.chance(1, 12) ? any({"secret", "certificates"}) : "plain";
     if (has(&Author::damage) && random_.chance(1, 4)) links = "certificates";
+    if (has(&Author::deliver) && random_.chance(1, 4)) links = "certificates";
     if (has(&Author::rekey)) links = "secret";
     if (has(&Author::restrict)) links = "certificates";
     set("links", links, "plain");
@@ -96,9 +107,14 @@ class Author {
                                        {"lasting"},
                                        {"lasting", "lasting", "ephemeral", "memory", "ephemeral-file"}};
     const bool needs_disks = has(&Author::vote) || has(&Author::damage) || has(&Author::save);
-    if (random_.chance(1, 2)) {
+    if (takes_defaults_) add("set", {"options", "defaults"});
+    if (random_.chance(1, takes_defaults_ ? 3 : 2)) {
       hub_kinds_ = fleets[needs_disks ? 1 + random_.below(2) : random_.below(2)];
       return add("set", {"profile", hub_kinds_.size() == 1 && !needs_disks ? "instances" : "lasting-hubs"});
+    }
+    if (takes_defaults_) {
+      hub_kinds_ = pick(std::vector<Words>{{"lasting"}, {"memory"}, {"lasting", "memory"}});
+      return;
     }
     hub_kinds_ = fleets[needs_disks ? 2 + random_.below(2) : random_.below(4)];
     set("bootstrap", any({"unset", "30s", "30s", "never"}), "unset");
@@ -110,7 +126,8 @@ class Author {
     if (has(&Author::split) || has(&Author::set_clock)) hubs += 2;
     if (join_ == "pods") hubs = 3;
     for (std::size_t i = 0; i < hubs; ++i) start_hub();
-    const bool needs_device = has(&Author::restrict) || has(&Author::damage) || has(&Author::lose_hubs);
+    const bool needs_device =
+        has(&Author::deliver) || has(&Author::restrict) || has(&Author::damage) || has(&Author::lose_hubs);
     if (needs_device || random_.chance(1, 3)) start_device();
     if ((setting(story_, "bootstrap", "unset") != "unset" || setting(story_, "profile", "none") != "none") &&
         random_.chance(9, 10)) {
@@ -162,6 +179,21 @@ class Author {
     const std::string fresh = start_hub(old);
     if (random_.chance(3, 4)) on(fresh, "await");
     if (!stops_first) end(old, any({"stop", "stop", "leave"}));
+  }
+
+  // The old hub has a keyspace that the app opens only at its first use.
+  void redeploy() {
+    const std::string old = first_hub();
+    on(old, "serve-tenant");
+    const std::string fresh = start_hub(old);
+    on(fresh, "await");
+    on(fresh, "sync");
+    end(old, any({"stop", "shut-down", "shut-down"}));
+  }
+
+  void deliver() {
+    const std::string name = random_.chance(3, 4) ? device() : running();
+    on(name, "deliver", any({"order", "tenant", "file", "file"}));
   }
 
   void scale() {
@@ -387,11 +419,13 @@ class Author {
     }
     actors_[name] = {kind};
     add("start", {name, kind});
+    if (takes_defaults_ && kind == "ephemeral") on(name, "ask-early");
     return name;
   }
   // The new hub is on the side of the one that it replaces.
   std::string start_hub(const std::string& replaced = {}) { return start(pick(hub_kinds_), replaced); }
   std::string start_device() {
+    if (takes_defaults_) return start(any({"device", "device", "memory-device"}), {});
     return start(any({"device", "device", "ephemeral-device", "ephemeral-device", "memory-device"}), {});
   }
 
@@ -445,6 +479,7 @@ class Author {
   std::string any(const Words& words) { return pick(words); }
 
   Random random_;
+  const bool takes_defaults_;
   Story story_;
   std::vector<Subject> subjects_;
   std::string join_;
@@ -458,7 +493,9 @@ bool has_costly_steps(std::uint64_t seed) { return seed < 1'000'000 ? seed >= 10
 }  // namespace
 
 Story make_story(std::uint64_t seed) {
-  Story story = Author(seed).write();
+  const bool takes_defaults = seed % 2 == 1;
+  Story story = Author(seed, takes_defaults).write();
+  if (takes_defaults) return story;
   if (has_costly_steps(seed)) {
     add_alarms(story, seed);
     add_spreading(story, seed);

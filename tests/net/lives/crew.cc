@@ -59,6 +59,41 @@ bool Crew::bootstrap(Host& host) {
   return has_begun;
 }
 
+void Crew::begin_first_cluster() {
+  if (oracle_.has_cluster_begun()) return;
+  for (Host* const hub : site_.running_hubs())
+    if (hub->awaits_operator() && !hub->plan().node.bootstrap_after && bootstrap(*hub))
+      return oracle_.observe();
+}
+
+bool Crew::has_lasting_link(Host& host) {
+  return std::ranges::any_of(site_.running_hubs(), [&](Host* hub) {
+    return hub != &host && site_.can_link(host, *hub) &&
+           std::ranges::count(host.linked_stores(), hub->store()) > 0 &&
+           std::ranges::count(hub->linked_stores(), host.store()) > 0;
+  });
+}
+
+// A request may still be running when the app stops its node.
+void Crew::write_after_stop(Host& host) {
+  const auto write = [](Replica& replica, Node& /*node*/) {
+    return replica.keyspace("app").update([](Update& tx) { tx.counter("late").add(1); });
+  };
+  if (host.call(write))
+    oracle_.report("copy/write-after-stop", host.name() + " takes a write that no peer and no disk will get");
+}
+
+void Crew::shut_down(Host& host) {
+  if (!host.runs()) return;
+  const bool must_tell = host.kind().is_hub && !host.kind().is_lasting() && has_lasting_link(host);
+  host.begin_stop();
+  const Oracle::Parting parting{&host, "shut-down", oracle_.look_at(host)};
+  const std::size_t errors = host.errors();
+  host.close();
+  if (must_tell && host.errors() == errors) oracle_.check_stop_in_memory(parting);
+  site_.publish_names();
+}
+
 // Hubs read their copies again only for a lasting one, and not for a device that a policy limits.
 Writes Crew::writes_to_prove(Host& host) {
   const bool is_limited = !host.kind().is_hub && site_.keyring().links() == Keyring::Links::certificates;
@@ -68,6 +103,8 @@ Writes Crew::writes_to_prove(Host& host) {
 void Crew::part(std::vector<Host*> hosts, bool leaves) {
   std::erase_if(hosts, [](const Host* each) { return !each->runs(); });
   hosts.erase(std::unique(hosts.begin(), hosts.end()), hosts.end());
+  const bool must_tell = hosts.size() == 1 && !leaves && hosts[0]->kind().is_hub &&
+                         !hosts[0]->kind().has_file && has_lasting_link(*hosts[0]);
   for (Host* const host : hosts) host->begin_stop();
   std::vector<Oracle::Parting> partings;
   std::vector<virt::Fiber*> calls;
@@ -80,6 +117,8 @@ void Crew::part(std::vector<Host*> hosts, bool leaves) {
       });
       site_.tell(host->name() + ": " + (result ? "succeeds" : to_string(result.error())));
       oracle_.look_at(*host);
+      if (host->kind().is_ephemeral) write_after_stop(*host);
+      if (must_tell && result) oracle_.check_stop_in_memory({host, "stop", writes});
       if (leaves && result) oracle_.handle_retired(host->store());
       if (result && (leaves || host->kind().is_ephemeral))
         partings.push_back({host, leaves ? "leave" : "stop", writes});

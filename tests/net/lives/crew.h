@@ -25,11 +25,17 @@ class Crew {
   void stop(const std::vector<Host*>& hosts) { part(hosts, false); }
   // Lets the hosts leave at the same time, and wipes them. A lasting one that fails starts again.
   void leave(const std::vector<Host*>& hosts) { part(hosts, true); }
+  // Ends the app as the end of main() does, so that no call returns a result.
+  void shut_down(Host& host);
   // Asks the replica for its last copies, and wipes the host if it has none. A logout does that, too.
   void discard(Host& host);
   void kill(Host& host);
+  // Returns whether a hub that runs has a link to this host, which no fault is about to end.
+  bool has_lasting_link(Host& host);
   // Returns whether the hub has begun a cluster.
   bool bootstrap(Host& host);
+  // Begins the life's first cluster on a lasting hub without `bootstrap_after`, as the manual says.
+  void begin_first_cluster();
   // Stops a lasting host that runs, calls `meanwhile`, and starts it again.
   void restart(Host& host, const std::function<void()>& meanwhile);
   // Starts a host again whose options have a wrong name, with the right one. It loses the data of another
@@ -64,6 +70,7 @@ class Crew {
   void watch_readiness(Host& host);
   void drop_on_device(Host& host, const std::string& call, const std::function<void(Replica&)>& drop);
   Writes writes_to_prove(Host& host);
+  void write_after_stop(Host& host);
   void part(std::vector<Host*> hosts, bool leaves);
 
   Site& site_;

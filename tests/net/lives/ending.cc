@@ -14,6 +14,7 @@ void Ending::run(bool has_successor) {
   constexpr seconds round_time{10};  // The operator looks so often.
   const auto rounds_max = 24 + 2 * site_.lag() / round_time;
   end_faults();
+  if (site_.takes_defaults()) return await_equality();
   const auto is_missed = [](const Host* each) {
     return each->kind().is_hub && !each->kind().is_ephemeral && !each->is_on();
   };
@@ -57,6 +58,29 @@ void Ending::end_faults() {
     crew_.start(added);
   }
   oracle_.handle_change();
+}
+
+// Without remedies, only the replicas that are ready and linked must agree. Under a policy, a hub takes no
+// changes of others from a device.
+void Ending::await_equality() {
+  const bool has_policy = site_.keyring().links() == Keyring::Links::certificates;
+  const auto find_any = [&]() -> std::optional<Violation> {
+    for (Host* const hub : site_.running_hubs())
+      for (Host* const other : has_policy ? site_.running_hubs() : site_.running()) {
+        if (!hub->is_ready() || !other->is_ready() ||
+            std::ranges::count(hub->linked_stores(), other->store()) == 0)
+          continue;
+        if (auto difference = find_difference(*hub, *other)) return difference;
+      }
+    return std::nullopt;
+  };
+  for (int round = 0; round < 8; ++round) {
+    site_.world().pass_time(Oracle::health_time);
+    oracle_.observe();
+    oracle_.check_health();
+    if (!find_any()) return;
+  }
+  if (const auto difference = find_any()) oracle_.report(difference->check, difference->detail);
 }
 
 void Ending::await_end_of_doubt() {

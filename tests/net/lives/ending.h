@@ -1,5 +1,5 @@
 // The end of a life. All faults end, and the operator follows each remedy. All replicas must then become
-// ready, equal and healthy.
+// ready, equal and healthy. The operator of a life with the default options reads no finding.
 #pragma once
 
 #include <optional>
@@ -19,6 +19,7 @@ class Ending {
 
  private:
   void end_faults();
+  void await_equality();
   void await_end_of_doubt();
   void scrub_damaged();
   // Return what is still wrong.

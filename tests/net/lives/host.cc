@@ -140,6 +140,7 @@ std::vector<std::string> Host::linked_stores() {
 void Host::log(LogLevel level, std::string_view text,
                const std::vector<std::pair<std::string, std::string>>& fields) {
   if (level == LogLevel::debug) return;
+  if (level == LogLevel::error) ++errors_;
   log_.append(text).append("\n");
   if (!prints_log_) return;
   fmt::print("{:9.3f}     {}: {}", std::chrono::duration<double>(world_.age()).count(), name_, text);

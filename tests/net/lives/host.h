@@ -54,6 +54,13 @@ class Host {
   bool is_on() const { return state_ != State::off; }
   // Returns the options of its last start.
   const Plan& plan() const { return plan_; }
+  // Returns whether it must begin no cluster by itself. All machines have credentials or allow plain text.
+  bool awaits_operator() const {
+    return plan_.node.bootstrap_after ? plan_.node.bootstrap_after == NodeOptions::never
+                                      : kind().is_lasting();
+  }
+  // Returns whether it is an instance of a service, which serves its app only when it is ready.
+  bool is_instance() const { return kind().is_hub && kind().is_ephemeral && plan_.node.bootstrap_after; }
   // Returns whether it holds the keyspace, or opens it at its start.
   bool wants(const std::string& keyspace) const;
   // Returns whether both hold only some prefixes, and none in common. Each such group begins by itself.
@@ -94,6 +101,8 @@ class Host {
   std::vector<std::string> linked_stores();
   // Returns whether a line of this run's log has the text.
   bool has_logged(std::string_view text) const { return log_.find(text) != std::string::npos; }
+  // Returns how many errors all its runs have logged.
+  std::size_t errors() const { return errors_; }
 
  private:
   struct App {
@@ -130,6 +139,7 @@ class Host {
   App* app_ = nullptr;  // A kill abandons it.
   int calls_ = 0;       // Of call(), by several fibers.
   std::string log_;
+  std::size_t errors_ = 0;
 };
 
 }  // namespace syncline::lives

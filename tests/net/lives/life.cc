@@ -29,6 +29,7 @@ class Life {
 
   void take(const Step& step) {
     site_.tell("== " + text_of(step));
+    if (step.verb != "start" && step.verb != "option") crew_.begin_first_cluster();
     const std::size_t hubs = hubs_on();
     if (!take_pause(step) && !take_request(step) && !take_plan(step) && !registry_.take(step)) {
       const bool is_hiccup = take_hiccup(step);
@@ -128,9 +129,14 @@ class Life {
         {"ids", [&](Host& host) { counting_.check_ids(host, std::stoul(step.words.at(1))); }},
         {"sync", [this](Host& host) { sync(host, false); }},
         {"sync-strictly", [this](Host& host) { sync(host, true); }},
+        {"deliver", [&](Host& host) { deliver(host, step.words.at(1)); }},
         {"confirm", [this](Host& host) { confirm(host); }}};
     if (step.verb == "write-early") {  // Some apps don't wait until they are ready.
       if (host_of(step).runs()) ledger_.write(host_of(step), value);
+      return true;
+    }
+    if (step.verb == "ask-early") {
+      oracle_.check_early_use(host_of(step));
       return true;
     }
     const auto request = requests.find(step.verb);
@@ -150,6 +156,25 @@ class Life {
     // A peer whose link ends during the wait doesn't count.
     if (site_.world().network().connections() == connections && host.linked_stores() == peers)
       oracle_.check_synced(host, peers, writes, is_strict ? "synced/strictly" : "synced/peer");
+  }
+
+  // Ends some work as the tutorials do: with the plain wait.
+  void deliver(Host& host, const std::string& work) {
+    using enum Ledger::Sort;
+    const auto sort = choice<Ledger::Sort>(work, {{"order", order}, {"tenant", tenant}, {"file", file}});
+    Writes writes;
+    if (sort == file) {
+      const Writes before = ledger_.of(file);
+      ledger_.attach(host);
+      writes = ledger_.of(file) & ~before;
+    } else {
+      writes = ledger_.write(host, sort);
+    }
+    if (!host.call([](Replica& /*replica*/, Node& node) { return node.wait_until_synced(call_patience); }))
+      return;
+    // A hub sends files only to other hubs.
+    if (sort != file || !host.kind().is_hub || crew_.has_lasting_link(host))
+      oracle_.check_delivered(host, writes);
   }
 
   void confirm(Host& host) {
@@ -175,6 +200,7 @@ class Life {
         {"start", [&] { start(step); }},
         {"stop", [&] { crew_.stop(hosts_of(step)); }},
         {"leave", [&] { crew_.leave(hosts_of(step)); }},
+        {"shut-down", [&] { crew_.shut_down(host_of(step)); }},
         {"discard", [&] { crew_.discard(host_of(step)); }},
         {"bootstrap", [&] { crew_.bootstrap(host_of(step)); }},
         {"correct", [&] { crew_.correct(host_of(step)); }},

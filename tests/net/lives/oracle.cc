@@ -19,6 +19,18 @@ bool Oracle::exists(const std::string& store) const {
   return found != copies_.end() && found->second.host->store() == store;
 }
 
+bool Oracle::has_cluster_begun() const {
+  return std::ranges::any_of(copies_, [](const auto& each) { return each.second.when_ready.has_value(); });
+}
+
+// Returns what the stores of the other hosts had at the last look.
+Writes Oracle::held_beside(const Host& host) const {
+  Writes held;
+  for (const auto& [store, copy] : copies_)
+    if (copy.host != &host && exists(store)) held |= copy.has;
+  return held;
+}
+
 Writes Oracle::look_at(Host& host) {
   read(host);
   const Copy& copy = copy_of(host);
@@ -141,6 +153,14 @@ void Oracle::check_synced(Host& host, const std::vector<std::string>& peers, con
       report(check, fmt::format("{} is synced, but {} lacks {}", host.name(), peer.host->name(),
                                 ledger_.describe(lacking)));
   }
+}
+
+void Oracle::check_delivered(Host& host, const Writes& writes) {
+  observe();
+  const Writes lacking = writes & ~held_beside(host);
+  if (lacking.any())
+    report((lacking & ledger_.of(Ledger::Sort::file)).any() ? "synced/unsent-file" : "synced/unsent",
+           fmt::format("{} is synced, but no other store has {}", host.name(), ledger_.describe(lacking)));
 }
 
 void Oracle::check_confirmed(Host& host, const Writes& write, std::size_t held_by) {

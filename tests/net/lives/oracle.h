@@ -63,6 +63,8 @@ class Oracle {
 
   // ---- what is known ----
   bool was_ready(const Host& host) { return copy_of(host).when_ready.has_value(); }
+  // Returns whether any replica has ever been ready.
+  bool has_cluster_begun() const;
   bool is_damaged(const Host& host) { return copy_of(host).is_damaged; }
   const Ledger& ledger() const { return ledger_; }
   // Reads the replica. Returns what it has, with what it has set aside.
@@ -76,16 +78,22 @@ class Oracle {
   // ---- claims ----
   // Asks each new replica whether it is ready. observe() does so, too.
   void check_ready();
-  // Call the next five after the success.
+  // Call the next seven after the success.
   void check_backup(Host& host);
   // None of these hosts counts as another copy.
   void check_partings(const std::vector<Parting>& partings);
+  // A hub in memory has stopped without an error, while it was linked to a hub that stays.
+  void check_stop_in_memory(const Parting& parting);
+  // The wait for sync has begun after these writes.
+  void check_delivered(Host& host, const Writes& writes);
   // The device had `before`, and has given up a part of it by a call that also works offline.
   void check_device_drop(Host& host, const std::string& call, const Writes& before);
   // `peers` are the stores that were connected throughout the wait.
   void check_synced(Host& host, const std::vector<std::string>& peers, const Writes& writes,
                     const std::string& check);
   void check_confirmed(Host& host, const Writes& write, std::size_t held_by);
+  // Reads and writes on an instance that isn't ready.
+  void check_early_use(Host& host);
   // Asks each hub whether it is healthy. Does nothing until `health_time` has passed without a change.
   void check_health();
   // Call it when a link has ended because its peer seemed dead.
@@ -120,6 +128,7 @@ class Oracle {
 
   Copy& copy_of(const Host& host) { return copies_.at(host.store()); }
   Writes comparable() const;
+  Writes held_beside(const Host& host) const;
   bool is_new_again(Host& host);
   void read(Host& host);
   void note_links(Host& host);

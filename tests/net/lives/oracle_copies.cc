@@ -78,6 +78,14 @@ void Oracle::check_parting(const Parting& parting, const std::set<const Host*>& 
         "but no store with it is ready, healthy and running");
 }
 
+void Oracle::check_stop_in_memory(const Parting& parting) {
+  observe();
+  const Writes lost = parting.writes & comparable() & ~held_beside(*parting.host);
+  if (lost.any())
+    report("copy/stop-in-memory", fmt::format("{} has stopped without an error, but no other store has {}",
+                                              parting.host->name(), ledger_.describe(lost)));
+}
+
 void Oracle::check_device_drop(Host& host, const std::string& call, const Writes& before) {
   handle_drop(host);
   observe();

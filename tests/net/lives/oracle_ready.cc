@@ -112,8 +112,10 @@ void Oracle::check_beginning(Host& host) {
   if (copy.was_bootstrapped) return;
   const Micros age = site_.world().age();
   const auto after = host.plan().node.bootstrap_after;
-  if (after == NodeOptions::never)
-    return report("ready/never", host.name() + " has begun a cluster without the operator");
+  const auto had_writes = [&](const auto& each) { return &each.second != &copy && each.second.had.any(); };
+  if (host.awaits_operator())
+    return report(std::ranges::any_of(copies_, had_writes) ? "ready/empty" : "ready/never",
+                  host.name() + " has begun a cluster without the operator");
   if (after && age - copy.started_at < *after)
     return report("ready/early", host.name() + " has begun a cluster before `bootstrap_after`");
   // Otherwise it may not have had the time to find the others.
@@ -203,6 +205,17 @@ void Oracle::inherit_doubt(Host& host) {
   }
   missed.erase(host.store());
   copy.met.merge(missed);
+}
+
+void Oracle::check_early_use(Host& host) {
+  if (!host.runs() || !host.is_instance()) return;
+  const bool has_answered = host.call([](Replica& replica, Node& /*node*/) {
+    Keyspace app = replica.keyspace("app");
+    return app.reg("early").value().has_value() ||
+           app.update([](Update& tx) { tx.erase("early"); });
+  });
+  if (has_answered && !host.is_ready())
+    report("ready/answers-early", host.name() + " answers its app without its cluster's data");
 }
 
 void Oracle::check_backup(Host& host) {

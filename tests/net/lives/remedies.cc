@@ -46,8 +46,7 @@ bool Remedies::follow(Host& host, const Finding& finding, bool has_lasted) {
       return true;
     case joining:
       // A hub with a duration begins by itself, once the operator has forgotten the hubs that are gone.
-      return ((host.plan().node.bootstrap_after == NodeOptions::never || has_lasted) &&
-              bootstrap_if_none_is_ready(host)) ||
+      return ((host.awaits_operator() || has_lasted) && bootstrap_if_none_is_ready(host)) ||
              forget_gone_hubs(host);
     case keyspace_unheld:
       return has_lasted && add_lasting_hub("holder");

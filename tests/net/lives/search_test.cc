@@ -31,6 +31,18 @@ TEST(Story, ShrinksToTheStepsThatMatter) {
   EXPECT_EQ(text_of(shrink(story, kills_after_write)), "write a; kill a");
 }
 
+TEST(Lives, HalfOfThemSetNoOption) {
+  int plain = 0;
+  for (std::uint64_t seed = 1; seed <= 100; ++seed) {
+    const Story story = make_story(seed);
+    if (setting(story, "options", "own") != "defaults") continue;
+    ++plain;
+    EXPECT_EQ(std::ranges::count(story, "option", &Step::verb), 0) << seed;
+    EXPECT_EQ(setting(story, "bootstrap", "unset"), "unset") << seed;
+  }
+  EXPECT_EQ(plain, 50);
+}
+
 TEST(Lives, KeepEachPromise) {
   const std::string failures =
       search({.first_seed = 1, .lives = scaled(160)}) + search({.first_seed = 100'000, .lives = scaled(40)});

@@ -31,6 +31,7 @@ Site::Site(const Story& story, std::string folder, bool prints_log)
       profile_(choice<Profile>(setting(story, "profile", "none"), {{"none", Profile::none},
                                                                    {"instances", Profile::instances},
                                                                    {"lasting-hubs", Profile::lasting_hubs}})),
+      takes_defaults_(setting(story, "options", "own") == "defaults"),
       has_expiry_(setting(story, "expiry", "off") == "on"),
       watches_nodes_(setting(story, "nodes", "own") == "watched"),
       reuses_ids_(setting(story, "ids", "fresh") == "reuse"),
@@ -145,17 +146,16 @@ Host::Plan Site::profile_for(const Host& host) {
 }
 
 Host::Plan Site::usual_plan_for(const Host& host) {
-  Host::Plan plan{
-      .replica = {.hold = host.kind().is_hub ? std::vector<std::string>{""} : std::vector<std::string>()},
-      .node = {.cluster = Keyring::cluster,
-               .ephemeral = host.kind().is_ephemeral,
-               .bootstrap_after = bootstrap_after_,
-               .reuse_ids = reuses_ids_}};
+  Host::Plan plan{.node = {.cluster = Keyring::cluster,
+                           .ephemeral = host.kind().is_ephemeral,
+                           .bootstrap_after = bootstrap_after_,
+                           .reuse_ids = reuses_ids_}};
+  if (host.kind().is_hub && !takes_defaults_) plan.replica.hold = {""};
   if (host.kind().is_hub && profile_ != Profile::none) plan = profile_for(host);
   plan.node.security = keyring_.issue(host);
   plan.node.insecure_plaintext = keyring_.links() == Keyring::Links::plain;
-  plan.node.forget_after = forget_after;
-  plan.node.seed_patience = seed_patience;
+  if (!takes_defaults_) plan.node.forget_after = forget_after;
+  if (!takes_defaults_) plan.node.seed_patience = seed_patience;
   plan.node.watch_nodes = watches_nodes_;
   (host.kind().is_hub ? plan.node.join : plan.node.attach) = seeds_for(host);
   if (!host.kind().is_hub) return plan;

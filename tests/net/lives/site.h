@@ -37,6 +37,8 @@ class Site {
 
   virt::World& world() { return world_; }
   Keyring& keyring() { return keyring_; }
+  // Returns whether the machines set no option beyond addresses and credentials.
+  bool takes_defaults() const { return takes_defaults_; }
   bool has_expiry() const { return has_expiry_; }
   Seeds seeds() const { return seeds_; }
   bool has_names() const { return seeds_ == Seeds::name || seeds_ == Seeds::pods; }
@@ -86,6 +88,7 @@ class Site {
   const bool prints_log_;
   const Seeds seeds_;
   const Profile profile_;
+  const bool takes_defaults_;
   const bool has_expiry_;
   const bool watches_nodes_;
   const bool reuses_ids_;
