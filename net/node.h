@@ -264,7 +264,8 @@ struct NodeOptions {
   std::chrono::milliseconds seed_patience{60'000};
   // Says that this replica ends with its process, like an instance of a service; see
   // docs/operate/instances.md. Each stop then leaves, and peers forget the node after a kill. It can be
-  // neither a member nor a voter.
+  // neither a member nor a voter. Once its stop has begun, updates fail with `no_peer` until it has a new
+  // node.
   bool ephemeral = false;
   // How long an ephemeral hub may be away before this node forgets it. Among such hubs, expired sessions are
   // erased this much later, so choose more than the longest partition. Give all hubs the same value.
@@ -328,18 +329,24 @@ class SYNCLINE_EXPORT Node {
   //
   // In a callback on the node's thread, and inside an update, the node does this after that function has
   // returned. If another thread stops a node on the caller's loop, the loop does it in its next round.
+  //
+  // A hub that is in memory or ephemeral logs an error if its linked hubs lack some of its data. Without
+  // ReplicaOptions::log, it prints that error to stderr. A hub without a link to another one stops quietly.
   void stop();
+  // Like stop(), but returns that error instead of logging it. The node has stopped even then, and the
+  // replica still has its data for a backup or a new node.
+  Result<void> checked_stop();
   // Like stop(), but says goodbye for good. So the others take this node off their lists at once and forget
   // its address, unless it is in their NodeOptions::join. Otherwise, they expect it back, and dial it for
   // ever. A replica in memory also ends its membership. The call can't fail, so it is like leave_within()
   // with a second and LeaveOptions::force.
   void leave();
-  // Like stop(), but waits up to `timeout`, also for a link. Succeeds if a hub has this replica's writes. An
-  // ephemeral node needs the proof of leave_within().
+  // Like stop(), but waits up to `timeout`, also for a link. Succeeds if a hub has this replica's writes. A
+  // hub in memory also fails if its linked hubs lack other data that it has. An ephemeral node needs the
+  // proof of leave_within().
   //
   // Meanwhile, the node dials without its usual pauses. The last ephemeral hub waits for a successor if it
-  // joins a name or has `bootstrap_after`. A replica in memory that isn't ephemeral only logs a warning if it
-  // has the last copy.
+  // joins a name or has `bootstrap_after`.
   //
   // Fails with `timeout`, with `no_peer` if no fit hub holds a keyspace, and with `denied` if the hubs refuse
   // changes. The node has stopped even then, and the replica still has the changes for a new node. Fails with
