@@ -443,11 +443,13 @@ class SYNCLINE_EXPORT Node {
   bool is_attaching() const;
   // Waits until each connected peer has what this replica had at the call, and this replica has what the peer
   // had at its first answer. Later writes don't delay it. It needs at least one peer, and a new replica needs
-  // its cluster's data. A keyspace that a peer lacks or denies counts only with SyncOptions::strict, even if
-  // changes wait in it. docs/operate/health.md has the details.
+  // its cluster's data. Each own change and each unsent file must reach a peer, also in a keyspace that the
+  // peers lack or deny. docs/operate/health.md has the details.
   //
-  // Fails with `timeout`, which names the peer, the keyspace and the cause. Fails with `closed` if the node
-  // stops, with `storage` if the store is gone, and with `invalid_argument` on the node's own thread.
+  // Fails with `timeout`, which names the peer, the keyspace and the cause. Fails with `denied` if the hubs
+  // deny a keyspace with own changes or refuse a file, or if work is set aside meanwhile. The hubs' data has
+  // arrived then. Fails with `closed` if the node stops, with `storage` if the store is gone, and with
+  // `invalid_argument` on the node's own thread.
   //
   // A call right after a timeout on the same thread takes the answers that the peers have given since that
   // call. Any other call without time only looks at the last answers.

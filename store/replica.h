@@ -73,9 +73,8 @@ struct Purged {
 };
 
 struct SyncOptions {
-  // Also waits for own changes in keyspaces that the peers lack or deny. Fails with `denied` if the hubs
-  // refuse such changes, or if work is set aside meanwhile.
-  bool strict = false;
+  // If false, the wait leaves out attached files, and own changes in keyspaces that the peers lack or deny.
+  bool strict = true;
 };
 
 struct ReplicaOptions {
