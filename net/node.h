@@ -259,9 +259,6 @@ struct NodeOptions {
   // only one of the two.
   std::function<Result<std::string>(std::string_view url)> choose_proxy{};
 
-  // How long a cluster of new hubs waits for the addresses in `join` that don't answer, before it begins
-  // without them. It does so only if the new hubs are at least as many. `bootstrap_after` replaces this rule.
-  std::chrono::milliseconds seed_patience{60'000};
   // Says that this replica ends with its process, like an instance of a service; see
   // docs/operate/instances.md. Each stop then leaves, and peers forget the node after a kill. It can be
   // neither a member nor a voter. Once its stop has begun, updates fail with `no_peer` until it has a new
@@ -278,11 +275,13 @@ struct NodeOptions {
   std::chrono::milliseconds push_interval{0};
   // How long a new hub looks for its cluster's data, before it begins an empty cluster and becomes ready.
   // Meanwhile, it resolves `join` again at each tick, and takes the data of devices. With `never`, it waits
-  // for data or for Node::bootstrap(); choose that if the data must last. Otherwise choose at least 30 s more
-  // than the devices' `idle_interval`. See docs/operate/bootstrap.md.
+  // for data or for Node::bootstrap(). Choose at least 30 s more than the devices' `idle_interval`. See
+  // docs/operate/bootstrap.md. Devices ignore this option.
   //
-  // Without a value, it begins as soon as all of `join` has answered, or after `seed_patience`. Devices
-  // ignore this option.
+  // The default is `never` for a hub with a file and with `security` or `insecure_plaintext`, unless it is
+  // ephemeral. Any other hub begins as soon as each address in `join` has answered that it is new, too.
+  //
+  // On an ephemeral hub with this option, reads and updates fail with `no_peer` until it is ready.
   std::optional<std::chrono::milliseconds> bootstrap_after{};
   static constexpr std::chrono::milliseconds never = std::chrono::milliseconds::max();
   // Limits each lookup of a name. The default outlasts the C library's two rounds over three name servers.

@@ -156,8 +156,7 @@ bool Topology::is_founder(const LinkPeers& links) const {
 }
 
 Surroundings Topology::first_surroundings() const {
-  Surroundings around{.seed_patience = options_.seed_patience,
-                      .is_attaching = is_device(),
+  Surroundings around{.is_attaching = is_device(),
                       .bootstrap_after = is_device() ? std::nullopt : options_.bootstrap_after,
                       .forget_after = options_.forget_after,
                       .writers_max = options_.session.limits.actors_max};
@@ -171,7 +170,6 @@ Surroundings Topology::first_surroundings() const {
 Surroundings Topology::surroundings(const LinkPeers& links) const {
   const MetHubs::View view = view_of(links);
   Surroundings around{.is_founder = is_founder(links),
-                      .seed_patience = options_.seed_patience,
                       .is_attaching = is_attaching(links),
                       .bootstrap_after = is_device() ? std::nullopt : options_.bootstrap_after,
                       .lacks_names = !unresolved_.empty(),

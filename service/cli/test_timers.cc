@@ -24,7 +24,6 @@ void shorten_timers(NodeOptions& node) {
     std::chrono::milliseconds shortest{50};
   };
   std::map<std::string, Timer> unset = {{"backoff-max", {&node.backoff_max, node.backoff_min}},
-                                        {"seed-patience", {&node.seed_patience}},
                                         {"tick", {&node.tick_interval}}};
   const std::vector<std::string> settings = absl::StrSplit(set, ',', absl::SkipEmpty());
   for (const std::string& setting : settings) {
@@ -32,8 +31,7 @@ void shorten_timers(NodeOptions& node) {
     const auto found = unset.find(setting.substr(0, mark));
     if (found == unset.end() || mark == std::string::npos)
       throw invalid(
-          fmt::format("{} can't have \"{}\": write NAME=DURATION, at most once each for backoff-max, "
-                      "seed-patience and tick",
+          fmt::format("{} can't have \"{}\": write NAME=DURATION, at most once each for backoff-max and tick",
                       variable, setting));
     const Timer timer = found->second;
     const std::string what = fmt::format("{} in {}", found->first, variable);

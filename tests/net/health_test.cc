@@ -107,18 +107,20 @@ TEST(Ready, ARestartDoesNotEndTheFirstSync) {
   EXPECT_TRUE(fresh.replica.check_ready()) << "a replica with its data needs no peer";
 }
 
-TEST(Ready, ANewClusterGoesOnWithoutASilentSeedAndSaysSo) {
+TEST(Ready, NewHubsGoOnWithoutASilentSeedOnlyWhenToldAndSaySo) {
   SilentHub old;
   NodeOptions options = quick({old.address()});
-  options.seed_patience = 300ms;
   Peer a(options);
   options.join.push_back(a.address());
   Peer b(options);
-  ASSERT_TRUE(eventually([&] { return a.replica.check_ready() && b.replica.check_ready(); }));
+  ASSERT_TRUE(eventually([&] { return a.connected() == 1; }));
+  EXPECT_FALSE(b.node->wait_until_ready(500ms));
+  EXPECT_EQ(a.node->bootstrap(), true);
+  ASSERT_TRUE(b.node->wait_until_ready(60s));
   const auto names_seed = [&](Peer& peer) {
     return finding_of(peer.replica, Finding::Code::seed_missing).value_or(Finding()).subject == old.address();
   };
-  EXPECT_TRUE(names_seed(a) && names_seed(b));
+  EXPECT_TRUE(eventually([&] { return names_seed(a) && names_seed(b); }));
   old.node->resume();
   EXPECT_TRUE(eventually([&] { return is_healthy(a.replica.findings()) && a.get("route"); }));
 }

@@ -86,7 +86,6 @@ const std::vector<OptionRow>& option_rows() {
       {"backoff_min", all, {"20ms", "500ms"}, field(&N::backoff_min)},
       {"backoff_max", all, {"3s", "30s"}, field(&N::backoff_max)},
       {"resolve_timeout", all, {"8s"}, field(&N::resolve_timeout)},
-      {"seed_patience", hubs, {"10s", "60s"}, field(&N::seed_patience)},
       {"forget_after", all, {"90s"}, field(&N::forget_after)},
       {"failures_max", all, {"3"}, field(&N::failures_max)},
       {"write_queue_bytes_max", all, {"4096"}, field(&N::write_queue_bytes_max)},

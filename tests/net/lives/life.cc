@@ -67,11 +67,11 @@ class Life {
       oracle_.check_health();
     } else if (step.verb == "await") {
       const auto after = host_of(step).plan().node.bootstrap_after.value_or(NodeOptions::never);
-      const auto looking = after == NodeOptions::never ? Site::seed_patience : after;
-      site_.world().wait_until([&] { return is_ready(&host_of(step)); }, looking + Site::seed_patience);
+      const auto looking = after == NodeOptions::never ? ready_patience : after;
+      site_.world().wait_until([&] { return is_ready(&host_of(step)); }, looking + ready_patience);
     } else if (step.verb == "settle") {
       site_.world().wait_until([&] { return std::ranges::all_of(site_.hosts(), is_ready); },
-                               2 * Site::seed_patience);
+                               2 * ready_patience);
       site_.world().pass_time(std::chrono::seconds(1));
     } else if (step.verb == "spread") {
       watch_spreading(site_, oracle_);
@@ -323,6 +323,7 @@ class Life {
   }
 
   static constexpr std::chrono::seconds call_patience{3};
+  static constexpr std::chrono::seconds ready_patience{20};
 
   bool is_over_ = false;  // Users write no more.
   Site site_;

@@ -174,11 +174,11 @@ void Oracle::check_devices_awaited(Host& hub, Host& device) {
   const auto is_other_hub = [&](const Host* each) {
     return each != &hub && each->kind().is_hub && each->is_on();
   };
-  // A slow link may need longer than `seed_patience`.
+  // A slow link may need longer than the minute that a new hub allows its devices.
   const bool may_be_late =
       site_.world().network().is_slow(hub.machine()) &&
       site_.world().age() - copy_of(hub).started_at >=
-          hub.plan().node.bootstrap_after.value_or(std::chrono::seconds(0)) + hub.plan().node.seed_patience;
+          hub.plan().node.bootstrap_after.value_or(std::chrono::seconds(0)) + std::chrono::minutes(1);
   if (may_be_late || site_.seeds() != Site::Seeds::name || !can_find(device, hub) ||
       !site_.can_link(device, hub) || site_.keyring().links() == Keyring::Links::certificates ||
       !site_.keyring().admits(device, hub) || std::ranges::any_of(site_.hosts(), is_other_hub) ||

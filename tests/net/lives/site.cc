@@ -155,7 +155,6 @@ Host::Plan Site::usual_plan_for(const Host& host) {
   plan.node.security = keyring_.issue(host);
   plan.node.insecure_plaintext = keyring_.links() == Keyring::Links::plain;
   if (!takes_defaults_) plan.node.forget_after = forget_after;
-  if (!takes_defaults_) plan.node.seed_patience = seed_patience;
   plan.node.watch_nodes = watches_nodes_;
   (host.kind().is_hub ? plan.node.join : plan.node.attach) = seeds_for(host);
   if (!host.kind().is_hub) return plan;

@@ -28,9 +28,8 @@ class Site {
     instances,     // All do. The instances know of no lasting hub.
     lasting_hubs,  // All do, and the instances know of one.
   };
-  // These are shorter than the defaults, so that lives are cheap.
+  // It is shorter than the default, so that lives are cheap.
   static constexpr std::chrono::seconds forget_after{60};
-  static constexpr std::chrono::seconds seed_patience{20};
 
   // Takes the settings of the story. All files go into `folder`.
   Site(const Story& story, std::string folder, bool prints_log);
