@@ -41,6 +41,7 @@ add_library(syncline_service STATIC
   access/file_findings.h
   access/gate.cc access/gate.h
   access/login_findings.h
+  access/peer_port.cc access/peer_port.h
   access/user_view.h
   access/write_quotas.h
   api/backup_file.h

@@ -11,6 +11,7 @@
 #include "net/peers/check_options.h"
 #include "net/tls/tls_context.h"
 #include "service/access/dev_login.h"
+#include "service/access/peer_port.h"
 #include "service/api/backup_file.h"
 #include "service/daemon/daemon.h"
 #include "service/daemon/restore_steps.h"
@@ -79,6 +80,7 @@ Result<std::unique_ptr<Service>> Service::start(Replica& replica, ServiceOptions
     return tl::unexpected(added.error());
   const auto server_options = server_options_of(options);
   if (!server_options) return tl::unexpected(server_options.error());
+  if (const auto safe = check_peers(options, replica.addresses()); !safe) return tl::unexpected(safe.error());
   for (BridgeSettings& bridge : options.bridges.bridges) bridge.postgres.cluster = options.node.cluster;
   if (!options.folder.empty()) remove_backup_file(options.folder);
   auto impl = std::make_unique<Impl>(replica, std::move(options));
@@ -125,6 +127,9 @@ Result<std::vector<std::string>> Service::check(ServiceOptions options) {
   options.folder.clear();
   Daemon daemon(*replica, std::move(options));
   Result<void> good = daemon.gate.reload();
+  // An operator who prepares an upgrade learns of both faults at once.
+  if (const auto safe = check_peers(daemon.options, {}); !safe)
+    good = good ? safe : failure(good.error().code, good.error().detail + "; also, " + safe.error().detail);
   if (good) good = daemon.catalog.open();
   if (good) good = daemon.start_expiry();
   if (good) good = HttpServer::check(*server_options);

@@ -50,8 +50,10 @@ function prepare(folder, count) {
 async function startHub(folder, ports, transport) {
   // WebSockets stay plain, as behind a proxy.
   const tls =
-    transport === 'tcp' ? '--authority authority.pem --certificate hub.pem --key hub.key' : '--behind-proxy';
-  const words = `serve --data hub --http 127.0.0.1:${ports.websocket} --listen 127.0.0.1:${ports.tcp}
+    transport === 'tcp'
+      ? `--listen 127.0.0.1:${ports.tcp} --authority authority.pem --certificate hub.pem --key hub.key`
+      : '--behind-proxy';
+  const words = `serve --data hub --http 127.0.0.1:${ports.websocket}
     ${tls} --rules rules.json
     --jwt-keys keys.json --jwt-issuer bench --jwt-audience bench --log-level error`;
   const hub = new Child(path.resolve(build, 'service/syncline'), words.split(/\s+/), folder);

@@ -6,6 +6,7 @@
 #include <fstream>
 
 #include "net/admission/entrance.h"
+#include "service/access/peer_port.h"
 #include "service/api/backup_file.h"
 #include "service/api/call.h"
 #include "service/api/forwarding.h"
@@ -152,6 +153,8 @@ Response post_rejoin(Call& call) {
 Response change_address(Call& call) {
   Node& node = *call.daemon.node;
   const std::string address = call.required("address");
+  if (call.request.method == "POST" && takes_no_peers(call.daemon.options))
+    throw invalid(peers_need_secret("it would join " + address, "keep it a single hub").detail);
   or_refuse(call.request.method == "POST" ? node.join(address) : node.forget(address));
   return json_response(Json::object());
 }

@@ -12,6 +12,7 @@
 #include <filesystem>
 #include <thread>
 
+#include "service/access/peer_port.h"
 #include "service/bridges/idle_options.h"
 #include "service/cli/attachments/file_options.h"
 #include "service/cli/daemon_log.h"
@@ -212,6 +213,10 @@ int run_config_check(const CommandLine& line) {
   for (std::string& each : warnings_of_idle_options(options.bridges)) warnings->push_back(std::move(each));
   std::string text;
   for (const std::string& note : line.overruled()) text += "info: " + printable(note) + "\n";
+  if (takes_no_peers(options))
+    text +=
+        "info: with tokens and no secret, this daemon opens no port for peers, and doesn't start if its "
+        "store knows another hub\n";
   for (const std::string& warning : *warnings) text += "warning: " + printable(warning) + "\n";
   return show(line,
               {{"file", file}, {"valid", true}, {"overruled", line.overruled()}, {"warnings", *warnings}},

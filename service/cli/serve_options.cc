@@ -13,6 +13,7 @@
 #include "net/text/saved_text.h"
 #include "net/tls/tls_context.h"
 #include "service/access/gate.h"
+#include "service/access/peer_port.h"
 #include "service/cli/commands.h"
 #include "service/cli/login_options.h"
 #include "service/cli/test_timers.h"
@@ -213,21 +214,23 @@ std::vector<std::string> prefixes_of_option(const CommandLine& line, std::string
 
 ServiceOptions service_options_of(const CommandLine& line) {
   check_address_option(line, "http", line.option("http"));
-  return {.node = node_options_of(line),
-          .http = line.option("http", "127.0.0.1:7947"),
-          .certificate = line.option("http-certificate"),
-          .key = line.option("http-key"),
-          .origins = origins_of(line),
-          .folder = line.option("data", default_folder),
-          .behind_proxy = line.has("behind-proxy") || line.has("behind-remote-proxy"),
-          .tables = declarations_of(line),
-          .query_time_max = query_time_of(line),
-          .sql_for_users = line.has("sql-for-users"),
-          .bridges = read_bridges(line.config(), !line.values("attach").empty()),
-          .rules = rules_of(line),
-          .logins = login_options_of(line),
-          .dev = line.has("dev"),
-          .proxy_is_remote = line.has("behind-remote-proxy")};
+  ServiceOptions options{.node = node_options_of(line),
+                         .http = line.option("http", "127.0.0.1:7947"),
+                         .certificate = line.option("http-certificate"),
+                         .key = line.option("http-key"),
+                         .origins = origins_of(line),
+                         .folder = line.option("data", default_folder),
+                         .behind_proxy = line.has("behind-proxy") || line.has("behind-remote-proxy"),
+                         .tables = declarations_of(line),
+                         .query_time_max = query_time_of(line),
+                         .sql_for_users = line.has("sql-for-users"),
+                         .bridges = read_bridges(line.config(), !line.values("attach").empty()),
+                         .rules = rules_of(line),
+                         .logins = login_options_of(line),
+                         .dev = line.has("dev"),
+                         .proxy_is_remote = line.has("behind-remote-proxy")};
+  if (!line.has("listen") && takes_no_peers(options)) options.node.listen.clear();
+  return options;
 }
 
 ReplicaOptions replica_options_of(const CommandLine& line) {

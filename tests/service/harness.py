@@ -112,7 +112,8 @@ class Daemon:
         case.addCleanup(self.stop)
 
     def start(self):
-        listen = [] if "--attach" in self.options else ["--listen", self.listen]
+        takes_no_peers = "--behind-proxy" in self.options and "--secret" not in self.options
+        listen = [] if "--attach" in self.options or takes_no_peers else ["--listen", self.listen]
         words = "syncline", "serve", "--data", self.folder, "--http", self.http, *listen, *self.options
         self.process = self.case.spawn(*words, env=os.environ | self.variables)
         line = read_line(self.process)

@@ -302,10 +302,43 @@ class OverHttp(LoginCase):
             (usual.replace("jwks.json", "private.json"), "key 1 is private"),
             (usual.replace("jwks.json", "issuer.json"), "jwks_uri"),
         ]:
-            ports = ["--listen", "127.0.0.1:0"] + ([] if "--http" in options else ["--http", "127.0.0.1:0"])
+            ports = [] if "--http" in options else ["--http", "127.0.0.1:0"]
             done = syncline("serve", *ports, *options.split())
             self.assertEqual(done.returncode, 2, options)
             self.assertIn(words, done.stderr)
+
+
+class PortForPeers(LoginCase):
+    SERVE = "serve", "--data", "hub", "--http", "127.0.0.1:0", "--behind-proxy", *JWT
+
+    def test_a_hub_without_a_secret_opens_none_and_joins_no_peer(self) -> None:
+        process = self.spawn("syncline", *self.SERVE)
+        self.assertRegex(read_line(process), r"^ready: .* with data in hub\n")
+        done = syncline("--data", "hub", "join", Daemon(self, "open").address)
+        self.assertEqual(done.returncode, 2)
+        self.assertIn("--secret", done.stderr)
+
+    def test_each_option_for_peers_needs_a_secret(self) -> None:
+        address = Daemon(self, "open").address
+        for option in ("listen", "advertise", "join"):
+            Path("hub.toml").write_text(f'{option} = "{address}"')
+            for words in (self.SERVE, ("config", "check", *self.SERVE[1:])):
+                done = syncline(*words, "--config", "hub.toml")
+                self.assertEqual(done.returncode, 2, done)
+                self.assertRegex(done.stderr, f"it has {option}.* --secret.* see {option} in hub.toml")
+
+    def test_a_hub_that_knows_another_one_does_not_go_on_alone(self) -> None:
+        hub = Daemon(self, "hub")
+        other = Daemon(self, "other", "--join", hub.address)
+        other.cli("status", "--wait-equal", "50s")
+        other.stop()
+        hub.stop()
+        self.assertRegex(syncline(*self.SERVE).stderr, f"knows the hub {other.address}.* --secret")
+        Path("secret").write_text(os.urandom(32).hex())
+        hub = self.hub("--secret", "secret")
+        hub.cli("forget", other.address)
+        hub.stop()
+        self.assertEqual(self.hub().ask("GET", "/v1/status", token=self.token()).status, 200)
 
 
 class OnWebSockets(LoginCase):
@@ -407,8 +440,9 @@ class Devices(LoginCase):
             eventually(lambda: all(target.value(key) == value for key, value in values.items()))
 
     def test_with_two_urls_one_hub_may_fail(self):
-        hub = self.hub()
-        other = Daemon(self, "other", "--behind-proxy", *JWT, "--join", hub.address)
+        Path("secret").write_text(os.urandom(32).hex())
+        hub = self.hub("--secret", "secret")
+        other = Daemon(self, "other", "--behind-proxy", *JWT, "--secret", "secret", "--join", hub.address)
         Path("ada.jwt").write_text(self.token())
         device = self.device(f"ws://127.0.0.1:{hub.port},ws://127.0.0.1:{other.port}")
         self.sync(hub, device, 1)

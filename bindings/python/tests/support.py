@@ -57,7 +57,8 @@ class Case(unittest.TestCase):
 
     def daemon(self, *options):
         """Starts a daemon with the folder "hub". Returns the line in which it names its addresses."""
-        words = ["serve", "--data", "hub", "--http", "127.0.0.1:0", "--listen", "127.0.0.1:0", *options]
+        listen = [] if "--behind-proxy" in options else ["--listen", "127.0.0.1:0"]
+        words = ["serve", "--data", "hub", "--http", "127.0.0.1:0", *listen, *options]
         process = subprocess.Popen(
             [BUILD / "service/syncline", *words], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True
         )

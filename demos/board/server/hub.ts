@@ -22,7 +22,6 @@ export async function startHub(program: string, folder: string, login: Login): P
   writeFileSync(join(folder, 'rules.json'), JSON.stringify(rules));
   const options = {
     data: join(folder, 'data'),
-    listen: '127.0.0.1:0',
     http: '127.0.0.1:0',
     policy: join(folder, 'policy.txt'),
     rules: join(folder, 'rules.json'),

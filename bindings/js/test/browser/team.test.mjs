@@ -1,6 +1,7 @@
 // The life of one board in the example. Ada, Bob and Carl each use another of three real hubs.
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
+import { randomBytes } from 'node:crypto';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 
@@ -20,8 +21,11 @@ let browser, ada, bob, carl, name, links;
 before(async () => {
   const root = await buildBoard();
   const facts = ({ hub }, ...words) => JSON.parse(hub.command(...words, '--json'));
-  sites.push(await startSite({ root, policy, rules }));
-  const more = ['--join', facts(sites[0], 'status').address];
+  const secret = join(scratchFolder(), 'secret');
+  writeFileSync(secret, randomBytes(32).toString('hex'), { mode: 0o600 });
+  const linked = ['--secret', secret, '--listen', '127.0.0.1:0'];
+  sites.push(await startSite({ root, policy, rules, more: linked }));
+  const more = [...linked, '--join', facts(sites[0], 'status').address];
   while (sites.length < 3) sites.push(await startSite({ root, policy, rules, more }));
   sites[0].hub.command('voters', 'agreed/grants', '--found');
   for (const site of sites) await until(async () => (await ask(site, 'ada', '/v1/grants')).status, 200);

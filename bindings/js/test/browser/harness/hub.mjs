@@ -53,8 +53,7 @@ export async function startHub({ policy = 'user:* * write', origins = [], rules,
       execFileSync(daemonProgram(), ['--data', 'data', ...words], { cwd: folder, encoding: 'utf8' }),
 
     async start() {
-      const flags =
-        `serve --data data --listen 127.0.0.1:0 --http 127.0.0.1:0 --behind-proxy --policy policy.txt
+      const flags = `serve --data data --http 127.0.0.1:0 --behind-proxy --policy policy.txt
         --jwt-keys keys.json --jwt-issuer ${ISSUER} --jwt-audience syncline`.split(/\s+/);
       if (origins.length > 0) flags.push('--allow-origin', origins.join(','));
       if (rules) flags.push('--rules', 'rules.json');

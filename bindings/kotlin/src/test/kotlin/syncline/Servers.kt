@@ -23,7 +23,8 @@ fun start(folder: File, vararg words: String): Process =
 
 /** A daemon on loopback. */
 class Hub(folder: File, vararg options: String) : AutoCloseable {
-    private val common = "serve --data hub --listen 127.0.0.1:0 --http 127.0.0.1:0 --log-level error".split(" ")
+    private val listen = if ("--behind-proxy" in options) "" else " --listen 127.0.0.1:0"
+    private val common = "serve --data hub$listen --http 127.0.0.1:0 --log-level error".split(" ")
     private val process = start(folder, "$BUILD/service/syncline", *common.toTypedArray(), *options)
     private val addresses = checkNotNull(process.inputStream.bufferedReader().readLine()) { "the hub has ended" }
     val port = Regex("""https?://[^:]+:(\d+)""").find(addresses)!!.groupValues[1].toInt()
