@@ -15,7 +15,8 @@ info:
     - **Keys and names** in JSON get a second `$` if they begin with one. If they aren't UTF-8,
       they are `$base64:` and their bytes.
 
-    A daemon without tokens lets each caller on loopback read and write. `x-needs` says what a
+    A daemon without tokens lets callers on loopback read and write. If its links are encrypted,
+    they must be root, its user or members of its group, and use no proxy. `x-needs` says what a
     request needs:
 
     | `x-needs` | the caller needs |

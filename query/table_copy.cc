@@ -33,8 +33,7 @@ StaleKeys::Options following(const Declaration& declaration, bool has_cursors, s
 
 // The tables have the store's data, so a new file gets its permissions. SQLite reports a failure.
 void create_like(const std::string& path, const std::string& store) {
-  const auto facts = os::facts_of(store);
-  (void)os::File::open(path, os::File::Use::create_new, facts ? facts->rights & 0666U : 0600U);
+  (void)os::File::open(path, os::File::Use::create_new, os::rights_like(store));
 }
 
 }  // namespace

@@ -41,6 +41,7 @@ Result<ServerOptions> server_options_of(const ServiceOptions& options) {
   if (options.dev) return server;
   const Security& security = options.node.security;
   const bool needs_tokens = !security.tokens.empty() || security.takes_logins();
+  server.checks_accounts = security.enabled() && !needs_tokens;
   if (options.behind_proxy) {
     if (!needs_tokens) return wrong("would let everybody write through the proxy: configure tokens or JWTs");
     if (!is_this_machine(server.host) && !options.proxy_is_remote)

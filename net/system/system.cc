@@ -72,7 +72,7 @@ tl::expected<void, std::string> replace_file(const std::string& path, std::strin
     return result;
   };
   const std::string draft = path + ".new";
-  const int file = call(uv_fs_open, draft.c_str(), UV_FS_O_WRONLY | UV_FS_O_CREAT | UV_FS_O_TRUNC, 0644);
+  const int file = call(uv_fs_open, draft.c_str(), UV_FS_O_WRONLY | UV_FS_O_CREAT | UV_FS_O_TRUNC, 0600);
   if (file < 0) return tl::unexpected<std::string>(uv_strerror(file));
   const uv_buf_t buffer = uv_buf_init(bytes.data(), static_cast<unsigned>(bytes.size()));
   int status = call(uv_fs_write, file, &buffer, 1U, 0);

@@ -4,6 +4,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <array>
 
 #include "net/grants/grant_service.h"
 #include "net/names/address.h"
@@ -30,6 +31,26 @@ bool follow_roles(GrantService& hub, Caller& caller) {
   }
   proof.rules = std::move(now);
   return true;
+}
+
+bool is_forwarded(const Request& request) {
+  constexpr std::array headers = {"forwarded",         "x-forwarded-for", "x-forwarded-host",
+                                  "x-forwarded-proto", "x-real-ip",       "via"};
+  return std::ranges::any_of(headers, [&](const char* name) { return !request.header(name).empty(); });
+}
+
+// Without tokens, HTTP must not give others what the credentials of the links keep from them.
+void check_account(const Request& request) {
+  if (request.is_local || request.path == "/metrics") return;
+  if (is_forwarded(request))
+    throw Refusal(Errc::denied,
+                  "without tokens, a daemon with encrypted links takes no request through a proxy: call it "
+                  "directly, or give it --tokens and --behind-proxy");
+  if (!request.is_from_own_account)
+    throw Refusal(
+        Errc::denied,
+        "without tokens, a daemon with encrypted links serves only callers that Linux names as root, "
+        "its user or a member of its group: join that group, use its local socket, or give it --tokens");
 }
 
 }  // namespace
@@ -90,10 +111,8 @@ LoginStatus Gate::login_status() const {
 void Gate::check_origin(const Request& request) const {
   if (request.is_local) return;
   const std::string host(request.header("host"));
-  for (const char* const header : {"forwarded", "x-forwarded-for", "x-forwarded-host", "x-real-ip", "via"})
-    if (is_dev_ && !request.header(header).empty())
-      throw Refusal(Errc::denied,
-                    "with --dev, the daemon takes no request through a proxy: call it directly");
+  if (is_dev_ && is_forwarded(request))
+    throw Refusal(Errc::denied, "with --dev, the daemon takes no request through a proxy: call it directly");
   if (!needs_tokens() || is_dev_) {
     // The owner of a web page can let its name resolve to 127.0.0.1. Then only `Host` gives the page away.
     auto address = parse_address(host);
@@ -119,6 +138,7 @@ bool Gate::lists_origin(std::string_view origin) const {
 }
 
 Caller Gate::identify(const Request& request) const {
+  if (security_.enabled() && !needs_tokens()) check_account(request);
   if (request.is_local || !needs_tokens()) return {.is_operator = request.is_local};
   constexpr std::string_view scheme = "Bearer ";
   const std::string_view header = request.header("authorization");

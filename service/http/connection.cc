@@ -64,8 +64,11 @@ struct Exchange {
 // With a PartHandler, reading and waiting take turns.
 class Connection : public std::enable_shared_from_this<Connection> {
  public:
-  Connection(std::shared_ptr<Channel> channel, bool is_local)
-      : channel_(std::move(channel)), server_(channel_->server()), is_local_(is_local) {}
+  Connection(std::shared_ptr<Channel> channel, bool is_local, bool is_own_account)
+      : channel_(std::move(channel)),
+        server_(channel_->server()),
+        is_local_(is_local),
+        is_own_account_(is_own_account) {}
   ~Connection() {
     channel_->release(Room::Use::header);
     channel_->release(Room::Use::body);
@@ -190,7 +193,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
                .headers = headers(),
                .has_body = !now_->parser.is_done(),
                .is_local = is_local_,
-               .is_head = is_head()};
+               .is_head = is_head(),
+               .is_from_own_account = is_own_account_};
     const std::uint64_t length = now_->parser.content_length().value_or(0);
     if (!now_->parser.chunked()) request.length = length;
     if (!request.set_target({header.target().data(), header.target().size()}))
@@ -291,15 +295,16 @@ class Connection : public std::enable_shared_from_this<Connection> {
   const std::shared_ptr<Channel> channel_;
   ServerState& server_;
   const bool is_local_;
+  const bool is_own_account_;
   boost::beast::flat_buffer input_;
   std::optional<Exchange> now_;
 };
 
 }  // namespace
 
-void serve_requests(std::shared_ptr<Channel> channel, bool is_local) {
-  channel->start([channel, is_local](ErrorCode error) {
-    if (!error) std::make_shared<Connection>(channel, is_local)->begin_request(true);
+void serve_requests(std::shared_ptr<Channel> channel, bool is_local, bool is_own_account) {
+  channel->start([channel, is_local, is_own_account](ErrorCode error) {
+    if (!error) std::make_shared<Connection>(channel, is_local, is_own_account)->begin_request(true);
   });
 }
 

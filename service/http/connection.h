@@ -8,7 +8,7 @@ namespace syncline::service {
 // These return at once. The work goes on until the channel closes.
 
 // Reads requests and answers them, one after the other.
-void serve_requests(std::shared_ptr<Channel> channel, bool is_local);
+void serve_requests(std::shared_ptr<Channel> channel, bool is_local, bool is_own_account);
 // Sends `header`, and then the parts of the stream: as chunks, or as they are.
 void serve_body(std::shared_ptr<Channel> channel, std::string header, bool in_chunks,
                 std::shared_ptr<Stream> stream);

@@ -8,6 +8,7 @@
 #include <thread>
 
 #include "net/crypto/key_files.h"
+#include "service/http/accounts.h"
 #include "service/http/connection.h"
 // After our headers, which include what Boost needs.
 #include <boost/asio/executor_work_guard.hpp>
@@ -126,9 +127,12 @@ struct HttpServer::Impl {
   }
 
   void admit(Entrance& entrance, AnySocket socket) {
+    const bool is_own_account =
+        state.options.checks_accounts && !entrance.is_local && comes_from_own_account(socket.native_handle());
     auto channel = std::make_shared<Channel>(state, entrance.room, std::move(socket),
                                              entrance.is_local ? nullptr : tls.get());
-    if (channel->take(Room::Use::connection, 1)) serve_requests(std::move(channel), entrance.is_local);
+    if (channel->take(Room::Use::connection, 1))
+      serve_requests(std::move(channel), entrance.is_local, is_own_account);
   }
 };
 

@@ -22,7 +22,7 @@
 namespace syncline::service {
 namespace {
 
-// What a caller needs. Without tokens, each caller on loopback has all rights up to `write`.
+// What a caller needs. Without tokens, each caller that the gate lets in has all rights up to `write`.
 enum class Needs {
   nothing,
   name,   // Any access. The handler leaves out what the caller may not read.

@@ -13,6 +13,7 @@
 #include "store/file/draft.h"
 #include "store/file/gathered_writes.h"
 #include "store/file/leaves/leaf_page.h"
+#include "store/system/files.h"
 #include "sync/state/digest.h"
 
 namespace syncline {
@@ -120,6 +121,9 @@ struct CheckedFilesCalls {
     handle.is_log = (flags & SQLITE_OPEN_WAL) != 0;
     const bool is_draft = Draft::owns(name);
     handle.lock_path = handle.has_pages && handle.owner->has_real_files_ && !is_draft ? name : nullptr;
+    // SQLite would let all users read a new database. It gives the log the rights of the database.
+    if (handle.lock_path != nullptr && (flags & SQLITE_OPEN_CREATE) != 0)
+      static_cast<void>(os::File::open(name, os::File::Use::create_new));
     if (is_draft && out_flags != nullptr) *out_flags = flags;
     const int code = is_draft ? Draft::open(name, handle.below())
                               : below(vfs)->xOpen(below(vfs), name, handle.below(), flags, out_flags);

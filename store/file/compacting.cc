@@ -58,7 +58,7 @@ Result<void> publish_rows(SqliteStore& store, const Draft& draft, const std::str
   // A second copy is smaller, but it must leave room for the writes of the store, which may share the disk.
   if (os::free_bytes(path_of_folder(path)).value_or(0) / SqliteDatabase::page_bytes >=
       2 * unsigned_of(*pages)) {
-    const auto compact = make_compact_draft(store, path, backup_rights);
+    const auto compact = make_compact_draft(store, path, os::private_rights);
     if (compact) return (*compact)->publish();
     if (compact.error().code != Errc::disk_full) return tl::unexpected(compact.error());  // As with a quota.
   }

@@ -13,8 +13,6 @@
 
 namespace syncline {
 
-inline constexpr unsigned backup_rights = 0644;
-
 // Writes a file at `path` that has only the rows of `store`, which is open in `draft`. The file appears when
 // it is whole and on disk. If room is scarce, the draft itself becomes that file, so don't use the store
 // afterwards. Fails with `disk_full`, `storage`, or `damaged` if a page's rows may be missing.

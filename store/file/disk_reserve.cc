@@ -16,7 +16,8 @@ std::int64_t bytes_of_pages(Connection& connection, const char* query) {
 }  // namespace
 
 void DiskReserve::open() {
-  auto file = os::File::open(database_.path() + "-reserve", os::File::Use::read_and_write_or_create);
+  auto file = os::File::open(database_.path() + "-reserve", os::File::Use::read_and_write_or_create,
+                             os::rights_like(database_.path()));
   const auto facts = file ? file->facts() : std::nullopt;
   if (!facts) return;
   file_ = std::move(*file);

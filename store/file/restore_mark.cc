@@ -20,7 +20,8 @@ Result<void> RestoreMark::set() const {
                    fmt::format("{} is in use ({}), so nothing was declared: stop that process, and try again",
                                store_, holder_of(store_).value_or("open by another process")));
   const os::Folder folder = os::Folder::around(store_);
-  std::error_code error = exists() ? std::error_code() : folder.create(os::name_in_folder(path()));
+  std::error_code error =
+      exists() ? std::error_code() : folder.create(os::name_in_folder(path()), os::rights_like(store_));
   if (!error) error = folder.sync();
   if (!error) return {};
   return failure(os::is_lack_of_space(error) ? Errc::disk_full : Errc::storage,

@@ -20,7 +20,9 @@ Result<std::unique_ptr<SideFiles>> SideFilesOnDisk::open(const std::string& stor
     const std::string path = store + end;
     // Containers can share the files of an image. Opening such a file for writing copies it, and its change
     // time then shows that.
-    const auto open_it = [&] { return os::File::open(path, os::File::Use::read_and_write_or_create); };
+    const auto open_it = [&] {
+      return os::File::open(path, os::File::Use::read_and_write_or_create, os::rights_like(store));
+    };
     auto opened = open_it();
     // Replaces a file that belongs to another user. It proves nothing to us, but it must not stay as it is,
     // either.

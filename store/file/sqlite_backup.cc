@@ -17,7 +17,7 @@ constexpr int backup_step_pages = 256;
 Result<std::unique_ptr<Draft>> begin_backup_draft(const std::string& path) {
   for (const char* const end : {"", "-wal", "-journal", "-compact", "-compact-journal"})
     os::remove_file(path + ".part" + end);
-  return Draft::beside(path, backup_rights);
+  return Draft::beside(path, os::private_rights);
 }
 
 Result<std::unique_ptr<SqliteBackup>> SqliteBackup::begin(std::shared_ptr<SqliteStore> store, Engine& engine,

@@ -36,7 +36,10 @@ bool is_witness_name(std::string_view name, std::string_view prefix) {
 }  // namespace
 
 VoteWitness::VoteWitness(const std::string& path, std::uint64_t start)
-    : database_(os::name_in_folder(path)), folder_(os::Folder::around(path)), start_(start) {
+    : database_(os::name_in_folder(path)),
+      folder_(os::Folder::around(path)),
+      rights_(os::rights_like(path)),
+      start_(start) {
   modified_ = modification_time();
 }
 
@@ -75,7 +78,7 @@ Result<void> VoteWitness::begin(std::uint64_t state) {
   // The final name depends on the file, so the file begins under one that proves nothing.
   name_ = running_name({}, 0);
   // A power failure must not bring back the witness of the last close.
-  const auto made = !folder_.create(name_) && !folder_.sync() ? identity_of(name_) : std::nullopt;
+  const auto made = !folder_.create(name_, rights_) && !folder_.sync() ? identity_of(name_) : std::nullopt;
   if (!made) return give_up();
   identity_ = *made;
   phase_ = Phase::writing;

@@ -74,6 +74,7 @@ class VoteWitness {
 
   std::string database_;  // The name of the database in its folder.
   os::Folder folder_;
+  unsigned rights_;  // Of a new witness.
   std::uint64_t start_;
   std::uint64_t modified_ = 0;  // When the database was last written before this run.
   Phase phase_ = Phase::reading;

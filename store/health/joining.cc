@@ -27,10 +27,10 @@ bool any_transport(const Transports& transports, bool Surroundings::*fact) {
 bool has_mark_file(const std::string& path) { return !path.empty() && os::exists(path); }
 
 // After a failure, the next run at worst waits again: a disk that can't take a mark takes no data either.
-void set_mark_file(const std::string& path, bool is_set) {
+void set_mark_file(const std::string& path, bool is_set, const std::string& store) {
   if (path.empty() || os::exists(path) == is_set) return;
   if (is_set) {
-    static_cast<void>(os::File::open(path, os::File::Use::read_and_write_or_create));
+    static_cast<void>(os::File::open(path, os::File::Use::read_and_write_or_create, os::rights_like(store)));
   } else {
     static_cast<void>(os::remove_file(path));
   }
@@ -160,7 +160,7 @@ void Joining::handle_transport(const Surroundings& first, bool is_new) {
     return settle();
   }
   if (is_awaited() || (!is_new && !is_marked())) return;
-  set_mark_file(joining_mark_, true);
+  set_mark_file(joining_mark_, true, store_path_);
   state_ = State::loading;
   offers_.forget_sources();
   beginning_.reset();
@@ -224,7 +224,7 @@ void Joining::begin_cluster(bool was_ordered, Millis now) {
 void Joining::settle() {
   const bool was_ordered = beginning_ && beginning_->reason == ClusterBeginning::Reason::ordered;
   if (is_awaited() && !transports_.empty() && (was_ordered || around().bootstrap_after)) set_joined(true);
-  set_mark_file(joining_mark_, false);
+  set_mark_file(joining_mark_, false, store_path_);
   engine_.told().set(joining_fact, {});
   state_ = State::settled;
   offers_.end();
@@ -238,7 +238,7 @@ void Joining::mark_store() { engine_.told().set(joining_fact, lacks_data() ? "1"
 
 void Joining::set_joined(bool is_set) {
   has_joined_ = is_set;
-  set_mark_file(joined_mark_, is_set);
+  set_mark_file(joined_mark_, is_set, store_path_);
 }
 
 void Joining::tell(std::uint8_t stage) {

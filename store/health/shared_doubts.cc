@@ -36,7 +36,8 @@ void SharedDoubts::keep(HubDoubts doubts) {
   if (path.empty() || engine_.is_ephemeral() || std::exchange(kept_, doubts) == doubts) return;
   static_cast<void>(os::remove_file(path));
   if (!doubts.is_cut_off()) return;
-  if (const auto file = os::File::open(path, os::File::Use::create_new))
+  if (const auto file =
+          os::File::open(path, os::File::Use::create_new, os::rights_like(joining_.side_file(""))))
     file->write_beginning(HealthMessage{.kind = HealthMessage::Kind::doubts, .doubts = kept_}.body());
 }
 

@@ -270,9 +270,9 @@ OrError<FileIdentity> Folder::identity_of(const std::string& name) const {
   return FileIdentity{facts_from(file).device, file.st_ino};
 }
 
-std::error_code Folder::create(const std::string& name) const {
+std::error_code Folder::create(const std::string& name, unsigned rights) const {
   const int flags = flags_for(File::Use::create_new) | O_CLOEXEC;
-  const File file(::openat(folder_.descriptor_, name.c_str(), flags, 0644));
+  const File file(::openat(folder_.descriptor_, name.c_str(), flags, rights));
   return file.descriptor_ < 0 ? last_error() : std::error_code();
 }
 

@@ -50,12 +50,15 @@ struct FileIdentity {
   friend bool operator==(const FileIdentity&, const FileIdentity&) = default;
 };
 
+// The rights of a new file, as for chmod: only its owner may read and write it.
+inline constexpr unsigned private_rights = 0600;
+
 // An open file. Child processes don't inherit it.
 class SYNCLINE_EXPORT File {
  public:
   enum class Use { read, write, create_new, read_and_write_or_create };
 
-  static OrError<File> open(const std::string& path, Use use, unsigned rights = 0644);
+  static OrError<File> open(const std::string& path, Use use, unsigned rights = private_rights);
   // Makes a file in the folder of `path` that has no name. It vanishes when it is closed or the process ends.
   static OrError<File> open_unnamed(const std::string& path, unsigned rights);
   File() = default;
@@ -112,7 +115,7 @@ class Folder {
   // an open database can't lose its name.
   OrError<FileIdentity> identity_of(const std::string& name) const;
   // Makes an empty file. Fails if the name exists.
-  std::error_code create(const std::string& name) const;
+  std::error_code create(const std::string& name, unsigned rights) const;
   std::error_code rename(const std::string& from, const std::string& to) const;
   std::error_code remove(const std::string& name) const;
   // Waits until the names in the folder would survive a power failure.
@@ -137,6 +140,11 @@ std::optional<std::string> real_path(const std::string& path);
 // Like the next function, follows symbolic links.
 bool exists(const std::string& path);
 SYNCLINE_EXPORT std::optional<FileFacts> facts_of(const std::string& path);
+// Returns the rights for a new file that belongs to the store at `path`. They are private if there is none.
+inline unsigned rights_like(const std::string& path) {
+  const auto facts = facts_of(path);
+  return facts ? (facts->rights & 0666U) | private_rights : private_rights;
+}
 // Returns whether permissions keep this process from reading or writing the file, or from using the folder.
 bool is_denied(const std::string& path);
 // Replaces `to` if it exists.

@@ -265,8 +265,8 @@ OrError<FileIdentity> Folder::identity_of(const std::string& /*name*/) const {
   return tl::unexpected(error_ ? error_ : std::make_error_code(std::errc::not_supported));
 }
 
-std::error_code Folder::create(const std::string& name) const {
-  const auto file = File::open(path_in(folder_.descriptor_, name), File::Use::create_new);
+std::error_code Folder::create(const std::string& name, unsigned rights) const {
+  const auto file = File::open(path_in(folder_.descriptor_, name), File::Use::create_new, rights);
   return file ? std::error_code() : file.error();
 }
 

@@ -34,6 +34,7 @@ foreach(subject IN ITEMS advice config instances lost_folder manual old_peers ou
   program_test(service_${subject}_test ${subject}_test.py)
 endforeach()
 program_test(service_import_files_test import_files_test.py)
+program_test(service_accounts_test accounts_test.py)
 program_test(service_attachments_test attachments_test.py)
 program_test(service_authorities_test authorities_test.py)
 program_test(service_granted_files_test granted_files_test.py)

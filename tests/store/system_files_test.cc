@@ -49,8 +49,8 @@ TEST_F(SystemFiles, ErrorsHaveTheStandardsNames) {
 
 TEST_F(SystemFiles, AFolderListsRenamesAndRemoves) {
   const os::Folder here = os::Folder::around(path);
-  ASSERT_FALSE(here.create("old"));
-  ASSERT_FALSE(here.create(name));
+  ASSERT_FALSE(here.create("old", 0600));
+  ASSERT_FALSE(here.create(name, 0600));
   EXPECT_FALSE(here.rename("old", name)) << "it replaces the other file";
   EXPECT_FALSE(here.sync());
   EXPECT_THAT(here.names().value(), ElementsAre(name));

@@ -27,6 +27,7 @@ bool DeferredIo::has_work() const { has_no_file(); }
 os::OrError<os::File> os::File::open(const std::string&, Use, unsigned) { has_no_file(); }
 os::File::~File() { has_no_file(); }
 std::error_code os::File::write_at(std::int64_t, std::string_view) const { has_no_file(); }
+std::optional<os::FileFacts> os::facts_of(const std::string&) { has_no_file(); }
 bool os::exists(const std::string&) { has_no_file(); }
 std::error_code os::remove_file(const std::string&) { has_no_file(); }
 // NOLINTEND(readability-convert-member-functions-to-static,readability-named-parameter,performance-*)

@@ -107,6 +107,7 @@ FileFolder::FileFolder(FileOptions options, bool may_be_temporary)
       root_(options.folder.empty() ? std::string() : os::absolute_path(options.folder)) {}
 
 Result<void> FileFolder::claim(const std::string& store) {
+  rights_ = os::rights_like(store);
   owner_.set_store(store);
   if (auto taken = owner_.take(root()); !taken) return taken;
   if (exists()) watch_root();
@@ -259,7 +260,7 @@ Result<void> FileFolder::open(const FileJob& job, const std::string& path, FileJ
   take_progress(job.partial);  // The file may have changed since.
   result.length = std::min(length_on_disk(path), job.file.size);
   if (auto room = check_room(job.file.size - result.length + job.length); !room) return room;
-  const auto file = os::File::open(path, os::File::Use::read_and_write_or_create);
+  const auto file = os::File::open(path, os::File::Use::read_and_write_or_create, rights_);
   if (!file) return folder_failure("creating", path, file.error());
   return {};
 }
@@ -305,7 +306,9 @@ void FileFolder::sweep(std::chrono::milliseconds idle, bool all_drafts) {
 Result<void> FileFolder::put(const std::string& name, const std::string& path, std::uint64_t size) const {
   Result<void> done = storage_->put(name, path, size);
   // Without the mark, a run without the storage only makes the next one check all files.
-  if (done) static_cast<void>(os::File::open(root() + storage_mark, os::File::Use::read_and_write_or_create));
+  if (done)
+    static_cast<void>(
+        os::File::open(root() + storage_mark, os::File::Use::read_and_write_or_create, rights_));
   return done;
 }
 

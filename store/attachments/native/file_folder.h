@@ -18,6 +18,7 @@
 #include "store/attachments/native/folder_owner.h"
 #include "store/attachments/native/read_ahead.h"
 #include "store/file_storage.h"
+#include "store/system/files.h"
 #include "store/system/owned_name.h"
 #include "sync/attachments/file_job.h"
 #include "sync/attachments/sha256.h"
@@ -49,6 +50,8 @@ class FileFolder {
   // Returns the path, which is empty before a temporary folder is made.
   std::string root() const;
   bool exists() const;
+  // Returns the rights for a new file in the folder, which are those of the store.
+  unsigned rights() const { return rights_; }
   // Creates the folder if it is new, and returns its path.
   Result<std::string> make();
   // Like make(), and returns the path of a partial file or a draft.
@@ -112,6 +115,7 @@ class FileFolder {
   const bool is_temporary_;
   std::atomic<bool> is_interrupted_ = false;
   std::atomic<bool> is_hub_ = false;
+  std::atomic<unsigned> rights_ = os::private_rights;
   mutable FolderOwner owner_;
   ReadAhead read_ahead_;
   std::mutex making_;  // Held until a new folder is durable.

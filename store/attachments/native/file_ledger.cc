@@ -13,7 +13,9 @@ namespace {
 constexpr const char* ledger_name = "/files.db";
 constexpr std::int64_t ledger_format = 1;
 
-Result<Connection> open_ledger(const std::string& folder) {
+Result<Connection> open_ledger(const std::string& folder, unsigned rights) {
+  // SQLite would let all users read a new database. It reports a failure.
+  static_cast<void>(os::File::open(folder + ledger_name, os::File::Use::create_new, rights));
   Result<Connection> db = Connection::open(folder + ledger_name, {});
   if (!db) return db;
   const Result<std::int64_t> format = db->integer("PRAGMA user_version");
@@ -82,8 +84,8 @@ void add_ledger_row(const Statement& row, std::vector<FileRecord>& records) {
   std::memcpy(records.back().file.hash.data(), row.bytes(1).data(), sizeof(FileHash));
 }
 
-Result<void> read_ledger(const std::string& folder, std::vector<FileRecord>& records) {
-  Result<Connection> db = open_ledger(folder);
+Result<void> read_ledger(const std::string& folder, unsigned rights, std::vector<FileRecord>& records) {
+  Result<Connection> db = open_ledger(folder, rights);
   if (!db) return tl::unexpected(db.error());
   Result<Statement> rows = db->prepare("SELECT * FROM files");
   if (!rows) return tl::unexpected(rows.error());
@@ -94,8 +96,9 @@ Result<void> read_ledger(const std::string& folder, std::vector<FileRecord>& rec
 }
 
 // Closing the connection rolls a failed transaction back.
-Result<void> write_ledger(const std::string& folder, const std::map<FileId, FileRecord>& records) {
-  Result<Connection> db = open_ledger(folder);
+Result<void> write_ledger(const std::string& folder, unsigned rights,
+                          const std::map<FileId, FileRecord>& records) {
+  Result<Connection> db = open_ledger(folder, rights);
   if (!db) return tl::unexpected(db.error());
   Result<Statement> put = db->prepare("REPLACE INTO files VALUES(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)");
   Result<Statement> erase = db->prepare("DELETE FROM files WHERE keyspace = ? AND hash = ? AND size = ?");
@@ -118,9 +121,10 @@ Result<void> write_ledger(const std::string& folder, const std::map<FileId, File
 
 }  // namespace
 
-Result<std::vector<FileRecord>> FileLedger::load(const std::string& folder) {
+Result<std::vector<FileRecord>> FileLedger::load(const std::string& folder, unsigned rights) {
   std::vector<FileRecord> records;
-  const Result<void> read = os::exists(folder + ledger_name) ? read_ledger(folder, records) : Result<void>();
+  const Result<void> read =
+      os::exists(folder + ledger_name) ? read_ledger(folder, rights, records) : Result<void>();
   if (read) return records;
   if (read.error().code == Errc::damaged) static_cast<void>(os::remove_file(folder + ledger_name));
   return tl::unexpected(read.error());
@@ -130,8 +134,8 @@ void FileLedger::add(std::vector<FileRecord> records) {
   for (FileRecord& record : records) std::swap(unsaved_[record.file], record);
 }
 
-Result<void> FileLedger::save(const std::string& folder) {
-  Result<void> saved = write_ledger(folder, unsaved_);
+Result<void> FileLedger::save(const std::string& folder, unsigned rights) {
+  Result<void> saved = write_ledger(folder, rights, unsaved_);
   if (saved) unsaved_.clear();
   if (!saved && saved.error().code == Errc::damaged) static_cast<void>(os::remove_file(folder + ledger_name));
   return saved;

@@ -30,7 +30,7 @@ Result<void> FileWorkers::load(Millis scrub_period) {
   if (!folder_.exists() && !folder_.has_storage()) return {};
   folder_.sweep(std::chrono::hours(24), true);
   Result<std::vector<FileRecord>> records;
-  if (folder_.exists()) records = FileLedger::load(folder_.root());
+  if (folder_.exists()) records = FileLedger::load(folder_.root(), folder_.rights());
   if (!records && records.error().code == Errc::unsupported) return tl::unexpected(records.error());
   if (!records && records.error().code == Errc::damaged) {
     log_.write_now(LogLevel::warning,

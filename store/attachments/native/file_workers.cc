@@ -200,12 +200,12 @@ Result<void> FileWorkers::save_records() {
     }
     if (!ledger_.has_unsaved()) return {};
     const Result<std::string> path = folder_.make();
-    saved = path ? ledger_.save(*path) : tl::unexpected(path.error());
+    saved = path ? ledger_.save(*path, folder_.rights()) : tl::unexpected(path.error());
     if (path && !saved && saved.error().code == Errc::damaged) {  // The ledger has deleted its database.
       if (const auto lock = gate_.lock(); const FileExchange* const files = connector_.exchange())
         for (const FileId& file : files->stored())
           ledger_.add({files->record(file).value_or(FileRecord{file})});
-      saved = ledger_.save(*path);
+      saved = ledger_.save(*path, folder_.rights());
     }
   }
   if (saved) return saved;

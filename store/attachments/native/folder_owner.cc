@@ -41,7 +41,7 @@ Result<void> FolderOwner::take(const std::string& folder) {
     if (is_other_store(beside)) return foreign_folder(folder, beside);
   }
   const std::string path = *real + "/owner";
-  const auto file = os::File::open(path, os::File::Use::read_and_write_or_create);
+  const auto file = os::File::open(path, os::File::Use::read_and_write_or_create, os::rights_like(store_));
   if (!file) return {};  // A full disk must not keep the store closed. The next call tries again.
   auto lock = os::FileLock::take(path);
   if (!lock) return foreign_folder(folder, "another store that is open");

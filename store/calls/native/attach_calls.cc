@@ -51,7 +51,7 @@ class AttachmentWriter::Impl {
     const Result<std::string> path = workers_.folder().partial_path(draft_);
     if (!path) return tl::unexpected(path.error());
     if (auto room = workers_.folder().check_room(options_.size.value_or(0)); !room) return room;
-    auto file = os::File::open(*path, os::File::Use::create_new);
+    auto file = os::File::open(*path, os::File::Use::create_new, workers_.folder().rights());
     if (!file) return folder_failure("creating", *path, file.error());
     file_ = std::move(*file);
     path_ = *path;

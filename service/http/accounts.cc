@@ -1,0 +1,102 @@
+#include "service/http/accounts.h"
+
+#ifdef __linux__
+
+#include <grp.h>
+#include <linux/inet_diag.h>
+#include <linux/netlink.h>
+#include <linux/sock_diag.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <pwd.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <climits>
+#include <cstring>
+#include <optional>
+#include <span>
+#include <vector>
+
+namespace syncline::service {
+namespace {
+
+void copy_socket_end(const sockaddr_storage& end, __be16& port, std::span<__be32, 4> host) {
+  if (end.ss_family == AF_INET) {
+    const auto& address = reinterpret_cast<const sockaddr_in&>(end);
+    port = address.sin_port;
+    host[0] = address.sin_addr.s_addr;
+  } else {
+    const auto& address = reinterpret_cast<const sockaddr_in6&>(end);
+    port = address.sin6_port;
+    std::memcpy(host.data(), &address.sin6_addr, host.size_bytes());
+  }
+}
+
+// Asks the kernel for the socket at the other end, as sock_diag(7) describes it.
+std::optional<uid_t> owner_of_other_end(int socket) {
+  sockaddr_storage ours{};
+  sockaddr_storage theirs{};
+  socklen_t our_size = sizeof ours;
+  socklen_t their_size = sizeof theirs;
+  if (::getsockname(socket, reinterpret_cast<sockaddr*>(&ours), &our_size) != 0 ||
+      ::getpeername(socket, reinterpret_cast<sockaddr*>(&theirs), &their_size) != 0)
+    return std::nullopt;
+  struct {
+    nlmsghdr header;
+    inet_diag_req_v2 body;
+  } question{};
+  question.header.nlmsg_len = sizeof question;
+  question.header.nlmsg_type = SOCK_DIAG_BY_FAMILY;
+  question.header.nlmsg_flags = NLM_F_REQUEST;
+  question.body.sdiag_family = static_cast<__u8>(ours.ss_family);
+  question.body.sdiag_protocol = IPPROTO_TCP;
+  inet_diag_sockid& id = question.body.id;
+  id.idiag_cookie[0] = id.idiag_cookie[1] = INET_DIAG_NOCOOKIE;
+  copy_socket_end(theirs, id.idiag_sport, id.idiag_src);
+  copy_socket_end(ours, id.idiag_dport, id.idiag_dst);
+
+  struct {
+    nlmsghdr header;
+    inet_diag_msg body;
+  } answer{};
+  const int kernel = ::socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC, NETLINK_SOCK_DIAG);
+  if (kernel < 0) return std::nullopt;
+  const bool is_answered = ::send(kernel, &question, sizeof question, 0) > 0 &&
+                           ::recv(kernel, &answer, sizeof answer, MSG_DONTWAIT) == ssize_t{sizeof answer};
+  ::close(kernel);
+  if (!is_answered || answer.header.nlmsg_type != SOCK_DIAG_BY_FAMILY) return std::nullopt;
+  // A closed socket has no inode, and seems to be root's. Once it is gone, a listener may answer in its
+  // place.
+  if (answer.body.idiag_inode == 0 || answer.body.idiag_state == TCP_LISTEN) return std::nullopt;
+  return answer.body.idiag_uid;
+}
+
+bool is_in_own_group(uid_t user) {
+  constexpr std::size_t entry_bytes_max = std::size_t{16} * 1024;
+  std::vector<char> texts(entry_bytes_max);
+  passwd entry{};
+  passwd* found = nullptr;
+  if (::getpwuid_r(user, &entry, texts.data(), texts.size(), &found) != 0 || found == nullptr) return false;
+  int count = NGROUPS_MAX;
+  std::vector<gid_t> groups(NGROUPS_MAX);
+  if (::getgrouplist(entry.pw_name, entry.pw_gid, groups.data(), &count) < 0) return false;
+  groups.resize(static_cast<std::size_t>(count));
+  return std::ranges::count(groups, ::getegid()) > 0;
+}
+
+}  // namespace
+
+bool comes_from_own_account(int socket) {
+  const std::optional<uid_t> user = owner_of_other_end(socket);
+  return user && (*user == 0 || *user == ::geteuid() || is_in_own_group(*user));
+}
+
+}  // namespace syncline::service
+
+#else
+
+bool syncline::service::comes_from_own_account(int /*socket*/) { return false; }
+
+#endif
