@@ -73,7 +73,7 @@ syncline_library(net UMBRELLA
     login/own_token.cc
     login/own_token.h
     login/policy.cc
-    login/policy_warnings.cc
+    login/policy_mistakes.cc
     login/providers.cc
     login/providers.h
     login/refused_logins.cc

@@ -37,10 +37,11 @@ class SYNCLINE_EXPORT Policy {
   // Returns the values of a claim in a user's token.
   using Claims = std::function<std::vector<std::string>(std::string_view claim)>;
 
-  // Takes UTF-8 and UTF-16, with any line ends. Fails with `invalid_argument`, which names the line.
+  // Takes UTF-8 and UTF-16, with any line ends. Fails with `invalid_argument`, which names the line. Also
+  // refuses each line that can give more than was meant, such as a revocation with quotes.
   static Result<Policy> parse(std::string_view text);
-  // Returns a sentence about each line that was probably meant otherwise, such as one with quotes. Each
-  // begins with "line N: ". The lines count as they are written.
+  // Returns a sentence about each line that probably grants nothing, such as one with quotes. Each begins
+  // with "line N: ". The lines count as they are written.
   std::vector<std::string> warnings() const;
 
   // Returns what a node of this name may do. `writer` begins the ids of its actors.
@@ -68,6 +69,9 @@ class SYNCLINE_EXPORT Policy {
     // Returns what the line says about a name. `name` has the escapes of a policy.
     std::vector<AccessRules::Rule> rules_for(std::string_view name, const Claims& claims = {}) const;
   };
+
+  // Like warnings(), but for the lines that can give more than was meant.
+  std::vector<std::string> errors() const;
 
   std::vector<Line> lines_;
 };

@@ -96,7 +96,7 @@ Result<std::unique_ptr<Service>> Service::start(Replica& replica, ServiceOptions
   auto server = HttpServer::open(*server_options);
   if (!server) return tl::unexpected(server.error());
   daemon.server = std::move(*server);
-  auto node = Node::start(replica, daemon.node_options());
+  auto node = Entrance::start_node(replica, daemon.node_options());
   if (!node) return tl::unexpected(node.error());
   daemon.node = std::move(*node);
   if (const auto started = daemon.start_expiry(); !started) return tl::unexpected(started.error());
@@ -131,6 +131,7 @@ Result<std::vector<std::string>> Service::check(ServiceOptions options) {
   // An operator who prepares an upgrade learns of both faults at once.
   if (const auto safe = check_peers(daemon.options, {}); !safe)
     good = good ? safe : failure(good.error().code, good.error().detail + "; also, " + safe.error().detail);
+  if (good) good = daemon.write_rules.read().map([](const auto&) {});
   if (good) good = daemon.catalog.open();
   if (good) good = daemon.start_expiry();
   if (good) good = HttpServer::check(*server_options);

@@ -15,6 +15,9 @@ class Guests;
 class Roster;
 
 struct Entrance {
+  // Like Node::start(), for a server that may check the names of devices itself. So it leaves
+  // check_rules_bind() to the caller.
+  static Result<Node> start_node(Replica& replica, NodeOptions options);
   // The result lives as long as the node.
   static const Entrance& of(const Node& node);
 

@@ -1,9 +1,11 @@
 #include "net/policy.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <array>
+#include <charconv>
 #include <optional>
 #include <utility>
 
@@ -44,6 +46,22 @@ std::string spelled_in_policy(std::string_view name) {
   return name.starts_with(user_prefix) ? percent_escaped(name, "%*# ") : std::string(name);
 }
 
+// Undoes the escapes that spelled_in_policy() doesn't make. With them, a line can revoke an id such as "a,b".
+std::string without_optional_escapes(std::string_view names) {
+  std::string plain;
+  while (!names.empty()) {
+    const std::string_view digits = names.substr(1, 2);
+    unsigned char byte = 0;
+    const bool is_escape =
+        names.front() == '%' && digits.size() == 2 &&
+        std::from_chars(digits.data(), digits.data() + 2, byte, 16).ptr == digits.data() + 2;
+    plain += is_escape ? percent_escaped(std::string(1, static_cast<char>(byte)), "%*# ")
+                       : std::string(1, names.front());
+    names.remove_prefix(is_escape ? 3 : 1);
+  }
+  return plain;
+}
+
 // Returns the keyspaces of a rule, once for each combination of the values of its placeholders.
 std::vector<std::string> filled_in(const AccessRules::Rule& rule, const std::string& id,
                                    const Policy::Claims& claims) {
@@ -55,8 +73,6 @@ std::vector<std::string> filled_in(const AccessRules::Rule& rule, const std::str
     if (claims && !placeholder->is_user()) values = claims(placeholder->name);
     for (std::string& value : values) value = percent_escaped(value, "%*# /");
     if (placeholder->is_user()) values.push_back(id);
-    if (values.empty() && !placeholder->is_surely_claim())
-      values.push_back(fmt::format("{{{}}}", placeholder->name));
     if (heads.size() * values.size() > combinations_max) {
       if (rule.access != Access::none) return {};
       rest = std::string(placeholder->before) + '*';  // Shuts too much rather than too little.
@@ -109,11 +125,14 @@ Result<Policy> Policy::parse(std::string_view text) {
     if (!access) return wrong(fmt::format("'{}' isn't an access: use none, read, write or carry", parts[2]));
     policy.lines_.push_back({lines.number(), std::string(parts[0]), {std::string(parts[1]), *access}});
   }
+  if (const std::vector<std::string> errors = policy.errors(); !errors.empty())
+    return failure(Errc::invalid_argument, fmt::format("{}", fmt::join(errors, "; ")));
   return policy;
 }
 
 std::vector<AccessRules::Rule> Policy::Line::rules_for(std::string_view name, const Claims& claims) const {
-  if (!matches(names, name)) return {};
+  const bool has_escapes = names.starts_with(user_prefix) && names.find('%') != std::string::npos;
+  if (!(has_escapes ? matches(without_optional_escapes(names), name) : matches(names, name))) return {};
   if (!name.starts_with(user_prefix)) return {rule};
   // A line such as "user*" is about certificates, and "*" must not make each user an operator.
   const bool is_about_users = names.starts_with(user_prefix);

@@ -188,10 +188,15 @@ Node& Node::operator=(Node&&) noexcept = default;
 Node::~Node() = default;
 
 Result<Node> Node::start(Replica& replica, NodeOptions options) {
+  if (const auto bind = check_rules_bind(options); !bind) return tl::unexpected(bind.error());
+  return Entrance::start_node(replica, std::move(options));
+}
+
+Result<Node> Entrance::start_node(Replica& replica, NodeOptions options) {
   const bool expects_data = !options.join.empty() || !options.attach.empty() || options.bootstrap_after;
   const SharedReplica shared(replica);
   auto impl = checked(std::move(options)).and_then([&](NodeOptions good) {
-    return Dependent::launch<Impl>(shared, std::move(good));
+    return Dependent::launch<Node::Impl>(shared, std::move(good));
   });
   if (impl) return Node(std::move(*impl));
   if (expects_data && !shared.ended()) HealthAdmin(*shared).note_failed_start(impl.error());

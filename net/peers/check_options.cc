@@ -122,6 +122,11 @@ Result<NodeOptions> checked(NodeOptions options) {
     return bad("only a hub checks the tokens of users, and this is a device");
   if (options.security.takes_logins() && options.security.certificate.empty())
     return bad("a hub needs a certificate before users can send it their tokens");
+  if (const Security& security = options.security;
+      !security.enabled() && (!security.policy.empty() || !security.tokens.empty() || security.access))
+    return bad(
+        "a policy would bind nobody, because peers and callers prove no name here: add certificates, or a "
+        "daemon's tokens or logins; --dev is enough to try it");
   if (const std::string& grants = options.security.grants;
       !grants.empty() && (!is_agreed(grants) || grants == agreed_prefix || grants.size() > 255 ||
                           grants.find('*') != std::string::npos || grants.starts_with("agreed/syncline.")))
@@ -130,6 +135,17 @@ Result<NodeOptions> checked(NodeOptions options) {
     return failure(Errc::network, "the system has no random numbers");
   }
   return options;
+}
+
+Result<void> check_rules_bind(const NodeOptions& options) {
+  const Security& security = options.security;
+  if (security.rules.empty() || security.enabled() || !options.attach.empty()) return {};
+  const auto file = read_rules_file(security.rules);
+  if (!file) return tl::unexpected(file.error());
+  if (!WriteTerms(*file, {}).file()) return {};
+  return bad("the write rules in " + security.rules +
+             " would bind nobody, because peers and callers prove no name here: add certificates, or a "
+             "daemon's tokens or logins; --dev is enough to try them");
 }
 
 Result<std::shared_ptr<const TlsContext>> read_security(const NodeOptions& options) {

@@ -126,6 +126,18 @@ std::vector<std::string> Daemon::offered() const {
 }
 
 Result<void> Daemon::reload() {
+  Result<void> reloaded = read_files_again();
+  const std::lock_guard lock(reload_mutex_);
+  reload_failure_ = reloaded ? "" : reloaded.error().detail;
+  return reloaded;
+}
+
+std::string Daemon::reload_failure() const {
+  const std::lock_guard lock(reload_mutex_);
+  return reload_failure_;
+}
+
+Result<void> Daemon::read_files_again() {
   if (options.on_reload) options.on_reload();
   if (auto checked = bridges.check_files(); !checked) return checked;
   const auto file = write_rules.read();

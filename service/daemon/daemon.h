@@ -43,6 +43,8 @@ struct Daemon {
   std::vector<std::string> offered() const;
   // See Service::reload().
   Result<void> reload();
+  // Returns why the last reload has failed, or an empty text.
+  std::string reload_failure() const;
   // Returns a warning for each role in use that the file of the rules lacks now. Fails if that file is wrong.
   Result<std::vector<std::string>> lost_roles() const;
   void log_lost_roles() const;
@@ -102,6 +104,12 @@ struct Daemon {
   Prober prober{*this, replica.now().monotonic};
   WriteGate writes;
   std::mutex leaving;  // Held by begin_leaving().
+
+ private:
+  Result<void> read_files_again();
+
+  mutable std::mutex reload_mutex_;
+  std::string reload_failure_;
 };
 
 }  // namespace syncline::service

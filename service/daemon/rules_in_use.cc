@@ -6,6 +6,7 @@
 #include <set>
 #include <string>
 
+#include "net/peers/check_options.h"
 #include "net/tls/tls_context.h"
 
 namespace syncline::service {
@@ -35,7 +36,11 @@ Json key_rules_json(const RulesFile& file) {
 }  // namespace
 
 Result<RulesInUse::File> RulesInUse::read() const {
-  const std::string& name = options_.node.security.rules;
+  const Security& security = options_.node.security;
+  const bool has_tokens = !security.tokens.empty() || security.takes_logins();
+  if (const auto bind = has_tokens ? Result<void>() : check_rules_bind(options_.node); !bind)
+    return tl::unexpected(bind.error());
+  const std::string& name = security.rules;
   return name.empty() ? File() : read_rules_file(name);
 }
 

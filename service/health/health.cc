@@ -266,7 +266,7 @@ void Health::check_bridges() {
 }
 
 void Health::check_setup() {
-  std::vector<Remark> found = file_findings(daemon_.file_warnings(), call_.caller);
+  std::vector<Remark> found = file_findings(daemon_.file_warnings(), daemon_.reload_failure(), call_.caller);
   give_code(found, own_codes::configuration);
   if (call_.caller.is_operator || !call_.caller.proof.rules.is_limited()) {
     diagnose_logins(daemon_.gate.login_status(), daemon_.replica.now().wall, found);

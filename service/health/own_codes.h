@@ -22,7 +22,8 @@ constexpr std::string_view logins = "logins";
 // Remedy: Give each hub the same file as `--rules`, and run `syncline reload` there. Changed rules for expiry
 // need a restart. Write rules need devices that log in. See docs/users/rules.md#change-the-rules.
 constexpr std::string_view rules = "rules";
-// Warning: The policy, the tokens or the certificates have a suspicious entry, such as a line without effect.
+// Error or warning: The policy, the tokens or the certificates have a suspicious entry, such as a line that
+// grants nothing. If the last reload has failed, this is an error, and the old files are still in use.
 // Remedy: Correct the file that the finding names, and run `syncline reload`. See
 // docs/users/security.md#security-files.
 constexpr std::string_view configuration = "configuration";

@@ -34,9 +34,10 @@ bool read(std::string_view text) {
 std::string some_policy(sim::Rng& rng) {
   std::string text = "# name keyspaces access\n";
   for (std::uint64_t left = rng.below(6); left > 0; --left) {
-    for (const auto& words : {peer_names, keyspaces}) text += std::string(rng.pick(words)) + " ";
-    text += rng.pick(accesses);
-    text += "\n";
+    std::string longer = text;
+    for (const auto& words : {peer_names, keyspaces}) longer += std::string(rng.pick(words)) + " ";
+    longer += rng.pick(accesses);
+    if (Policy::parse(longer)) text = longer + "\n";
   }
   return text;
 }

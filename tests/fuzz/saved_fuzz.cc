@@ -55,6 +55,7 @@ bool read_saved_bytes(std::string_view bytes) {
 std::string some_saved_file(sim::Rng& rng) {
   static constexpr std::array texts = {
       "# name keyspaces access\ntill * write\ntill agreed/pay read\n* votes/* write\n",
+      "'till' shop,menu read\ntill agreed/pay read\ntill votes/* write\nphone/ada orders/ read\n",
       "'till' shop,menu none\nphone/* * carry\nphone/ada orders/ read\n",
       "Subject\n-----BEGIN CERTIFICATE-----\nMIIB\nAA==\n-----END CERTIFICATE-----\n",
       "-----BEGIN EC PRIVATE KEY-----\nProc-Type: 4,ENCRYPTED\n\nAAAA\n-----END EC PRIVATE KEY-----\n"};

@@ -29,13 +29,10 @@ TEST(AgreedPolicy, GivesVotesTheAccessOfTheirKeyspace_R_SEC_3) {
                                    {"till votes/k carry\ntill agreed/* none", none, none, 2},
                                    {"till * write\ntill votes/k none", write, none, 2},
                                    {"till agreed/k write\ntill votes/* read", write, read, 2},
-                                   {"till * write\ntill agreed/k read", write, write, 1},
                                    {"till * read\ntill votes/other write", read, read, 1},
                                    {"till * read\ntill votes/k write", read, write, 2},
-                                   {"till * write\ntill agreed/other read", write, write, 1},
                                    {"till agreed/* read\ntill agreed/k write", write, write, 2},
-                                   {"* agreed/* read\ntill * write", write, write, 2},
-                                   {"till * carry\ntill agreed/k read", carry, carry, 1}};
+                                   {"* agreed/* read\ntill * write", write, write, 2}};
   for (const Case& each : cases) {
     const Policy policy = *Policy::parse(each.policy);
     const AccessRules rules = policy.rules_for("till", false, {});
@@ -45,6 +42,12 @@ TEST(AgreedPolicy, GivesVotesTheAccessOfTheirKeyspace_R_SEC_3) {
     EXPECT_EQ(policy.check("till", false, "votes/k").access, each.votes) << each.policy;
     EXPECT_EQ(policy.check("till", false, "votes/k").line, each.line) << each.policy;
   }
+}
+
+TEST(AgreedPolicy, IsRefusedIfAReadCannotLowerAWiderLine_R_SEC_3) {
+  for (const char* const text : {"till * write\ntill agreed/k read", "till * write\ntill agreed/other read",
+                                 "till * carry\ntill agreed/k read"})
+    EXPECT_FALSE(Policy::parse(text)) << text;
 }
 
 TEST(AgreedPolicy, LetsNobodyConnectForVotesAlone_R_SEC_3) {

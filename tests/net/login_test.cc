@@ -277,9 +277,10 @@ TEST(Claims, AreFoundByNamePathOrPointerAndCanBeDemanded) {
 }
 
 TEST(UserPolicy, NeverTakesTheValueOfAClaimAsAPattern) {
-  const Policy policy = *Policy::parse("user:* org/{g} write\nuser:* {g} read\nuser:* own/{sub} write");
+  const Policy policy =
+      *Policy::parse("user:* org/{g} write\nuser:* syncline{g} read\nuser:* own/{sub} write");
   const auto groups = [](std::string_view) {
-    return std::vector<std::string>{"*", "notes/*", "*All Staff", "{user}", "syncline.members"};
+    return std::vector<std::string>{"*", "notes/*", "*All Staff", "{user}", ".members"};
   };
   const AccessRules rules = policy.rules_with_claims(groups, {}, "user:corp:ada", false, {});
   for (const char* const own :
@@ -289,14 +290,12 @@ TEST(UserPolicy, NeverTakesTheValueOfAClaimAsAPattern) {
     EXPECT_EQ(rules.ruling(foreign).access, Access::none) << foreign;
 }
 
-TEST(UserPolicy, TakesAWordInBracesForItselfUnlessItIsSurelyAClaim) {
+TEST(UserPolicy, TakesEachWordInBracesForAClaim) {
   for (const std::string word : {"6f9619ff-8b86", "acme", "org_id", "groups", "/acme"}) {
     const std::string keyspace = "tenant/{" + word + "}";
     const Policy policy = *Policy::parse("user:* " + keyspace + " write");
-    const bool is_literal = word == "6f9619ff-8b86" || word == "acme";
-    EXPECT_EQ(policy.check("user:ada", false, keyspace).access, is_literal ? Access::write : Access::none)
-        << word;
-    EXPECT_EQ(policy.warnings().size(), is_literal ? 1U : 0U) << word;
+    EXPECT_EQ(policy.check("user:ada", false, keyspace).access, Access::none) << word;
+    EXPECT_EQ(policy.warnings().size(), 0U) << word;
   }
 }
 
@@ -384,7 +383,7 @@ TEST(WebUrls, AreEncryptedOrOnThisMachine) {
 
 TEST(UserPolicy, GivesUsersNothingThatIsMeantForCertificates) {
   const Policy policy = *Policy::parse(
-      "user* payroll write\n* shop carry\nuser:root syncline.members carry\nuser:* {user} carry\n"
+      "user* payroll write\n* shop carry\nuser:root syncline.members carry\nuser:s* {user} carry\n"
       "user:a%23b menu read\nuser:%2A menu write\nphone/* notes/{user} read");
   const auto access = [&](std::string_view name, std::string_view keyspace) {
     return policy.check(name, false, keyspace).access;
@@ -399,10 +398,12 @@ TEST(UserPolicy, GivesUsersNothingThatIsMeantForCertificates) {
   EXPECT_EQ(access("phone/ada", "notes/{user}"), Access::read);
 }
 
-TEST(UserPolicy, WarnsOfLinesThatReachOtherUsers) {
-  const Policy policy =
-      *Policy::parse("user:* {user} read\nuser:* a/{user}* read\nuser:auth0|1 b/{user}/* write");
-  EXPECT_THAT(policy.warnings(), ElementsAre(HasSubstr("choose any keyspace"), HasSubstr("longer id")));
+TEST(UserPolicy, RefusesLinesThatReachOtherUsers) {
+  const auto policy =
+      Policy::parse("user:* {user} read\nuser:* a/{user}* read\nuser:auth0|1 b/{user}/* write");
+  ASSERT_FALSE(policy);
+  EXPECT_THAT(policy.error().detail,
+              ::testing::MatchesRegex("line 1: .*choose any keyspace.*; line 2: .*longer id[^;]*"));
 }
 
 // The examples of RFC 7515, A.3, and of RFC 8037, A.4.

@@ -66,7 +66,7 @@ TEST(SavedPolicy, IsRefusedIfLinesInAnotherEncodingWereAppended_R_SEC_3) {
   }
 }
 
-TEST(PolicyWarnings, NameTheLineThatWasProbablyMeantOtherwise) {
+TEST(PolicyMistakes, AreRefusedIfTheyCanGiveMoreThanWasMeant) {
   const std::vector<std::pair<std::string, std::string>> cases = {
       {"\"ada\" * none", "has quotes"},
       {"\u201cada\u201d * none", "has quotes"},
@@ -75,26 +75,50 @@ TEST(PolicyWarnings, NameTheLineThatWasProbablyMeantOtherwise) {
       {"ada shop;menu none", "looks like a list"},
       {"phone/? * none", "looks like a pattern"},
       {"phone/ * none", "ends with a slash"},
-      {"//ada * write", "looks like a comment"},
+      {"user:eve|user:bob * none", "looks like a list"},
       {"j\u00fcrgen * none", "matches no node"},
       {"ada caf\xe9 none", "isn't UTF-8"},
       {"ada sh\u200bop none", "invisible character"},
+      {"user:* notes/{user}* write", "longer id"},
+      {"user:* notes/{org}-{user} read", "longer values"},
+      {"* {user}/* write", "choose any keyspace"},
+      {"user:staff:* {groups} write", "choose any keyspace"},
+      {"user:* team/{nickname} none", "users can edit"},
+      {"phone/ada,phone/bob shop read", "no effect, because line 2 gives write"},
       {"phone/ada shop read", "no effect, because line 2 gives write"}};
   for (const auto& [line, words] : cases) {
     EXPECT_THAT(warnings_about("# Phones\nphone/* * write\n" + line),
-                ElementsAre(AllOf(StartsWith("line 3: "), HasSubstr(words))));
+                ElementsAre(AllOf(StartsWith("refused: line 3: "), HasSubstr(words))));
   }
+}
+
+TEST(PolicyMistakes, AreAllNamedAtOnce) {
+  EXPECT_THAT(warnings_about("'ada' * none\nbob shop read\neve, * none"),
+              ElementsAre(AllOf(StartsWith("refused: line 1: "), HasSubstr("; line 3: "))));
+}
+
+TEST(PolicyMistakes, AreWarningsIfTheyGrantNothing) {
+  for (const std::string line :
+       {"'ada' shop write", "ada,bob shop write", "ada shop/ read", "//ada * write", "//ada * none"})
+    EXPECT_THAT(warnings_about(line), ElementsAre(StartsWith("line 1: "))) << line;
+}
+
+TEST(PolicyMistakes, LeaveAWayToRevokeAnIdWithAComma) {
+  const Policy policy = Policy::parse("user:* shop write\nuser:cn=eve%2Cou=a%20b * none").value();
+  EXPECT_EQ(policy.check("user:cn=eve,ou=a b", false, "shop").access, Access::none);
+  EXPECT_EQ(policy.check("user:cn=eve%2Cou=a b", false, "shop").access, Access::write);
 }
 
 TEST(PolicyWarnings, LeaveOrdinaryPoliciesAlone) {
   EXPECT_THAT(warnings_about("phone/* * read\nphone/* orders write\nphone/ada * none\nphone/ada menu write\n"
+                             "hub-1 agreed/grants read\nuser:staff:* {user} write\n"
                              "till * write\ntill agreed/pay none\nhub-1 * carry\nbob bob's-caf\u00e9 read\n"),
               IsEmpty());
 }
 
 TEST(PolicyWarnings, AreCountedBeyondALimit) {
   std::string policy;
-  for (int i = 0; i < 100; ++i) policy += "'ada' * none\n";
+  for (int i = 0; i < 100; ++i) policy += "'ada' * read\n";
   const std::vector<std::string> warnings = warnings_about(policy);
   ASSERT_EQ(warnings.size(), LineWarnings::count_max + 1);
   EXPECT_EQ(warnings.back(), "line 21: further warnings begin here, 80 in all");
@@ -227,9 +251,22 @@ TEST_F(SavedFiles, ThatCannotBeReadAreNamedWithTheCause) {
               HasSubstr("(it has more than 64 MiB)"));
 }
 
+TEST_F(SavedFiles, ThatWouldBindNobodyKeepANodeFromStarting) {
+  Replica replica = Replica::open({}).value();
+  const std::string rules = file("rules", R"({"shop": {"keys": {"menu": {"write": ["*"]}}}})");
+  const auto nothing = [](std::string_view, std::string_view) { return Access::none; };
+  for (const Security& security : {Security{.policy = file("policy", "* shop read")},
+                                   Security{.access = nothing}, Security{.rules = rules}}) {
+    const auto node =
+        Node::start(replica, {.cluster = "test", .listen = "127.0.0.1:0", .security = security});
+    ASSERT_FALSE(node);
+    EXPECT_THAT(node.error().detail, HasSubstr("would bind nobody"));
+  }
+}
+
 TEST_F(SavedFiles, WarningsAreLoggedAndFollowTheFilesInUse) {
   Security security = good;
-  security.policy = file("policy", "\"ada\" * none\n");
+  security.policy = file("policy", "\"ada\" * read\n");
   test::Peer hub(secured(security));
   const std::string warning = security.policy + ", line 1: the name \"ada\" has quotes";
   EXPECT_TRUE(test::eventually([&] { return hub.log.count(LogLevel::warning, warning) == 1; }));

@@ -156,7 +156,7 @@ class Keys(Following, SecuredCase):
         self.assertEnds(carl, unknown)
         self.assertEnds(carl, denied)
 
-        self.set_policy(self.policy + "carl shop write\ncarl shop read\n", hub)
+        self.set_policy(self.policy + "carl shop write\ncarl menu/ read\n", hub)
         suspicious = advised(hub, "Correct the file")
         Path("policy.txt").write_text(self.policy + "carl shop write\n")
         run(hub, suspicious, "reload")

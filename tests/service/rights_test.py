@@ -75,10 +75,14 @@ class AgreedKeyspaces(Secured):
         checked = run("syncline-keys", "check", "policy.txt", "till", "votes/pay")
         self.assertEqual((checked.stdout, checked.stderr), ("read (line 2)\n", ""))
 
-    def test_read_under_a_general_write_gets_a_warning(self):
-        self.add_to_policy("till agreed/pay read\n")
+    def test_read_under_a_general_write_is_refused_and_an_error_until_the_next_reload(self):
+        Path("policy.txt").write_text(POLICY + "till agreed/pay read\n")
+        self.assertIn("line 3: it has no effect", self.daemon.cli("reload", "--json", status=2))
         self.assertEqual(self.write("agreed/pay"), 200)
-        self.assertIn("line 3: it has no effect", self.daemon.cli("doctor", status=1))
+        self.assertRegex(self.daemon.cli("doctor", status=1), "error: The last reload has failed")
+        self.assertNotIn("policy.txt", str(self.ask("till", "GET", "/v1/status").body))
+        self.add_to_policy("")
+        self.assertNotIn("reload", syncline("--data", "a", "doctor").stdout)
 
     def test_a_revoked_caller_cannot_keep_its_lease_through_another_keyspace(self):
         held = self.ask("till", "POST", "/v1/hold", keyspace="agreed/pay", key="lock", ttl="1h")
@@ -117,7 +121,7 @@ class Files(Secured):
                 self.assertEqual(syncline(*remote, "get", "shop", "k", SYNCLINE_TOKEN=token).stdout, "1\n")
 
     def test_a_suspicious_line_is_named_to_operators_only(self):
-        self.add_to_policy('"till" * none\n')
+        self.add_to_policy('"till" * read\n')
         warning = 'policy.txt, line 3: the name "till" has quotes'
         self.assertIn(warning, self.daemon.cli("doctor", status=1))
         self.assertIn(warning, run("syncline-keys", "check", "policy.txt", "till", "shop").stderr)

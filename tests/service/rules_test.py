@@ -81,12 +81,11 @@ class Callers(Case):
 
     def test_doctor_compares_hubs_and_a_wrong_file_changes_nothing(self) -> None:
         save({}, "other.json")
-        other = Daemon(self, "other", "--rules", "other.json", "--join", self.hub.address)
+        other = Daemon(self, "other", "--dev", "--rules", "other.json", "--join", self.hub.address)
         bare = Daemon(self, "bare", "--join", self.hub.address)
         eventually(lambda: f"other rules than this one: {other.address}" in findings(self.hub))
         eventually(lambda: f"any change of a device: {bare.address}" in findings(self.hub))
         self.assertIn("this one has none", findings(bare))
-        self.assertIn("write rules have no effect", findings(other))
         save(KEYS, "other.json")
         other.cli("reload")
         eventually(lambda: "other rules" not in findings(self.hub))
@@ -97,6 +96,30 @@ class Callers(Case):
         self.hub.cli("reload")
         self.assertTrue(self.ask("GET", "may-write", key="settings").body["may_write"])
         self.assertIn("still expire as before", findings(self.hub))
+
+
+class WithoutNames(Case):
+    def test_a_policy_or_write_rules_keep_the_daemon_from_starting(self) -> None:
+        save(KEYS)
+        Path("policy.txt").write_text("* shop read")
+        for line in ('rules = "app.json"', 'policy = "policy.txt"'):
+            Path("hub.toml").write_text(f'http = "127.0.0.1:0"\nlisten = "127.0.0.1:0"\n{line}')
+            for words in (["serve", "--config"], ["config", "check"]):
+                done = syncline(*words, "hub.toml")
+                self.assertEqual(done.returncode, 2, done)
+                self.assertRegex(done.stderr, "would bind nobody.* hub.toml, line 3")
+
+    def test_a_reload_adds_no_write_rules(self) -> None:
+        Path("app.json").write_text("{}")
+        hub = Daemon(self, "hub", "--rules", "app.json")
+        save(KEYS)
+        self.assertIn("would bind nobody", hub.cli("reload", "--json", status=2))
+
+    def test_a_hub_with_only_a_secret_warns_of_write_rules(self) -> None:
+        save(KEYS)
+        Path("secret").write_text("0123456789abcdef" * 4)
+        hub = Daemon(self, "hub", "--rules", "app.json", "--secret", "secret")
+        self.assertIn("write rules have no effect", findings(hub))
 
 
 class Devices(Case):

@@ -12,7 +12,9 @@ import { until } from './harness/until.mjs';
 /* global db, data, syncline, team */
 let site, browser;
 before(async () => {
-  site = await startSite({ policy: `${policy}\nuser:* {user} write`, rules });
+  const users = ['ada', 'bob', 'carl', 'dora', 'eve', 'full', 'golden', 'judy', 'tina'];
+  const own = users.map((user) => `user:${user} {user} write`);
+  site = await startSite({ policy: [policy, ...own].join('\n'), rules });
   browser = await launch();
 });
 afterEach(() => browser?.closeTabs());

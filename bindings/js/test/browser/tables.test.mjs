@@ -149,7 +149,7 @@ test('dropping, starting over and logging out remove stored tables, and rows nev
 });
 
 test('a removal, a deletion and a drop reach the lists and live queries of all tabs, also of new ones', async (t) => {
-  const shared = await startSite({ root, rules, policy: 'user:* {user} write' });
+  const shared = await startSite({ root, rules, policy: 'user:ada ada write\nuser:bob bob write' });
   t.after(shared.stop);
   const ada = await openDevice(t, shared, 'ada');
   const names = ['removed', 'deleted', 'dropped', 'stays'].map((id, at) => `team/ada/${at}-${id}`);

@@ -31,7 +31,11 @@ export async function startHub({ policy = 'user:* * write', origins = [], rules,
       return `${signed}.${sign(null, Buffer.from(signed), privateKey).toString('base64url')}`;
     },
 
-    setPolicy: (lines) => replace('policy.txt', `${lines}\nuser:observer * read\n`),
+    setPolicy(lines) {
+      // The hub refuses a line that gives less than a wider one.
+      const observer = lines.includes('user:* * write') ? '' : 'user:observer * read\n';
+      replace('policy.txt', `${lines}\n${observer}`);
+    },
     setRules: (content) => replace('rules.json', JSON.stringify(content)),
     signal: (name) => child.kill(name),
 

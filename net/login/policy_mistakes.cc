@@ -1,5 +1,5 @@
-// Finds the lines of a policy that are valid, but were probably meant otherwise. A revocation that matches
-// nobody would go unnoticed without them.
+// Finds the lines of a policy that were probably meant otherwise. Those that can give more access than was
+// meant are errors. The others are warnings, because refusing them would only cause an outage.
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -41,10 +41,13 @@ std::optional<std::string_view> doubt_about_word(std::string_view word) {
   return std::nullopt;
 }
 
+bool looks_like_comment(std::string_view names) {
+  return names.starts_with("//") || names.starts_with(';') || names.starts_with("--");
+}
+
 std::optional<std::string_view> doubt_about_names(std::string_view names) {
-  if (names.starts_with("//") || names.starts_with(';') || names.starts_with("--"))
-    return "looks like a comment, but comments begin with #";
   if (names.starts_with(user_prefix)) {
+    if (names.find(fmt::format("|{}", user_prefix)) != std::string_view::npos) return doubt_about_word(names);
     std::string plain(names);
     std::erase(plain, '|');  // Some logins have ids such as "auth0|123".
     return names == user_prefix ? "matches no user: add an id or a star" : doubt_about_word(plain);
@@ -55,30 +58,51 @@ std::optional<std::string_view> doubt_about_names(std::string_view names) {
   return "matches no node: a name has at most 64 letters, digits, '-', '.', '_' and '/'";
 }
 
-std::optional<std::string_view> doubt_about_placeholder(const Placeholder& placeholder) {
-  if (placeholder.before.empty())
+bool may_match_users(std::string_view names) { return names == "*" || names.starts_with(user_prefix); }
+
+// Returns how a placeholder can give a user the keyspaces of others, or let a user escape a revocation.
+std::optional<std::string_view> danger_of(const Placeholder& placeholder, std::string_view names,
+                                          Access access) {
+  if (is_edited_by_users(placeholder.name) || placeholder.name == "name" || placeholder.name == "nickname")
+    return "has a claim that users can edit: choose another one, or {user}";
+  if (access == Access::none) return std::nullopt;
+  // A line such as "user:staff:*" says how the id begins, and so how the keyspace does.
+  const bool begins_with_id =
+      placeholder.is_user() && names != "*" && names.substr(user_prefix.size()) != "*";
+  if (placeholder.before.empty() && !begins_with_id)
     return placeholder.is_user()
                ? "lets the id of a user choose any keyspace: begin it with a word, as in notes/{user}"
                : "lets a claim choose any keyspace: begin it with a word, as in team/{groups}";
   if (placeholder.after.find_first_of("*{") < placeholder.after.find('/'))
     return placeholder.is_user() ? "also matches those of users with a longer id: put a slash behind {user}"
                                  : "also matches those of longer values: put a slash behind the claim";
-  if (is_edited_by_users(placeholder.name) || placeholder.name == "name" || placeholder.name == "nickname")
-    return "has a claim that users can edit: choose another one, or {user}";
-  if (!placeholder.is_surely_claim())
-    return "has a word in braces, which stands for itself if a token has no such claim: for a claim, write "
-           "{/word}";
+  return std::nullopt;
+}
+
+std::optional<std::string_view> danger_of_keyspaces(std::string_view names, const AccessRules::Rule& rule) {
+  if (!may_match_users(names)) return std::nullopt;
+  std::string keyspaces = rule.keyspaces;
+  while (const auto placeholder = first_placeholder(keyspaces)) {
+    if (const auto danger = danger_of(*placeholder, names, rule.access)) return danger;
+    keyspaces = fmt::format("{}id{}", placeholder->before, placeholder->after);
+  }
   return std::nullopt;
 }
 
 std::optional<std::string_view> doubt_about_keyspaces(std::string_view names, std::string keyspaces) {
-  if (names != "*" && !names.starts_with(user_prefix)) return doubt_about_word(keyspaces);
+  if (!may_match_users(names)) return doubt_about_word(keyspaces);
   std::erase(keyspaces, '|');
-  while (const auto placeholder = first_placeholder(keyspaces)) {
-    if (const auto doubt = doubt_about_placeholder(*placeholder)) return doubt;
+  while (const auto placeholder = first_placeholder(keyspaces))
     keyspaces = fmt::format("{}id{}", placeholder->before, placeholder->after);
-  }
   return doubt_about_word(keyspaces);
+}
+
+// Returns why a line probably matches less than was meant.
+std::optional<std::string> doubt_about_line(std::string_view names, const std::string& keyspaces) {
+  if (const auto doubt = doubt_about_names(names)) return fmt::format("the name {} {}", names, *doubt);
+  if (const auto doubt = doubt_about_keyspaces(names, keyspaces))
+    return fmt::format("the keyspace {} {}", keyspaces, *doubt);
+  return std::nullopt;
 }
 
 // Calls `visit` for the entry of the pattern, and for those of all patterns that match more.
@@ -100,6 +124,19 @@ void for_each_including(const Map& by_pattern, std::string_view pattern, const V
 }  // namespace
 
 std::vector<std::string> Policy::warnings() const {
+  LineWarnings found;
+  for (const Line& line : lines_) {
+    if (looks_like_comment(line.names)) {
+      found.add(line.number,
+                fmt::format("the name {} looks like a comment, but comments begin with #", line.names));
+    } else if (const auto doubt = doubt_about_line(line.names, line.rule.keyspaces)) {
+      found.add(line.number, *doubt);
+    }
+  }
+  return found.texts();
+}
+
+std::vector<std::string> Policy::errors() const {
   // The line with the greatest access, by names and by keyspaces.
   std::map<std::string, std::map<std::string, const Line*>> greatest;
   for (const Line& line : lines_) {
@@ -122,11 +159,15 @@ std::vector<std::string> Policy::warnings() const {
   LineWarnings found;
   for (const Line& line : lines_) {
     const AccessRules::Rule& rule = line.rule;
-    if (const auto of_names = doubt_about_names(line.names)) {
-      found.add(line.number, fmt::format("the name {} {}", line.names, *of_names));
-    } else if (const auto of_keyspaces = doubt_about_keyspaces(line.names, rule.keyspaces)) {
-      found.add(line.number, fmt::format("the keyspace {} {}", rule.keyspaces, *of_keyspaces));
-    } else if (const Line* const other = rule.access == Access::none ? nullptr : stronger_than(line)) {
+    if (looks_like_comment(line.names)) continue;
+    const bool revokes = rule.access == Access::none;
+    // A limited hub gets the grants only by a line with their very name, so that line has an effect.
+    const bool names_grants = rule.keyspaces == "agreed/grants" && !line.names.starts_with(user_prefix);
+    if (const auto danger = danger_of_keyspaces(line.names, rule)) {
+      found.add(line.number, fmt::format("the keyspace {} {}", rule.keyspaces, *danger));
+    } else if (const auto doubt = revokes ? doubt_about_line(line.names, rule.keyspaces) : std::nullopt) {
+      found.add(line.number, *doubt);
+    } else if (const Line* const other = revokes || names_grants ? nullptr : stronger_than(line)) {
       found.add(line.number,
                 fmt::format("it has no effect, because line {} gives {} and the greatest access wins: remove "
                             "this line, or narrow that one",
