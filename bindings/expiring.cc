@@ -75,7 +75,7 @@ sl_code sl_expiry_is_over(sl_update* update, sl_text key, sl_expiry* expiry, int
 sl_code sl_expiry_put(sl_update* update, sl_text key, sl_expiry* expiry, sl_text json, int64_t ttl_ms) {
   return expiry_step(update, expiry, [&](Expiry& rules, Update& tx) {
     const auto edit = [&] { tx.doc(view(key)).identified_by(update->id_member).put(view(json)); };
-    rules.write(tx, view(key), edit, std::chrono::milliseconds(ttl_ms));
+    rules.replace(tx, view(key), edit, std::chrono::milliseconds(ttl_ms));
   });
 }
 

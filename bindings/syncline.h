@@ -606,7 +606,8 @@ sl_code sl_files(sl_replica* replica, sl_text keyspace, sl_bytes* json);
 sl_code sl_watch_files(sl_replica* replica, sl_watcher notify, void* context, sl_subscription** subscription);
 
 // ---- keys that expire; see docs/apps/expiry.md ----
-// A key is over once its deadline has come. All other functions show it until a sweep erases it.
+// A key is over once its deadline has come. From sl_expiry_start() to sl_expiry_stop(), all reads, updates
+// and queries of the replica treat it as absent. A new document under a rule with "at" then needs a deadline.
 
 // Starts to sweep by these JSON rules, on a thread of its own. The replica stays open until the stop.
 sl_code sl_expiry_start(sl_replica* replica, sl_text rules, sl_expiry** expiry);
@@ -618,8 +619,8 @@ sl_code sl_expiry_get(sl_keyspace* keyspace, sl_text key, sl_expiry* expiry, sl_
 sl_code sl_expiry_peek(sl_update* update, sl_text key, sl_expiry* expiry, sl_bytes* json);
 // Returns 1 if a key of any type is over. An absent document isn't.
 sl_code sl_expiry_is_over(sl_update* update, sl_text key, sl_expiry* expiry, int* is_over);
-// Puts a JSON object that lasts for at least `ttl_ms`. Fails the update with sl_invalid_argument unless that
-// is positive and at most 100 years, and the key has a rule with "at".
+// Puts a JSON object that ends in `ttl_ms`, whatever deadline it had. Fails the update with
+// sl_invalid_argument unless that is positive and at most 100 years, and the key has a rule with "at".
 sl_code sl_expiry_put(sl_update* update, sl_text key, sl_expiry* expiry, sl_text json, int64_t ttl_ms);
 // Makes a document last for at least `ttl_ms` from now on. Returns 0, and writes nothing, if it is absent or
 // over. Fails like sl_expiry_put().

@@ -104,6 +104,13 @@ inline std::string_view write_leaf_key(std::string& buffer, Place place, Type ty
   return out.view();
 }
 
+// Returns the escaped key that a leaf or a prefix starts with, or an empty view if it has no whole key.
+inline std::string_view escaped_key_of(std::string_view leaf) {
+  constexpr std::string_view end("\0\1", 2);
+  const std::size_t at = leaf.find(end);
+  return at == std::string_view::npos ? std::string_view() : leaf.substr(0, at + end.size());
+}
+
 // Finds the path element of a leaf whose type isn't a map of objects: the bytes after the leaf_prefix(),
 // which has `prefix_size` bytes. Unescapes it into `buffer` only if needed. Returns false if more elements
 // follow, or if `leaf` isn't a leaf key.

@@ -2256,7 +2256,7 @@ components:
     documentTtl:
       name: ttl
       in: query
-      description: Sets or renews the document's deadline. The keyspace needs a rule for expiry.
+      description: A put of the whole document sets its deadline. Other writes renew it. The key needs a rule for expiry.
       schema: {$ref: '#/components/schemas/Duration'}
     ifMatch:
       name: If-Match

@@ -159,6 +159,7 @@ void Database::close() {
 
 Result<void> Database::catch_up(std::chrono::milliseconds patience) {
   if (!copy_) return tables_closed();
+  copy_->note_time();
   if (copy_->is_current()) return {};
   const auto end = end_of_wait(patience);
   for (int steps = 1;; ++steps) {

@@ -27,6 +27,7 @@ StaleKeys::Options following(const Declaration& declaration, bool has_cursors, s
   }
   for (const DeclaredTable& table : declaration.tables()) options.prefixes.push_back(table.prefix);
   options.has_cursors = has_cursors;
+  options.hides_expired = true;
   options.wake = std::move(wake);
   return options;
 }

@@ -51,6 +51,8 @@ class TableCopy {
   State state() const { return state_; }
   bool is_current() const { return state_ == State::settled && !stale_.signs().has_keys; }
   const StaleSigns& signs() const { return stale_.signs(); }
+  // Makes is_current() false if a key has expired.
+  void note_time() { stale_.note_time(); }
 
   // Continues with the file if it is sound and fits, and begins an empty database otherwise.
   Result<void> open();

@@ -226,6 +226,8 @@ syncline_library(store UMBRELLA
     expiry/expiry.cc
     expiry/expiry_rules.cc
     expiry/expiry_rules.h
+    expiry/expiry_screens.cc
+    expiry/expiry_screens.h
     expiry/keyspace_sweep.cc
     expiry/keyspace_sweep.h
     expiry/keyspace_sweeps.cc
@@ -491,6 +493,7 @@ syncline_library(store UMBRELLA
     quorum/recovery.h
     reading/flat_documents.cc
     reading/flat_documents.h
+    reading/key_screens.h
     reading/leaf_group.cc
     reading/leaf_group.h
     reading/listed_leaves.h
@@ -533,6 +536,7 @@ syncline_library(store UMBRELLA
     watch/document_events.cc
     watch/document_events.h
     watch/grant_watch.h
+    watch/key_deadlines.h
     watch/notifier.cc
     watch/notifier.h
     watch/open_waits.cc

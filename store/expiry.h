@@ -4,8 +4,15 @@
 //   "/until"}}}})"); edge.update([&](auto& tx) { expiry->put(tx, "session/f3a9", R"({"user":"ada"})", 30min);
 //   });
 //
-// A key is over once this replica's clock has reached its deadline. It is erased only after the clocks of all
-// members have, so that no renewal is lost. Until then, plain reads, watchers and queries still show it.
+// A key is over once this replica's clock has reached its deadline. All reads, updates and queries of the
+// replica then treat it as absent. It is erased only after the clocks of all members have reached the
+// deadline, so that no renewal is lost. Until then, peers, backups and watchers still have it. So does
+// the first read of Keyspace::read_and_watch(), on which the events build.
+//
+// Each update of the replica follows these rules, and otherwise fails with `invalid_argument`:
+// - A new document under a rule with "at" needs a deadline.
+// - A write that names a deadline sets it, even an earlier one. A write that omits the deadline keeps it.
+// - A key with a time in its name takes no write after its deadline.
 #pragma once
 
 #include <absl/functional/function_ref.h>
@@ -45,35 +52,36 @@ class SYNCLINE_EXPORT Expiry {
  public:
   static constexpr std::chrono::hours ttl_max{100 * 365 * 24};
 
-  // Sweeps the keyspaces that the rules name, about once a second. Start it with the same rules on every hub.
-  // Uses a thread of its own, or Replica::run() with ReplicaOptions::host_runs. Fails with
-  // `invalid_argument`, which names the wrong rule, and with `limit` if the system has no further thread.
+  // Hides the expired keys of the keyspaces that the rules name, and sweeps them about once a second. Start
+  // it with the same rules on every hub. Uses a thread of its own, or Replica::run() with
+  // ReplicaOptions::host_runs. Fails with `invalid_argument`, which names the wrong rule, and with `limit` if
+  // the system has no further thread.
   static Result<Expiry> start(Replica& replica, std::string_view rules);
 
   Expiry(Expiry&&) noexcept;
   Expiry& operator=(Expiry&&) noexcept;
-  // Stops the sweeps.
+  // Stops the sweeps. The replica then shows expired keys again.
   ~Expiry();
 
   // Returns whether a rule names this keyspace.
   bool covers(std::string_view keyspace) const;
-  // Returns whether the key's deadline has come. Returns false for a key without one, such as an absent
-  // document. So read the key through the same Reader or Update.
+  // Returns whether the key's deadline has come. Returns false for a key without one, such as a document that
+  // was erased.
   bool is_over(Reader& reader, std::string_view key) const;
   bool is_over(Update& tx, std::string_view key) const;
 
-  // Puts a JSON object that lasts for at least `ttl`. Fails the update like write().
+  // Puts a JSON object that ends `ttl` from now, whatever deadline it had. Fails the update like write().
   void put(Update& tx, std::string_view key, std::string_view json, std::chrono::milliseconds ttl) const;
+  // Like put(), but calls `edit`, which writes the document through `tx`.
+  void replace(Update& tx, std::string_view key, absl::FunctionRef<void()> edit,
+               std::chrono::milliseconds ttl) const;
   // Makes a document last for at least `ttl` from now on. A concurrent erasure wins. Returns false, and
   // writes nothing, if the document is absent or over. Fails the update for a wrong `ttl` or key, like
   // write().
   bool renew(Update& tx, std::string_view key, std::chrono::milliseconds ttl) const;
-  // Calls `edit`, which writes to the key through `tx`. A document that is over is erased first. Any other
-  // keeps its deadline, unless `edit` or `ttl` gives it a later one.
-  //
-  // Fails the update with `invalid_argument` if the key is over and has its time in its name, or if it is
-  // over and `edit` doesn't create it again. With a `ttl`, also fails unless that is positive and at most
-  // `ttl_max`, and the key has a rule with "at".
+  // Calls `edit`, which writes to the key through `tx`. With a `ttl`, then renews the document like renew().
+  // Fails the update with `invalid_argument` unless the `ttl` is positive and at most `ttl_max`, and the key
+  // has a rule with "at".
   void write(Update& tx, std::string_view key, absl::FunctionRef<void()> edit,
              std::optional<std::chrono::milliseconds> ttl = std::nullopt) const;
 

@@ -1,6 +1,7 @@
 // Reads a keyspace at one moment.
 #pragma once
 
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -18,6 +19,7 @@
 namespace syncline {
 
 class Committer;
+class Reader;
 
 namespace detail {
 // Decides when a Reader pauses for other reads, or gives up.
@@ -45,6 +47,16 @@ class LeafFinder {
 
  protected:
   ~LeafFinder() = default;
+};
+
+// Hides whole keys from a Reader. Each `leaf` may also be a prefix, which isn't hidden without a whole key.
+class ReadScreen {
+ public:
+  virtual ~ReadScreen() = default;
+  // Returns true only if the leaf is known to be shown. Reads nothing, so a scan may call it.
+  virtual bool shows(std::string_view leaf) = 0;
+  // The reader shows all keys during this call.
+  virtual bool hides(Reader& reader, std::string_view leaf) = 0;
 };
 }  // namespace detail
 
@@ -89,10 +101,15 @@ class Reader {
   SYNCLINE_EXPORT Result<std::vector<std::string>> logged_changes_since(const Version& version) const;
   std::uint64_t repairs() const { return engine_.repairs(keyspace_) + engine_.restore_number(); }
 
+  // Makes the rest of this read show the keys that have expired, but aren't erased yet (store/expiry.h).
+  void show_expired() { screen_.reset(); }
+  // Returns whether the key with which this leaf or path begins is hidden, because it has expired.
+  bool hides(std::string_view leaf) const { return screen_ != nullptr && ask_screen(leaf); }
+
   // Calls see(const LiveDotView&) for each live dot of the leaf.
   template <class See>
   void for_each_live(std::string_view leaf, See&& see) {
-    if (!step() && !pause()) return;
+    if ((!step() && !pause()) || hides(leaf)) return;
     auto value = cached_ == nullptr ? engine_.find(keyspace_, leaf) : find_cached(leaf);
     if (!value) {
       fail(std::move(value.error()));
@@ -110,10 +127,10 @@ class Reader {
   // Like scan(), but starts at the first leaf that isn't below `from`. `from` must not be below `prefix`.
   template <class Visit>
   void scan_from(std::string_view prefix, std::string_view from, Visit&& visit) {
-    if (!may_search() || (!step() && !pause())) return;
+    if (!may_search() || (!step() && !pause()) || hides(prefix)) return;
     std::string paused_at;
     while (auto next = scan_part(prefix, from, visit)) {
-      if (!pause()) return;
+      if (!go_on_at(*next)) return;
       from = paused_at = std::move(*next);
     }
   }
@@ -124,7 +141,7 @@ class Reader {
 
   // Returns the index of the text or list with this leaf_prefix(). It is valid until the next call.
   const sequence::Index& index(std::string_view object) {
-    if (may_change(Cache::under_lock)) {
+    if (!hides(object) && may_change(Cache::under_lock)) {
       auto found = engine_.index(keyspace_, object);
       if (found) return **found;
       fail(std::move(found.error()));
@@ -140,6 +157,7 @@ class Reader {
   // Like Engine::kept_sum() and keep_sum().
   std::optional<counter::Sum> kept_sum(std::string_view object) const {
     if (!may_search()) return counter::Sum();
+    if (hides(object)) return std::nullopt;
     if (engine_.is_sum_behind(keyspace_, object) && !may_change(Cache::shared)) return counter::Sum();
     return engine_.kept_sum(keyspace_, object);
   }
@@ -156,14 +174,15 @@ class Reader {
  private:
   friend class Committer;
   friend class JudgeAccess;
+  friend class KeyScreens;
   friend class Keyspace;
   friend class detail::KeyCursor;
   using Cache = detail::ReadPacer::Cache;
 
   void need_log_since(const Version& version) const;
 
-  // Scans until a pause is due, and then returns the next leaf. No scan stays open during a pause, so a store
-  // needn't expect calls in the middle of one.
+  // Scans until a pause is due or the screen must read, and then returns the next leaf. No scan stays open
+  // during a pause, so a store needn't expect calls in the middle of one.
   template <class Visit>
   std::optional<std::string> scan_part(std::string_view prefix, std::string_view from, Visit& visit) {
     std::optional<std::string> next;
@@ -173,7 +192,8 @@ class Reader {
                                        [&](std::string_view leaf, std::string_view value) -> bool {
                                          if (!equal_bytes(leaf.substr(0, prefix.size()), prefix))
                                            return false;
-                                         if (is_paced && !count_leaf()) {
+                                         if ((screen_ != nullptr && !screen_->shows(leaf)) ||
+                                             (is_paced && !count_leaf())) {
                                            next = leaf;
                                            return false;
                                          }
@@ -183,6 +203,19 @@ class Reader {
     is_scanning_ = is_nested;
     if (!scanned) fail(std::move(scanned.error())), next.reset();
     return next;
+  }
+
+  // Prepares the next part of a scan, and moves `leaf` behind a hidden key. Returns false if the scan ends.
+  bool go_on_at(std::string& leaf) {
+    if (screen_ == nullptr || screen_->shows(leaf)) return pause();
+    if (ask_screen(leaf)) leaf = prefix_end(escaped_key_of(leaf));
+    return !error_;
+  }
+  [[gnu::noinline]] bool ask_screen(std::string_view leaf) const {
+    std::unique_ptr<detail::ReadScreen> screen = std::move(screen_);
+    const bool is_hidden = screen->hides(const_cast<Reader&>(*this), leaf);
+    screen_ = std::move(screen);
+    return is_hidden;
   }
 
   Result<std::optional<std::string_view>> find_cached(std::string_view leaf) const {
@@ -215,12 +248,13 @@ class Reader {
   std::vector<LiveDotView> live_;
   detail::ReadPacer* pacer_ = nullptr;
   const detail::LeafFinder* cached_ = nullptr;
+  mutable std::unique_ptr<detail::ReadScreen> screen_;  // Null unless keys of this keyspace can expire.
   Committer* log_loader_ = nullptr;
   std::size_t leaves_ = 0;
   bool is_scanning_ = false;
   std::string rendered_path_, rendered_json_;  // Of the document that a loop has yielded last.
   mutable std::optional<Error> error_;
-  std::unique_ptr<sequence::Index> empty_;  // Stands in for an index that the disk failed to give.
+  std::unique_ptr<sequence::Index> empty_;  // Stands in for an index that is hidden or unreadable.
 };
 
 static_assert(LeafReader<Reader>);

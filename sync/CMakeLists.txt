@@ -448,6 +448,7 @@ syncline_library(sync
     transaction/seed.cc
     transaction/transaction.cc
     transaction/transaction_scratch.h
+    transaction/update_screen.h
     transaction/work_of_others.cc
     transaction/work_of_others.h
   LINKS

@@ -35,6 +35,7 @@ class WriteCheck;
 }
 
 class KeyspaceState;
+class UpdateScreen;
 struct ActorPrefix;
 struct FoundLeaf;
 struct OpenKeyspace;
@@ -132,6 +133,15 @@ class SYNCLINE_EXPORT Transaction {
   // Makes the change take any key and any type in a judged keyspace, and add no edit record. The judge undoes
   // such a change, unless it is its own or changes nothing that is read.
   void make_no_edit_record();
+  // Hides keys from all reads, and checks the writes to them, as an Expiry needs. Call it before the first
+  // read or write.
+  void screen_by(std::unique_ptr<UpdateScreen> screen);
+  // Removes the screen, so that expired keys are read and written like others.
+  void show_expired();
+  // Returns whether the screen hides the key with which this leaf or path begins.
+  bool hides(std::string_view leaf) const;
+  // Announces that the key with this path, or its document, is about to be erased. Erases it if it is hidden.
+  void begin_erasure(std::string_view path);
   // Makes the transaction fail: it won't commit. Keeps only the first error.
   void fail(Error error);
   bool failed() const;
@@ -147,7 +157,14 @@ class SYNCLINE_EXPORT Transaction {
   Transaction(OpenKeyspace& keyspace, TransactionScratch& scratch, const ActorId& self, std::uint64_t hlc);
   Transaction(const Transaction&) = default;
 
+  class LiftedScreen;
+
   void end();
+  void screen_write(std::string_view leaf);
+  void finish_screen();
+  void scan_shown(
+      std::string_view prefix, std::string_view from,
+      absl::FunctionRef<bool(std::string_view leaf, std::span<const LiveDotView> live)> visit) const;
   Slot open_further(std::string_view leaf);
   Slot add_op(std::string_view leaf);
   void read_from_store(std::string_view leaf, FoundLeaf& found);

@@ -275,6 +275,7 @@ Result<void> TopicReader::apply(const rd_kafka_message_t& raw) {
   const std::string key = KafkaImport::place_key(message.topic, message.partition);
   bool is_new = false;
   const auto written = target_.update([&](Update& tx) {
+    tx.leaves().show_expired();  // A late message must not stop the import.
     // Another replica may have applied this message meanwhile, and sent us its effect.
     auto next = tx.at<Offset>(key);
     is_new = next.value().value_or(0) <= message.offset;

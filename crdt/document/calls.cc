@@ -180,6 +180,7 @@ void Writing::patch(std::string_view operations) const {
 
 bool Writing::erase() const {
   bool existed = false;
+  if (pointer_.empty()) sink_.begin_erasure(document_.path());
   edit("erase in", [&existed](Editor& editor, Steps steps) { existed = editor.erase(steps); });
   return existed;
 }

@@ -68,6 +68,8 @@ class SYNCLINE_EXPORT Sink : public Source {
   sequence::Index& index(std::string_view object) override = 0;
   virtual void fail(Error error) = 0;
   virtual bool failed() const = 0;
+  // Announces that the whole document with this path is about to be erased.
+  virtual void begin_erasure(std::string_view /*path*/) {}
   // The rows of a seed make its id, so a seed keeps the first rules: see docs/internals/documents.md.
   bool is_seed() const { return hlc() == 0; }
   // Returns how many bytes a change may have. A document that is used alone has no limit, but only a budget.
@@ -172,6 +174,9 @@ class SinkOf final : public Sink {
   sequence::Index& index(std::string_view object) override { return access_.index(object); }
   void fail(Error error) override { access_.fail(std::move(error)); }
   bool failed() const override { return access_.failed(); }
+  void begin_erasure([[maybe_unused]] std::string_view path) override {
+    if constexpr (requires { access_.begin_erasure(path); }) access_.begin_erasure(path);
+  }
   std::size_t change_bytes_max() const override {
     if constexpr (requires { access_.leaf_limits(); }) return access_.leaf_limits().change_bytes_max;
     return Sink::change_bytes_max();

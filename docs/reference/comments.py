@@ -36,7 +36,7 @@ HIDDEN = {
     "crdt/distribution.h": "bucket_of groups",
     "crdt/standalone.h": "state",
     "store/keyspace.h": "ask",
-    "store/reader.h": "Reader for_each_live scan scan_from step_back index",
+    "store/reader.h": "Reader hides for_each_live scan scan_from step_back index",
     "store/replica.h": """addresses_max addresses keep_addresses note_denied set_needs_login fate_of
         keep_unsaved borrow hand_in poll_event
         lend choose_feed take_arrivals is_refused take_file_bytes owes_grant_answer refuses send_addresses

@@ -48,10 +48,6 @@ struct Call {
     if (!found) throw missing_keyspace(name);
     return std::move(*found);
   }
-  // Returns whether a key has expired, and so counts as absent.
-  bool is_over(Reader& reader, std::string_view key) const {
-    return daemon.expiry && daemon.expiry->is_over(reader, key);
-  }
   // Returns what judges the caller's writes in the request's keyspace, or null if no rule binds them.
   std::shared_ptr<const rules::WriteCheck> judge() const;
   // Returns the refusal for a keyspace that isn't here, with the reason if one is known.

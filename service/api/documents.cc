@@ -36,7 +36,6 @@ Response get_document(const Call& call, const std::string& key) {
   or_refuse(document::parse_pointer(pointer));
   DocumentReading read;
   or_refuse(keyspace_to_read(call).read([&](Reader& reader) {
-    if (call.is_over(reader, key)) return;
     const auto place = reader.doc(key).at(pointer);
     if (!place.exists()) {
       read.types = types_at(reader, key);

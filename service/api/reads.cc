@@ -59,7 +59,6 @@ Response get_key(const Call& call, const Keyspace& keyspace, const std::string& 
   TaggedForm read;
   const auto text = path_asked(call, "spans"), list = path_asked(call, "items");
   or_refuse(keyspace.read([&](Reader& reader) {
-    if (call.is_over(reader, key)) return;
     read = tagged_form(reader, key, types_asked(call));
     if (read.form.is_null()) return;
     if (call.has("formats")) add_formats(reader, key, read.form);

@@ -32,10 +32,6 @@ Response post_actor(Call& call) {
 }
 
 Response get_rights(Call& call) {
-  const std::string key = call.required("key");
-  bool is_over = false;
-  or_refuse(call.keyspace().read([&](Reader& reader) { is_over = call.is_over(reader, key); }));
-  if (is_over) throw not_found(fmt::format("key \"{}\"", key));
   return {.body = or_refuse(operations::rights_json(call.keyspace(), counter_asked(call))) + "\n"};
 }
 

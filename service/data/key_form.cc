@@ -105,6 +105,8 @@ class PageFiller {
   PageFiller(Reader& reader, const PageQuery& query) : reader_(reader), query_(query), last_(query.after) {}
 
   KeyPage fill() && {
+    // The page skips expired keys itself, so that it can end among very many of them.
+    if (query_.expiry != nullptr) reader_.show_expired();
     do {
       const std::string first_key = last_.value_or("");
       for_each_group(

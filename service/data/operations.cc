@@ -202,11 +202,12 @@ bool Operations::expects_a_key() const {
                      [](const Condition& each) { return each.must_match && !each.tags.matches(""); });
 }
 
+bool Operations::Step::renews() const { return ttl && operation->others != operations::OtherTypes::replace; }
+
 bool Operations::Step::run(Update& update) const {
   if (!operation) return write(update), true;
   // A renewal after a logout must not make a session without a user.
-  const bool renews = ttl && operation->others != operations::OtherTypes::replace;
-  if (renews && !update.doc(operation->path.key()).exists() && !update.failed())
+  if (renews() && !update.doc(operation->path.key()).exists() && !update.failed())
     throw not_found(fmt::format("document \"{}\"", operation->path.key()));
   return operations::save(update.leaves(), *operation);
 }
@@ -221,13 +222,19 @@ bool Operations::Step::apply(Update& update, PlainPuts puts, const Expiry* expir
     const auto save = [&] { is_saved = run(update); };
     is_blind ? update.leaves().regardless_of_state(save) : save();
   };
-  expiry != nullptr&& key ? expiry->write(update, *key, edit, ttl) : edit();
+  if (!ttl || !key) {
+    edit();
+  } else if (renews()) {
+    expiry->write(update, *key, edit, ttl);
+  } else {
+    expiry->replace(update, *key, edit, *ttl);
+  }
   return is_saved;
 }
 
 bool Operations::apply(Update& update, PlainPuts puts, const Expiry* expiry) const {
   for (const auto& [key, tags, must_match] : conditions_) {
-    const std::string tag = expiry != nullptr && expiry->is_over(update, key) ? "" : key_tag(update, key);
+    const std::string tag = key_tag(update, key);
     if (must_match ? tags.matches(tag) : tag.empty() || !tags.matches(tag)) continue;
     const char* const reason = tag.empty()                       ? "doesn't exist"
                                : !must_match || tags.matches("") ? "exists already"

@@ -61,6 +61,7 @@ class Operations {
     bool is_plain_put = false;
     std::optional<operations::Operation> operation{};  // If set, it stands for `write`.
 
+    bool renews() const;
     bool apply(Update& update, PlainPuts puts, const Expiry* expiry) const;
     bool run(Update& update) const;
   };

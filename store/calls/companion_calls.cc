@@ -23,6 +23,21 @@ void CompanionHost::detach(const Companion& companion) const {
   state_->notifier.companions().detach(companion);
 }
 
+void CompanionHost::change_screens(
+    absl::FunctionRef<std::unique_ptr<KeyScreens>(const KeyScreens* present)> change) const {
+  const auto lock = state_->gate.lock();
+  if (lock.is_barred()) return;
+  const auto former = state_->keyspaces.replace_screens(change(state_->keyspaces.screens()));
+  if (lock.is_open())
+    state_->notifier.companions().for_each_set([&](StaleSet& set) { set.note_new_screens(former.get()); });
+}
+
+void CompanionHost::note_time() const {
+  auto lock = state_->gate.lock();
+  if (const auto access = lock.access())
+    state_->notifier.companions().for_each_set([&](StaleSet& set) { set.note_time(*access); });
+}
+
 std::string CompanionHost::store_path() const {
   const auto lock = state_->gate.lock();
   return store_path_of(state_->file);
@@ -61,7 +76,8 @@ void CompanionHost::log(LogLevel level, std::string_view text, std::string detai
 
 StaleKeys::StaleKeys(const CompanionHost& host, Options options)
     : state_(host.state_),
-      set_(std::make_unique<StaleSet>(std::move(options), signs_, state_->committer, state_->chores)) {}
+      set_(std::make_unique<StaleSet>(std::move(options), signs_, state_->committer, state_->chores,
+                                      state_->keyspaces)) {}
 
 StaleKeys::~StaleKeys() {
   auto lock = state_->gate.lock();
@@ -74,6 +90,15 @@ void StaleKeys::start(Cursors cursors) {
   if (!access) return set_->note_closed();
   set_->start(*access, std::move(cursors));
   state_->notifier.companions().add(*access, *set_);
+}
+
+void StaleKeys::note_time() {
+  const std::chrono::seconds shown = signs_.shown_time;
+  if (shown == std::chrono::seconds::min() ||
+      shown == std::chrono::floor<std::chrono::seconds>(state_->gate.now().wall))
+    return;
+  auto lock = state_->gate.lock();
+  if (const auto access = lock.access()) set_->note_time(*access);
 }
 
 Result<StaleKeys::Progress> StaleKeys::take(StaleKeyReader& reader, bool renews_cursors) {

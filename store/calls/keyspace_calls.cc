@@ -90,6 +90,8 @@ auto Keyspace::try_look(FairLock::Claims claims, Fn&& fn) const {
   LockedRead pacer(reading, claims);
   Reader reader(reading.engine(), *keyspace);
   if (os::has_threads) reader.pacer_ = &pacer;
+  if (const KeyScreens* const screens = slot_->screens())
+    screens->screen(reader, state_->keeper.wall_time(), {});
   if ((claims & FairLock::newest_state) != 0) state_->committer.lend_logs(reader);
   const Inside inside = reading.inside();
   // `fn` may destroy this handle.
@@ -127,12 +129,17 @@ bool Keyspace::try_without_lock(absl::FunctionRef<void(Reader&)> look_at) const 
   reader.pacer_ = &shared;
   if (cached.are_usable(*shared.engine(), slot_->view)) reader.cached_ = &cached;
   if (reader.cached_ == nullptr && !shared.engine()->can_share_reads(*keyspace)) return false;
+  if (const KeyScreens* const screens = slot_->screens())
+    screens->screen(reader, state_->keeper.wall_time(), {});
   look_at(reader);
   return !reader.error();
 }
 
 Result<void> detail::read_repeatable(const Keyspace& keyspace, absl::FunctionRef<void(Reader&)> look) {
-  if (!os::has_threads) return keyspace.read(look);
+  // A deadline needs the clock, and the app's own clock runs under the lock, like its other functions.
+  if (!os::has_threads ||
+      (keyspace.slot_->screens() != nullptr && keyspace.state_->keeper.has_clock_of_app()))
+    return keyspace.read(look);
   if (SharedRead::is_worth_trying(keyspace.state_->gate) && keyspace.try_without_lock(look)) return {};
   const auto under_lock = [look](const ReadAccess&, Reader& reader) { look(reader); };
   if (auto done = keyspace.try_look(FairLock::no_claims, under_lock)) return std::move(*done);

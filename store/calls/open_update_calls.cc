@@ -38,7 +38,7 @@ class OpenUpdate::Writing {
     lacks_data_ = updater_.lacks_data(*access, slot_);
     if (committer_.has_store()) long_write_.emplace(*access);
     bytes_before_ = access->engine().leaf_memory_bytes(slot_.keyspace(*access));
-    transaction_.emplace(access->engine().begin(slot_.keyspace(*access), {.wall = access->wall_time()}));
+    transaction_.emplace(Updater::begin(*access, slot_));
     return {};
   }
 

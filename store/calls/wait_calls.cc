@@ -25,6 +25,7 @@ AwaitedState condition_on(KeyspaceSlot& slot, Committer& committer,
     const ReadAccess view(access, slot.view);
     Reader reader(view.engine(), slot.keyspace(access));
     committer.lend_logs(reader);
+    if (const KeyScreens* const screens = slot.screens()) screens->screen(reader, access.wall_time(), {});
     const Inside inside = access.inside();
     const Result<bool> is_met = enough(reader);
     if (inside.has_nested_call()) return inside_error();

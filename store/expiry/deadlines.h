@@ -1,4 +1,5 @@
-// Reads the deadline of a key, and the marks of a keyspace. All times are whole seconds since 1970.
+// Reads and writes the deadline of a key, and the marks of a keyspace. All times are whole seconds since
+// 1970.
 //
 // Internal to store/.
 #pragma once
@@ -15,6 +16,7 @@
 
 #include "crdt/bytes.h"
 #include "crdt/document/json_scalars.h"
+#include "fmt/core.h"
 #include "store/expiry/expiry_rules.h"
 #include "store/update.h"
 #include "sync/names/expiry_marks.h"
@@ -47,6 +49,16 @@ std::optional<seconds> deadline_of(Source& source, const ExpiryRule& rule, std::
     greatest =
         std::max(greatest, time_in(document::value_of(lost.json).value_or(Value())).value_or(greatest));
   return greatest;
+}
+
+inline void set_deadline(Update& tx, const ExpiryRule& rule, std::string_view key, seconds deadline) {
+  for (std::size_t end = rule.at.find('/', 1); end != std::string::npos; end = rule.at.find('/', end + 1))
+    if (DocumentWriter parent = tx.doc(key).at(rule.at.substr(0, end)); !parent.exists()) parent.put("{}");
+  tx.doc(key).at(rule.at).set(std::int64_t{deadline.count()});
+}
+
+inline void refuse_key(Update& tx, std::string_view key, std::string_view why) {
+  tx.fail({Errc::invalid_argument, fmt::format("the key \"{}\" {}", key, why)});
 }
 
 // The time that each hub last wrote into a keyspace. All its earlier renewals have arrived, too (I10).

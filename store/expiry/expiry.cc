@@ -7,7 +7,6 @@
 
 #include "fmt/format.h"
 #include "store/expiry/sweeper.h"
-#include "store/reading/leaf_group.h"
 
 namespace syncline {
 namespace expiring {
@@ -16,10 +15,6 @@ namespace {
 template <class Source>
 bool has_ended(Source& source, const ExpiryRule& rule, std::string_view key, seconds now) {
   return deadline_of(source, rule, key, now).value_or(seconds::max()) <= now;
-}
-
-void refuse_key(Update& tx, std::string_view key, std::string_view why) {
-  tx.fail({Errc::invalid_argument, fmt::format("the key \"{}\" {}", key, why)});
 }
 
 // Returns the deadline that a ttl asks for. Fails the update if the key can't have it.
@@ -34,10 +29,7 @@ seconds deadline_after(Update& tx, const ExpiryRule* rule, std::string_view key,
 }
 
 void raise_deadline(Update& tx, const ExpiryRule& rule, std::string_view key, seconds least) {
-  if (tx.failed() || deadline_of(tx, rule, key) >= least) return;
-  for (std::size_t end = rule.at.find('/', 1); end != std::string::npos; end = rule.at.find('/', end + 1))
-    if (DocumentWriter parent = tx.doc(key).at(rule.at.substr(0, end)); !parent.exists()) parent.put("{}");
-  tx.doc(key).at(rule.at).set(std::int64_t{least.count()});
+  if (!tx.failed() && deadline_of(tx, rule, key) < least) set_deadline(tx, rule, key, least);
 }
 
 }  // namespace
@@ -75,18 +67,29 @@ bool Expiry::covers(std::string_view keyspace) const { return impl_ && impl_->ru
 
 bool Expiry::is_over(Reader& reader, std::string_view key) const {
   const ExpiryRule* const rule = impl_ ? impl_->rules().find(reader.keyspace_name(), key) : nullptr;
-  return rule != nullptr && expiring::has_ended(reader, *rule, key, impl_->now());
+  return rule != nullptr &&
+         (reader.hides(Place(key).path()) || expiring::has_ended(reader, *rule, key, impl_->now()));
 }
 
 bool Expiry::is_over(Update& tx, std::string_view key) const {
   const ExpiryRule* const rule = impl_ ? impl_->rule_for(tx, key) : nullptr;
-  return rule != nullptr && expiring::has_ended(tx, *rule, key, impl_->now());
+  return rule != nullptr &&
+         (tx.leaves().hides(Place(key).path()) || expiring::has_ended(tx, *rule, key, impl_->now()));
 }
 
 void Expiry::put(Update& tx, std::string_view key, std::string_view json,
                  std::chrono::milliseconds ttl) const {
-  const auto edit = [&] { tx.doc(key).put(json); };
-  write(tx, key, edit, ttl);
+  replace(
+      tx, key, [&] { tx.doc(key).put(json); }, ttl);
+}
+
+void Expiry::replace(Update& tx, std::string_view key, absl::FunctionRef<void()> edit,
+                     std::chrono::milliseconds ttl) const {
+  if (!Impl::may_write(impl_.get(), tx)) return;
+  const ExpiryRule* const rule = impl_->rule_for(tx, key);
+  const std::chrono::seconds deadline = expiring::deadline_after(tx, rule, key, ttl, impl_->now());
+  if (!tx.failed()) edit();
+  if (!tx.failed() && tx.doc(key).exists()) expiring::set_deadline(tx, *rule, key, deadline);
 }
 
 bool Expiry::renew(Update& tx, std::string_view key, std::chrono::milliseconds ttl) const {
@@ -101,25 +104,16 @@ bool Expiry::renew(Update& tx, std::string_view key, std::chrono::milliseconds t
 
 void Expiry::write(Update& tx, std::string_view key, absl::FunctionRef<void()> edit,
                    std::optional<std::chrono::milliseconds> ttl) const {
-  constexpr std::chrono::seconds none = std::chrono::seconds::min();
   if (!Impl::may_write(impl_.get(), tx)) return;
+  if (!ttl) return edit();
   const ExpiryRule* const rule = impl_->rule_for(tx, key);
-  if (rule == nullptr && !ttl) return edit();
-  const std::chrono::seconds now = impl_->now();
-  const std::chrono::seconds asked = ttl ? expiring::deadline_after(tx, rule, key, *ttl, now) : none;
+  const std::chrono::seconds asked = expiring::deadline_after(tx, rule, key, *ttl, impl_->now());
   if (tx.failed()) return;
-  const std::chrono::seconds before = expiring::deadline_of(tx, *rule, key).value_or(none);
-  const bool was_over = before != none && before <= now;
-  if (rule->at.empty())
-    return was_over ? expiring::refuse_key(tx, key, "has expired: use a key with a later time") : edit();
-  // Writing only what differs would leave the old marker, which a concurrent sweep removes.
-  if (was_over) tx.erase(key);
+  const std::chrono::seconds before = expiring::deadline_of(tx, *rule, key).value_or(asked);
   edit();
-  // Only a new value may replace the key, because another hub may have renewed it.
-  if (was_over && types_at(tx.leaves(), key).empty())
-    return expiring::refuse_key(tx, key, "has expired: put it again");
-  const std::chrono::seconds least = was_over ? asked : std::max(asked, before);
-  if (least != none && tx.doc(key).exists()) expiring::raise_deadline(tx, *rule, key, least);
+  if (!tx.doc(key).exists()) return;
+  const std::chrono::seconds kept = expiring::deadline_of(tx, *rule, key).value_or(before);
+  expiring::raise_deadline(tx, *rule, key, std::max(asked, kept));
 }
 
 Result<std::uint64_t> Expiry::sweep() {

@@ -211,6 +211,7 @@ Result<std::uint64_t> KeyspaceSweep::walk(const SweepRound& round, Ruled& ruled,
   for (bool has_more = true; std::exchange(has_more, false) && !round.stops;) {
     std::vector<std::string> due;
     Result<void> done = keyspace_.read([&](Reader& reader) {
+      reader.show_expired();
       const seconds erased_until = horizons(ClockMarks::read(reader), now).of(rule);
       std::size_t seen = 0;
       const auto visit = [&](const LeafGroup& group) {
@@ -248,6 +249,7 @@ Result<void> KeyspaceSweep::erase(const SweepRound& round, Ruled& ruled,
   for (auto key = keys.begin(); key != keys.end();) {
     std::uint64_t erased = 0;
     const auto written = keyspace_.update([&](Update& tx) {
+      tx.leaves().show_expired();
       const seconds until = horizons(ClockMarks::read(tx.leaves()), round.host.seconds_inside()).of(rule);
       const std::size_t room_max = std::min(change_bytes, tx.leaves().leaf_limits().change_bytes_max / 2 + 1);
       // Only a large key is erased in parts. A document ends with its first leaf.

@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_join.h"
 #include "fmt/core.h"
+#include "store/expiry/expiry_screens.h"
 #include "store/health/diagnosis.h"
 #include "store/health/words.h"
 
@@ -34,6 +35,7 @@ const HealthFacts::LinkedHub* slowest_of_minority(const std::vector<HealthFacts:
 
 Result<void> Sweeper::start() {
   if (auto outside = host_.check_outside(); !outside) return outside;
+  host_.change_screens([this](const KeyScreens* present) { return ExpiryScreens::with(present, rules_); });
   keyspaces_.emplace(host_, rules_);
   started_ = host_.now();
   lone_clock_ = LoneClock(replica()->now().monotonic);
@@ -59,6 +61,7 @@ void Sweeper::shut_down() {
   }
   stopped_.notify_all();
   host_.detach(*this);
+  host_.change_screens([this](const KeyScreens* present) { return ExpiryScreens::without(present, rules_); });
   thread_.wait();
   if (const auto round = round_mutex_.take()) keyspaces_.reset();
 }
@@ -72,6 +75,7 @@ Result<std::uint64_t> Sweeper::sweep(bool may_rest) {
   const auto lock = round_mutex_.take();
   if (!lock) return failure(Errc::invalid_argument, "a watcher of a sweep can't begin another");
   if (stops_) return tl::unexpected(stopped_error());
+  host_.note_time();
   const std::string self = replica()->member_id();
   const HealthAdmin health(*replica());
   const bool is_ephemeral = health.is_ephemeral();

@@ -40,7 +40,8 @@ class KeyspaceTrial {
 };
 
 Result<Version> apply_first_change(const WriteAccess& access, const Links& links, KeyspaceState& keyspace,
-                                   std::string_view name, const KeyspaceAdmin::FirstChange& change) {
+                                   std::string_view name, const KeyspaceAdmin::FirstChange& change,
+                                   const KeyScreens* screens) {
   const auto write = [&](Transaction& transaction) { write_inside(access, transaction, change.write); };
   const LongWrite long_write(access);
   if (change.is_seed) {
@@ -49,6 +50,7 @@ Result<Version> apply_first_change(const WriteAccess& access, const Links& links
   }
   const bool lacks_data = awaits_former_data(access, links, name);
   Transaction transaction = access.engine().begin(keyspace, {.wall = access.wall_time()});
+  if (screens != nullptr) screens->screen(transaction, access.wall_time());
   write(transaction);
   if (lacks_data) return commit_without_former_data(access.engine(), name, std::move(transaction));
   return access.engine().commit(std::move(transaction));
@@ -65,7 +67,7 @@ Result<Version> create_on_trial(WriteAccess access, Committer& committer, SlotTa
   const auto keyspace = access.engine().begin_trial(name);
   if (!keyspace) return tl::unexpected(keyspace.error());
   std::optional<KeyspaceTrial> trial(std::in_place, access, keyspaces, links, name);
-  Result<Version> written = apply_first_change(access, links, **keyspace, name, change);
+  Result<Version> written = apply_first_change(access, links, **keyspace, name, change, keyspaces.screens());
   if (!written) return written;
   KeyspaceSlot& slot = keyspaces.slot(name);
   // Once hubs have the new keyspace, they no longer show that the former one is gone.

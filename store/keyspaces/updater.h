@@ -55,10 +55,17 @@ class Updater {
   bool lacks_data(const WriteAccess& access, KeyspaceSlot& slot) const {
     return !slot.is_whole && begin_without_former_data(access, links_, committer_, slot);
   }
+  // Begins the transaction of an update, which sees no expired keys.
+  [[gnu::always_inline]] static Transaction begin(const WriteAccess& access, const KeyspaceSlot& slot) {
+    const std::chrono::milliseconds wall = access.wall_time();
+    Transaction transaction = access.engine().begin(slot.keyspace(access), {.wall = wall});
+    if (const KeyScreens* const screens = slot.screens()) screens->screen(transaction, wall);
+    return transaction;
+  }
   // Runs `write`, and applies what it wrote.
   [[gnu::always_inline]] Result<Version> run(const WriteAccess& access, KeyspaceSlot& slot, Write write) {
     const bool is_partial = lacks_data(access, slot);
-    Transaction transaction = access.engine().begin(slot.keyspace(access), {.wall = access.wall_time()});
+    Transaction transaction = begin(access, slot);
     write_inside(access, transaction, write);
     return apply(access, slot, std::move(transaction), is_partial);
   }

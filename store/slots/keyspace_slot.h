@@ -13,6 +13,7 @@
 #include "store/access/read_access.h"
 #include "store/callbacks/watch_queue.h"
 #include "store/commit/update_tokens.h"
+#include "store/reading/key_screens.h"
 #include "store/slots/collecting_walk.h"
 #include "store/slots/seen_leases.h"
 
@@ -42,6 +43,9 @@ struct KeyspaceSlot {
   }
   const Error& problem() const { return problem_; }
 
+  // Returns what hides expired keys from the app's reads and updates. Returns null if no key can expire here.
+  const KeyScreens* screens() const { return screens_.load(std::memory_order_acquire); }
+
   // Changes when the keyspace is dropped, so that older tokens become void.
   UpdateTokens::Life life() const { return life_; }
   // Returns why updates that had already returned were undone, but only once.
@@ -64,6 +68,7 @@ struct KeyspaceSlot {
   KeyspaceState* find_in(Engine* engine);
 
   std::atomic<KeyspaceState*> keyspace_ = nullptr;  // A reader under the lock may set it beside shared ones.
+  std::atomic<const KeyScreens*> screens_ = nullptr;
   Error problem_{Errc::closed, "the keyspace isn't open"};
   UpdateTokens::Life life_;
   std::optional<Error> undone_;

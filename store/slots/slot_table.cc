@@ -25,7 +25,20 @@ Error aside_error() {
 KeyspaceSlot& SlotTable::slot(std::string_view name) {
   if (KeyspaceSlot* const found = find_slot(name)) return *found;
   const UpdateTokens::Life life = committer_.tokens().begin_life();
-  return slots_.try_emplace(std::string(name), name, committer_.view_of(name), life).first->second;
+  KeyspaceSlot& made =
+      slots_.try_emplace(std::string(name), name, committer_.view_of(name), life).first->second;
+  assign_screens(made);
+  return made;
+}
+
+void SlotTable::assign_screens(KeyspaceSlot& slot) const {
+  slot.screens_ = screens_ && screens_->covers(slot.name, {}) ? screens_.get() : nullptr;
+}
+
+std::unique_ptr<KeyScreens> SlotTable::replace_screens(std::unique_ptr<KeyScreens> screens) {
+  screens_.swap(screens);
+  for (auto& [name, slot] : slots_) assign_screens(slot);
+  return screens;
 }
 
 KeyspaceSlot* SlotTable::find_slot(std::string_view name) {

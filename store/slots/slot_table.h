@@ -5,6 +5,7 @@
 
 #include <functional>
 #include <map>
+#include <memory>
 #include <span>
 #include <string>
 #include <string_view>
@@ -47,6 +48,12 @@ class SlotTable {
   // Ends all handles and their watches.
   void close();
 
+  // ---- expired keys ----
+  // Returns null unless an Expiry runs.
+  const KeyScreens* screens() const { return screens_.get(); }
+  // Gives the screens, which may be null, to all slots that they cover. Returns the former ones.
+  std::unique_ptr<KeyScreens> replace_screens(std::unique_ptr<KeyScreens> screens);
+
   // ---- tokens ----
   const UpdateTokens& tokens() const { return committer_.tokens(); }
   // Remembers the token of an update. The next record takes it along.
@@ -56,9 +63,12 @@ class SlotTable {
   std::vector<TokenRecord> valid_tokens() const;
 
  private:
+  void assign_screens(KeyspaceSlot& slot) const;
+
   Committer& committer_;
   Links& links_;
   std::map<std::string, KeyspaceSlot, std::less<>> slots_;
+  std::unique_ptr<KeyScreens> screens_;
 };
 
 }  // namespace syncline

@@ -9,11 +9,14 @@
 #include <string>
 #include <string_view>
 
+#include "absl/functional/function_ref.h"
 #include "crdt/error.h"
 #include "crdt/export.h"
 #include "store/replica.h"
 
 namespace syncline {
+
+class KeyScreens;
 
 class Companion {
  public:
@@ -39,6 +42,12 @@ class SYNCLINE_EXPORT CompanionHost {
   // to this one. Returns false if the file is taken.
   bool attach(const std::shared_ptr<Companion>& companion, std::string file) const;
   void detach(const Companion& companion) const;
+
+  // Replaces what hides expired keys by the result of `change`. Both the present and the new screens may be
+  // null.
+  void change_screens(absl::FunctionRef<std::unique_ptr<KeyScreens>(const KeyScreens* present)> change) const;
+  // Tells all copies, such as tables, that keys may have expired.
+  void note_time() const;
 
   // Returns the path of the file for tables with this name, or an empty text if the store isn't in a file.
   std::string tables_path(std::string_view name) const;

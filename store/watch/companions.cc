@@ -57,9 +57,7 @@ class Companions::Routes final : public LeafListener {
     for (const std::string& name : set.options().keyspaces) named_.erase({name, &set});
     std::erase(wide_, &set);
   }
-  void close() {
-    for (StaleSet* const set : sets_) set->note_closed();
-  }
+  const std::set<StaleSet*>& sets() const { return sets_; }
 
   void note_leaf(const std::string& keyspace, std::string_view leaf, View view) override {
     if (other_ != nullptr) other_->note_leaf(keyspace, leaf, view);
@@ -199,8 +197,13 @@ void Companions::tell_no_other() {
   if (routes_ != nullptr) routes_->also_tell(nullptr);
 }
 
+void Companions::for_each_set(absl::FunctionRef<void(StaleSet&)> visit) const {
+  if (routes_ == nullptr) return;
+  for (StaleSet* const set : routes_->sets()) visit(*set);
+}
+
 void Companions::close() {
-  if (routes_ != nullptr) routes_->close();
+  for_each_set([](StaleSet& set) { set.note_closed(); });
 }
 
 }  // namespace syncline

@@ -47,6 +47,7 @@ class Companions {
   // Passes the engine's changes to a set, until remove(). Call add() again after StaleSet::start().
   void add(const WriteAccess& access, StaleSet& set);
   void remove(ReplicaLock& lock, StaleSet& set);
+  void for_each_set(absl::FunctionRef<void(StaleSet&)> visit) const;
   // Passes changed leaves to this listener, too, until tell_no_other().
   void also_tell(const WriteAccess& access, LeafListener* other);
   void tell_no_other();

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <atomic>
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -57,6 +58,8 @@ struct StaleSigns {
   std::atomic<bool> has_keys = false;    // take() has something to read, or the replica was closed.
   std::atomic<bool> has_moved = false;   // A cursor is out of date, even if no followed key has changed.
   std::atomic<std::uint64_t> marks = 0;  // Counts written keys. Writes to one key in a row may count once.
+  // The wall clock by which the copy hides expired keys. It is min() if no key of the copy can expire.
+  std::atomic<std::chrono::seconds> shown_time = std::chrono::seconds::min();
 };
 
 // One thread at a time may use this, except for signs().
@@ -71,6 +74,7 @@ class SYNCLINE_EXPORT StaleKeys {
     std::function<bool(std::string_view keyspace)> also_covers;  // May be empty. Runs under the lock.
     std::vector<std::string> prefixes;                           // Of the keys.
     bool has_cursors = false;
+    bool hides_expired = false;  // A keyspace with keys that can expire then gets no cursor.
     std::function<void()> wake;  // Runs under the lock when `has_keys` or `has_moved` becomes true.
   };
   enum class Progress {
@@ -91,6 +95,8 @@ class SYNCLINE_EXPORT StaleKeys {
   // Reads the next slice. With `renews_cursors`, also finishes keyspaces in which only the cursor has moved.
   // Fails with `closed`, or like a read. The keyspaces that `reader` got before that still count.
   Result<Progress> take(StaleKeyReader& reader, bool renews_cursors);
+  // Marks the keys that have expired since the last take(). Takes the lock at most once a second.
+  void note_time();
   const StaleSigns& signs() const { return signs_; }
 
  private:

@@ -22,8 +22,9 @@ std::string_view key_path_of(std::string_view leaf) {
 
 }  // namespace
 
-StaleSet::StaleSet(StaleKeys::Options options, StaleSigns& signs, Committer& committer, Chores& chores)
-    : options_(std::move(options)), signs_(signs), committer_(committer), chores_(chores) {
+StaleSet::StaleSet(StaleKeys::Options options, StaleSigns& signs, Committer& committer, Chores& chores,
+                   const SlotTable& slots)
+    : options_(std::move(options)), signs_(signs), committer_(committer), chores_(chores), slots_(slots) {
   for (const std::string& prefix : options_.prefixes)
     append_escaped_prefix(leaf_prefixes_.emplace_back(), prefix);
 }
@@ -55,6 +56,28 @@ void StaleSet::note_moved(StaleKeyspace& keyspace) {
   if (!options_.has_cursors || std::exchange(keyspace.has_moved_, true)) return;
   moved_.push_back(&keyspace);
   raise(signs_.has_moved);
+}
+
+void StaleSet::note_time(const WriteAccess& access) {
+  const std::chrono::seconds before = signs_.shown_time;
+  if (before == std::chrono::seconds::min()) return;
+  const auto now = std::chrono::floor<std::chrono::seconds>(access.wall_time());
+  if (now == before) return;
+  for (auto& [name, keyspace] : keyspaces_)
+    if (keyspace.deadlines_)
+      for (const std::string& path : keyspace.deadlines_->between(before, now)) note_leaf(keyspace, path);
+  signs_.shown_time = now;  // A query that sees this time must see `has_keys`, too.
+}
+
+void StaleSet::note_new_screens(const KeyScreens* former) {
+  for (auto& [name, keyspace] : keyspaces_)
+    if (is_screened_by(former, keyspace) || is_screened_by(slots_.screens(), keyspace)) note_all(keyspace);
+}
+
+bool StaleSet::is_screened_by(const KeyScreens* screens, const StaleKeyspace& keyspace) const {
+  return options_.hides_expired && screens != nullptr &&
+         std::any_of(options_.prefixes.begin(), options_.prefixes.end(),
+                     [&](const std::string& prefix) { return screens->covers(*keyspace.name_, prefix); });
 }
 
 void StaleSet::raise(std::atomic<bool>& sign) const {
@@ -93,6 +116,7 @@ void StaleSet::clear(StaleKeyspace& keyspace, State state) {
   keyspace.last_.clear();
   keyspace.from_.clear();
   keyspace.cursor_.reset();
+  keyspace.deadlines_.reset();
   keyspace.state_ = state;
   queue(keyspace);
 }
@@ -124,6 +148,7 @@ void StaleSet::start(const WriteAccess& access, StaleKeys::Cursors&& cursors) {
 Result<StaleKeys::Progress> StaleSet::take(const WriteAccess& access, StaleKeyReader& copy,
                                            bool renews_cursors) {
   using Progress = StaleKeys::Progress;
+  note_time(access);
   if (renews_cursors) {
     for (StaleKeyspace* const moved : std::exchange(moved_, {}))
       if (std::exchange(moved->has_moved_, false)) queue(*moved);
@@ -159,7 +184,8 @@ Result<StaleKeys::Progress> StaleSet::take(const WriteAccess& access, StaleKeyRe
 // Marks what changed while the copy was closed, or the whole keyspace if that is unknown.
 void StaleSet::resume(const WriteAccess& access, StaleKeyspace& keyspace, const KeyspaceState* stored) {
   const std::unique_ptr<CopyCursor> cursor = std::move(keyspace.cursor_);
-  if (stored == nullptr) return clear(keyspace, State::outdated);
+  if (stored == nullptr || is_screened_by(slots_.screens(), keyspace))
+    return clear(keyspace, State::outdated);
   const Version version = access.engine().version(*stored);
   if (!version.includes(cursor->version) || access.engine().repairs(*stored) != cursor->repairs)
     return clear(keyspace, State::outdated);
@@ -190,6 +216,18 @@ bool StaleSet::is_most(const WriteAccess& access, const StaleKeyspace& keyspace,
   return 4 * leaves >= all;
 }
 
+// Hides the expired keys from the reader, and notes the deadlines that it meets.
+void StaleSet::screen(const WriteAccess& access, StaleKeyspace& keyspace, Reader& reader) {
+  if (signs_.shown_time.load() == std::chrono::seconds::min())
+    signs_.shown_time = std::chrono::floor<std::chrono::seconds>(access.wall_time());
+  if (!keyspace.deadlines_) keyspace.deadlines_ = std::make_unique<KeyDeadlines>();
+  slots_.screens()->screen(
+      reader, signs_.shown_time.load(),
+      [&deadlines = *keyspace.deadlines_](std::string_view path, std::chrono::seconds time) {
+        deadlines.set(path, time);
+      });
+}
+
 // Returns whether the copy of the keyspace is current. Changes nothing if a read fails.
 Result<bool> StaleSet::read(const WriteAccess& access, StaleKeyspace& keyspace, const KeyspaceState& stored,
                             StaleKeyReader& copy, std::size_t& room) {
@@ -197,6 +235,8 @@ Result<bool> StaleSet::read(const WriteAccess& access, StaleKeyspace& keyspace, 
   const ReadAccess reading(access, view);
   const Inside inside = reading.inside();
   Reader reader(reading.engine(), stored);
+  const bool is_screened = is_screened_by(slots_.screens(), keyspace);
+  if (is_screened) screen(access, keyspace, reader);
   copy.begin(*keyspace.name_, keyspace.state_ == State::outdated);
 
   std::vector<std::string> keys;
@@ -204,7 +244,10 @@ Result<bool> StaleSet::read(const WriteAccess& access, StaleKeyspace& keyspace, 
     keys.push_back(*key);
   std::sort(keys.begin(), keys.end());
   std::size_t count = 0;
-  for (; count < keys.size() && !copy.is_full(); ++count) copy.read_key(reader, keys[count]);
+  for (; count < keys.size() && !copy.is_full(); ++count) {
+    if (is_screened) keyspace.deadlines_->erase(keys[count]);
+    copy.read_key(reader, keys[count]);
+  }
   keys.resize(count);
   room -= count;
   std::optional<std::string> from;
@@ -230,7 +273,7 @@ Result<bool> StaleSet::read(const WriteAccess& access, StaleKeyspace& keyspace, 
   keyspace.from_ = from.value_or(std::string());
   if (from || !keyspace.keys_.empty()) return false;
   keyspace.keys_.rehash(0);
-  if (options_.has_cursors) copy.finish(cursor_of(access, stored, view));
+  if (options_.has_cursors) copy.finish(is_screened ? std::nullopt : cursor_of(access, stored, view));
   return true;
 }
 

@@ -3,6 +3,7 @@
 // Internal to store/. Use it under the replica's lock.
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <deque>
 #include <map>
@@ -15,6 +16,8 @@
 #include "absl/container/flat_hash_set.h"
 #include "store/chores/chores.h"
 #include "store/commit/committer.h"
+#include "store/slots/slot_table.h"
+#include "store/watch/key_deadlines.h"
 #include "store/watch/stale_keys.h"
 
 namespace syncline {
@@ -39,6 +42,7 @@ class StaleKeyspace {
   std::string last_;  // The key written last since a read. A change has many leaves of it.
   std::string from_;
   std::unique_ptr<CopyCursor> cursor_;
+  std::unique_ptr<KeyDeadlines> deadlines_;  // Null unless the copy hides expired keys here.
   std::size_t leaves_ = 0;  // How many the keyspace had at the last read.
   bool is_queued_ = false;
   bool has_moved_ = false;
@@ -46,7 +50,8 @@ class StaleKeyspace {
 
 class StaleSet {
  public:
-  StaleSet(StaleKeys::Options options, StaleSigns& signs, Committer& committer, Chores& chores);
+  StaleSet(StaleKeys::Options options, StaleSigns& signs, Committer& committer, Chores& chores,
+           const SlotTable& slots);
 
   const StaleKeys::Options& options() const { return options_; }
   // The reference is valid until start().
@@ -56,6 +61,10 @@ class StaleSet {
   void note_all(StaleKeyspace& keyspace);
   // Notes that changes which the copy may already have are on disk now.
   void note_moved(StaleKeyspace& keyspace);
+  // Marks the keys that the clock has hidden, or shown again, since the last call.
+  void note_time(const WriteAccess& access);
+  // Marks all keys that these screens or the present ones may hide. `former` may be null.
+  void note_new_screens(const KeyScreens* former);
   void note_closed() { raise(signs_.has_keys); }
 
   // Like the functions of StaleKeys.
@@ -68,6 +77,8 @@ class StaleSet {
   void raise(std::atomic<bool>& sign) const;
   void queue(StaleKeyspace& keyspace);
   bool follows(std::string_view leaf) const;
+  bool is_screened_by(const KeyScreens* screens, const StaleKeyspace& keyspace) const;
+  void screen(const WriteAccess& access, StaleKeyspace& keyspace, Reader& reader);
   void add(StaleKeyspace& keyspace, std::string_view path);
   void clear(StaleKeyspace& keyspace, State state);
 
@@ -83,6 +94,7 @@ class StaleSet {
   StaleSigns& signs_;
   Committer& committer_;
   Chores& chores_;
+  const SlotTable& slots_;
   std::map<std::string, StaleKeyspace> keyspaces_;
   std::deque<StaleKeyspace*> queued_;
   std::vector<StaleKeyspace*> moved_;

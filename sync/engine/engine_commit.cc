@@ -275,6 +275,7 @@ Result<void> Engine::check_limits(bool is_writer) const {
 // g++ takes the code behind so many conditions for rare, and makes it small instead of fast.
 [[gnu::flatten, gnu::hot]] Result<Version> Engine::commit(Transaction&& transaction) {
   if (transaction.scratch_ != &impl_->scratch) return refuse_stray(transaction.scratch_);
+  if (impl_->scratch.screen) transaction.finish_screen();
   const OpenKeyspace& keyspace = *transaction.keyspace_;
   const bool names_no_edit =
       !impl_->edits.prefixes().empty() && impl_->record_if_judged(keyspace, transaction);

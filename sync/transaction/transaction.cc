@@ -52,13 +52,6 @@ void complete_index(TransactionScratch& scratch) {
     scratch.index.emplace(scratch.ops[i].leaf, i);
 }
 
-// Returns the escaped key that a leaf or a prefix starts with, or an empty view if it has no whole key.
-std::string_view escaped_key_of(std::string_view leaf) {
-  constexpr std::string_view end("\0\1", 2);
-  const std::size_t at = leaf.find(end);
-  return at == std::string_view::npos ? std::string_view() : leaf.substr(0, at + end.size());
-}
-
 // Returns false only if no open leaf starts with `prefix`. It spares a change of many keys from sorting them.
 bool may_have_opened(TransactionScratch& scratch, std::string_view prefix) {
   if (scratch.ops.empty()) return false;
@@ -215,7 +208,79 @@ void Transaction::fail(Error error) {
   if (!scratch_->error) scratch_->error = std::move(error);
 }
 
+// ---- the screen ----
+
+// Takes the screen away for one of its calls. The screen's reads get another key buffer, because the caller
+// may have its leaf in the usual one.
+class Transaction::LiftedScreen {
+ public:
+  explicit LiftedScreen(const Transaction& transaction)
+      : transaction_(const_cast<Transaction&>(transaction)),
+        screen_(std::move(transaction.scratch_->screen)),
+        usual_buffer_(std::exchange(transaction_.key_buffer_, &buffer_)) {}
+  LiftedScreen(const LiftedScreen&) = delete;
+  LiftedScreen& operator=(const LiftedScreen&) = delete;
+  ~LiftedScreen() {
+    transaction_.key_buffer_ = usual_buffer_;
+    transaction_.scratch_->screen = std::move(screen_);
+  }
+
+  template <class Answer>
+  Answer call(Answer (UpdateScreen::*function)(Transaction&, std::string_view), std::string_view leaf) {
+    return ((*screen_).*function)(transaction_, leaf);
+  }
+
+ private:
+  Transaction& transaction_;
+  std::unique_ptr<UpdateScreen> screen_;
+  std::string buffer_;
+  std::string* usual_buffer_;
+};
+
+void Transaction::screen_by(std::unique_ptr<UpdateScreen> screen) { scratch_->screen = std::move(screen); }
+void Transaction::show_expired() { scratch_->screen.reset(); }
+
+bool Transaction::hides(std::string_view leaf) const {
+  return scratch_->screen && !scratch_->screen->shows(leaf) &&
+         LiftedScreen(*this).call(&UpdateScreen::hides, leaf);
+}
+
+void Transaction::begin_erasure(std::string_view path) {
+  if (scratch_->screen) LiftedScreen(*this).call(&UpdateScreen::begin_erasure, path);
+}
+
+[[gnu::noinline]] void Transaction::screen_write(std::string_view leaf) {
+  LiftedScreen(*this).call(&UpdateScreen::begin_write, leaf);
+}
+
+void Transaction::finish_screen() { std::exchange(scratch_->screen, nullptr)->finish(*this); }
+
+// Leaves the scan at each key that the screen has to read, because no read may happen inside a scan.
+void Transaction::scan_shown(
+    std::string_view prefix, std::string_view from,
+    absl::FunctionRef<bool(std::string_view, std::span<const LiveDotView>)> visit) const {
+  scratch_->has_looked = true;
+  for (std::optional<std::string> next(from); next;) {
+    std::string first = *std::exchange(next, std::nullopt);
+    if (hides(first)) first = prefix_end(escaped_key_of(first));
+    if (!first.starts_with(prefix)) return;
+    const auto shown = [&](std::string_view leaf, std::span<const LiveDotView> live) {
+      if (scratch_->screen->shows(leaf)) return visit(leaf, live);
+      next = leaf;
+      return false;
+    };
+    const auto stored = [&](std::string_view leaf, std::string_view value) {
+      return with_views(value, keyspace_->actors(),
+                        [&](std::span<const LiveDotView> views) { return shown(leaf, views); });
+    };
+    scan_values(prefix, first, stored, shown);
+  }
+}
+
+// ---- writing ----
+
 [[gnu::flatten]] Transaction::Slot Transaction::open(std::string_view leaf) {
+  if (scratch_->screen) screen_write(leaf);
   const auto& ops = scratch_->ops;
   if (scratch_->vacant.contains(leaf)) return {open_vacant(*scratch_, leaf)};
   if (ops.empty()) return add_op(scratch_->arena.copy(leaf));
@@ -393,6 +458,9 @@ void Transaction::remove(Slot slot, const Dot& first, std::uint64_t count) {
 
 sequence::Index& Transaction::index(std::string_view object) {
   scratch_->has_looked = true;
+  if (scratch_->screen)
+    if (sequence::Index* const other = LiftedScreen(*this).call(&UpdateScreen::index_instead, object))
+      return *other;
   sequence::Index* const last = keyspace_->indexes().write_again(*keyspace_, object);
   return last != nullptr ? *last : open_index(object);
 }
@@ -448,7 +516,7 @@ void Transaction::each_live(Slot slot, absl::FunctionRef<void(const LiveDotView&
 
 void Transaction::each_live(std::string_view leaf, absl::FunctionRef<void(const LiveDotView&)> fn) const {
   scratch_->has_looked = true;
-  if (!scratch_->reads && scratch_->vacant.contains(leaf)) return;
+  if ((!scratch_->reads && scratch_->vacant.contains(leaf)) || hides(leaf)) return;
   if (scratch_->ops.size() > unindexed_max) {
     complete_index(*scratch_);
     const auto& index = scratch_->index;
@@ -469,6 +537,7 @@ void Transaction::each_live(std::string_view leaf, absl::FunctionRef<void(const 
 void Transaction::scan_from(
     std::string_view prefix, std::string_view from,
     absl::FunctionRef<bool(std::string_view, std::span<const LiveDotView>)> visit) const {
+  if (scratch_->screen) return scan_shown(prefix, std::max(from, prefix), visit);
   const auto stored = [&](std::string_view leaf, std::string_view value) {
     return with_views(value, keyspace_->actors(),
                       [&](std::span<const LiveDotView> views) { return visit(leaf, views); });
@@ -498,7 +567,7 @@ void Transaction::scan_values(
 // An agreed change must name all that it reads, and a reset writes the floors of other actors.
 bool Transaction::can_use_sum(std::string_view object) const {
   constexpr std::size_t ops_max = 256;
-  return !scratch_->reads && scratch_->ops.size() <= ops_max &&
+  return !scratch_->reads && !hides(object) && scratch_->ops.size() <= ops_max &&
          std::all_of(scratch_->ops.begin(), scratch_->ops.end(), [&](const Op& op) {
            return !op.leaf.starts_with(object) || CounterSums::owner_of(object, op.leaf) == self_;
          });

@@ -21,6 +21,7 @@
 #include "sync/transaction.h"
 #include "sync/transaction/empty_ranges.h"
 #include "sync/transaction/run_edits.h"
+#include "sync/transaction/update_screen.h"
 
 namespace syncline {
 
@@ -66,6 +67,7 @@ struct TransactionScratch {
   std::optional<ReadSet> reads;                    // What was read without open(), if that is recorded.
   std::optional<ActorPrefix> removes_of;           // Set by Transaction::remove_only_of().
   const rules::WriteCheck* write_check = nullptr;  // Set by Transaction::submit_to().
+  std::unique_ptr<UpdateScreen> screen;            // Set by Transaction::screen_by().
   std::string key_buffer;
   std::chrono::milliseconds drift_max{0};   // The engine sets it once.
   LeafLimits leaf_limits;                   // The engine sets them once.
@@ -100,6 +102,7 @@ struct TransactionScratch {
     reads.reset();
     removes_of.reset();
     write_check = nullptr;
+    screen.reset();
     growth = 0;
     record_begin = 0;
     open = has_looked = is_unrecorded = false;

@@ -1,5 +1,6 @@
 // A query sees all that a read of the replica sees, however the data changed.
 #include "query/pace.h"
+#include "store/expiry.h"
 #include "store/watch/stale_keys.h"
 #include "tests/query/fixture.h"
 #include "tests/store/copies.h"
@@ -24,6 +25,35 @@ TEST_F(Freshness, AQuerySeesInsertsUpdatesAndRemovals) {
   must(shop.update([](Update& tx) { tx.erase("order/2"); }));
   EXPECT_EQ(spelled(tables.query(dues)), "order/1 2");
   EXPECT_EQ(spelled(tables.query(search, {"lamp"})), "");
+}
+
+TEST(ExpiredRows, GoAtTheirDeadlineAndReturnWithTheClockOrWithoutTheRules) {
+  const Folder folder;
+  std::chrono::seconds wall = 100s;
+  ReplicaOptions options = hosted(folder / "shop.db");
+  options.clock = [&] { return Time{0ms, 1'800'000'000s + wall}; };
+  Replica replica = Replica::open(options).value();
+  Keyspace shop = replica.keyspace("shop");
+  put(shop, "order/1", R"({"due": 1800000100})");
+  put(shop, "order/2", R"({"due": 1800000200})");
+  const char* const keys = "SELECT key FROM orders ORDER BY key";
+  std::optional<Tables> tables = open_tables(replica, orders_in("shop"));
+  EXPECT_EQ(spelled(tables->query(keys)), "order/1; order/2");
+
+  const char* const rules = R"({"shop": {"expire": {"order/*": {"at": "/due"}}}})";
+  std::optional<Expiry> expiry = Expiry::start(replica, rules).value();
+  EXPECT_EQ(spelled(tables->query(keys)), "order/2");
+  tables.reset();
+  tables = open_tables(replica, orders_in("shop"));
+  EXPECT_EQ(spelled(tables->query(keys)), "order/2");
+  wall = 200s;
+  EXPECT_EQ(spelled(tables->query(keys)), "");
+  wall = 99s;
+  EXPECT_EQ(spelled(tables->query(keys)), "order/1; order/2");
+  wall = 200s;
+  EXPECT_EQ(spelled(tables->query(keys)), "");
+  expiry.reset();
+  EXPECT_EQ(spelled(tables->query(keys)), "order/1; order/2");
 }
 
 TEST_F(Freshness, KeyspacesComeAndGo) {

@@ -11,6 +11,7 @@ from harness import PATIENCE, ROOT, Case, Daemon, eventually, needs, syncline
 
 RULES = {"shop": {"expire": {"session/*": {"at": "/until"}, "rate/{time}/*": {"after": "2m"}}}}
 OLD = {"user": "ada", "until": 1}
+LIVE = {"until": 9_000_000_000}
 
 
 def metric(daemon, name):
@@ -37,7 +38,7 @@ class Expiry(Case):
         until = self.ask("GET").body["until"]
         self.assertGreater(until, time.time() + 86_400)
         self.ask("PATCH", {}, ttl="1s")
-        self.hub.update({"put": "session/1", "value": {"user": "bob", "until": 1}})
+        self.hub.update({"put": "session/1", "value": {"user": "bob"}})
         self.assertEqual(self.ask("GET").body, {"user": "bob", "until": until})
         self.ask("DELETE")
         self.assertRefused(self.ask("PATCH", {}, ttl="30m"), 404, "not_found")
@@ -45,16 +46,27 @@ class Expiry(Case):
 
     def test_an_expired_key_is_absent_before_it_is_erased(self):
         self.hold_up_sweeps()
-        self.hub.update(*({"document": f"session/{n}", "put": OLD if n % 2 else {}} for n in range(4)))
+        self.hub.update(*({"document": f"session/{n}", "put": OLD if n % 2 else LIVE} for n in range(4)))
         self.assertRefused(self.ask("GET"), 404, "not_found")
         self.assertIsNone(self.hub.value("session/1"))
         page = self.hub.ask("GET", "/v1/documents", keyspace="shop", limit=2).body
-        self.assertEqual(page, {"documents": {"session/0": {}, "session/2": {}}, "next": None})
+        self.assertEqual(page, {"documents": {"session/0": LIVE, "session/2": LIVE}, "next": None})
         self.assertRefused(self.ask("PATCH", {}, ttl="30m"), 404, "not_found")
         self.assertRefused(self.ask("PUT", {}, headers={"If-Match": "*"}), 412, "changed")
-        self.assertEqual(self.ask("PATCH", {"new": 1}, headers={"If-None-Match": "*"}).status, 200)
-        self.assertEqual(self.ask("GET").body, {"new": 1})
+        rows = self.hub.cli("query", "shop", "SELECT key FROM keys")
+        self.assertEqual(re.findall(r"session/\d", rows), ["session/0", "session/2"])
+        self.assertRefused(self.ask("PUT", {"new": 1}), 400, "invalid_argument")
+        self.assertEqual(self.ask("PUT", LIVE, headers={"If-None-Match": "*"}).status, 200)
+        self.assertEqual(self.ask("GET").body, LIVE)
         self.assertEqual(self.ask("DELETE", key="session/3").status, 200)
+
+    def test_a_write_that_names_a_deadline_shortens_it(self):
+        self.hold_up_sweeps()
+        self.ask("PUT", {}, ttl="30d")
+        self.assertEqual(self.ask("PUT", self.ask("GET").body, ttl="30m").status, 200)
+        self.assertAlmostEqual(self.ask("GET").body["until"], time.time() + 1800, delta=100)
+        self.assertEqual(self.ask("PATCH", {"until": 1}).status, 200)
+        self.assertRefused(self.ask("GET"), 404, "not_found")
 
     def test_the_tag_of_a_page_changes_when_a_key_expires(self):
         self.hold_up_sweeps()

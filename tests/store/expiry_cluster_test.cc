@@ -79,6 +79,38 @@ TEST_F(ThreeExpiringMembers, ALogoutBeatsARenewalAndLeavesNothing) {
   EXPECT_EQ(data_leaves(first.shop), 0U);
 }
 
+TEST_F(ThreeExpiringMembers, ALogoutOfAHiddenSessionBeatsARenewal) {
+  first.put("session/2", 9s);
+  meet_all();
+  second.wall = 20s;
+  must(second.shop.update([](Update& tx) {
+    EXPECT_FALSE(tx.erase(session));
+    EXPECT_FALSE(tx.doc("session/2").erase());
+  }));
+  EXPECT_TRUE(third.renew(session, 99s) && third.renew("session/2", 99s));
+  meet_all();
+  EXPECT_EQ(third.shows(session) + " " + third.shows("session/2"), "absent absent");
+}
+
+TEST_F(ThreeExpiringMembers, AShorterDeadlineReplacesAllThatItsWriterHasSeen) {
+  second.renew(session, 99s);
+  third.renew(session, 199s);
+  meet_all();
+  second.put(session, 4s);
+  meet_all();
+  third.wall = 5s;
+  EXPECT_EQ(third.shows(session), "hidden");
+}
+
+TEST_F(ThreeExpiringMembers, AHiddenSessionReturnsWithARenewalOfAnotherHub) {
+  EXPECT_TRUE(third.renew(session, 99s));
+  second.wall = 20s;
+  must(second.shop.update([](Update& tx) { EXPECT_FALSE(tx.doc(session).at("/user").erase()); }));
+  EXPECT_EQ(must(second.shop.to_json()), "{}");
+  meet_all();
+  EXPECT_EQ(second.shows(session), "ada");
+}
+
 TEST_F(ThreeExpiringMembers, ANewSessionUnderTheOldKeySurvivesTheSweep) {
   EXPECT_EQ(sweep_all_at(10s), 1U);
   second.put(session, 99s);
@@ -324,7 +356,10 @@ TEST_F(ExpiryOfDevices, OnlyTheHubErasesAlsoALateWrite) {
   Expiry on_hub = Expiry::start(*hub, golden_of_expiry("rules.json")).value();
   Expiry on_device = Expiry::start(*device, golden_of_expiry("rules.json")).value();
   for (int late = 0; late < 2; ++late) {
-    must(shop().update([](Update& tx) { tx.counter("rate/1000000000/ada").add(1); }));
+    must(shop().update([](Update& tx) {
+      tx.leaves().show_expired();
+      tx.counter("rate/1000000000/ada").add(1);
+    }));
     EXPECT_EQ(must(on_device.sweep()), 0U);
     connect();
     must(on_hub.sweep());

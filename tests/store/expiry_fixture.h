@@ -25,6 +25,7 @@ inline std::string golden_of_expiry(const std::string& name) {
 inline std::size_t data_leaves(const Keyspace& keyspace) {
   std::size_t count = 0;
   must(keyspace.read([&](Reader& reader) {
+    reader.show_expired();
     reader.scan({}, [&](std::string_view leaf, std::span<const LiveDotView>) {
       if (!leaf.starts_with(expiry_marks_prefix)) ++count;
       return true;

@@ -1,5 +1,6 @@
 // Rules, deadlines and sweeps on one replica.
 #include <ctime>
+#include <functional>
 #include <future>
 #include <iostream>
 #include <map>
@@ -70,18 +71,116 @@ TEST_F(LoneExpiry, ASessionIsHiddenFromItsDeadlineOnAndThenErased) {
   EXPECT_EQ(hub.report().erased, 1U);
 }
 
-TEST_F(LoneExpiry, NoWriteLowersADeadline) {
+TEST_F(LoneExpiry, OnlyAWriteThatNamesADeadlineShortensIt) {
+  const auto put = [&](const char* text) {
+    return hub.shop.update([&](Update& tx) { tx.doc("cart/ada").put(text); });
+  };
   hub.put("cart/ada", 99s);
   EXPECT_TRUE(hub.renew("cart/ada", 1s));
-  for (const char* const put : {"{}", R"({"meta":{"until":1}})", R"({"meta":{"until":"never"}})"}) {
-    must(hub.shop.update(
-        [&](Update& tx) { hub.expiry.write(tx, "cart/ada", [&] { tx.doc("cart/ada").put(put); }); }));
-    EXPECT_EQ(json("cart/ada"), R"({"meta":{"until":1800000100}})") << put;
+  must(put("{}"));
+  EXPECT_EQ(code_of(put(R"({"meta":{"until":"never"}})")), "invalid_argument");
+  EXPECT_EQ(json("cart/ada"), R"({"meta":{"until":1800000100}})");
+  must(put(R"({"meta":{"until":1800000050}})"));
+  EXPECT_EQ(json("cart/ada"), R"({"meta":{"until":1800000050}})");
+  hub.put("cart/ada", 9s, json("cart/ada"));
+  EXPECT_EQ(json("cart/ada"), R"({"meta":{"until":1800000010}})");
+}
+
+TEST_F(LoneExpiry, ANewDocumentNeedsADeadline) {
+  hub.put("session/over", 1s);
+  hub.put("session/erased", 99s);
+  hub.wall = 2s;
+  const Version before = hub.shop.version();
+  for (const char* const key : {"session/new", "session/over", "session/erased"}) {
+    const auto written = hub.shop.update([&](Update& tx) {
+      tx.erase("session/erased");
+      tx.doc(key).put(R"({"theme":"dark"})");
+    });
+    ASSERT_FALSE(written) << key;
+    EXPECT_THAT(written.error().detail, testing::HasSubstr("needs a deadline"));
   }
+  EXPECT_EQ(hub.shop.version(), before);
+}
+
+class HiddenKeys : public ExpiringHubs {
+ protected:
+  template <class Source>
+  static std::string seen_by(Source& source) {
+    std::string seen;
+    for (const std::string& key : source.keys()) seen += key + " ";
+    for (const std::string& key : source.keys({.reverse = true})) seen += key + " ";
+    for (const auto& each : source.docs()) seen += each.key + " ";
+    return seen + source.doc("session/1").json().value_or("-") + " " +
+           std::to_string(source.counter("rate/1799999900/n").total()) + " " +
+           std::to_string(source.text("rate/1799999900/t").size());
+  }
+
+  void expect_none_after_the_deadline(ExpiringHub& hub) {
+    hub.put("session/1", 19s);
+    hub.put("session/2", 99s);
+    must(hub.shop.update([](Update& tx) {
+      tx.counter("rate/1799999900/n").add(3);
+      tx.text("rate/1799999900/t").insert(0, "abc");
+    }));
+    EXPECT_EQ(must(hub.shop.counter("rate/1799999900/n").total()), 3);
+    hub.wall = 20s;
+    const Version before = hub.shop.version();
+    const char* const expected = "session/2 session/2 session/2 - 0 0";
+    must(hub.shop.read([&](Reader& reader) { EXPECT_EQ(seen_by(reader), expected); }));
+    must(hub.shop.update([&](Update& tx) { EXPECT_EQ(seen_by(tx), expected); }));
+    must(hub.shop.wait_until([&](Reader& reader) { return seen_by(reader) == expected; }, 0s));
+    EXPECT_EQ(must(hub.shop.to_json()), R"({"session/2":{"until":1800000100,"user":"ada"}})");
+    EXPECT_EQ(must(hub.shop.doc("session/1").json()), std::nullopt);
+    EXPECT_TRUE(must(hub.shop.describe("session/1")).empty());
+    EXPECT_TRUE(must(hub.shop.text("rate/1799999900/t").spans()).empty());
+    EXPECT_EQ(hub.shop.version(), before);
+  }
+};
+
+TEST_F(HiddenKeys, AreAbsentForEachReadInMemory) { expect_none_after_the_deadline(add_hub()); }
+
+TEST_F(HiddenKeys, AreAbsentForEachReadOfAFileButStayInItsBackup) {
+  const Folder folder;
+  ExpiringHub& hub = add_hub({.path = folder / "hub.db"});
+  expect_none_after_the_deadline(hub);
+  must(hub.replica.backup(folder / "backup.db"));
+  EXPECT_EQ(add_hub({.path = folder / "backup.db"}).shows("session/1"), "ada");
+  hubs.clear();
+}
+
+TEST_F(HiddenKeys, LeaveNothingToANewDocumentAndTakeNoWriteIfTheyHaveATime) {
+  ExpiringHub& hub = add_hub();
+  expect_none_after_the_deadline(hub);
+  must(hub.shop.update([](Update& tx) { tx.doc("session/1").put(R"({"until":1800000099,"cart":[1]})"); }));
+  EXPECT_EQ(must(hub.shop.doc("session/1").json()), R"({"cart":[1],"until":1800000099})");
+  const std::function<void(Update&)> writes[] = {
+      [](Update& tx) { tx.counter("rate/1799999900/n").add(1); },
+      [](Update& tx) { tx.text("rate/1799999900/t").insert(0, "x"); },
+      [](Update& tx) {
+        tx.text("rate/1799999900/t").assign("new"), tx.text("rate/1799999900/t").insert(1, "x");
+      },
+      [](Update& tx) {
+        tx.list("rate/1799999900/l").push_back(1), tx.list("rate/1799999900/l").push_back(2);
+      },
+      [](Update& tx) { tx.doc("rate/1799999900/d").put(R"({"a":[1,{"b":2}]})"); }};
+  for (const auto& write : writes) EXPECT_EQ(code_of(hub.shop.update(write)), "invalid_argument");
+}
+
+TEST(ExpiryRuleSets, EachHidesItsKeysWhileItRuns) {
+  Replica replica = Replica::open({.host_runs = true}).value();
+  Keyspace edge = replica.keyspace("edge");
+  must(edge.update([](Update& tx) { tx.doc("a").put(R"({"t":1})"), tx.doc("b").put(R"({"t":1})"); }));
+  std::optional<Expiry> first =
+      Expiry::start(replica, R"({"edge": {"expire": {"a": {"at": "/t"}}}})").value();
+  const Expiry second = Expiry::start(replica, R"({"edge": {"expire": {"b": {"at": "/t"}}}})").value();
+  EXPECT_EQ(must(edge.to_json()), "{}");
+  first.reset();
+  EXPECT_EQ(must(edge.to_json()), R"({"a":{"t":1}})");
 }
 
 TEST_F(LoneExpiry, OnlyANumberIsADeadline) {
   must(hub.shop.update([](Update& tx) {
+    tx.leaves().show_expired();  // Like a peer without the rules.
     tx.doc("session/none").put("{}");
     tx.doc("session/text").put(R"({"until":"1"})");
     tx.doc("session/far").put(R"({"until":1e300})");
@@ -107,7 +206,7 @@ TEST_F(LoneExpiry, AWrongWriteChangesNothing) {
   EXPECT_EQ(put("session/1", "{}", 0s), "invalid_argument");
   EXPECT_EQ(put("session/1", "{}", std::chrono::milliseconds::max()), "invalid_argument");
   put("session/1", "17", 1s);
-  EXPECT_FALSE(hub.shop.update([&](Update& tx) { hub.expiry.write(tx, "session/1", [] {}); }));
+  EXPECT_TRUE(hub.shop.update([&](Update& tx) { hub.expiry.write(tx, "session/1", [] {}); }));
   EXPECT_EQ(hub.shop.version(), before);
 }
 
@@ -265,6 +364,7 @@ TEST_F(ExpiringHubs, SweepsMissNoKeyWhateverChangesBetweenThem) {
   std::chrono::seconds now = 100s;
   for (int round = 0; round < 150; ++round) {
     must(hub->shop.update([&](Update& tx) {
+      tx.leaves().show_expired();  // Like a peer without the rules.
       for (std::size_t left = round % 50 == 0 ? 300 : random.below(6); left > 0; --left) {
         const std::chrono::seconds deadline = now + std::chrono::seconds(random.below(60)) - 5s;
         const std::chrono::seconds time = ExpiringHub::epoch + deadline;
@@ -328,13 +428,7 @@ TEST(ExpiryThread, ErasesByItselfAndTheManualsExampleWorks) {
     if (expiry.renew(tx, "session/f3a9", 30min)) session = tx.doc("session/f3a9").json();
   });
 
-  const auto session_of = [&](const std::string& key) {
-    std::optional<std::string> json;
-    const auto read = edge.read([&](syncline::Reader& reader) {
-      if (!expiry.is_over(reader, key)) json = reader.doc(key).json();
-    });
-    return read.map([&] { return json; });
-  };
+  const auto stored = edge.doc("session/f3a9").json();
   const auto edited = edge.update([&](syncline::Update& tx) {
     if (expiry.renew(tx, "session/f3a9", 30min)) tx.doc("session/f3a9").merge(R"({"theme":"dark"})");
   });
@@ -344,9 +438,9 @@ TEST(ExpiryThread, ErasesByItselfAndTheManualsExampleWorks) {
     for (const std::string& member : report.waiting_for) std::cerr << "check the member " << member << '\n';
   }
 
-  EXPECT_TRUE(renewed && session && edited);
-  EXPECT_THAT(session_of("session/f3a9").value(), testing::Optional(testing::HasSubstr("dark")));
-  EXPECT_EQ(session_of("session/old").value(), std::nullopt);
+  EXPECT_TRUE(renewed && session && stored && edited);
+  EXPECT_THAT(must(edge.doc("session/f3a9").json()), testing::Optional(testing::HasSubstr("dark")));
+  EXPECT_EQ(must(edge.doc("session/old").json()), std::nullopt);
   EXPECT_EQ(erased.get_future().wait_for(1min), std::future_status::ready);
 }
 
@@ -359,7 +453,7 @@ TEST(ExpiryThread, TheManualsRateLimitRefusesTheHundredAndFirstRequest) {
     const std::string key = "rate/" + std::to_string(now / 60 * 60) + "/" + user;
     bool is_within = false;
     const auto counted = edge.update([&](syncline::Update& tx) {
-      expiry.write(tx, key, [&] { tx.counter(key).add(1); });
+      tx.counter(key).add(1);
       is_within = tx.counter(key).total() <= 100;
     });
     return counted && is_within;

@@ -32,13 +32,13 @@ def _milliseconds(ttl: float | timedelta) -> int:
 
 
 class Expiry:
-    """Sweeps until close(), or until its replica closes. Each `scope` is a keyspace or an open update."""
+    """Hides and sweeps expired keys until it or its replica closes. A `scope` is a keyspace or an update."""
 
     def __init__(self, handle: _native.Handle) -> None:
         self._handle = handle
 
     def put(self, scope: Scope, key: str, value: Mapping[str, Any], ttl: float | timedelta) -> None:
-        """Puts a document that lasts for at least `ttl` seconds."""
+        """Puts a document that ends in `ttl` seconds, whatever deadline it had."""
         _native.sl_expiry_put(scope._target, key, self._handle, encode_json(value), _milliseconds(ttl))
 
     def renew(self, scope: Scope, key: str, ttl: float | timedelta) -> bool:

@@ -5,7 +5,7 @@ import time
 from datetime import timedelta
 
 import syncline
-from support import Case, eventually
+from support import PATIENCE, Case
 
 RULES = {"shop": {"expire": {"session/*": {"at": "/until"}, "rate/{time}/*": {"after": "2m"}}}}
 
@@ -28,7 +28,8 @@ class Expiry(Case):
 
     def test_sweeps_need_no_reference_and_end_with_the_replica(self):
         with syncline.open("edge.db") as db:
-            db.start_expiry(RULES)
             db.keyspace("shop").counter("rate/1000000000/ada").add(1)
-            eventually(lambda: "rate/1000000000/ada" not in db.keyspace("shop"))
+            with db.keyspace("shop").watch() as erasures:
+                db.start_expiry(RULES)
+                erasures.next(PATIENCE)
         self.assertEqual(list(self.open("edge.db").keyspace("shop")), [])

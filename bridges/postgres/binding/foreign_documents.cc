@@ -25,7 +25,10 @@ std::set<std::string, std::less<>> keys_of_waiting_edits(Reader& reader) {
 
 bool shows_row(const Keyspace& keyspace, const std::string& key, const Row& row) {
   std::string json;
-  or_give_up(keyspace.read([&](Reader& reader) { json = reader.doc(key).json().value_or(""); }));
+  or_give_up(keyspace.read([&](Reader& reader) {
+    reader.show_expired();
+    json = reader.doc(key).json().value_or("");
+  }));
   const auto shown = document::JsonTree::parse(json);
   const auto stored = document::JsonTree::parse(row.json);
   return shown && stored && document::are_equivalent(shown->root(), stored->root());
@@ -55,6 +58,7 @@ bool ForeignDocuments::search(Keyspace keyspace) {
   for (bool has_more = true; has_more;) {
     MarkedKeys keys;
     or_give_up(keyspace.read([&](Reader& reader) {
+      reader.show_expired();
       const auto edited = keys_of_waiting_edits(reader);
       JudgeAccess::for_each_key(reader, {}, std::string(after), [&](std::string_view key, Type type) {
         after = key;

@@ -79,7 +79,11 @@ class Story {
   bool reports(Id id, Code code) { return std::ranges::count(findings(id), code, &Finding::code) > 0; }
   std::size_t keys(Id id, std::string_view prefix) {
     std::size_t count = 0;
-    EXPECT_TRUE(edge(id).for_each_key(prefix, [&](std::string_view, Type) { return ++count > 0; }));
+    EXPECT_TRUE(edge(id).read([&](syncline::Reader& reader) {
+      reader.show_expired();
+      for (const std::string& key : reader.keys())
+        if (key.starts_with(prefix)) ++count;
+    }));
     return count;
   }
   void expect_health() {

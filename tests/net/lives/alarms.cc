@@ -44,7 +44,10 @@ void Alarms::write_brief_key(Host& host) {
   const auto now = (virt::Scheduler::epoch + virt::Scheduler::get().now()) / std::chrono::seconds(1);
   const std::string key = fmt::format("revoked/{}/brief", now);
   host.call([&](Replica& replica, Node& /*node*/) {
-    static_cast<void>(replica.keyspace("app").update([&](Update& tx) { tx.reg(key).set(true); }));
+    static_cast<void>(replica.keyspace("app").update([&](Update& tx) {
+      tx.leaves().show_expired();  // The host's clock may be beyond the deadline.
+      tx.reg(key).set(true);
+    }));
   });
   handle_change();
 }
@@ -95,11 +98,12 @@ bool Alarms::may_be_listed(const Host& hub, const Host& ended) {
 void Alarms::check_erased(Host& hub) {
   if (!site_.has_expiry() || hub.machine().clock_lead() != Micros(0) || !is_healthy(hub.findings())) return;
   hub.call([&](Replica& replica, Node& /*node*/) {
-    static_cast<void>(replica.keyspace("app").for_each_key("revoked/", [&](std::string_view key, Type) {
-      if (key.ends_with("/brief"))
-        oracle_.report("healthy/expiry-stands",
-                       fmt::format("{} is healthy, but still has {}", hub.name(), key));
-      return true;
+    static_cast<void>(replica.keyspace("app").read([&](Reader& reader) {
+      reader.show_expired();
+      for (const std::string& key : reader.keys({.prefix = "revoked/"}))
+        if (key.ends_with("/brief"))
+          oracle_.report("healthy/expiry-stands",
+                         fmt::format("{} is healthy, but still has {}", hub.name(), key));
     }));
   });
 }

@@ -42,6 +42,7 @@ Writes Ledger::commit(Host& host, std::optional<std::size_t> number) {
   const Entry entry = entries_[*number];
   const bool is_written = host.call([&](Replica& replica, Node& /*node*/) {
     const auto change = [&](Update& tx) {
+      tx.leaves().show_expired();  // The host's clock may be beyond the deadline.
       entry.sort == Sort::session ? tx.doc(entry.key).put(entry.value) : tx.reg(entry.key).set(entry.value);
     };
     Keyspace keyspace = replica.keyspace(entry.keyspace());
@@ -102,6 +103,7 @@ Writes Ledger::held_by(Host& host) const {
   const auto read = [&](const Keyspace& keyspace, std::size_t first, std::size_t end) {
     Writes found;
     const auto look = [&](Reader& reader) {
+      reader.show_expired();
       for (std::size_t i = first; i < end; ++i) {
         const Entry& entry = entries_[i];
         if (entry.sort == Sort::file || keyspace.name() != entry.keyspace()) continue;

@@ -46,7 +46,12 @@ class Peers : public ::testing::Test {
   }
   static bool has(Host& host, const std::string& key) {
     return host.call([&](Replica& replica, Node& /*node*/) {
-      return replica.keyspace("app").to_json().value().find(key) != std::string::npos;
+      bool is_stored = false;
+      EXPECT_TRUE(replica.keyspace("app").read([&](Reader& reader) {
+        reader.show_expired();
+        for (const std::string& each : reader.keys()) is_stored = is_stored || each == key;
+      }));
+      return is_stored;
     });
   }
   // Leaves out the findings that these tests cause on purpose.

@@ -3,7 +3,7 @@ package syncline
 import kotlinx.serialization.json.JsonObject
 import kotlin.time.Duration
 
-/** Sweeps expired keys until it is closed; see docs/apps/expiry.md. Other reads show a key until its sweep. */
+/** Hides expired keys from all reads, and sweeps them, until it is closed; see docs/apps/expiry.md. */
 class Expiry internal constructor(private val replica: Replica, rules: String) : AutoCloseable {
     private val handle =
         replica.own("expiry", replica.handle.use { Native.sl_expiry_start(it, rules.utf8()) }, Native::sl_expiry_stop)
@@ -13,7 +13,7 @@ class Expiry internal constructor(private val replica: Replica, rules: String) :
         handle.use { Native.sl_expiry_get(pointer, key.utf8(), it) }.takeIf(Utf8::isNotEmpty)?.decoded()
     }
 
-    /** Puts a document that lasts for at least [ttl]. */
+    /** Puts a document that ends in [ttl], whatever deadline it had. */
     suspend fun put(keyspace: Keyspace, key: String, value: Map<String, Any?>, ttl: Duration) =
         put(keyspace, key, value, ttl.inWholeMilliseconds)
 
