@@ -329,7 +329,7 @@ paths:
       x-needs: write
       summary: Change several keys at once
       description: >-
-        Applies all operations as one atomic change, or none. An update ignores `If-Match` and
+        Applies all operations as one atomic change, or none. An update refuses `If-Match` and
         `If-None-Match`, so give it an `expect` for each key.
       parameters:
         - $ref: '#/components/parameters/keyspace'

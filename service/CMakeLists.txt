@@ -80,7 +80,6 @@ add_library(syncline_service STATIC
   data/document_puts.cc data/document_puts.h
   data/duration.h
   data/exact_json.cc data/exact_json.h
-  data/extra_members.cc data/extra_members.h
   data/formats.cc data/formats.h
   data/key_form.cc data/key_form.h
   data/operations.cc data/operations.h
@@ -166,6 +165,7 @@ add_executable(syncline_program
   cli/serve_options.cc cli/serve_options.h
   cli/status.cc
   cli/test_timers.cc cli/test_timers.h
+  cli/variables.cc cli/variables.h
   cli/updates.cc cli/updates.h
   cli/watch.cc)
 set_target_properties(syncline_program PROPERTIES OUTPUT_NAME syncline)

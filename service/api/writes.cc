@@ -9,7 +9,6 @@
 #include "service/api/seeding.h"
 #include "service/data/document_puts.h"
 #include "service/data/exact_json.h"
-#include "service/data/extra_members.h"
 #include "store/keyspaces/keyspace_admin.h"
 
 namespace syncline::service {
@@ -72,6 +71,17 @@ std::string lease_of(const Call& call) {
   const auto keyspace = call.daemon.leases.keyspace_of(id);
   if (keyspace && !call.caller.may(Access::write, *keyspace)) throw lost_lease();
   return id;
+}
+
+// Accepts the members that a GET adds, so that a caller can write back what it has read.
+void check_members(const Json& form) {
+  constexpr std::string_view known[] = {"value", "type",  "formats", "places",
+                                        "spans", "items", "writes",  "writes_total"};
+  if (!form.contains("value")) return;  // Operations::write() has advice for that.
+  for (const auto& member : form.items())
+    if (std::find(std::begin(known), std::end(known), member.key()) == std::end(known))
+      throw invalid(fmt::format("there is no member {:.100}: the body takes value, type, formats and places",
+                                json_text(member.key())));
 }
 
 }  // namespace
@@ -204,7 +214,6 @@ Response CheckedWrite::answer(const Result<Version>& written) {
   const Version version = or_refuse(written);
   Json answer = {{"repeated", is_repeated_}};
   if (!differing_.empty()) answer["reads_as"] = call_.has("key") ? differing_.front() : differing_;
-  if (!operations_.warning().empty()) answer["warning"] = operations_.warning();
   if (has_lost_) {
     answer["saved"] = false;
     answer.emplace("warning",
@@ -233,7 +242,7 @@ Operations write_key(Call& call) {
     operations.erase(key);
   } else {
     const Json form = parse_writes(request.body);
-    operations.set_warning(check_members(form));
+    check_members(form);
     operations.write(key, form, request.method == "PUT" ? JsonWrite::replace : JsonWrite::patch);
   }
   return operations;

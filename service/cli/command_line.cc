@@ -5,9 +5,9 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <cstdlib>
 
 #include "service/cli/commands.h"
+#include "service/cli/variables.h"
 #include "service/data/refusal.h"
 
 namespace syncline::service {
@@ -22,14 +22,6 @@ const Option& option_named(std::string_view name) {
     if (option.name == name) return option;
   throw invalid(fmt::format("there is no option --{}: see syncline help COMMAND", name));
 }
-
-std::string variable_of(const Option& option) {
-  const char* const set = std::getenv(option.variable().c_str());
-  return set == nullptr ? "" : set;
-}
-
-// Anything but a clear yes leaves a switch off.
-bool is_yes(const std::string& value) { return value == "1" || value == "true"; }
 
 // Returns what the file says about an option that it has, in the form of flags. A switch that is off has
 // nothing.
@@ -79,8 +71,9 @@ CommandLine::CommandLine(std::span<const std::string> words) {
   if (command_ == nullptr) throw invalid("a command is missing: see syncline help");
   check();
   for (const Option* const option : command_->options()) {
+    check_switch(*option);
     const std::string value = variable_of(*option);
-    const bool counts = option->value.empty() ? is_yes(value) : !value.empty();
+    const bool counts = option->value.empty() ? means_on(value) : !value.empty();
     const bool is_overruled = option->name == "url" && has("data");
     if (counts && !is_overruled) options_.try_emplace(option->name, std::vector{value});
   }
@@ -90,6 +83,7 @@ void CommandLine::read_config() {
   const bool is_check = command_->run == run_config_check;
   const bool serves = is_check || command_->run == run_serve;
   const std::string file = is_check && !arguments_.empty() ? arguments_.front() : option("config");
+  if (serves) refuse_misspelt_variables(*this);
   if (file.empty() || (!serves && (has("data") || has("url")))) return;
   config_ = ConfigTable::read(file);
   if (!serves) return take_from_file(option_named("data"));
@@ -120,7 +114,7 @@ Refusal CommandLine::wrong(std::string_view option, const std::string& why) cons
 
 bool asks_for_json(std::span<const std::string> words) {
   const auto end = std::find(words.begin(), words.end(), "--");
-  return std::find(words.begin(), end, "--json") != end || is_yes(variable_of(option_named("json")));
+  return std::find(words.begin(), end, "--json") != end || means_on(variable_of(option_named("json")));
 }
 
 void CommandLine::read_words(std::span<const std::string> words) {

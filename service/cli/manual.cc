@@ -24,7 +24,7 @@ constexpr std::string_view exit_statuses = R"(  0  done
   3  a write may have taken effect: repeat it with its --once
 )";
 constexpr std::string_view environment =
-    R"(Each option is also a variable, like SYNCLINE_DATA for --data. 1 turns a switch on.
+    R"(Each option is also a variable, like SYNCLINE_DATA for --data. A switch takes 1 or 0.
 Options of serve may also stand in the TOML file of --config, like memory-mib = 512.
 Without --data, commands look for a daemon in ./syncline-data, then in /var/lib/syncline.
 )";

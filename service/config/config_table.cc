@@ -53,20 +53,6 @@ const char* config_kind_text(ConfigKind kind) {
   return "a date or a time";
 }
 
-// Returns how many letters must be inserted, removed or replaced to turn one word into the other.
-std::size_t typing_distance(std::string_view from, std::string_view to) {
-  std::vector<std::size_t> row(to.size() + 1);
-  std::iota(row.begin(), row.end(), std::size_t{0});
-  for (const char letter : from) {
-    std::size_t diagonal = row[0]++;
-    for (std::size_t i = 1; i < row.size(); ++i) {
-      const std::size_t replaced = diagonal + (letter == to[i - 1] ? 0U : 1U);
-      diagonal = std::exchange(row[i], std::min({replaced, row[i] + 1, row[i - 1] + 1}));
-    }
-  }
-  return row.back();
-}
-
 // Returns the known word that was probably meant. Also recognizes the spelling of a flag or a variable.
 std::optional<std::string_view> meant_word(std::string_view typed, const ConfigTable::Words& known) {
   std::string word = absl::AsciiStrToLower(std::string(typed.substr(0, 100)));
@@ -95,6 +81,19 @@ std::string joined_words(const ConfigTable::Words& words) {
 }
 
 }  // namespace
+
+std::size_t typing_distance(std::string_view from, std::string_view to) {
+  std::vector<std::size_t> row(to.size() + 1);
+  std::iota(row.begin(), row.end(), std::size_t{0});
+  for (const char letter : from) {
+    std::size_t diagonal = row[0]++;
+    for (std::size_t i = 1; i < row.size(); ++i) {
+      const std::size_t replaced = diagonal + (letter == to[i - 1] ? 0U : 1U);
+      diagonal = std::exchange(row[i], std::min({replaced, row[i] + 1, row[i - 1] + 1}));
+    }
+  }
+  return row.back();
+}
 
 struct ConfigTable::Source {
   std::string file;

@@ -79,4 +79,7 @@ class ConfigTable {
   std::string title_;         // Such as "[[bridge]]". Empty for the outermost table.
 };
 
+// Returns how many letters must be inserted, removed or replaced to turn one word into the other.
+std::size_t typing_distance(std::string_view from, std::string_view to);
+
 }  // namespace syncline::service

@@ -33,10 +33,6 @@ class Operations {
   void edit(operations::Operation operation, const std::optional<std::string>& ttl = std::nullopt);
   void erase(std::string key);
 
-  // The warning is for the answer, and empty if there is none.
-  void set_warning(std::string text) { warning_ = std::move(text); }
-  const std::string& warning() const { return warning_; }
-
   bool has_conditions() const { return !conditions_.empty(); }
   bool expects_a_key() const;
   // Runs the operations. Fails the update with `aborted` if a condition doesn't hold. Throws a Refusal
@@ -72,7 +68,6 @@ class Operations {
   std::vector<Condition> conditions_;
   std::vector<Step> steps_;
   std::map<std::string, Json> untyped_;  // By key: values that may read differently.
-  std::string warning_;
 };
 
 }  // namespace syncline::service

@@ -196,6 +196,31 @@ std::string methods_of(std::string_view path) {
   return methods;
 }
 
+// A flag counts by its presence, so a value that seems to turn it off is an error.
+void check_flag(std::string_view parameter, std::string_view value) {
+  constexpr std::string_view flags[] = {"brief",   "commits", "conflicts",     "dry_run", "edits", "existing",
+                                        "explain", "fetch",   "formats",       "found",   "lines", "live",
+                                        "offered", "status",  "trouble_first", "types",   "writes"};
+  if (!value.empty() && value != "1" && value != "true" && std::ranges::count(flags, parameter) > 0)
+    throw invalid(fmt::format("the parameter {} takes no value: leave it out to turn it off", parameter));
+}
+
+// Refuses the conditions that the route wouldn't check. A read may ignore If-None-Match, because its whole
+// answer is never wrong.
+void check_preconditions(const Route& route, const Request& request) {
+  const bool is_download = route.handle == get_files && request.query.contains("file") &&
+                           !request.query.contains("status") && !request.query.contains("fetch");
+  const bool has_tags = is_download || route.path == "/v1/documents" || route.path == "/v1/data";
+  const auto has = [&](std::string_view header) { return request.headers.contains(header); };
+  if (has("if-unmodified-since") && !has("if-match"))
+    throw invalid("no answer has a date for If-Unmodified-Since: use If-Match with an ETag");
+  if (has_tags || !(has("if-match") || (has("if-none-match") && route.method != "GET"))) return;
+  throw invalid(fmt::format("{} can't check {}: {}", route.path,
+                            has("if-match") ? "If-Match" : "If-None-Match",
+                            route.plan == post_update ? R"(add an operation like {"expect":KEY,"tag":ETAG})"
+                                                      : "leave that header out"));
+}
+
 const Route& route_of(const Request& request) {
   const auto* const found = std::find_if(std::begin(routes), std::end(routes), [&](const Route& each) {
     return each.path == request.path && each.method == request.method;
@@ -210,7 +235,9 @@ const Route& route_of(const Request& request) {
     if (std::find(known.begin(), known.end(), parameter) == known.end())
       throw invalid(
           fmt::format("there is no parameter \"{}\"; this request takes: {}", parameter, found->parameters));
+    check_flag(parameter, value);
   }
+  check_preconditions(*found, request);
   return *found;
 }
 

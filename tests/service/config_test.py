@@ -74,6 +74,23 @@ class Configuration(Served):
             "hub.toml, line 4: data is overruled by --data or SYNCLINE_DATA", Path("log").read_text()
         )
 
+    def test_a_variable_that_would_be_ignored_is_refused(self):
+        Path("hub.toml").write_text(PORTS)
+        for name, value, advice in (
+            ("SYNCLINE_EPHEMERAL", "yes", "1 or true"),
+            ("SYNCLINE_POLCY", "policy", "write SYNCLINE_POLICY"),
+            ("SYNCLINE_SECRET_FILE", "secret", "write SYNCLINE_SECRET,"),
+            ("SYNCLINE_DAAT", "store", "write SYNCLINE_DATA"),
+            ("syncline_cluster", "shop", "write SYNCLINE_CLUSTER"),
+        ):
+            for command in ("serve", "--config"), ("config", "check"):
+                refused = syncline(*command, "hub.toml", **{name: value})
+                self.assertEqual(refused.returncode, 2, name)
+                self.assertIn(advice, refused.stderr)
+        others = ("PORT", "HTTP_PORT", "PEERS_SERVICE_HOST", "PORT_7947_TCP", "TOKEN", "URL", "DATA_DIR")
+        variables = {f"SYNCLINE_{name}": "x" for name in others}
+        self.assertEqual(syncline("config", "check", "hub.toml", "--data", "x", **variables).returncode, 0)
+
     def test_each_option_of_serve_can_stand_in_the_file_and_has_a_type(self):
         names = re.findall(r"^  --(\S+)", syncline("help", "serve").stdout, re.M)
         self.assertIn("jwt-access-claim", names)

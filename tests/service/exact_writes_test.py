@@ -47,12 +47,13 @@ class ExactWrites(Case):
         for name in ("Type", "typ", "types", "tyoe", "_type", "formts", "vaule"):
             self.assertRefused(self.write({name: "list", "value": [3]}), 400, "invalid_argument")
 
-    def test_another_member_is_ignored_with_a_warning(self):
+    def test_another_member_is_refused(self):
         self.assertNotIn("warning", self.write({"value": 1}).body)
-        for name in ("key", "time", "name", "title", "tag", "writer", "item", ""):
-            answer = self.write({name: "k", "value": 1})
-            self.assertEqual(answer.status, 200, name)
-            self.assertIn(f'"{name}"', answer.body["warning"])
+        for name in ("key", "ttl", "once", "title", "tag", "writer", "item", ""):
+            answer = self.write({name: "k", "value": 2})
+            self.assertRefused(answer, 400, "invalid_argument")
+            self.assertIn(f'"{name}"', answer.body["detail"])
+        self.assertEqual(self.daemon.value("k"), 1)
 
     def test_what_a_get_returns_can_be_put_back(self):
         for kind, value, more in (("text", "tea", "spans"), ("list", [1], "items")):

@@ -84,10 +84,25 @@ class Standards(Case):
     def test_an_update_takes_its_conditions_only_from_its_body(self):
         old = self.fresh_tag("/v1/data", key="k")
         self.daemon.update({"document": "k", "put": {"value": 1}})
-        self.daemon.update({"counter": "n", "add": 1}, headers={"If-Match": old, "If-None-Match": "*"})
+        self.daemon.update({"counter": "n", "add": 1})
+        for headers in {"If-Match": old}, {"If-None-Match": "*"}:
+            answer = self.daemon.ask("POST", "/v1/update", [{"counter": "n", "add": 1}], headers=headers)
+            self.assertRefused(answer, 400, "invalid_argument")
+            self.assertIn("expect", answer.body["detail"])
         guarded = [{"expect": "k", "tag": old}, {"counter": "n", "add": 1}]
         self.assertRefused(self.daemon.ask("POST", "/v1/update", guarded), 412, "changed")
         self.assertEqual(self.daemon.value("n"), 1)
+
+    def test_a_condition_or_a_flag_that_would_be_ignored_is_refused(self):
+        self.daemon.update({"document": "k", "put": 1})
+        date = "Sat, 01 Jan 2000 00:00:00 GMT"
+        self.assertEqual(self.status("DELETE", "/v1/documents", "If-Unmodified-Since", date, key="k"), 400)
+        self.assertEqual(self.status("POST", "/v1/actor", "If-Match", "*"), 400)
+        self.assertEqual(self.status("GET", "/v1/files", "If-Match", '"x"'), 400)
+        self.assertEqual(self.status("GET", "/v1/files", "If-None-Match", '"x"'), 200)
+        answer = self.daemon.ask("GET", "/v1/data", key="k", writes="false")
+        self.assertRefused(answer, 400, "invalid_argument")
+        self.assertEqual(self.daemon.value("k"), 1)
 
     def test_each_answer_has_a_date(self):
         for path in ("/livez", "/nothing", "/v1/events"):

@@ -74,7 +74,7 @@ export async function erase(
   name: string,
   options: Pick<OpenOptions, 'user' | 'directory'> = {},
 ): Promise<void> {
-  checkOptions(options, true);
+  checkOptions(options);
   const key = storageKey(name, options.user);
   checkBrowser();
   await eraseStorage(key);

@@ -1,6 +1,7 @@
 // syncline/codemirror: binds a CodeMirror 6 editor to a shared text.
 import { type Extension, Prec } from '@codemirror/state';
 import { EditorView, keymap } from '@codemirror/view';
+import { checked } from '../core/options.js';
 import type { Text } from '../data/index.js';
 import type { Presence } from '../linked/index.js';
 import { type CursorOptions, cursors } from './cursors.js';
@@ -38,7 +39,7 @@ const undoKeys = Prec.high([
  * replaced in a microtask.
  */
 export function sharedText(text: Text, options: SharedTextOptions = {}): Extension {
-  const { presence, onError } = options;
+  const { presence, onError } = checked(options, ['presence', 'onError', 'label', 'color']);
   return [
     Prec.highest(lineEnds),
     edits({ text, onError }),

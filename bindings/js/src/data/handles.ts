@@ -2,6 +2,7 @@
 import { invalidArgument } from '../core/errors.js';
 import type { Value } from '../core/items.js';
 import { keepRaw } from '../core/kinds.js';
+import { checked } from '../core/options.js';
 import type { Scope } from './binding.js';
 import { BoundedCounter } from './bounded-counter.js';
 import { type Address, choice } from './calls.js';
@@ -36,8 +37,9 @@ class Family<Type extends KnownType> {
   }
 
   /** Returns the chosen type, or else the first. */
-  one(options: TypeOption<Type> | undefined): Type {
+  one(options: (TypeOption<Type> & { doubles?: boolean }) | undefined, switches?: ['doubles']): Type {
     if (typeof options === 'string') throw invalidArgument('options such as { type }', options);
+    if (options) checked(options, ['type'], switches);
     const type = options?.type ?? this.#names[0];
     choice(this.#names, type);
     return type;
@@ -112,7 +114,7 @@ export class Handles {
   }
 
   register<V extends Value = Value>(name: string, options?: RegisterOptions): Register<V> {
-    const type = registers.one(options);
+    const type = registers.one(options, ['doubles']);
     const usual = type === 'lww_register' ? 'mixed' : 'integers';
     return new Register(this.#place(name, type), options?.doubles ? 'doubles' : usual);
   }

@@ -1,4 +1,5 @@
 import { invalidArgument, SynclineError } from '../core/errors.js';
+import { checked } from '../core/options.js';
 import type { ReplicaRef } from '../core/replica.js';
 import { Binding, type KeyspaceHost, Scope } from './binding.js';
 import { Address } from './calls.js';
@@ -147,7 +148,7 @@ export class Keyspace<Schema = AnySchema> extends Transaction<Schema> {
   watch(prefix: string, notify: (batch: Batch) => void, options: WatchOptions = {}): () => void {
     if (typeof notify !== 'function') throw invalidArgument('a function', notify);
     const { observer } = this.#binding.outsideUpdate('watch()');
-    const { exact = false, details = true } = options;
+    const { exact = false, details = true } = checked(options, [], ['exact', 'details']);
     return observer.watch({ prefix, isExact: exact, needsDetails: details, notify, seen: observer.newest() });
   }
 

@@ -52,8 +52,8 @@ export class RunningUpdate implements Change {
     await (await this.#committed()).saved();
   }
 
-  async synced(): Promise<void> {
-    await (await this.#committed()).synced();
+  async synced(options?: Parameters<Change['synced']>[0]): Promise<void> {
+    await (await this.#committed()).synced(options);
   }
 
   async judged(options?: Parameters<Change['judged']>[0]): Promise<Rejection | null> {

@@ -54,8 +54,8 @@ export function onlyType(name: KnownType): Uint8Array {
 export interface Change {
   /** Resolves when the change is on this device's disk. */
   saved(): Promise<void>;
-  /** Resolves when a hub has the change. */
-  synced(): Promise<void>;
+  /** Resolves when a hub has the change. Waits without a limit unless `timeout` is given. */
+  synced(options?: { timeout?: number; signal?: AbortSignal }): Promise<void>;
   /**
    * In a judged keyspace, resolves with null when the change is accepted, and otherwise with its rejection. Waits
    * without a limit unless `timeout` is given. Rejects with `aborted` if the device has given the change up, and with

@@ -3,7 +3,7 @@ import { invalidArgument, SynclineError } from '../core/errors.js';
 import { keepRaw } from '../core/kinds.js';
 import { errorOf, NO_HUB } from '../link/problem.js';
 import { until, untilAborted } from '../link/until.js';
-import type { WaitOptions } from '../linked/waits.js';
+import { checkedWait, type WaitOptions } from '../linked/waits.js';
 import { checkTransfer, type FileBoard } from './file-board.js';
 import { describe, type Described } from './references.js';
 import { type FileStore, readBytes } from './store.js';
@@ -132,6 +132,7 @@ export class Attachment {
    * else is `application/octet-stream`, because another user's HTML or SVG would run its scripts in your origin.
    */
   async blob(options: WaitOptions = {}): Promise<Blob> {
+    checkedWait(options);
     if (!this.status().readable) await this.fetch(options);
     const { name, size, safeType } = this.#file;
     const read = async () => {

@@ -1,6 +1,7 @@
 // Roles and invitations. The keeper stores the user's own roles, and all else is a request to the hub.
 import { invalidArgument } from '../core/errors.js';
 import { keepRaw } from '../core/kinds.js';
+import { checked } from '../core/options.js';
 import type { Grant, Grantees, Invitation, OpenInvitations } from '../core/records.js';
 import { askHub, type HubLogin, type HubRequest } from '../link/hub-api.js';
 import { until } from '../link/until.js';
@@ -75,12 +76,8 @@ export class Grants {
   }
 
   /** Gives a user a role. With null, removes the user, whose devices then evict the keyspace. Each user may leave. */
-  async set(
-    keyspace: string,
-    user: string,
-    role: string | null,
-    { signal }: GrantOptions = {},
-  ): Promise<void> {
+  async set(keyspace: string, user: string, role: string | null, options: GrantOptions = {}): Promise<void> {
+    const { signal } = checked(options, ['signal']);
     if (role === null)
       await this.#ask({ method: 'DELETE', path: 'grants', query: { keyspace, user }, signal });
     else await this.#ask({ method: 'PUT', path: 'grants', query: { keyspace, user, role }, signal });
@@ -90,8 +87,9 @@ export class Grants {
   async invite(
     keyspace: string,
     role: string,
-    { days = 7, signal }: GrantOptions & { days?: number } = {},
+    options: GrantOptions & { days?: number } = {},
   ): Promise<string> {
+    const { days = 7, signal } = checked(options, ['days', 'signal']);
     if (!Number.isFinite(days) || days <= 0) throw invalidArgument('a number of days above 0', days);
     const query = { keyspace, role, ttl: `${Math.ceil(days * 86_400)}s` };
     return ((await this.#ask({ method: 'POST', path: 'grants/invite', query, signal })) as Invitation).code;
@@ -101,7 +99,8 @@ export class Grants {
    * Takes the role of an invitation. Unless the database is offline, waits up to 10 s for mine() to have it, and for
    * the open keyspace to take writes if the role allows them.
    */
-  async accept(code: string, { signal }: GrantOptions = {}): Promise<Pick<Grant, 'keyspace' | 'role'>> {
+  async accept(code: string, options: GrantOptions = {}): Promise<Pick<Grant, 'keyspace' | 'role'>> {
+    const { signal } = checked(options, ['signal']);
     const request = { method: 'POST', path: 'grants/accept', body: { code }, signal };
     const { keyspace, role } = (await this.#ask(request)) as Grant;
     const { board, keyspaces } = this.#workspace;
@@ -124,19 +123,22 @@ export class Grants {
   }
 
   /** Returns the open invitations, sorted by their end. Needs the right to manage. */
-  async invitations(keyspace: string, { signal }: GrantOptions = {}): Promise<OpenInvitation[]> {
+  async invitations(keyspace: string, options: GrantOptions = {}): Promise<OpenInvitation[]> {
+    const { signal } = checked(options, ['signal']);
     const request = { path: 'grants/invitations', query: { keyspace }, signal };
     const { invitations } = (await this.#ask(request)) as OpenInvitations;
     return invitations.map(({ expires_ms: end, ...rest }) => ({ ...rest, expires: new Date(end) }));
   }
 
   /** Ends an invitation, given its id or its code. Rejects with `invalid_argument` unless it is open. */
-  async revoke(keyspace: string, id: string, { signal }: GrantOptions = {}): Promise<void> {
+  async revoke(keyspace: string, id: string, options: GrantOptions = {}): Promise<void> {
+    const { signal } = checked(options, ['signal']);
     await this.#ask({ method: 'DELETE', path: 'grants/invitations', query: { keyspace, id }, signal });
   }
 
   /** Returns the users with a role in the keyspace, sorted by name. */
-  async of(keyspace: string, { signal }: GrantOptions = {}): Promise<Member[]> {
+  async of(keyspace: string, options: GrantOptions = {}): Promise<Member[]> {
+    const { signal } = checked(options, ['signal']);
     const { members } = await this.#entries(keyspace, signal);
     return members.map(({ user, role, writes_as: writesAs }) => ({ user, role: role ?? '', writesAs }));
   }
@@ -162,7 +164,8 @@ export class Grants {
   }
 
   /** Makes all hubs and devices drop the keyspace, and refuse its name for ever. */
-  async deleteKeyspace(keyspace: string, { signal }: GrantOptions = {}): Promise<void> {
+  async deleteKeyspace(keyspace: string, options: GrantOptions = {}): Promise<void> {
+    const { signal } = checked(options, ['signal']);
     await this.#ask({ method: 'DELETE', path: 'grants/keyspace', query: { keyspace }, signal });
   }
 

@@ -3,6 +3,7 @@ import type { CallArguments, LastCopy } from '../core/delivery.js';
 import type { Core } from '../core/core.js';
 import { invalidArgument, SynclineError } from '../core/errors.js';
 import { keepRaw } from '../core/kinds.js';
+import { checked } from '../core/options.js';
 import { Attachment } from '../files/attachment.js';
 import { whenUploaded } from '../files/uploads.js';
 import { Grants } from '../grants/grants.js';
@@ -11,6 +12,7 @@ import { type HubLogin, listAtHub } from './hub-api.js';
 import { type Evidence, HUB_ANSWER_MS, lastCopiesOf, lossIn, remedyOf, UNANSWERED } from './last-copies.js';
 import type { SetAside } from './set-aside.js';
 import type { Status } from './status.js';
+import { untilSynced } from './until.js';
 import type { Backend, Workspace } from './workspace.js';
 
 export interface LogoutOptions {
@@ -65,8 +67,17 @@ export class Database {
     this.setAside = {
       list: () => workspace.setAside.list(),
       watch: (notify) => workspace.setAside.watch(notify),
-      restore: (id, { skipForbidden = false, evenIfUncertain = false } = {}) =>
-        this.#runOnItem('restore', id, { skip_forbidden: skipForbidden, even_if_uncertain: evenIfUncertain }),
+      restore: async (id, options = {}) => {
+        const { skipForbidden = false, evenIfUncertain = false } = checked(
+          options,
+          [],
+          ['skipForbidden', 'evenIfUncertain'],
+        );
+        await this.#runOnItem('restore', id, {
+          skip_forbidden: skipForbidden,
+          even_if_uncertain: evenIfUncertain,
+        });
+      },
       dismiss: (id) => this.#runOnItem('dismiss', id),
       file: ({ keyspace }, reference) => new Attachment(workspace.filesOf(backend), keyspace, reference),
     };
@@ -144,7 +155,8 @@ export class Database {
    * Like keyspaces(), but returns those at the hub that the user may read. Asks by HTTP, also after
    * setOnline(false). Rejects with `network`, `denied`, or `no_peer` without a hub.
    */
-  async keyspacesAtHub(prefix = '', { signal }: { signal?: AbortSignal } = {}): Promise<string[]> {
+  async keyspacesAtHub(prefix = '', options: { signal?: AbortSignal } = {}): Promise<string[]> {
+    const { signal } = checked(options, ['signal']);
     this.#checkOpen();
     return appKeyspaces(await listAtHub(this.#login, prefix, signal), prefix);
   }
@@ -173,7 +185,8 @@ export class Database {
    * `invalid_argument` if this device lacks the keyspace. If the hub has the same changes but other data, rejects
    * with `damaged`, because this may be the only good copy. With `force`, it then sets all values aside.
    */
-  startOver(keyspace: string, { force = false }: { force?: boolean } = {}): Promise<void> {
+  async startOver(keyspace: string, options: { force?: boolean } = {}): Promise<void> {
+    const { force = false } = checked(options, [], ['force']);
     return this.#giveUp('start-over', keyspace, force);
   }
 
@@ -201,13 +214,15 @@ export class Database {
 
   /**
    * Resolves when a hub has this tab's changes, and all that were saved on this device before. Waits for as
-   * long as the device is offline. Rejects like saved(), with `denied` while the hub refuses some of these changes,
-   * and with `no_peer` without a hub. Also rejects with `denied` if such changes are set aside during the wait.
+   * long as the device is offline, unless `timeout` is given. Rejects like saved(), with `denied` while the hub refuses
+   * some of these changes or if they are set aside during the wait, and with `no_peer` without a hub.
    */
-  async synced(): Promise<void> {
-    await this.saved();
-    this.#checkOpen();
-    await this.#backend.askHub();
+  synced(options: WaitOptions = {}): Promise<void> {
+    return untilSynced(options, async () => {
+      await this.saved();
+      this.#checkOpen();
+      await this.#backend.askHub();
+    });
   }
 
   /**
@@ -242,7 +257,8 @@ export class Database {
    * Saves all changes, and closes the database in this tab. If saving fails, rejects like saved() and stays open.
    * With `discard`, doesn't wait for unsaved changes.
    */
-  async close({ discard = false }: { discard?: boolean } = {}): Promise<void> {
+  async close(options: { discard?: boolean } = {}): Promise<void> {
+    const { discard = false } = checked(options, [], ['discard']);
     await Promise.resolve();
     while (!discard && !this.#workspace.ending && this.status.unsaved > 0) await this.saved();
     this.#workspace.end('closed');
@@ -253,7 +269,8 @@ export class Database {
    * Removes this user's data from the device, and ends the database in all tabs. If there are changes that no hub
    * has, asks `confirm` first; without that function, rejects with `unsynced`. Returns whether it logged out.
    */
-  async logout({ confirm }: LogoutOptions = {}): Promise<boolean> {
+  async logout(options: LogoutOptions = {}): Promise<boolean> {
+    const { confirm } = checked(options, ['confirm']);
     if (this.#isLoggedOut()) return true;
     this.#checkOpen();
     let count = await this.#countLosses();

@@ -1,5 +1,6 @@
 // The options of open(), and their checks.
-import { invalidArgument, SynclineError } from '../core/errors.js';
+import { SynclineError } from '../core/errors.js';
+import { checked } from '../core/options.js';
 
 /** Returns the user's token. It is called for each connection, and before the token expires. */
 export type TokenSource = () => string | Promise<string>;
@@ -43,23 +44,19 @@ export interface OpenOptions {
   idleInterval?: number | undefined;
 }
 
-const OPTION_NAMES: readonly string[] = [
+const OPTION_NAMES = [
   'user',
   'hub',
   'token',
   'cluster',
   'judged',
-  'online',
   'storage',
-  'recover',
-  'persist',
   'directory',
   'wasmUrl',
   'wasmModule',
   'workerUrl',
-  'askBeforeLeaving',
   'idleInterval',
-] satisfies (keyof OpenOptions)[];
+] as const;
 
 /** Who connects to which hub. It is plain data, so that a worker can receive it. */
 export interface Identity {
@@ -102,29 +99,9 @@ function peerUrl(hub: string | URL, base: string | undefined): string {
   return `${scheme}//${url.host}${path.endsWith(PEER_PATH) ? path : path + PEER_PATH}${url.search}`;
 }
 
-// Returns whether the names become equal without at most one letter of each, other than the first.
-function isTypo(given: string, known: string): boolean {
-  const forms = (name: string) =>
-    Array.from(name, (_, at) => (name.slice(0, at + 1) + name.slice(at + 2)).toLowerCase());
-  return given.length <= known.length + 1 && forms(given).some((form) => forms(known).includes(form));
-}
-
-/**
- * Warns of unknown names, which may be the app's own. If the call `erases`, throws `invalid_argument` for a mistyped
- * option that would choose other data.
- */
-export function checkOptions(options: unknown, erases = false): void {
-  if (typeof options !== 'object' || options === null)
-    throw invalidArgument('an object with options', options);
-  for (const [name, value] of Object.entries(options)) {
-    if (OPTION_NAMES.includes(name)) continue;
-    const meant = OPTION_NAMES.find((known) => !(known in options) && isTypo(name, known));
-    const advice = meant ? `: write \`${meant}\`` : `, only ${OPTION_NAMES.join(', ')}`;
-    const message = `there is no option \`${name}\`${advice}`;
-    if (erases && typeof value === 'string' && (meant === 'user' || meant === 'directory'))
-      throw invalid(message);
-    console.warn(`syncline: ${message}`);
-  }
+/** Throws `invalid_argument` for an unknown name, and for a switch that is no boolean. */
+export function checkOptions(options: OpenOptions): void {
+  checked(options, OPTION_NAMES, ['online', 'recover', 'persist', 'askBeforeLeaving']);
 }
 
 /** Returns a text that differs for each database and user. Throws `invalid_argument` for a bad name. */

@@ -5,6 +5,7 @@ import { keepRaw } from '../core/kinds.js';
 import type { Change, Rejection } from '../data/index.js';
 import type { WaitOptions } from '../linked/waits.js';
 import { Deferred } from './deferred.js';
+import { untilSynced } from './until.js';
 
 /** Waits for the verdict on one change. */
 export type Verdict = (options: WaitOptions) => Promise<Rejection | null>;
@@ -31,8 +32,8 @@ class NumberedChange implements Change {
     return this.#progress.whenSaved(this.#number);
   }
 
-  synced(): Promise<void> {
-    return this.#progress.whenSynced(this.#number, this.#dot);
+  synced(options: WaitOptions = {}): Promise<void> {
+    return untilSynced(options, () => this.#progress.whenSynced(this.#number, this.#dot));
   }
 
   judged(options: WaitOptions = {}): Promise<Rejection | null> {

@@ -1,5 +1,5 @@
-import { invalidArgument, SynclineError } from '../core/errors.js';
-import { TIMER_MAX, type WaitOptions } from '../linked/waits.js';
+import { SynclineError } from '../core/errors.js';
+import { checkedWait, TIMER_MAX, type WaitOptions } from '../linked/waits.js';
 import { Deferred } from './deferred.js';
 
 export interface Condition {
@@ -11,12 +11,8 @@ export interface Condition {
 }
 
 /** Resolves when the condition is met. Waits without a limit unless `timeout` is given. */
-export async function until(
-  condition: Condition,
-  { timeout = Infinity, signal }: WaitOptions,
-): Promise<void> {
-  if (typeof timeout !== 'number' || !(timeout >= 0))
-    throw invalidArgument('a timeout of 0 or more', timeout);
+export async function until(condition: Condition, options: WaitOptions): Promise<void> {
+  const { timeout = Infinity, signal } = checkedWait(options);
   signal?.throwIfAborted();
   if (condition.isMet()) return;
   const done = new Deferred();
@@ -36,6 +32,18 @@ export async function until(
     signal?.removeEventListener('abort', abort);
     stop();
   });
+}
+
+/** Settles like the wait for a hub that `sync` begins, or else as the options say. That wait goes on then. */
+export async function untilSynced(options: WaitOptions, sync: () => Promise<void>): Promise<void> {
+  const { timeout = Infinity, signal } = checkedWait(options);
+  let timer: ReturnType<typeof setTimeout> | undefined;
+  const message = `no hub has confirmed the changes within ${timeout} ms: the device keeps sending them`;
+  const late = new Promise<never>((_, reject) => {
+    if (timeout <= TIMER_MAX)
+      timer = setTimeout(() => reject(new SynclineError('timeout', message)), timeout);
+  });
+  await Promise.race([untilAborted(signal, sync), late]).finally(() => clearTimeout(timer));
 }
 
 /** Settles like `work`, or else when the signal is aborted. The work may go on then. */

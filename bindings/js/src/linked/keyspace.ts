@@ -14,7 +14,7 @@ import type { Verdict } from '../link/progress.js';
 import { untilAborted } from '../link/until.js';
 import { KeyspaceEdits, shownEdit } from './edits.js';
 import { KeyspacePresence, type Presence } from './presence.js';
-import { type WaitCalls, type WaitOptions, Waits } from './waits.js';
+import { checkedWait, type WaitCalls, type WaitOptions, Waits } from './waits.js';
 
 /** What a keyspace with links needs from its database. */
 export interface LinkedHost extends KeyspaceHost {
@@ -146,7 +146,7 @@ export class LinkedKeyspace<Schema = AnySchema> extends Keyspace<Schema> {
   async copyFile(from: Attachment, options: WaitOptions = {}): Promise<void> {
     if (!(from instanceof Attachment)) throw invalidArgument('the result of file()', from);
     if (!from.status().readable) await from.fetch(options);
-    const { signal } = options;
+    const { signal } = checkedWait(options);
     if (
       (await untilAborted(signal, () => this.attach(contentOf(from, signal), from.type))) !== from.reference
     )
@@ -243,7 +243,8 @@ export class LinkedKeyspace<Schema = AnySchema> extends Keyspace<Schema> {
    * majority of them had instead. In an agreed keyspace, reads then see each change that was decided before the call.
    * Rejects with `timeout`, like loaded() if the hub doesn't serve the keyspace, or in an agreed one like agree().
    */
-  async catchUp({ signal, ...options }: WaitOptions = {}): Promise<void> {
+  async catchUp(options: WaitOptions = {}): Promise<void> {
+    const { signal } = checkedWait(options);
     const [replica, handle] = this.#bound();
     signal?.throwIfAborted();
     const call = new AbortController();

@@ -1,5 +1,6 @@
 import type { Core } from '../core/core.js';
 import { invalidArgument, SynclineError } from '../core/errors.js';
+import { checked } from '../core/options.js';
 import type { ReplicaRef } from '../core/replica.js';
 
 export interface WaitCalls {
@@ -19,6 +20,14 @@ export interface WaitOptions {
   timeout?: number;
   /** Ends the wait early. The promise then rejects with the signal's reason. */
   signal?: AbortSignal;
+}
+
+/** Returns the options of a wait. Throws `invalid_argument` for an unknown one, and for a wrong timeout. */
+export function checkedWait(options: WaitOptions): WaitOptions {
+  const { timeout = 0 } = checked(options, ['timeout', 'signal']);
+  if (typeof timeout !== 'number' || !(timeout >= 0))
+    throw invalidArgument('a timeout of 0 or more', timeout);
+  return options;
 }
 
 /** One kind of wait in the module. */
@@ -56,10 +65,9 @@ export class Waits {
     return this.#open.size === 0;
   }
 
-  add(replica: ReplicaRef, kind: WaitKind, { timeout = 10_000, signal }: WaitOptions): Promise<unknown> {
+  add(replica: ReplicaRef, kind: WaitKind, options: WaitOptions): Promise<unknown> {
     return new Promise((resolve, reject) => {
-      if (typeof timeout !== 'number' || !(timeout >= 0))
-        throw invalidArgument('a timeout of 0 or more', timeout);
+      const { timeout = 10_000, signal } = checkedWait(options);
       if (replica.core.isUpdating) throw new SynclineError('invalid_argument', 'wait outside of an update');
       signal?.throwIfAborted();
       const handle = kind.begin(replica.core.calls(), timeout);

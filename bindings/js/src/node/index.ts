@@ -69,7 +69,7 @@ export async function erase(
   name: string,
   options: Pick<OpenOptions, 'user' | 'directory'> = {},
 ): Promise<void> {
-  checkOptions(options, true);
+  checkOptions(options);
   const journal = await FileJournal.open(folderOf(name, options.user, options.directory));
   await journal.close(true);
 }

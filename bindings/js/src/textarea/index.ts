@@ -1,5 +1,6 @@
 // syncline/textarea: lets several people type in one <textarea> or <input>.
 import { invalidArgument, reportUncaught } from '../core/errors.js';
+import { checked } from '../core/options.js';
 import type { Text, TextChange, TextEdit, TextHistory } from '../data/index.js';
 import { applied, positionAfter, type Range, rangesAfter, refined } from './edits.js';
 import { Field, type TextElement } from './field.js';
@@ -130,7 +131,11 @@ export function bindTextarea(element: TextElement, text: Text, options: Textarea
     throw invalidArgument('a <textarea>, or an <input> for text', element);
   if (typeof (text as Partial<Text> | null)?.history !== 'function')
     throw invalidArgument('a text, such as keyspace.text(key)', text);
-  const bound = new BoundText(new Field(element), text, options.onError ?? reportUncaught);
+  const bound = new BoundText(
+    new Field(element),
+    text,
+    checked(options, ['onError']).onError ?? reportUncaught,
+  );
   const stops = [() => bound.stop()];
   const target: HTMLElement = element;
   const on = <Type extends keyof HTMLElementEventMap>(

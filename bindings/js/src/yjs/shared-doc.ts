@@ -2,6 +2,7 @@ import type { Awareness } from 'y-protocols/awareness';
 import * as Y from 'yjs';
 import { invalidArgument, SynclineError } from '../core/errors.js';
 import { keepRaw } from '../core/kinds.js';
+import { checked } from '../core/options.js';
 import type { Batch } from '../data/index.js';
 import { LinkedKeyspace } from '../linked/index.js';
 import { Carets } from './carets.js';
@@ -53,7 +54,13 @@ function checkArguments(keyspace: unknown, key: unknown, options: unknown): void
       'invalid_argument',
       'a SharedDoc makes its own Y.Doc: edit its `doc`, or pass yours to stored()',
     );
-  const { onChange, onError, words } = options;
+  const { onChange, onError, words } = checked(options, [
+    'version',
+    'onChange',
+    'onError',
+    'words',
+    'limits',
+  ]);
   for (const callback of [onChange, onError])
     if (callback !== undefined && typeof callback !== 'function')
       throw invalidArgument('a function', callback);

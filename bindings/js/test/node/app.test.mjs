@@ -19,14 +19,33 @@ async function hubWith(t, policy) {
 
 const declaration = { keyspaces: 'shop', tables: { orders: { columns: ['status'] } } };
 
-test('an unknown option is reported, and refused only if erase() would take other data', async (t) => {
-  const { mock } = t.mock.method(console, 'warn', () => undefined);
-  const advice = { tokn: 'write `token`', users: 'write `user`', wasmURL: 'write `wasmUrl`', sub: 'only' };
-  for (const [given, words] of Object.entries(advice)) {
-    await (await open('shop', { storage: 'memory', [given]: 'x' })).close();
-    assert.match(mock.calls.at(-1).arguments[0], new RegExp(`${given}.*${words}`));
-  }
+test('open() and erase() refuse an unknown option, and a switch that is no boolean', async () => {
+  const advice = { tokn: 'write `token`', users: 'write `user`', wasmURL: 'write `wasmUrl`', userId: 'only' };
+  for (const [given, words] of Object.entries(advice))
+    await assert.rejects(open('shop', { storage: 'memory', [given]: 'x' }), new RegExp(`${given}.*${words}`));
+  await assert.rejects(open('shop', { storage: 'memory', recover: 'false' }), /true or false/);
   await assert.rejects(erase('shop', { usre: 'ada' }), /write `user`/);
+});
+
+test('each call refuses an option that it would ignore', async (t) => {
+  const { db, shop } = await openShop(t);
+  const calls = [
+    (options) => shop.counter('n', options),
+    (options) => shop.register('r', options),
+    (options) => shop.watch('', () => undefined, options),
+    (options) => shop.doc('d').put(1).synced(options),
+    (options) => shop.loaded(options),
+    (options) => shop.catchUp(options),
+    (options) => shop.confirm(options),
+    (options) => db.synced(options),
+    (options) => db.uploaded(options),
+    (options) => db.startOver('shop', options),
+    (options) => db.setAside.restore(1, options),
+    (options) => db.grants.invite('shop', 'viewer', options),
+    (options) => db.logout(options),
+    (options) => db.close(options),
+  ];
+  for (const call of calls) await assert.rejects(async () => call({ timeoutMs: 1 }), /no option `timeoutMs`/);
 });
 
 test("no object with private fields looks plain, so Vue's reactive() wraps none", async (t) => {

@@ -27,6 +27,17 @@ const brief = ({ delivery }) => [delivery.state, delivery.waiting, delivery.caus
 const lastCopies = async (db) => (await db.lastCopies()).map(({ keyspace, cause }) => `${keyspace} ${cause}`);
 const setAside = (db) => db.setAside.list().map(({ keyspace, cause, values }) => [keyspace, cause, values]);
 
+test('synced() ends with its timeout or its signal, and the change is still sent', async (t) => {
+  const [db, shop] = await connect(t, 'ada', 'late', { online: false });
+  const change = shop.counter('n').add(1);
+  for (const waiter of [change, shop.update((tx) => tx.counter('n').add(1)), db]) {
+    await assert.rejects(waiter.synced({ timeout: 1 }), { code: 'timeout' });
+    await assert.rejects(waiter.synced({ signal: AbortSignal.abort() }), { name: 'AbortError' });
+  }
+  db.setOnline(true);
+  await change.synced({ timeout: 60_000 });
+});
+
 test('loaded() waits for the first sync, which still counts after a restart offline', async (t) => {
   const [, written] = await connect(t, 'bob', 'first');
   await written.counter('n').add(1).synced();
