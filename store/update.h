@@ -37,8 +37,11 @@ enum class JsonWrite {
   patch,    // Like `add`, but a value replaces an object or array at its place, and the other way round.
 };
 
-// One atomic change that is being written. Keys are bytes. A key may hold objects of several types, which
-// don't affect each other.
+// One atomic change that is being written. Keys are bytes.
+//
+// A key, or a name in a map, gets its type from its first write. An update that would put a second type there
+// fails with `wrong_type` at its end. To change the type, erase the key in the same update. If two replicas
+// chose different types at the same time, the key has both objects, and both stay writable.
 class SYNCLINE_EXPORT Update {
  public:
   explicit Update(Transaction& transaction) : transaction_(transaction) {}

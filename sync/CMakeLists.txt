@@ -442,9 +442,12 @@ syncline_library(sync
     transaction/empty_ranges.h
     transaction/erasing.cc
     transaction/erasing.h
+    transaction/leaves_before.h
     transaction/removals.h
     transaction/run_edits.cc
     transaction/run_edits.h
+    transaction/second_types.cc
+    transaction/second_types.h
     transaction/seed.cc
     transaction/transaction.cc
     transaction/transaction_scratch.h

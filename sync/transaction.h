@@ -142,6 +142,10 @@ class SYNCLINE_EXPORT Transaction {
   bool hides(std::string_view leaf) const;
   // Announces that the key with this path, or its document, is about to be erased. Erases it if it is hidden.
   void begin_erasure(std::string_view path);
+  // Lets an update create an object beside one of another type, under this key or under every key. Readers of
+  // the key then see both. It is for code that copies data as it is, and must not stop.
+  void allow_several_types(std::string_view key);
+  void allow_several_types();
   // Makes the transaction fail: it won't commit. Keeps only the first error.
   void fail(Error error);
   bool failed() const;
@@ -154,6 +158,7 @@ class SYNCLINE_EXPORT Transaction {
   friend class Council;
   friend class Engine;
   friend bool only_removes(const Transaction& transaction);
+  friend void refuse_second_types(Transaction& transaction);
   Transaction(OpenKeyspace& keyspace, TransactionScratch& scratch, const ActorId& self, std::uint64_t hlc);
   Transaction(const Transaction&) = default;
 

@@ -80,6 +80,7 @@ Result<void> write_keys(Keyspace& keyspace, const MirrorPlace* place, Keys kind,
   for (std::size_t done = 0;;) {
     std::size_t next = done;
     const auto written = keyspace.update([&](Update& tx) {
+      tx.leaves().allow_several_types();  // A stray write of a peer must not stop the copy.
       if (kind == Keys::history && place_in(tx.map(place_key)).revision >= place->revision) {
         next = keys.size();
         return;

@@ -75,6 +75,7 @@ auto element_of(Update& update, const Note& note) {
 }
 
 auto tags_of(Update& update, const Note& note) {
+  if (note.is_earlier) update.leaves().allow_several_types(note.id);
   return note.is_earlier ? update.at<earlier::Tags>(note.id) : element_of(update, note).at<Tags>("tags");
 }
 
@@ -143,6 +144,7 @@ Result<void> Notebook::write(std::string_view mark,
 Result<void> Notebook::edit(std::string_view mark, const std::string& text) {
   return write(mark, [&](Update& update, const Found& found) {
     if (found.note().is_earlier) {
+      update.leaves().allow_several_types(found.note().id);
       update.at<earlier::Texts>(found.note().id).set(text);
     } else {
       element_of(update, found.note()).at<Text>("text").assign(text);

@@ -26,6 +26,8 @@ std::string TopicKeys::key_of(const KafkaMessage& message) const {
 // A removal spares the offsets of imports, which are in the same keyspace under keys that begin with
 // "kafka/".
 void TopicKeys::write(Update& tx, const std::string& key, const KafkaMessage& message) const {
+  tx.leaves()
+      .allow_several_types();  // A message may have the key of an offset, and must not stop the import.
   if (!message.value) {
     auto offset = tx.at<MaxRegister<std::int64_t>>(key);
     const auto next = offset.value();

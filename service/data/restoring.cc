@@ -176,7 +176,8 @@ std::function<void(Update&)> restore_step(const Json& piece) {
     throw invalid(
         fmt::format("the type {:.100} doesn't take this restore operation: check how, value and pointer",
                     json_text(piece["type"])));
-  return [path = TypedPath(key, piece), type = *type, write = std::move(write)](Update& update) {
+  return [key, path = TypedPath(key, piece), type = *type, write = std::move(write)](Update& update) {
+    update.leaves().allow_several_types(key);  // An old object goes only after the new one is whole.
     const std::string place = path.place(update.leaves(), type);
     if (!update.failed()) write(update.leaves(), Place::at(place));
   };

@@ -4,6 +4,7 @@
 #include "absl/functional/function_ref.h"
 #include "store/access/replica_gate.h"
 #include "store/update.h"
+#include "sync/transaction/second_types.h"
 
 namespace syncline {
 
@@ -13,6 +14,7 @@ namespace syncline {
   Update update(transaction);
   write(update);
   if (inside.has_nested_call()) update.fail(inside_error());
+  refuse_second_types(transaction);
 }
 
 }  // namespace syncline

@@ -4,6 +4,7 @@
 #include "store/calls/replica_state.h"
 #include "store/keyspaces/open_update.h"
 #include "sync/names/names.h"
+#include "sync/transaction/second_types.h"
 
 namespace syncline {
 
@@ -72,6 +73,7 @@ class OpenUpdate::Writing {
   }
 
   Result<Version> apply_writes(const WriteAccess& access) {
+    refuse_second_types(*transaction_);
     Result<Version> written = updater_.apply(access, slot_, *std::move(transaction_), lacks_data_);
     drop_writes();
     if (written && token_) keyspaces_.add_token(slot_, *token_);

@@ -41,6 +41,7 @@ class JsonWriter {
         if (!type) return fail(place, "a type that isn't known here: " + name);
         objects.emplace_back(*type, &inner);
       }
+      if (objects.size() > 1) transaction_.allow_several_types(path_names(place.path()).key);
     } else if (const auto type = type_for(place, json, there)) {
       objects.emplace_back(*type, &json);
       if (mode_ == JsonWrite::patch) remove_other_shapes(place, *type, json, there);

@@ -40,7 +40,7 @@ struct ChildName {
 // What a write does if its place has only objects of other types.
 enum class OtherTypes {
   refuse,   // Fails the change with `wrong_type`.
-  ignore,   // Creates an object beside them.
+  ignore,   // Doesn't look for them. The update fails at its end if they are still there.
   replace,  // Erases them at the end of the path, and refuses them on the way.
 };
 

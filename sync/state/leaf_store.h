@@ -75,6 +75,10 @@ class LeafStore {
     found.value = found.position.value();
     if (packed_ && found.value.empty()) found.value = packed_->find(leaf);
   }
+  // Like LeafTable::neighbours(), for a leaf that was found. Returns nothing unless the table has all leaves.
+  std::optional<LeafTable::Neighbours> neighbours(const FoundLeaf& found) const {
+    return in_memory() && !packed_ ? table_.neighbours(found.position) : std::nullopt;
+  }
   // Returns the place of a leaf that isn't here, or that is lost, for writing.
   FoundLeaf place_of_absent(std::string_view leaf) const {
     return {{}, in_memory() ? table_.find_position(leaf) : LeafTable::Position()};

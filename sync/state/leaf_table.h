@@ -113,6 +113,14 @@ class LeafTable {
   bool put_at(const Position& position, std::string_view key, std::string_view value);
   bool erase_at(const Position& position, std::string_view key);
 
+  // The keys before and behind a position. One is empty if the table ends there.
+  struct Neighbours {
+    std::string_view before;
+    std::string_view behind;
+  };
+  // Returns nothing if finding them would need a search, as at the edge of a node or after a write. O(1).
+  std::optional<Neighbours> neighbours(const Position& position) const;
+
   // Return a cursor at the first entry whose key isn't below `key`, or at the first entry of all. O(log n).
   Cursor lower_bound(std::string_view key) const;
   Cursor begin() const;
@@ -264,6 +272,16 @@ inline std::string_view LeafTable::Cursor::value() const { return leaf_->blocks[
 inline std::optional<std::string_view> LeafTable::value(const Position& position) const {
   if (position.block_ == nullptr) return std::nullopt;
   return position.block_->value();
+}
+
+inline std::optional<LeafTable::Neighbours> LeafTable::neighbours(const Position& position) const {
+  if (position.leaf_ == nullptr || position.moves_ != moves_ || position.index_ == 0) return std::nullopt;
+  const EntryNode& leaf = *position.leaf_;
+  const std::string_view before = leaf.blocks[position.index_ - 1]->key();
+  const std::size_t next = position.index_ + (position.block_ != nullptr ? 1 : 0);
+  if (next < leaf.count) return Neighbours{before, leaf.blocks[next]->key()};
+  if (leaf.next != nullptr) return std::nullopt;
+  return Neighbours{before, {}};
 }
 
 inline void LeafTable::Cursor::fetch(const EntryNode& leaf, std::size_t index) {

@@ -203,6 +203,10 @@ bool Transaction::failed() const { return scratch_->error.has_value(); }
 const std::optional<Error>& Transaction::error() const { return scratch_->error; }
 void Transaction::submit_to(const rules::WriteCheck& write_check) { scratch_->write_check = &write_check; }
 void Transaction::make_no_edit_record() { scratch_->is_unrecorded = true; }
+void Transaction::allow_several_types() { scratch_->mixes_all_keys = true; }
+void Transaction::allow_several_types(std::string_view key) {
+  scratch_->mixed_keys.push_back(scratch_->arena.copy(Place(key).path()));
+}
 
 void Transaction::fail(Error error) {
   if (!scratch_->error) scratch_->error = std::move(error);

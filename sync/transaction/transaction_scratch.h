@@ -52,6 +52,12 @@ struct TransactionScratch {
     bool keeps = false;  // With Write::put, the dots in `kept[edit]` stay.
   };
 
+  // An object that may not have existed before the transaction.
+  struct NewObject {
+    std::string_view prefix;  // Its leaf_prefix().
+    std::size_t op;           // The place in `ops` of a write to it, or below it.
+  };
+
   Arena arena;
   std::vector<Op> ops;
   RunEdits edits;
@@ -75,10 +81,15 @@ struct TransactionScratch {
   std::uint64_t growth = 0;                 // The sum of Transaction::note_growth().
   std::uint32_t record_begin = 0;           // The first of `ops` that writes the edit record, or 0.
   bool is_unrecorded = false;               // Set by Transaction::make_no_edit_record().
+  // Set by Transaction::allow_several_types(). The paths of the keys are in the arena.
+  bool mixes_all_keys = false;
+  std::vector<std::string_view> mixed_keys;
   bool open = false;
   bool has_looked = false;  // It has read or removed something; see Transaction::depends_on_state().
 
   std::unique_ptr<TransactionScratch> nested;  // For a transaction that was begun by mistake during this one.
+
+  std::vector<NewObject> new_objects;  // A buffer for refuse_second_types().
 
   // Buffers for Engine::commit().
   std::vector<OrderedOp> order;
@@ -105,7 +116,8 @@ struct TransactionScratch {
     screen.reset();
     growth = 0;
     record_begin = 0;
-    open = has_looked = is_unrecorded = false;
+    mixed_keys.clear();
+    open = has_looked = is_unrecorded = mixes_all_keys = false;
   }
 };
 

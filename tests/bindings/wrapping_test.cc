@@ -151,7 +151,7 @@ TEST(CTexts, AnchorsFollowEditsAndUndoTakesBackOnlyItsOwn) {
 
 TEST(CListing, KeysComeInPagesAndObjectsByType) {
   const CReplica shop;
-  shop.merge(R"({"a/1":1,"a/2":2,"a/3":3,"b":4})");
+  shop.merge(R"({"a/1":{"$types":{"lww_register":1,"pn_counter":0}},"a/2":2,"a/3":3,"b":4})");
   shop.write([](sl_update* update) {
     sl_add(update, R"(["a/1"])"_t, "pn_counter"_t, 5);
     EXPECT_EQ(fetch(sl_peek_objects, update, R"(["a/1"])"_t), R"({"lww_register":1,"pn_counter":5})");

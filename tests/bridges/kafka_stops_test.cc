@@ -50,6 +50,7 @@ void change_something(Keyspace& shop, Random& random) {
   const auto kind = random.below(10);
   const auto number = static_cast<std::int64_t>(random.below(1'000));
   ASSERT_TRUE(shop.update([&](Update& tx) {
+    tx.leaves().allow_several_types();
     if (kind == 0) {
       tx.erase(key);
     } else if (kind < 5) {

@@ -63,6 +63,7 @@ TEST_F(Columns, ShowFieldsAndChildrenOfMaps) {
 
 TEST_F(Columns, ADeclaredTypeDecidesBetweenSeveral) {
   must(shop.update([](Update& tx) {
+    tx.leaves().allow_several_types();
     tx.at<OrMap>("k").at<LwwRegister<Value>>("n").set("register");
     tx.at<OrMap>("k").at<PnCounter>("n").add(5);
     tx.map("m").set("n", "field");
@@ -97,6 +98,7 @@ TEST_F(Columns, AKeyIsARowOfEachTableWhosePrefixItHas) {
 
 TEST_F(Columns, TheTableOfKeysNeedsNoDeclaration) {
   must(shop.update([](Update& tx) {
+    tx.leaves().allow_several_types();
     tx.doc("doc").put(R"({"status": "open"})");
     tx.counter("count").add(2);
     tx.reg("name").set("ada");

@@ -140,6 +140,7 @@ class RandomRun {
   }
 
   void write_key(Update& tx) {
+    tx.leaves().allow_several_types();
     const std::string order = "order/" + std::to_string(random_.below(40));
     const std::string customer = "customer/" + std::to_string(random_.below(5));
     const std::string due = std::to_string(random_.below(10));

@@ -19,6 +19,7 @@ syncline_test(keyspace_test
     keyspace_versions_test.cc
     list_put_test.cc
     rights_test.cc
+    second_type_test.cc
     seeding_test.cc
     sequence_pages_test.cc
     sequences_test.cc

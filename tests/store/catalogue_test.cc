@@ -102,6 +102,7 @@ TEST_F(CatalogueTest, JsonHasAShapeForEachType) {
     tx.at<MvRegister<Value>>("mv").set("x");
     tx.at<RwSet<Value>>("rw").insert("a");
     tx.at<RwSet<Value>>("rw").erase("b");
+    tx.leaves().allow_several_types();
     tx.at<OrMap>("two").at<EwFlag>("x").enable();
     tx.at<OrMap>("two").at<MaxRegister<Value>>("x").set(1);
   }));
@@ -219,6 +220,7 @@ TEST_F(CatalogueTest, CollectingMarkersIsAnOrdinaryChangeThatNoReaderNotices) {
 
 TEST_F(CatalogueTest, JsonRestoresAKeyspaceAsItWas) {
   must(ada.update([](Update& tx) {
+    tx.leaves().allow_several_types();
     tx.at<BoundedCounter>("bounded").add(3);
     tx.counter("counter").add(-4);
     tx.at<GCounter>("counter").add(5);
@@ -286,6 +288,7 @@ TEST_F(CatalogueTest, DescribeReturnsWritersAndTimes) {
   must(ada.update([](Update& tx) { tx.at<OrMap>("k").at<MvRegister<Value>>("color").set("red"); }));
   clock.advance(1h);
   must(bob.update([](Update& tx) {
+    tx.leaves().allow_several_types();
     tx.at<OrMap>("k").at<MvRegister<Value>>("color").set("blue");
     tx.reg("k").set(1);
   }));
@@ -318,6 +321,7 @@ TEST_F(CatalogueTest, DescribeKnowsTheTimesOfRegistersWithoutTheLog) {
   Replica forgetful = open_replica(clock, 7, options);
   Keyspace keyspace = forgetful.keyspace("k");
   must(keyspace.update([](Update& tx) {
+    tx.leaves().allow_several_types();
     tx.set("k").insert(1);
     tx.reg("k").set(1);
     tx.map("k").set("f", 1);
@@ -358,10 +362,10 @@ TEST_F(CatalogueTest, LimitsAreOptionsAndRefuseTheWholeUpdate) {
             (Error{Errc::too_large, R"(insert into or_set "s": a change of more than 3 rows)"}));
   must(keyspace.update([](Update& tx) { tx.at<OrMap>("m").at<OrMap>("1").at<EwFlag>("2").enable(); }));
   const auto deep = keyspace.update(
-      [](Update& tx) { tx.at<OrMap>("m").at<OrMap>("1").at<OrMap>("2").at<EwFlag>("3").enable(); });
+      [](Update& tx) { tx.at<OrMap>("m").at<OrMap>("1").at<OrMap>("b").at<EwFlag>("3").enable(); });
   ASSERT_FALSE(deep.has_value());
   EXPECT_EQ(deep.error(),
-            (Error{Errc::too_large, R"(enable ew_flag "m" / "1" / "2" / "3": a path of 3 maps; at most 2)"}));
+            (Error{Errc::too_large, R"(enable ew_flag "m" / "1" / "b" / "3": a path of 3 maps; at most 2)"}));
   EXPECT_EQ(must(keyspace.set("s").size()), 3U);
 }
 

@@ -47,6 +47,7 @@ TEST_F(JsonTest, AReplacementWritesOnlyWhatDiffers) {
 
 TEST_F(JsonTest, AKeyAloneIgnoresLongerKeys) {
   must(keyspace.update([](auto& tx) {
+    tx.leaves().allow_several_types();
     tx.counter("item/1").add(7);
     tx.counter("item/10").add(8);
     tx.set("item/10").insert("a");
@@ -98,6 +99,7 @@ TEST_F(JsonTest, ReservedAndBinaryNamesAreMarked) {
 
 TEST_F(JsonTest, SeveralTypesUnderOneKeyStandSideBySide) {
   must(keyspace.update([](auto& tx) {
+    tx.leaves().allow_several_types();
     tx.counter("k").add(1);
     tx.set("k").insert(2);
     tx.map("k").set("f", 3);
@@ -188,6 +190,7 @@ TEST_F(JsonRoundTrip, KeepsAnyStateOfTheCatalogue) {
   for (int round = 0; round < 60; ++round) {
     for (Keyspace* keyspace : {&adas, &bobs})
       must(keyspace->update([&](Update& tx) {
+        tx.leaves().allow_several_types();
         write(tx);
         auto map = tx.at<GMap>("map");
         write(map);

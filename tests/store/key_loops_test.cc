@@ -78,6 +78,7 @@ TEST_P(KeyLoops, AgreeWithASetUnderRandomWrites) {
   };
   for (int round = 0; round < 24; ++round) {
     must(shop.update([&](Update& tx) {
+      tx.leaves().allow_several_types();
       for (int i = 0; i < 20; ++i) {
         const std::string key = *all.insert(draw_key(4)).first;
         if (i % 3 == 0) tx.counter(key).add(1);

@@ -170,6 +170,7 @@ TEST_F(KeyspaceTest, CallerTimestampsOnlyBeatLowerOnes) {
 
 TEST_F(KeyspaceTest, EraseTakesEveryTypeUnderTheKeyAndNothingElse) {
   must(shop.update([](auto& tx) {
+    tx.leaves().allow_several_types();
     for (const char* key : {"a", "ab"}) {
       tx.counter(key).add(1);
       tx.set(key).insert(1);
@@ -196,6 +197,7 @@ TEST_F(KeyspaceTest, CountersReset) {
 TEST_F(KeyspaceTest, MapsIterateInFieldOrderFromAnywhere) {
   const std::string zero("b\0c", 3);
   must(shop.update([&](auto& tx) {
+    tx.leaves().allow_several_types();
     for (const std::string& field : {std::string("b"), std::string("a"), zero, std::string("c")})
       tx.map("m").set(field, field);
     tx.map("m2").set("x", 1);
@@ -220,6 +222,7 @@ TEST_F(KeyspaceTest, MapsIterateInFieldOrderFromAnywhere) {
 
 TEST_F(KeyspaceTest, KeysIterateByPrefixAcrossTypes) {
   must(shop.update([](auto& tx) {
+    tx.leaves().allow_several_types();
     tx.reg("a/2").set(1);
     tx.counter("a/1").add(1);
     tx.set("a/1").insert(1);

@@ -131,6 +131,7 @@ class Writes {
   explicit Writes(std::uint32_t seed) : random_(seed) {}
 
   void operator()(Update& tx) {
+    tx.leaves().allow_several_types();
     for (std::uint32_t more = 1 + below(3); more > 0; --more) one(tx);
   }
 

@@ -231,6 +231,7 @@ TEST(SharedReads, MayGiveUpAtAnyLeafOfAnyType) {
   Replica replica = open_replica(clock, 1);
   Keyspace shop = replica.keyspace("shop");
   must(shop.update([](Update& tx) {
+    tx.leaves().allow_several_types();
     tx.doc("k").put(R"({"a":[1,{"b":[2]}],"c":0,"long":")" + std::string(70'000, 'x') + R"(","z":""})");
     tx.doc("k").at("/c").counter().add(2);
     tx.doc("k").at("/z").text().insert(0, "tea");

@@ -167,6 +167,7 @@ void write_one(Update& tx, Random& random) {
 
 void write_something(Keyspace& keyspace, Random& random) {
   must(keyspace.update([&](Update& tx) {
+    tx.leaves().allow_several_types();
     for (std::size_t i = random.below(3) + 1; i > 0; --i) write_one(tx, random);
   }));
 }

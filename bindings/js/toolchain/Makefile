@@ -43,7 +43,8 @@ unused  := $(addprefix store/,chores/record_backup.cc attachments/attachment_jso
            $(patsubst %,store/health/%.cc,departure diagnosis file_findings finding member_findings origin_words \
              peer_findings roll_call store_findings sync_point unsent_work voter_report)
 # The ways of a write and of its events leave their folders, to be compiled for speed.
-writing  := $(addprefix sync/,engine/engine_commit.cc transaction/transaction.cc transaction/run_edits.cc)
+writing  := $(addprefix sync/,engine/engine_commit.cc transaction/transaction.cc transaction/run_edits.cc \
+            transaction/second_types.cc)
 watching := $(addprefix store/,calls/keyspace_calls.cc reading/leaf_group.cc keyspaces/updater.cc \
             keyspaces/turn.cc watch/notifier.cc watch/sequence_events.cc watch/typed_changes.cc \
             callbacks/watch_queue.cc callbacks/callback_queue.cc) sync/engine/engine.cc sync/parts/intake.cc \

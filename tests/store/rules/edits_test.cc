@@ -380,7 +380,11 @@ TEST_P(ForgedEdits, TouchNoOtherRecordEvenWithoutRules) {
                 tx.leaves().append(tx.leaves().open(leaf_key(theirs.key, Type::document, "")), {1, json}, 1);
               }),
               HasSubstr("only the judge may change"));
-  EXPECT_THAT(verdict([&](Update& tx) { tx.reg(theirs.key).set(1); }), HasSubstr("one whole string"));
+  EXPECT_THAT(verdict([&](Update& tx) {
+                tx.leaves().allow_several_types();
+                tx.reg(theirs.key).set(1);
+              }),
+              HasSubstr("one whole string"));
   EXPECT_THAT(verdict([](Update& tx) { tx.doc("$edit/1").set("{}"); }), HasSubstr("has no rows"));
   EXPECT_THAT(verdict([](Update& tx) { tx.doc("$rejected/1").put("{}"); }), HasSubstr("only the judge"));
 }

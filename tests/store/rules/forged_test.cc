@@ -76,7 +76,10 @@ TEST_P(ForgedRows, OfEachKindAreRefused) {
   EXPECT_THAT(verdict_on(forged_piece(0), R"("a")"), HasSubstr("all pieces"));
   EXPECT_THAT(verdict_on([](Update& tx) { forge_essay(tx, long_json('a', 300'000)); }),
               HasSubstr("at most 40000"));
-  EXPECT_THAT(verdict_on([](Update& tx) { tx.map("issue/4").set("title", 17); }),
+  EXPECT_THAT(verdict_on([](Update& tx) {
+                tx.leaves().allow_several_types();
+                tx.map("issue/4").set("title", 17);
+              }),
               HasSubstr("must be a document"));
   EXPECT_THAT(verdict_on([](Update& tx) { tx.doc("issue/4").at("/tags").put("[1]"); }),
               HasSubstr("/tags/* must"));

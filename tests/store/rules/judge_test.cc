@@ -80,6 +80,7 @@ class OwnVerdict : public testing::Test {
     const auto judge = rules::WriteCheck::of(terms, "shop");
     return denial_in(shop.update([&](Update& tx) {
       tx.leaves().submit_to(*judge);
+      tx.leaves().allow_several_types();  // The rules must refuse another type by themselves.
       edit(tx);
     }));
   }
@@ -229,6 +230,7 @@ TEST_F(OwnVerdict, IsThatOfTheWholeDocumentAfterRandomEdits) {
 
 TEST_F(OwnVerdict, SaysNothingAboutStoredData) {
   must(shop.update([](Update& tx) {
+    tx.leaves().allow_several_types();
     tx.doc("issue/4").put(R"({"old":1})");
     tx.reg("issue/4").set(1);
   }));
