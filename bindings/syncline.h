@@ -242,9 +242,10 @@ sl_code sl_doc_set(sl_update* update, sl_text key, sl_text pointer, sl_text json
 // Makes the later steps of this update recognise the objects in arrays by this member, which is plain text.
 // An empty `member` restores the usual names, such as id.
 sl_code sl_doc_identified_by(sl_update* update, sl_text member);
-// Applies a JSON Merge Patch (RFC 7396).
+// Applies a JSON Merge Patch (RFC 7396). Fails the update with sl_invalid_argument if the document is absent.
+// To create a record and keep unseen members, call sl_doc_save() with an empty base.
 sl_code sl_doc_merge(sl_update* update, sl_text key, sl_text pointer, sl_text json);
-// Like sl_doc_merge(), but fails the update with sl_invalid_argument if the place is absent.
+// Like sl_doc_merge(), but also fails if the place is an absent member.
 sl_code sl_doc_merge_existing(sl_update* update, sl_text key, sl_text pointer, sl_text json);
 // Applies a JSON Patch (RFC 6902), whose paths begin at `pointer`. A failed test fails the update with
 // sl_aborted.

@@ -215,9 +215,11 @@ class BasicDocumentWriter : public BasicDocumentView<WriteHome<A>> {
   // Like put(), for a string, a number, a boolean or null. It writes even if the place has this value
   // already, which ends a conflict there.
   void set(const Value& value) { Call(*this)->set(value); }
-  // Applies a JSON Merge Patch (RFC 7396): objects merge by member, and null erases one.
+  // Applies a JSON Merge Patch (RFC 7396): objects merge by member, and null erases one. Fails with
+  // `invalid_argument` if the document is absent, so that it revives no erased record. To create a record and
+  // keep members that this replica hasn't seen, call save() without a base.
   void merge(std::string_view patch) { Call(*this)->merge(patch); }
-  // Like merge(), but fails with `invalid_argument` if the place is absent, instead of creating it.
+  // Like merge(), but also fails if the place is an absent member, instead of creating it.
   void merge_existing(std::string_view patch) { Call(*this)->merge_existing(patch); }
   // Applies a JSON Patch (RFC 6902), whose paths begin here. A failed `test` fails the change with `aborted`.
   void patch(std::string_view operations) { Call(*this)->patch(operations); }

@@ -137,7 +137,9 @@ paths:
       tags: [Documents]
       x-needs: write
       summary: Apply a JSON Merge Patch or a JSON Patch
-      description: Applies the whole patch as one change. A failed `test` gets 412.
+      description: >-
+        Applies the whole patch as one change. A failed `test` gets 412. A merge patch gets 400 if
+        the document is absent. To create it and keep unseen members, `PUT` it with the base `{}`.
       parameters:
         - $ref: '#/components/parameters/keyspace'
         - $ref: '#/components/parameters/key'
@@ -145,7 +147,7 @@ paths:
         - name: existing
           in: query
           allowEmptyValue: true
-          description: Lets a merge patch fail if the document or the place is absent.
+          description: Lets a merge patch also fail if `pointer` names an absent member.
           schema: {$ref: '#/components/schemas/Flag'}
         - $ref: '#/components/parameters/identifiedBy'
         - $ref: '#/components/parameters/documentTtl'
@@ -2673,8 +2675,8 @@ components:
         ttl: {$ref: '#/components/schemas/Duration'}
         base: {description: 'Beside `put`, the copy that you have changed.'}
         put: {$ref: '#/components/schemas/Json'}
-        merge: {description: A JSON Merge Patch.}
-        merge_existing: {description: 'Like `merge`, but fails if the place is absent.'}
+        merge: {description: A JSON Merge Patch. It fails if the document is absent.}
+        merge_existing: {description: 'Like `merge`, but also fails if the place is an absent member.'}
         patch: {$ref: '#/components/schemas/JsonPatch'}
         erase: {const: true}
         insert:

@@ -130,7 +130,10 @@ Subject a_text() {
 
 Subject an_object() {
   return {"document's object",
-          [](Update& in, Key key, Nth i) { in.doc(key).merge(member(i)); },
+          [](Update& in, Key key, Nth i) {
+            auto object = in.doc(key);
+            object.exists() ? object.merge(member(i)) : object.put(member(i));
+          },
           {{"value", [](Reader& in, Key key, Nth i) { in.doc(key).at(pointer_to(i)).value(); }},
            {"exists", [](Reader& in, Key key, Nth) { in.doc(key).exists(); }},
            {"json", [](Reader& in, Key key, Nth) { in.doc(key).json(); }, whole}},

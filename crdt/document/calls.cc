@@ -14,6 +14,9 @@ namespace {
 
 using StepList = std::vector<std::string>;
 
+constexpr std::string_view no_document_text =
+    "there is no document; to create it, put it, or save it with the base {}";
+
 std::optional<Reach> reach_pointer(Source& source, Place document, const Result<StepList>& steps) {
   return steps ? std::optional(reach(source, document, *steps)) : std::nullopt;
 }
@@ -160,7 +163,10 @@ void Writing::set_json(std::string_view json) const {
 }
 
 void Writing::merge(std::string_view patch) const {
-  edit("merge into", [patch](Editor& editor, StepList& steps) {
+  edit("merge into", [this, patch](Editor& editor, StepList& steps) {
+    // A seed is written against an empty keyspace, so it revives nothing.
+    if (steps.empty() && !sink_.is_seed() && !editor.kind(steps))
+      return editor.refuse(Errc::invalid_argument, steps, std::string(no_document_text));
     if (const auto tree = editor.parse(patch)) apply_merge_patch(editor, steps, tree->root());
   });
 }
@@ -240,5 +246,7 @@ Error error_at(std::string_view operation, Place document, std::string_view poin
   const std::string where = pointer.empty() ? "" : "at " + place_text(pointer) + ", ";
   return refused(error.code, operation, Type::document, document, where + error.detail);
 }
+
+bool lacks_document(const Error& error) { return error.detail.ends_with(no_document_text); }
 
 }  // namespace syncline::document

@@ -91,5 +91,7 @@ class SYNCLINE_EXPORT Writing {
 // Returns the error with the operation and the place in front of its detail.
 SYNCLINE_EXPORT Error error_at(std::string_view operation, Place document, std::string_view pointer,
                                const Error& error);
+// Returns whether the error is that of a merge into an absent document.
+SYNCLINE_EXPORT bool lacks_document(const Error& error);
 
 }  // namespace syncline::document

@@ -5,6 +5,7 @@
 #include <condition_variable>
 #include <cstdio>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -53,9 +54,9 @@ class Screen {
   Dishes dishes_;
 };
 
-// Creates an order, or changes some of its fields.
+// Creates an order, or changes some of its fields. A save without a base keeps the other fields.
 void write_order(syncline::Keyspace& cafe, const char* key, const char* fields) {
-  must(cafe.update([&](syncline::Update& update) { update.doc(key).merge(fields); }));
+  must(cafe.update([&](syncline::Update& update) { update.doc(key).save(fields, std::nullopt); }));
 }
 
 }  // namespace

@@ -57,7 +57,8 @@ int run_doc_get(const CommandLine& line) {
 int run_doc_put(const CommandLine& line) {
   Json operation;
   operation["put"] = given_json(line);
-  if (line.has("base")) operation["base"] = read_json_input(line.option("base"));
+  if (line.has("base"))
+    operation["base"] = line.option("base") == "{}" ? Json::object() : read_json_input(line.option("base"));
   return write_document(line, std::move(operation));
 }
 

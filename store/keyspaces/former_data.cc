@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "crdt/document/calls.h"
 #include "fmt/core.h"
 #include "store/reading/members.h"
 #include "sync/engine/engine_internals.h"
@@ -170,7 +171,8 @@ Result<Version> commit_without_former_data(Engine& engine, std::string_view name
   if (!transaction.depends_on_state()) return engine.commit(std::move(transaction));
   Error error = former_data_error(name);
   // The update may be wrong with any data, so it keeps its own error.
-  if (const auto& own = transaction.error(); own && own->code != Errc::aborted)
+  if (const auto& own = transaction.error();
+      own && own->code != Errc::aborted && !document::lacks_document(*own))
     error = {own->code, fmt::format("{} ({})", own->detail, error.detail)};
   return tl::unexpected(std::move(error));
 }

@@ -153,7 +153,7 @@ class RandomRun {
       tx.doc(order).put(R"({"status": ")" + status + R"(", "due": )" + due + R"(, "title": ")" + title +
                         R"(", "customer": ")" + customer + R"(", "to": {"city": ")" + due + "\"}}");
     }
-    if (kind == 4) tx.doc(order).merge(R"({"due": )" + due + "}");
+    if (kind == 4) tx.doc(order).save(R"({"due": )" + due + "}", std::nullopt);
     if (kind == 5) tx.map(order).set("status", status);
     if (kind == 6) tx.at<OrMap>(customer).at<PnCounter>("visits").add(1);
     if (kind == 7) tx.at<OrMap>(customer).at<LwwRegister<Value>>("name").set(status);

@@ -84,10 +84,12 @@ class Replica(Daemon):
 
     def edit(self, rows, keyspace=MINE, **more):
         """Makes one update that merges these members, or erases a row for None. Returns its version."""
-        operations = [
-            {"document": key, "erase": True} if members is None else {"document": key, "merge": members}
-            for key, members in rows.items()
-        ]
+        operations = []
+        for key, members in rows.items():
+            if members is None:
+                operations.append({"document": key, "erase": True})
+            else:  # The save creates a new row, and leaves an old one as it is.
+                operations += [{"document": key, "put": {}, "base": {}}, {"document": key, "merge": members}]
         return self.update(*operations, keyspace=keyspace, **more)["version"]
 
     def verdict(self, version, keyspace=MINE, **more):

@@ -245,6 +245,10 @@ void edit_at_random(Update& update, Rng& rng) {
   TextWriter text = update.text("any/text");
   ListWriter list = update.list("any/list");
   const std::size_t in_text = rng.below(text.size() + 1), in_list = rng.below(list.size());
+  const auto merge = [&update](const std::string& patch) {
+    if (!update.doc("any/doc").exists()) update.doc("any/doc").put("{}");
+    update.doc("any/doc").merge(patch);
+  };
   switch (rng.below(14)) {
     case 0:
     case 1:
@@ -268,11 +272,11 @@ void edit_at_random(Update& update, Rng& rng) {
     case 10:
       return list.size() == 0 ? void() : small == 0 ? list.erase(in_list) : list.move(in_list, 0);
     case 11:
-      return update.doc("any/doc").merge(R"({"inner":{"word":")" + word + R"("}})");
+      return merge(R"({"inner":{"word":")" + word + R"("}})");
     case 12:
-      return update.doc("any/doc").merge(R"({"inner":[")" + word + R"(",{"a":1}]})");
+      return merge(R"({"inner":[")" + word + R"(",{"a":1}]})");
     default:
-      return update.doc("any/doc").merge(R"({"inner":null})");
+      return merge(R"({"inner":null})");
   }
 }
 

@@ -126,11 +126,15 @@ class Doc(Bound):
         self._write(sl_doc_put, json)
 
     def merge(self, patch: Any) -> None:
-        """Applies a JSON Merge Patch: dicts merge by key, and None erases one."""
+        """Applies a JSON Merge Patch: dicts merge by key, and None erases one.
+
+        Raises InvalidArgumentError if the document is absent. To create a record and keep the members
+        that you haven't seen, call save(value, {}).
+        """
         self._write(_native.sl_doc_merge, encode_json(patch))
 
     def merge_existing(self, patch: Any) -> None:
-        """Like merge(), but raises InvalidArgumentError if the place is absent."""
+        """Like merge(), but also raises if the place is an absent member."""
         self._write(_native.sl_doc_merge_existing, encode_json(patch))
 
     def patch(self, operations: Sequence[Mapping[str, Any]]) -> None:

@@ -118,9 +118,8 @@ class Queries(Case):
         for totals in ({1: 5, 2: 3, 3: 4}, {2: 9, 3: None, 4: 1}):
             with self.shop.update() as tx:
                 for number, total in totals.items():
-                    tx.doc(f"order/{number}").merge({"total": total}) if total else tx.erase(
-                        f"order/{number}"
-                    )
+                    key = f"order/{number}"
+                    tx.doc(key).put({"total": total}) if total else tx.erase(key)
             changes = live.next(PATIENCE)
             self.assertEqual(changes.rows, tables.query(sql))
         self.assertEqual((changes.added, changes.removed), ([("order/4", 1)], [("order/3", 4)]))

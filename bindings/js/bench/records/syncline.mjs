@@ -48,10 +48,8 @@ window.bench = {
     for (let step = 0; step < count; ++step) {
       if (kind === 'insert') ++written;
       const text = `${kind} ${written} ${step}`;
-      await data
-        .doc(`record/-${999_999 - written}`)
-        .merge({ [plan.search]: text })
-        .saved();
+      const record = data.doc(`record/-${999_999 - written}`);
+      await record[record.exists() ? 'merge' : 'put']({ [plan.search]: text }).saved();
       while (document.querySelector('li').textContent !== text) await new Promise(requestAnimationFrame);
     }
   },

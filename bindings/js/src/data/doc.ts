@@ -44,7 +44,7 @@ const wrongEscape = /~(?![01])/;
  * A document, or one place in it: any JSON, in which concurrent edits merge place by place.
  *
  * A place can be written only if its parent exists, so an edit of an erased record fails with
- * `invalid_argument`. Only put() and merge() of the whole record create it again.
+ * `invalid_argument`. Only put() and save() of the whole record create it again.
  *
  * T is the app's promise: nothing checks what peers have written.
  */
@@ -171,12 +171,17 @@ export class Doc<T = unknown> {
     return to.wrote(to.calls.document_set(to.handle, this.#address.kind));
   }
 
-  /** Applies a JSON Merge Patch (RFC 7396): objects merge by member, and null erases one. Creates an absent place. */
+  /**
+   * Applies a JSON Merge Patch (RFC 7396): objects merge by member, and null erases one.
+   *
+   * Throws `invalid_argument` if the document is absent. To create a record and keep the members that you
+   * haven't seen, call `save(value, undefined)`.
+   */
   merge(patch: MergePatch<T>): Change {
     return this.#merge(patch, false);
   }
 
-  /** Like merge(), but throws `invalid_argument` if the place is absent. So it never revives an erased record. */
+  /** Like merge(), but also throws if the place is an absent member. */
   mergeExisting(patch: MergePatch<T>): Change {
     return this.#merge(patch, true);
   }

@@ -45,7 +45,7 @@ test('all tabs follow the rules and the role, and lose the keyspace together', a
   await first.evaluate(async (name) => (await db.keyspace(name)).loaded(), name);
   const tabs = [first, await openTab(browser, site, 'bob', { online: false })];
   for (const tab of tabs) {
-    const write = async (name) => (window.team = await db.keyspace(name)).doc('card/1').merge({ title: 17 });
+    const write = async (name) => (window.team = await db.keyspace(name)).doc('card/1').put({ title: 17 });
     await assert.rejects(tab.evaluate(write, name), /must be a string \(rule "card\/\*"\)/);
   }
 

@@ -45,10 +45,10 @@ class DocWriter<T : Any> internal constructor(
     @JvmOverloads
     fun erase(pointer: String = "") = tx.step { Native.sl_doc_erase(it, name, placeOf(pointer)) }
 
-    /** Applies a JSON Merge Patch: maps merge by key, and null erases one. */
+    /** Applies a JSON Merge Patch: maps merge by key, and null erases one. Fails if the document is absent. */
     fun merge(patch: Any?) = tx.step { Native.sl_doc_merge(it, name, placeOf(""), jsonOf(patch)) }
 
-    /** Like [merge], but fails if the place is absent. */
+    /** Like [merge], but also fails if the place is an absent member. */
     fun mergeExisting(patch: Any?) = tx.step { Native.sl_doc_merge_existing(it, name, placeOf(""), jsonOf(patch)) }
 
     /** Applies a JSON Patch. If a test in it fails, throws an [AbortedException]. */

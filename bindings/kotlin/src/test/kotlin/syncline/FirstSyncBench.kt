@@ -32,6 +32,7 @@ private suspend fun Keyspace.fill(records: Int) {
         update {
             for (number in chunk) {
                 val names = "names" to List(3) { "${random.nextDouble()}" }
+                json("site/$number").put("{}")
                 json("site/$number").merge(('a'..'h').associate { "$it" to random.nextDouble() } + names)
             }
         }
