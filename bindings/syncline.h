@@ -182,7 +182,8 @@ sl_code sl_insert(sl_update* update, sl_text place, size_t at, sl_text type, sl_
 sl_code sl_move(sl_update* update, sl_text place, sl_text element, size_t to);
 // Removes everything under a key, which is plain text. Concurrent writes of other replicas survive.
 sl_code sl_erase(sl_update* update, sl_text key);
-// Writes each member of a JSON object to the key of its name, and keeps existing data.
+// Writes each member of a JSON object to the key of its name, and keeps existing data. An array for a new key
+// or a document needs a type, as in {"cart":{"$types":{"or_set":["tea"]}}}. Otherwise the update fails.
 sl_code sl_merge_json(sl_update* update, sl_text json);
 // Like sl_get(), but sees the writes of this update.
 sl_code sl_peek(sl_update* update, sl_text place, sl_text type, sl_text element, sl_bytes* json);

@@ -266,7 +266,9 @@ paths:
       tags: [Data]
       x-needs: write
       summary: Make a key read as given
-      description: Writes only the difference. The first write creates the keyspace.
+      description: >-
+        Writes only the difference. The first write creates the keyspace. Without `type`, an array or
+        object under a new key becomes a document, and an existing key keeps its type.
       parameters:
         - $ref: '#/components/parameters/keyspace'
         - $ref: '#/components/parameters/key'
@@ -287,7 +289,9 @@ paths:
       tags: [Data]
       x-needs: write
       summary: Write some elements or fields of a key
-      description: Keeps the elements and fields that the body doesn't name.
+      description: >-
+        Keeps the elements and fields that the body doesn't name. An array for a new key or a document
+        needs `type`.
       parameters:
         - $ref: '#/components/parameters/keyspace'
         - $ref: '#/components/parameters/key'
@@ -2344,8 +2348,8 @@ components:
                   Says that this `once` or this seed was written before, so nothing changed now.
               reads_as:
                 description: >-
-                  The value, if it reads differently from what was put without a type. The answer to
-                  an update has it by key.
+                  The value of a set or map, if it reads differently from what was put without a type.
+                  The answer to an update has it by key.
               saved:
                 type: boolean
                 description: >-

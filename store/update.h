@@ -34,7 +34,7 @@ using ListWriter = List::Writer<Transaction>;
 enum class JsonWrite {
   add,      // Keeps elements and fields that the JSON doesn't name.
   replace,  // Makes each key of the JSON read exactly as given.
-  patch,    // Like `add`, but a value replaces an object or array at its place, and the other way round.
+  patch,    // Like `add`, but in a map a value replaces an object or array, and the other way round.
 };
 
 // One atomic change that is being written. Keys are bytes.
@@ -73,17 +73,20 @@ class SYNCLINE_EXPORT Update {
   bool erase(std::string_view key);
   // Writes each member of a JSON object to the key of its name. Keeps existing data.
   // - A value is assigned to the existing counter, flag, register or text, or else to an LwwRegister.
-  // - An array's values are inserted into the existing set, or else into an OrSet. An MvRegister or a List
-  // then has
-  //   these values and no others.
-  // - An object's members are written to the existing LwwMap, or else as children of an OrMap.
-  // - An existing document takes the JSON by put(), or by merge() with JsonWrite::patch. A new key becomes a
-  //   document if no other type can hold its JSON, such as an array of objects.
+  // - An array's values are inserted into the existing set. An MvRegister or a List then has these values and
+  //   no others.
+  // - An object's members are written to the existing LwwMap, or else as children of an OrMap. An array in an
+  //   existing map becomes an OrSet.
+  // - An existing document takes the JSON by merge(). A new key becomes a document if no other type can hold
+  //   its JSON, such as an array of objects.
   // - {"$types":{"pn_counter":3}} names the type.
-  // Fails the update with `invalid_argument` if something doesn't fit. docs/guide.md has the mapping.
+  // Fails the update with `wrong_type` if the key has another type. Fails it with `invalid_argument` if
+  // something doesn't fit, or needs a type: an array for a new key or a document, or an empty object for a
+  // new key. A seed needs no types. docs/guide.md has the mapping.
   //
   // With JsonWrite::replace, also removes what the JSON lacks under these keys. Fails the update with
-  // `wrong_type` if a type can't lose it, such as a GSet.
+  // `wrong_type` if a type can't lose it, such as a GSet. An array or an object for a new key then becomes a
+  // document, and JSON that names a type replaces any other.
   void write_json(std::string_view json, JsonWrite mode = JsonWrite::add);
   // Makes the update fail with this error and write nothing. If it has already failed, keeps the first error.
   void fail(Error error) { transaction_.fail(std::move(error)); }

@@ -107,8 +107,10 @@ TypedObjects objects_in(const Json* json, const TypedObjects& there) {
 
 TypedObjects objects_in_form(const Json& form, const TypedObjects& there) {
   if (form.is_null()) return {};
-  if (form.value("type", "several") == "several") return objects_in(&form["value"], there);
-  return {{type_named(form["type"]), &form["value"]}};
+  const Json& value = form["value"];
+  if (form.value("type", "several") != "several") return {{type_named(form["type"]), &value}};
+  if (there.empty() && is_untyped_container(value)) return {{Type::document, &value}};
+  return objects_in(&value, there);
 }
 
 // Returns the object that is an element of a list, or nothing for a value. An empty object has no content.

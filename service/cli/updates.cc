@@ -62,8 +62,8 @@ int show_write(const CommandLine& line, const Json& answer) {
   const Json differing = answer.value("reads_as", Json::object());
   for (const auto& key : differing.items())
     fmt::print(stderr,
-               "syncline: warning: {} reads as {:.200}. Without a type, an array becomes a sorted set, and "
-               "empty arrays and objects vanish. To keep the JSON as it is, use syncline doc put.\n",
+               "syncline: warning: {} reads as {:.200}. In a set or a map, an array is a sorted set, and "
+               "empty arrays and objects vanish. To keep the JSON as it is, pass --type document.\n",
                printable(json_text(key.key())), printable(json_text(key.value())));
   if (!answer.value("saved", true))
     fmt::print(stderr, "syncline: warning: {}\n", printable(answer.value("warning", "")));

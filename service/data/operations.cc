@@ -91,12 +91,6 @@ operations::Operation operation_of(const Verb& verb, const Json& json) {
   return {std::move(path), std::move(types), std::move(action)};
 }
 
-// Returns whether the JSON has an array or an empty object, and names no type.
-bool may_read_differently(const Json& json) {
-  if (!json.is_structured() || json.contains("$types")) return false;
-  return json.is_array() || json.empty() || std::any_of(json.begin(), json.end(), may_read_differently);
-}
-
 // Returns whether a reader finds what was given. Values may be spelt in several ways.
 bool reads_as_given(const Json& given, const Json& read) {
   if (const auto value = value_from(given)) return value == value_from(read);
@@ -179,7 +173,7 @@ void Operations::write_value(std::string_view key, const Json& form, JsonWrite m
   steps_.back().is_plain_put = is_single && form.value("type", "lww_register") == "lww_register";
   if (mode != JsonWrite::replace || form.contains("type")) return;
   if (text.find_first_of("[{") == std::string::npos) return;
-  if (Json given = Json::parse(text, nullptr, false); may_read_differently(given))
+  if (Json given = Json::parse(text, nullptr, false); reads_differently(given))
     untyped_.emplace(key, std::move(given));
 }
 

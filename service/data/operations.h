@@ -40,7 +40,7 @@ class Operations {
   // lost to an erasure.
   bool apply(Update& update, PlainPuts puts = PlainPuts::need_data, const Expiry* expiry = nullptr) const;
   // Returns each key that was put without a type and that reads differently from what was given, with its
-  // value. An array becomes a sorted set, and empty containers vanish. Call it after apply().
+  // value. In a set or a map, an array is a sorted set, and empty containers vanish. Call it after apply().
   Json differing_keys(Update& update) const;
 
  private:

@@ -38,6 +38,11 @@ std::optional<Value> value_from(const Json& json);
 // Fails with `invalid_argument` if the text has an integer that parsing would round.
 Result<void> check_integers(std::string_view json);
 
+// Returns whether the JSON is an array or an object that stands for no value, and names no type at any depth.
+bool is_untyped_container(const Json& json);
+bool has_array(const Json& json);
+// Returns whether sets and maps may change the JSON: it has an array or an empty object without a type.
+bool reads_differently(const Json& json);
 // Returns whether untyped JSON for a new key fits no other type than a document.
 bool needs_document(const Json& json, Place key, const LeafLimits& limits);
 // Describes an element of a list. `type` is empty for a value. It makes no difference whether `content` names

@@ -43,6 +43,7 @@ class JsonWriter {
       }
       if (objects.size() > 1) transaction_.allow_several_types(path_names(place.path()).key);
     } else if (const auto type = type_for(place, json, there)) {
+      if (!takes_untyped(place, *type, json, there)) return;
       objects.emplace_back(*type, &json);
       if (mode_ == JsonWrite::patch) remove_other_shapes(place, *type, json, there);
     } else {
@@ -53,8 +54,30 @@ class JsonWriter {
       if (replaces() && std::none_of(objects.begin(), objects.end(), is_other))
         erase_object(transaction_, place, other);
     }
+    if (objects.size() == 1 && objects.front() == std::pair(Type::document, &json) && is_strict_key(place))
+      return write_document(place, json, !replaces());
     for (const auto& [type, inner] : objects) write_object(place, type, *inner);
   }
+
+  // Returns false, and fails, if JSON without a type wouldn't read as given, or would change its key's type.
+  bool takes_untyped(Place place, Type type, const Json& json, const std::vector<Type>& there) {
+    if (!is_strict_key(place)) return true;
+    if (!there.empty() && std::find(there.begin(), there.end(), type) == there.end()) {
+      fail(place,
+           "it has the type " + type_name(there.front()) +
+               ", which this JSON doesn't fit: name the new type in a put, or erase the key first",
+           Errc::wrong_type);
+    } else if (type == Type::document ? !replaces() && !there.empty() && has_array(json)
+                                      : there.empty() && reads_differently(json)) {
+      fail(place, type == Type::document
+                      ? "an array would replace that of the document: name the type document if you mean that"
+                      : "an array or an empty object needs a type: name one, such as or_set or document");
+    }
+    return !transaction_.failed();
+  }
+
+  // The rows of a seed make its id, so a seed keeps the rules that the children of a map have.
+  bool is_strict_key(Place place) const { return transaction_.hlc() != 0 && path_depth(place.path()) == 0; }
 
   // Removes what would otherwise stay beside a new object. An empty array or object adds nothing.
   void remove_other_shapes(Place place, Type type, const Json& json, const std::vector<Type>& there) {
@@ -82,13 +105,13 @@ class JsonWriter {
   // new one.
   bool is_document(Place place, const Json& json, const std::vector<Type>& there) {
     if (!there.empty()) return there.size() == 1 && there.front() == Type::document;
+    if (replaces() && is_strict_key(place) && is_untyped_container(json)) return true;
     return path_depth(place.path()) == 0 && needs_document(json, place, transaction_.leaf_limits());
   }
 
-  void write_document(Place place, const Json& json) {
+  void write_document(Place place, const Json& json, bool merges) {
     DocumentWriter document(WriteHome(transaction_, place));
-    const bool merges = mode_ == JsonWrite::patch && document.exists();
-    merges ? document.merge(dump_json(json)) : document.put(dump_json(json));
+    merges&& document.exists() ? document.merge(dump_json(json)) : document.put(dump_json(json));
   }
 
   void write_object(Place place, Type type, const Json& json) {
@@ -111,7 +134,7 @@ class JsonWriter {
         if (!json.is_array()) break;
         return write_items(place, json);
       case Shape::document:
-        return write_document(place, json);
+        return write_document(place, json, mode_ == JsonWrite::patch);
       case Shape::unknown:
         break;
     }

@@ -1,4 +1,4 @@
-// Finds JSON that only a document can hold.
+// Finds JSON without types that only a document can hold as it is.
 #include <algorithm>
 
 #include "store/json/json.h"
@@ -40,6 +40,19 @@ bool fits_other_types(const Json& json, std::size_t path_bytes, std::size_t dept
 }
 
 }  // namespace
+
+bool is_untyped_container(const Json& json) {
+  return json.is_structured() && !value_from(json) && !names_types(json);
+}
+
+bool has_array(const Json& json) {
+  return json.is_array() || (json.is_object() && std::any_of(json.begin(), json.end(), has_array));
+}
+
+bool reads_differently(const Json& json) {
+  if (!json.is_structured() || json.contains("$types")) return false;
+  return json.is_array() || json.empty() || std::any_of(json.begin(), json.end(), reads_differently);
+}
 
 bool needs_document(const Json& json, Place key, const LeafLimits& limits) {
   return !fits_other_types(json, key.path().size(), 0, limits) && !names_types(json);

@@ -67,7 +67,8 @@ TEST(CData, BoundedCounterSpendsOnlyItsRights) {
 
 TEST(CData, RemovalsLeaveTheRest) {
   const CReplica shop;
-  shop.merge(R"({"gone":1,"map":{"$types":{"lww_map":{"a":1,"b":2}}},"user":{"age":3,"cart":[1,2]}})");
+  shop.merge(R"({"gone":1,"map":{"$types":{"lww_map":{"a":1,"b":2}}},)"
+             R"("user":{"$types":{"or_map":{"age":3,"cart":[1,2]}}}})");
   shop.write([](sl_update* tx) {
     sl_erase(tx, "gone"_t);
     sl_remove(tx, R"(["map"])"_t, "lww_map"_t, R"("a")"_t);
@@ -111,7 +112,7 @@ TEST(CData, VersionAndDigestFollowChanges) {
 
 TEST(CData, DescriptionNamesPlaceAndWriter) {
   const CReplica shop;
-  shop.merge(R"({"user":{"cart":["apples"]}})");
+  shop.merge(R"({"user":{"cart":{"$types":{"or_set":["apples"]}}}})");
   Json writes = Json::parse(fetch(sl_describe, shop.keyspace, "user"_t));
   EXPECT_EQ(writes[0].erase("writer"), 1U);
   EXPECT_EQ(writes[0].erase("time_ms"), 1U);

@@ -20,7 +20,7 @@ class OneDaemon(Case):
         self.cli = self.daemon.cli
 
     def test_put_get_list_and_erase(self):
-        self.assertEqual(self.cli("put", "shop", "cart/42", '["apples"]'), "")
+        self.assertEqual(self.cli("put", "shop", "cart/42", '["apples"]', "--type=or_set"), "")
         self.assertEqual(self.cli("get", "shop", "cart/42"), '["apples"]\n')
         self.assertEqual(self.cli("get", "shop", "cart/42", "--json"), '{"type":"or_set","value":["apples"]}\n')
         self.assertRegex(self.cli("get", "shop", "cart/42", "--writes"), r'VALUE\n/ +this daemon +20.* "apples"\n')

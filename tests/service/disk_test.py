@@ -60,7 +60,8 @@ class OtherPrograms(Case):
     def test_a_crashed_store_opens_after_sqlite_has_read_it(self) -> None:
         daemon = Daemon(self, "a")
         daemon.update(*({"reg": key, "set": text} for key, text in ITEMS.items()))
-        daemon.update({"put": "bundled", "value": {"a": 1, "b": 2, "c": 3, "d": 4}}, keyspace="other")
+        fields = {"a": 1, "b": 2, "c": 3, "d": 4}
+        daemon.update({"put": "bundled", "type": "or_map", "value": fields}, keyspace="other")
         with self.assertRaisesRegex(sqlite3.OperationalError, "locked"):
             run_sql("SELECT count(*) FROM leaves")
         for _ in range(3):

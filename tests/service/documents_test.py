@@ -253,20 +253,21 @@ class OtherResources(DocumentCase):
         self.assertEqual(self.write(form, key="copy").status, 200)
         self.assertEqual(self.text("/v1/data", key="copy", types=""), form)
 
-    def test_an_untyped_value_that_no_other_type_holds_becomes_a_document(self):
+    def test_an_untyped_array_or_object_becomes_a_document(self):
         for key, value in enumerate(([{"a": 1}], {"$ref": "#"}, {"a": [[2, 1]], "b": []})):
             self.assertEqual(self.write({"value": value}, key=key).body, {"repeated": False})
             self.assertEqual(self.get(key=key), value)
         self.write({"value": {"a": [2, 1]}})
-        self.assertEqual(self.daemon.keys()["k"], {"type": "or_map", "value": {"a": [1, 2]}})
+        self.assertEqual(self.daemon.keys()["k"], {"type": "document", "value": {"a": [2, 1]}})
 
     def test_an_untyped_write_to_a_document_is_a_put_or_a_merge(self):
         self.put({})
         self.assertEqual(self.write('{"value":%s}' % EXACT).body, {"repeated": False})
         self.assertEqual(self.text(key="k"), EXACT)
         self.daemon.cli("put", "shop", "k", '{"a":[2,1],"b":1,"c":%d}' % 10**30)
-        self.write({"value": {"b": None, "d": []}}, "PATCH")
-        self.write({"type": "document", "value": {"e": 1}}, "PATCH")
+        self.assertRefused(self.write({"value": {"a": [3]}}, "PATCH"), 400, "invalid_argument")
+        self.write({"value": {"b": None, "e": 1}}, "PATCH")
+        self.write({"type": "document", "value": {"d": []}}, "PATCH")
         self.assertEqual(self.get(), {"a": [2, 1], "c": 10**30, "d": [], "e": 1})
 
     def test_operations_edit_places_in_one_change(self):
@@ -362,6 +363,7 @@ class Commands(DocumentCase):
 
     def test_a_mistake_gets_advice(self):
         Path("bad.json").write_text('{\r\n"a":1,\r\n}', "utf-16")
+        self.daemon.update({"set": "set", "insert": 1})
         for words, advice in [
             ("doc put shop k --file bad.json", "bad.json: this isn't JSON: line 3"),
             ("doc put shop k --file none.json", "none.json"),
@@ -370,7 +372,7 @@ class Commands(DocumentCase):
             ("doc get shop", "usage: syncline doc get KEYSPACE KEY"),
             ("doc", "see syncline help doc"),
             ("doc take", 'there is no command "doc take"'),
-            ("put shop k [2,1]", "use syncline doc put"),
+            ("put shop set [2,1]", "pass --type document"),
         ]:
             self.assertIn(advice, syncline("--data", "a", *words.split()).stderr)
 

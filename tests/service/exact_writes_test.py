@@ -17,11 +17,26 @@ class ExactWrites(Case):
         shapes = [None, {"city": "Ghent"}, ["a"], 3]
         for before in shapes:
             for after in shapes:
-                self.write({"value": {"name": "Ada", "field": before}})
+                self.write({"type": "or_map", "value": {"name": "Ada", "field": before}})
                 self.write({"value": {"field": after}}, "PATCH")
                 self.assertEqual(self.daemon.value("k"), {"name": "Ada", "field": after})
-        self.daemon.update({"patch": "k", "value": 7})
-        self.assertEqual(self.daemon.value("k"), 7)
+
+    def test_only_a_put_that_names_a_type_changes_that_of_its_key(self):
+        self.daemon.update({"counter": "k", "add": 500})
+        for method in "PUT", "PATCH":
+            for value in [1], {"price": 4}:
+                self.assertRefused(self.write({"value": value}, method), 400, "wrong_type")
+        self.assertRefused(self.write({"type": "or_set", "value": [1]}, "PATCH"), 400, "wrong_type")
+        self.assertEqual(self.daemon.value("k"), 500)
+        self.write({"type": "or_set", "value": [1]})
+        self.assertEqual(self.daemon.keys(), {"k": {"type": "or_set", "value": [1]}})
+
+    def test_untyped_json_for_a_new_key_reads_as_given_or_is_refused(self):
+        for value in ["tea", "jam", "tea"], {"scores": [3, 1, 3], "notes": []}, [], {"a": {}}:
+            self.assertRefused(self.write({"value": value}, "PATCH"), 400, "invalid_argument")
+            self.assertEqual(self.write({"value": value}).body, {"repeated": False})
+            self.assertEqual(self.daemon.keys(), {"k": {"type": "document", "value": value}})
+            self.daemon.update({"erase": "k"})
 
     def test_a_long_integer_is_never_rounded(self):
         self.write({"value": 1})
@@ -61,10 +76,13 @@ class ExactWrites(Case):
             form = self.daemon.ask("GET", "/v1/data", key="k", writes="", **{more: ""}).body
             self.assertEqual(self.write(form).status, 200, form)
 
-    def test_the_answer_says_if_an_untyped_value_reads_differently(self):
-        self.assertEqual(self.write({"value": [151.2, -33.9]}).body["reads_as"], [-33.9, 151.2])
+    def test_the_answer_says_if_a_set_or_a_map_reads_differently(self):
+        self.write({"type": "or_map", "value": {"name": "Bob"}})
         self.assertEqual(self.write({"value": {"name": "Ada", "tags": []}}).body["reads_as"], {"name": "Ada"})
+        self.write({"type": "or_set", "value": [0]})
+        self.assertEqual(self.write({"value": [151.2, -33.9]}).body["reads_as"], [-33.9, 151.2])
         self.assertEqual(self.write({"value": []}).body["reads_as"], None)
+        self.daemon.update({"set": "j", "insert": 0}, {"set": "k", "insert": 0})
         self.assertEqual(self.daemon.update({"put": "j", "value": [1, 1]})["reads_as"], {"j": [1]})
         done = syncline("--data", "a", "put", "shop", "k", "[2,1]")
         self.assertEqual((done.returncode, done.stdout), (0, ""))

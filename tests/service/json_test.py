@@ -85,7 +85,7 @@ class Data(Case):
         self.assertEqual(self.tag(), before)
 
     def test_patch_keeps_the_rest_and_delete_removes_all(self):
-        self.put("k", {"a": [1]})
+        self.put("k", {"a": [1]}, "or_map")
         self.put("k", {"a": [2], "b": 3}, method="PATCH")
         self.assertEqual(self.daemon.value("k"), {"a": [1, 2], "b": 3})
         self.daemon.ask("DELETE", "/v1/data", key="k")

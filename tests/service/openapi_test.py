@@ -171,7 +171,8 @@ class Answers(Case):
         order = {"keyspace": "shop", "key": "order/7"}
         mark = {"begin": 0, "end": 2, "attribute": "bold", "value": True, "expand": "none"}
         verbs = [
-            {"put": "a", "value": [2, 1]}, {"patch": "b", "value": {"c": 1}}, {"erase": "b"},
+            {"set": "a", "insert": 1}, {"put": "a", "value": [2, 1]}, {"patch": "b", "value": {"c": 1}},
+            {"erase": "b"},
             {"document": "order/7", "pointer": "/status", "mark": mark},
             {"document": "order/7", "pointer": "/lines", "insert": {"at": 0, "value": {"id": 3}}},
             {"document": "order/7", "pointer": "/lines", "move": {"from": 0, "to": 1}},

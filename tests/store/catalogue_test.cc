@@ -252,7 +252,7 @@ TEST_F(CatalogueTest, JsonWithoutTypesIsWrittenToExistingObjects) {
   }));
   must(ada.update([](Update& tx) {
     tx.write_json(R"({"stock":7,"tags":["b"],"ada":{"age":36},"open":false,
-                      "new":{"value":1,"list":[2,2],"deep":{"x":null}}})");
+                      "new":{"value":1,"list":{"$types":{"or_set":[2,2]}},"deep":{"x":null}}})");
   }));
   EXPECT_EQ(must(ada.to_json()),
             R"({"ada":{"age":36,"name":"Ada"},)"
@@ -270,10 +270,11 @@ TEST_F(CatalogueTest, JsonThatCannotBeWrittenWritesNothing) {
   for (const char* json :
        {"", "[1]", "{", R"({"x":1,"up":4})", R"({"x":1,"seats":-1})", R"({"x":1,"up":true})",
         R"({"x":1,"y":{"$types":{"no_type":1}}})", R"({"x":1,"y":{"$types":{"or_set":1}}})",
-        R"({"x":1,"$y":1})", R"({"x":1,"up":[[1]]})", R"({"up":18446744073709551615})",
-        R"({"x":1,"y":{"$types":{"lww_map":{"f":[1]}}}})"}) {
+        R"({"x":1,"$y":1})", R"({"x":1,"y":[1]})", R"({"x":1,"y":{"z":{}}})",
+        R"({"up":18446744073709551615})", R"({"x":1,"y":{"$types":{"lww_map":{"f":[1]}}}})"}) {
     EXPECT_EQ(code_of(ada.update([&](Update& tx) { tx.write_json(json); })), "invalid_argument") << json;
   }
+  EXPECT_EQ(code_of(ada.update([](Update& tx) { tx.write_json(R"({"x":1,"up":[[1]]})"); })), "wrong_type");
   std::string deep = R"({"$types":{"lww_register":1}})";
   for (int i = 0; i < 40; ++i) deep = R"({"x":)" + deep + "}";
   EXPECT_EQ(code_of(ada.update([&](Update& tx) { tx.write_json(deep); })), "too_large");

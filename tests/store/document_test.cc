@@ -145,14 +145,15 @@ TEST_F(Documents, TheJsonOfAKeyspaceKeepsAllDigits) {
 
 TEST_F(Documents, UntypedJsonBecomesADocumentOnlyIfNothingElseHoldsIt) {
   must(adas.update([](Update& tx) {
-    tx.write_json(R"({"a":{"l":[{"x":1}]},"b":{"$ref":1},"c":12345678901234567890123,"e":{"l":[2,1]},"f":")" +
+    tx.write_json(R"({"a":{"l":[{"x":1}]},"b":{"$ref":1},"c":12345678901234567890123,"e":{"l":2},"f":")" +
                   std::string(70'000, 'x') + "\"}");
   }));
   std::vector<Type> types;
   must(adas.for_each_key("", [&](std::string_view, Type type) { return types.push_back(type), true; }));
   EXPECT_THAT(types,
               ElementsAre(Type::document, Type::document, Type::document, Type::or_map, Type::document));
-  must(adas.update([](Update& tx) { tx.write_json(R"({"a":{"n":[2,1]}})", JsonWrite::patch); }));
+  must(adas.update(
+      [](Update& tx) { tx.write_json(R"({"a":{"$types":{"document":{"n":[2,1]}}}})", JsonWrite::patch); }));
   EXPECT_EQ(must(adas.doc("a").json()), R"({"l":[{"x":1}],"n":[2,1]})");
   must(adas.update([](Update& tx) { tx.write_json(R"({"a":[2,1]})", JsonWrite::replace); }));
   EXPECT_EQ(must(adas.doc("a").json()), "[2,1]");

@@ -38,11 +38,36 @@ TEST_F(JsonTest, EachTypeHasItsShape) {
 }
 
 TEST_F(JsonTest, AReplacementWritesOnlyWhatDiffers) {
-  const Version before = must(keyspace.update([](Update& tx) { tx.write_json(R"({"a":[1,2],"b":0})"); }));
+  const Version before =
+      must(keyspace.update([](Update& tx) { tx.write_json(R"({"a":{"$types":{"or_set":[1,2]}},"b":0})"); }));
   const Version after =
       must(keyspace.update([](Update& tx) { tx.write_json(R"({"a":[2,3]})", JsonWrite::replace); }));
   EXPECT_EQ(must(keyspace.to_json()), R"({"a":[2,3],"b":0})");
   EXPECT_EQ(after.size() - before.size(), 2U);
+}
+
+TEST_F(JsonTest, AReplacementStoresUntypedJsonUnderANewKeyAsGiven) {
+  const char* const json = R"({"a":["tea","jam","tea"],"b":{"notes":[],"x":{}},"c":[]})";
+  must(keyspace.update([&](Update& tx) { tx.write_json(json, JsonWrite::replace); }));
+  EXPECT_EQ(must(keyspace.to_json()), json);
+}
+
+TEST_F(JsonTest, AMergeKeepsTheMembersAndArraysOfADocument) {
+  must(keyspace.update([](Update& tx) { tx.doc("cart").put(R"({"items":["apples"]})"); }));
+  must(keyspace.update([](Update& tx) { tx.write_json(R"({"cart":{"paid":true}})"); }));
+  EXPECT_EQ(code_of(keyspace.update([](Update& tx) { tx.write_json(R"({"cart":{"items":["bread"]}})"); })),
+            "invalid_argument");
+  EXPECT_EQ(must(keyspace.to_json()), R"({"cart":{"items":["apples"],"paid":true}})");
+}
+
+TEST_F(JsonTest, ASeedMakesSetsAndMapsOfUntypedJson) {
+  const auto seed = [](const char* json, JsonWrite mode) {
+    return [=](Update& tx) { tx.write_json(json, mode); };
+  };
+  const Version typed = must(keyspace.seed(
+      seed(R"({"a":{"$types":{"or_map":{"b":{"$types":{"or_set":[1,2]}}}}}})", JsonWrite::add)));
+  for (const JsonWrite mode : {JsonWrite::add, JsonWrite::replace})
+    EXPECT_EQ(must(keyspace.seed(seed(R"({"a":{"b":[2,1]}})", mode))), typed);
 }
 
 TEST_F(JsonTest, AKeyAloneIgnoresLongerKeys) {

@@ -87,7 +87,10 @@ class Scope(Bound):
         _native.sl_erase(self._target, key)
 
     def merge_json(self, members: Mapping[str, Any]) -> None:
-        """Writes each member to the key of its name, in the form of Keyspace.to_json()."""
+        """Writes each member to the key of its name, and keeps existing data.
+
+        A list for a new key or a document needs a type, as in {"cart": {"$types": {"or_set": ["tea"]}}}.
+        """
         _native.sl_merge_json(self._target, encode_json(members))
 
     def __getitem__(self, key: str) -> Any:

@@ -123,7 +123,8 @@ test('what only native replicas write reads as plain data', async () => {
   keyspace.text('both').insert(0, 'text');
   await daemon.update(
     'types',
-    `[{"put":"nested","value":{"a":{"b":[1,2]},"c":true}}, {"set":"reals","insert":3.0}, {"counter":"both","add":1},
+    `[{"put":"nested","type":"or_map","value":{"a":{"b":[1,2]},"c":true}},
+      {"set":"reals","insert":3.0}, {"counter":"both","add":1},
       {"counter":"visits","type":"g_counter","add":2}, {"document":"digits","put":[1.50,1e2,123456789012345678901]}]`,
   );
   await meet();

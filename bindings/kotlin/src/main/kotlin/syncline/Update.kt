@@ -83,7 +83,10 @@ class Update internal constructor(private val pointer: Long, internal val format
     /** Removes everything under a key. Concurrent writes of other replicas survive. */
     fun erase(key: String) = step { Native.sl_erase(it, key.utf8()) }
 
-    /** Writes each value to the key of its name, and keeps existing data. Reverses [Keyspace.export]. */
+    /**
+     * Writes each value to the key of its name, and keeps existing data. A list for a new key or a document needs a
+     * type, as in the JSON `{"$types":{"or_set":["tea"]}}`.
+     */
     fun merge(values: Map<String, Any?>) = step { Native.sl_merge_json(it, jsonOf(values)) }
 
     /** Makes the later steps recognise the objects in arrays by this member, instead of `id` and its like. */
