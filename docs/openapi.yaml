@@ -100,8 +100,8 @@ paths:
       x-needs: write
       summary: Write a document, or a place in it
       description: >-
-        Writes only the difference. The first write creates the keyspace. Without `pointer` and
-        `base`, the document replaces any other type at the key.
+        Writes only the difference. The first write creates the keyspace. A key of another type
+        gets `wrong_type`: erase it, or name the type in a `PUT` to `/v1/data`.
       parameters:
         - $ref: '#/components/parameters/keyspace'
         - $ref: '#/components/parameters/key'

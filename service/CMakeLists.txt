@@ -146,6 +146,7 @@ add_executable(syncline_program
   cli/import_file.h
   cli/import_options.cc cli/import_options.h
   cli/import_preview.h
+  cli/import_check.cc cli/import_check.h
   cli/importer.cc cli/importer.h
   cli/key_pieces.cc cli/key_pieces.h
   cli/keyspace_commands.cc

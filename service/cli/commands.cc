@@ -36,7 +36,7 @@ std::span<const Command> all_commands() {
       {"doctor", "", "Say what is wrong, and what to do", asks, run_doctor},
       {"doc get", "KEYSPACE KEY", "Print a JSON document", "pointer conflicts fresh" + reads, run_doc_get},
       {"doc put", "KEYSPACE KEY [JSON]", "Store any JSON as a document, by writing what differs",
-       "file pointer base identified-by if-absent ttl" + writes, run_doc_put},
+       "file pointer base identified-by if-absent replace ttl" + writes, run_doc_put},
       {"doc patch", "KEYSPACE KEY [JSON]", "Merge an object into a document, or apply a JSON Patch",
        "file pointer existing identified-by ttl" + writes, run_doc_patch},
       {"doc list", "KEYSPACE [PREFIX]", "List documents", "fresh" + reads, run_doc_list},
@@ -55,7 +55,7 @@ std::span<const Command> all_commands() {
        "With --live, --json prints lines: one JSON document for each event, and one for an error"},
       {"export", "KEYSPACE [PREFIX]", "Print all keys as JSON", "fresh force" + reads, run_export},
       {"import", "KEYSPACE [FILE]", "Put the keys of an export, or JSON or CSV as documents",
-       "dry-run show key-member generate-keys key-prefix format records encoding separator decimal "
+       "dry-run show key-member generate-keys key-prefix replace format records encoding separator decimal "
        "header-line last-line columns text-columns null pad-rows no-quotes guard-text confirm timeout" +
            asks,
        run_import},
@@ -239,6 +239,7 @@ std::span<const Option> all_options() {
       {"existing", "", "Merge only if the place of --pointer exists"},
       {"conflicts", "", "Show the values that lost against concurrent writes"},
       {"if-absent", "", "Write only if the key does not exist"},
+      {"replace", "", "Overwrite a key of another type, and in an import also another value"},
       {"seed", "", "Write defaults, which exist once however many daemons write them"},
       {"dry-run", "", "Change nothing, but show what would happen"},
       {"show", "NUMBER", "How many records a dry run shows (default 5)"},

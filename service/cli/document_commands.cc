@@ -55,6 +55,11 @@ int run_doc_get(const CommandLine& line) {
 }
 
 int run_doc_put(const CommandLine& line) {
+  if (line.has("replace")) {
+    for (const char* const other : {"pointer", "base", "identified-by", "ttl"})
+      if (line.has(other)) throw line.wrong("replace", fmt::format("can't stand beside --{}", other));
+    return write_one(line, "put", {{"type", "document"}, {"value", given_json(line)}});
+  }
   Json operation;
   operation["put"] = given_json(line);
   if (line.has("base"))

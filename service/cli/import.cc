@@ -1,10 +1,12 @@
 // The command `import`, which writes an export, or records as documents.
 #include <map>
+#include <memory>
 #include <new>
 #include <optional>
 #include <string>
 #include <utility>
 
+#include "service/cli/import_check.h"
 #include "service/cli/import_file.h"
 #include "service/cli/import_options.h"
 #include "service/cli/import_preview.h"
@@ -22,21 +24,32 @@ constexpr const char* export_advice =
     R"(an import must look like an export: {"cart/42":{"type":"or_set","value":["apples"]}}. For records, )"
     "pass --key-member or --records. To store the file as one document, use syncline doc put";
 
+std::optional<Importer::Entry> next_entry(ImportReader& reader) {
+  const auto keyed = reader.next();
+  if (!keyed) return std::nullopt;
+  return Importer::Entry{member_name(keyed->key),
+                         fmt::format(R"({{"type":"document","value":{}}})", keyed->record.json->text()),
+                         keyed->record.line};
+}
+
+void check_records(ImportReader& reader, ImportCheck& check) {
+  while (auto entry = next_entry(reader)) check.add(*std::move(entry));
+  check.flush();
+  reader.read_again();
+}
+
 // Writes while it reads. So all records before a bad one are written.
 void import_records(ImportReader& reader, const ImportFile& file, Importer& importer) {
   for (;;) {
-    Importer::Entry entry;
+    std::optional<Importer::Entry> entry;
     try {
-      const auto keyed = reader.next();
-      if (!keyed) return;
-      entry = {member_name(keyed->key),
-               fmt::format(R"({{"type":"document","value":{}}})", keyed->record.json->text()),
-               keyed->record.line};
+      entry = next_entry(reader);
     } catch (...) {
       importer.flush();
       throw;
     }
-    importer.add(std::move(entry), file.percent_read());
+    if (!entry) return;
+    importer.add(*std::move(entry), file.percent_read());
   }
 }
 
@@ -57,8 +70,12 @@ std::map<std::string, Importer::Entry> entries_of_export(const CommandLine& line
 }
 
 // Reads all before it writes, so that an export that is cut off or malformed changes nothing.
-void import_export(const CommandLine& line, ImportReader& reader, Importer& importer) {
+void import_export(const CommandLine& line, ImportReader& reader, ImportCheck* check, Importer& importer) {
   auto entries = entries_of_export(line, reader.read_export());
+  if (check != nullptr) {
+    for (const auto& [key, entry] : entries) check->add(entry);
+    check->flush();
+  }
   std::size_t taken = 0;
   for (auto& [key, entry] : entries) importer.add(std::move(entry), 100 * taken++ / entries.size());
 }
@@ -82,11 +99,14 @@ ImportReport preview_import(const CommandLine& line, ImportReader& reader) {
   return {preview.json(), preview.text("records")};
 }
 
-ImportReport write_import(const CommandLine& line, ImportReader& reader, ImportFile& file,
+// `check` is null if the import may replace keys, or finds none.
+ImportReport write_import(const CommandLine& line, ImportReader& reader, ImportFile& file, ImportCheck* check,
                           ImportNotes& notes) {
   Importer importer(line, reader.is_export() ? Importer::Source::keys : Importer::Source::records);
   try {
-    reader.is_export() ? import_export(line, reader, importer) : import_records(reader, file, importer);
+    if (check != nullptr && !reader.is_export()) check_records(reader, *check);
+    reader.is_export() ? import_export(line, reader, check, importer)
+                       : import_records(reader, file, importer);
     importer.flush();
   } catch (const Refusal& refusal) {
     throw importer.stopped_by({failed, refusal.error, refusal.what()});
@@ -102,12 +122,26 @@ ImportReport write_import(const CommandLine& line, ImportReader& reader, ImportF
           fmt::format("Imported {} {}.\n", importer.written(), reader.is_export() ? "keys" : "records")};
 }
 
+// Returns null if the import needs no check. It can then write the records of a stream while more come.
+std::unique_ptr<ImportCheck> needed_check(const CommandLine& line) {
+  if (line.has("dry-run") || line.has("replace")) return nullptr;
+  auto check = std::make_unique<ImportCheck>(line);
+  try {
+    return check->has_keys() ? std::move(check) : nullptr;
+  } catch (const Failure& failure) {
+    throw Failure(failure.exit, failure.error, fmt::format("{}; nothing was imported", failure.what()));
+  }
+}
+
 ImportReport import_file(const CommandLine& line, ImportNotes& notes) {
   ImportOptions options = import_options_of(line);
   ImportFile file(line.arguments().size() > 1 ? line.argument(1) : "-");
+  const std::unique_ptr<ImportCheck> check = needed_check(line);
+  options.is_read_twice = check != nullptr;
   try {
     ImportReader reader(file, std::move(options), notes);
-    return line.has("dry-run") ? preview_import(line, reader) : write_import(line, reader, file, notes);
+    return line.has("dry-run") ? preview_import(line, reader)
+                               : write_import(line, reader, file, check.get(), notes);
   } catch (const Refusal& refusal) {
     throw Failure(failed, refusal.error, fmt::format("{}; nothing was imported", refusal.what()));
   } catch (const std::bad_alloc&) {

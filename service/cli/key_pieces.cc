@@ -214,6 +214,7 @@ class PieceCutter {
                       : needs_array               ? wanted->is_array()
                                                   : wanted->is_object();
     if (!fits) throw misfit(object);
+    if (shape == Shape::scalar && present != nullptr && exact_value(*present) == exact_value(*wanted)) return;
     const Json nothing(wanted->type());
     const Json& old = present != nullptr ? *present : nothing;
     if (object.type() == Type::text) return cut_text(object, old, *wanted);
@@ -283,7 +284,8 @@ class PieceCutter {
     for (const auto& field : wanted.items()) {
       if (!name_of(field.key()) || !exact_value(field.value())) throw misfit(map);
       const Json* const old = member_of(&present, field.key());
-      if (old == nullptr || !is_same_json(*old, field.value())) added[field.key()] = field.value();
+      if (old == nullptr || exact_value(*old) != exact_value(field.value()))
+        added[field.key()] = field.value();
     }
     for (const auto& field : present.items())
       if (!wanted.contains(field.key())) removed.push_back(field.key());
@@ -449,7 +451,46 @@ class PieceCutter {
   UpdateBodies updates_;
 };
 
+// Returns whether pieces that only add can make `whole` of `part`. They put null where an element will be.
+bool is_part_of(const Json& part, const Json& whole) {
+  if (part.is_null()) return true;
+  if (part.is_string() && whole.is_string())
+    return whole.get_ref<const std::string&>().starts_with(part.get_ref<const std::string&>());
+  if (!part.is_structured() || part.type() != whole.type()) return is_same_json(part, whole);
+  if (part.size() > whole.size()) return false;
+  if (part.is_object()) {
+    for (auto member = part.begin(); member != part.end(); ++member)
+      if (!whole.contains(member.key()) || !is_part_of(*member, whole[member.key()])) return false;
+    return true;
+  }
+  if (std::equal(part.begin(), part.end(), whole.begin(), is_part_of)) return true;
+  std::set<std::string> elements;  // A set has its own order.
+  for (const Json& element : whole) elements.insert(json_text(element));
+  return std::all_of(part.begin(), part.end(),
+                     [&](const Json& element) { return elements.contains(json_text(element)); });
+}
+
+bool has_part_of(const Json& present, const Json& wanted) {
+  const TypedObjects there = objects_in_form(present, {});
+  const TypedObjects objects = objects_in_form(wanted, there);
+  return std::all_of(there.begin(), there.end(), [&](const auto& object) {
+    return objects.contains(object.first) && is_part_of(*object.second, *objects.at(object.first));
+  });
+}
+
 }  // namespace
+
+bool has_other_value(const std::string& key, const Json& present, const Json& wanted) {
+  if (is_same_json(present, wanted)) return false;
+  try {
+    if (is_large_form(key, wanted) && has_part_of(present, wanted)) return false;
+    const bool has_formats = present.contains("formats") && wanted.contains("formats");
+    return !value_updates(key, present, wanted).empty() ||
+           (has_formats && !format_edits(present["formats"], wanted["formats"]).empty());
+  } catch (const Refusal&) {
+    return true;  // The stored object can't take this value.
+  }
+}
 
 bool is_large_form(const std::string& key, const Json& form) {
   return weight_of(form, key.size()) > import_bytes;

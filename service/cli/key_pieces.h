@@ -19,6 +19,10 @@ inline constexpr std::size_t import_bytes = std::size_t{256} * 1024;
 // Returns whether the form needs several changes of `import_bytes`.
 bool is_large_form(const std::string& key, const Json& form);
 
+// Returns whether an import of `wanted` would replace another value. A part of a large key, as an interrupted
+// import leaves it, is no other value. The arguments are those of value_updates().
+bool has_other_value(const std::string& key, const Json& present, const Json& wanted);
+
 // Both functions return bodies for POST /v1/update. `key` is a member_name(), and `present` is the key's form
 // with all types, or null. They throw a Refusal if `wanted` doesn't fit its types.
 std::vector<std::string> value_updates(const std::string& key, const Json& present, const Json& wanted);

@@ -79,13 +79,18 @@ Action document_action(const Json& json) {
 
 operations::Operation document_operation(operations::Path path, std::string pointer, Action action) {
   or_refuse(document::parse_pointer(pointer));
-  const auto* const put = std::get_if<operations::PutJson>(&action);
-  const bool replaces = put != nullptr && !put->base && pointer.empty();
   return {std::move(path),
           {Type::document},
           std::move(action),
-          replaces ? operations::OtherTypes::replace : operations::OtherTypes::refuse,
+          operations::OtherTypes::refuse,
           std::move(pointer)};
+}
+
+operations::Operation typed_document_put(std::string key, std::string json) {
+  return {operations::Path(std::move(key)),
+          {Type::document},
+          operations::PutJson{std::move(json), std::nullopt},
+          operations::OtherTypes::replace};
 }
 
 operations::Operation document_operation(const Json& json) {

@@ -7,9 +7,11 @@
 
 namespace syncline::service {
 
-// Returns the operation that does an action at a pointer of a key's document. A put of the whole document
-// replaces other types at the key, and every other action refuses them. Throws a Refusal for a bad pointer.
+// Returns the operation that does an action at a pointer of a key's document. It refuses a key of another
+// type. Throws a Refusal for a bad pointer.
 operations::Operation document_operation(operations::Path path, std::string pointer, Action action);
+// Returns the operation for a put that names the type document. It replaces any other type at the key.
+operations::Operation typed_document_put(std::string key, std::string json);
 
 // Parses an operation with the member "document", as parse_writes() returns it. Throws a Refusal.
 operations::Operation document_operation(const Json& json);

@@ -22,8 +22,7 @@ std::optional<Operations> parse_document_puts(std::string_view text) {
                         members[1].text() == R"("document")" && members[2].name() == "value";
     auto key = is_put ? name_of(members[0].string()) : std::nullopt;
     if (!key) return std::nullopt;
-    puts.edit(document_operation(operations::Path(*std::move(key)), {},
-                                 operations::PutJson{std::string(members[2].text()), std::nullopt}));
+    puts.edit(typed_document_put(*std::move(key), std::string(members[2].text())));
   }
   return puts;
 }

@@ -160,10 +160,9 @@ void Operations::write(std::string_view key, const Json& form, JsonWrite mode) {
 void Operations::write_value(std::string_view key, const Json& form, JsonWrite mode) {
   if (form.contains("value") && form.value("type", "") == "document") {
     std::string json = json_text(form["value"]);
-    return edit(document_operation(operations::Path(std::string(key)), {},
-                                   mode == JsonWrite::replace
-                                       ? Action(operations::PutJson{std::move(json), std::nullopt})
-                                       : operations::MergeJson{std::move(json)}));
+    if (mode == JsonWrite::replace) return edit(typed_document_put(std::string(key), std::move(json)));
+    return edit(
+        document_operation(operations::Path(std::string(key)), {}, operations::MergeJson{std::move(json)}));
   }
   auto write = [json = writing_of(key, form), mode](Update& update) { update.write_json(json, mode); };
   steps_.push_back({std::string(key), std::move(write)});
@@ -196,7 +195,11 @@ bool Operations::expects_a_key() const {
                      [](const Condition& each) { return each.must_match && !each.tags.matches(""); });
 }
 
-bool Operations::Step::renews() const { return ttl && operation->others != operations::OtherTypes::replace; }
+bool Operations::Step::renews() const {
+  if (!ttl) return false;
+  const auto* const put = std::get_if<operations::PutJson>(&operation->action);
+  return put == nullptr || put->base || !operation->pointer.empty();
+}
 
 bool Operations::Step::run(Update& update) const {
   if (!operation) return write(update), true;

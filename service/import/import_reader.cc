@@ -38,6 +38,12 @@ ImportReader::ImportReader(ImportBytes& bytes, ImportOptions options, ImportNote
     choose_keys();
   }
   if (has_rows || !options_.key_member) check_all();
+  source_->rewind(!options_.is_read_twice);
+}
+
+void ImportReader::read_again() {
+  if (keys_) keys_->forget_taken();
+  number_ = 0;
   source_->rewind(true);
 }
 

@@ -32,6 +32,8 @@ class ImportReader {
   RecordReader read_export();
   // Returns the next record of any other file, or nothing at the end. Throws a Refusal.
   std::optional<Keyed> next();
+  // Makes next() begin again. Needs `is_read_twice`, and works once.
+  void read_again();
 
  private:
   bool has_table_name() const;

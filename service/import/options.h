@@ -32,6 +32,7 @@ struct ImportOptions {
   std::string key_prefix{};
   bool generates_keys = false;
   CsvOptions csv{};
+  bool is_read_twice = false;  // ImportReader::read_again() will follow.
 };
 
 }  // namespace syncline::service

@@ -174,12 +174,14 @@ class Resource(DocumentCase):
         second = self.text(prefix="a/", limit=1, after="a/1")
         self.assertEqual(second, '{"documents":{"a/3":["a/3"]},"next":null}')
 
-    def test_only_a_whole_put_replaces_another_type(self):
+    def test_only_the_option_replace_overwrites_another_type(self):
         self.daemon.update({"set": "k", "insert": 1})
         inside = self.ask("PUT", "1", pointer="/a")
-        for answer in (self.ask("GET"), self.ask("DELETE"), self.ask("PATCH", {}), inside):
+        whole = [self.ask("GET"), self.ask("DELETE"), self.ask("PATCH", {}), self.ask("PUT", {})]
+        for answer in (*whole, inside):
             self.assertRefused(answer, 400, "wrong_type")
-        self.put([2, 1])
+        self.daemon.cli("doc", "put", "shop", "k", "[2,1]", status=2)
+        self.daemon.cli("doc", "put", "shop", "k", "[2,1]", "--replace")
         self.assertEqual(self.daemon.keys(), {"k": {"type": "document", "value": [2, 1]}})
 
     def test_bad_requests_create_no_keyspace(self):

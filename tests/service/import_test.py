@@ -29,8 +29,8 @@ class ImportCase(Case):
         Path("input").write_bytes(content if isinstance(content, bytes) else content.encode())
         return syncline("--data", "a", "import", keyspace, "input", *options)
 
-    def assertRestores(self, keys):
-        done = self.run_import(json.dumps(keys))
+    def assertRestores(self, keys, options=("--replace",)):
+        done = self.run_import(json.dumps(keys), *options)
         self.assertEqual((done.returncode, done.stderr[-300:]), (0, ""))
         self.assertTrue(json.loads(self.cli("export", "shop")) == keys, "the export differs from the import")
 
@@ -91,6 +91,55 @@ class Exports(ImportCase):
         self.assertEqual(self.daemon.keys(), {})
 
 
+class StoredValues(ImportCase):
+    def assertChangesNothing(self, content, *options):
+        before = self.digest()
+        done = self.run_import(content, *options)
+        self.assertEqual((done.returncode, self.digest()), (2, before), content[:100])
+        self.assertRegex(done.stderr, "has another value.*--key-prefix.*--replace; nothing was imported")
+
+    def test_a_second_table_with_the_same_ids_needs_a_prefix_or_the_option_replace(self):
+        orders = "id,item\n0,nuts\n1,tea\n2,jam\n"
+        self.assertEqual(self.run_import("id,name\n1,Ada\n2,Bob\n").returncode, 0)
+        self.assertChangesNothing(orders)
+        self.assertEqual(self.run_import(orders, "--key-prefix", "order/").returncode, 0)
+        self.assertEqual(self.daemon.value("1"), {"id": 1, "name": "Ada"})
+        self.assertEqual(self.run_import(orders, "--replace").returncode, 0)
+        self.assertEqual(self.daemon.value("1"), {"id": 1, "item": "tea"})
+
+    def test_neither_a_record_nor_an_export_replaces_a_counter(self):
+        self.cli("add", "shop", "tea", "500")
+        self.assertChangesNothing("id,price\ntea,3\n")
+        for form in {"value": 3}, {"type": "pn_counter", "value": 3}, {"type": "document", "value": 500}:
+            self.assertChangesNothing(json.dumps({"a": {"value": 1}, "tea": form}))
+
+    def test_the_last_record_of_a_pipe_is_compared_before_the_first_is_written(self):
+        self.daemon.update(*({"put": f"{n:03}", "value": {"id": f"{n:03}"}} for n in range(0, 600, 2)))
+        lines = "".join(json.dumps({"id": f"{n:03}"}) + "\n" for n in [*range(300), *range(301, 598, 50)])
+        before = self.digest()
+        self.cli("import", "shop", "--key-member=id", stdin=lines + '{"id":"598","n":1}', status=2)
+        self.assertEqual(self.digest(), before)
+        self.assertIn("Imported 306 records", self.cli("import", "shop", "--key-member=id", stdin=lines))
+
+    def test_an_import_can_be_repeated_however_it_spells_its_values(self):
+        for content in [
+            '[{"id":"$r","z":[1.50,1E3,-0,0.10000000000000000001],"a":"\\u00e9\\/","":{}}]',
+            '{"s":{"type":"or_set","value":[2,1]},"r":{"value":3.0},"u":{"value":{"b":[2,1],"a":1}}}',
+            '{"m":{"type":"or_map","value":{"a":[2,1],"b":1e2}},"f":{"type":"lww_map","value":{"x":2.0}}}',
+        ]:
+            self.assertEqual(self.run_import(content).stderr, "")
+            before = self.digest()
+            self.assertEqual((self.run_import(content).stderr, self.digest()), ("", before), content)
+
+    def test_a_part_of_a_large_record_is_completed_but_another_value_stays(self):
+        record = {"id": LONG, "all": [{"n": n} for n in range(MANY)]}
+        self.cli("doc", "put", "shop", LONG, '{"all":[{"n":0},{"n":-1}]}')
+        self.assertChangesNothing(json.dumps([record]))
+        self.cli("doc", "put", "shop", LONG, '{"all":[{"n":0},{},null]}')
+        self.assertEqual(self.run_import(json.dumps([record])).returncode, 0)
+        self.assertTrue(json.loads(self.cli("export", "shop"))[LONG]["value"] == record)
+
+
 class LargeKeys(ImportCase):
     def all_types(self, numbers):
         names = sorted(f"n{i:04}" for i in numbers)
@@ -128,7 +177,7 @@ class LargeKeys(ImportCase):
         self.assertRegex(done.stderr, '1 keys were imported, up to the key "first"; ')
         self.assertRegex(done.stderr, 'the key "k+ has only a part.*; correct the cause, and then repeat')
         inner["z"] = typed("lww_register", "x")
-        self.assertRestores(keys)
+        self.assertRestores(keys, options=())
 
     def test_a_single_value_that_is_too_large_changes_nothing(self):
         done = self.run_import(json.dumps({"k": {"type": "lww_map", "value": {"a": 1, "z": "x" * 70_000}}}))
