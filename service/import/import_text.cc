@@ -10,6 +10,11 @@
 namespace syncline::service {
 namespace {
 
+constexpr std::string_view other_encoding_advice =
+    "this isn't UTF-8: save the whole file as UTF-8, or name its encoding with --encoding. Excel's usual one "
+    "is "
+    "windows-1252; others are windows-1250, windows-1251, macintosh, cp932 and gb18030";
+
 void refuse_binary_format(std::string_view head) {
   if (head.starts_with("PK\x03\x04") || head.starts_with("\xd0\xcf\x11\xe0"))
     throw invalid("this is a workbook or a ZIP archive: save the sheet as CSV, or unpack the archive");
@@ -23,80 +28,6 @@ void refuse_binary_format(std::string_view head) {
     if (head.starts_with(mark)) refuse_packed(program);
   if (head.starts_with("BZh") && head.ends_with("1AY&SY")) refuse_packed("bunzip2");
 }
-
-// Judges the words of a text that have bytes beyond ASCII.
-class EncodingSigns {
- public:
-  void see(char c) {
-    constexpr std::size_t word_bytes_max = 1'024;
-    const bool is_letter = is_small(static_cast<char>(c | ' '));
-    const bool may_cut = (c & 0xc0) != 0x80 || word_.size() >= 2 * word_bytes_max;
-    if ((!is_letter && !is_high(c)) || (word_.size() >= word_bytes_max && may_cut)) end_word();
-    if (is_letter || is_high(c)) word_ += c;
-    if (c == '\r' || (c == '\n' && last_ != '\r')) ++line_;
-    line_bytes_ = c == '\r' || c == '\n' ? 0 : line_bytes_ + 1;
-    last_ = c;
-  }
-  // Returns the bytes beyond ASCII of the words that aren't UTF-8, each once.
-  const std::string& letters() const { return letters_; }
-  // Returns the first word with each of these bytes.
-  const std::vector<std::string>& examples() const { return examples_; }
-  // Returns the line of the first example.
-  std::size_t example_line() const { return example_line_; }
-  // Returns how long the last line is so far.
-  std::size_t line_bytes() const { return line_bytes_; }
-  bool is_western() const { return is_western_; }
-
- private:
-  static bool is_high(char c) { return (c & 0x80) != 0; }
-  static bool is_small(char c) { return c >= 'a' && c <= 'z'; }
-
-  // Other encodings give runs of accents, rare signs, or capitals and signs among small letters.
-  static bool is_western_word(std::string_view word) {
-    constexpr std::string_view rare = "\x81\x82\x83\x86\x87\x88\x8d\x8f\x90\x98\x9d\x9f\xa4\xa6\xa8\xaf\xb8";
-    constexpr std::string_view inner = "\x85\x92\x96\x97\x9a\x9c\x9e\xa0\xad\xb4\xb7";
-    constexpr std::string_view gaps = "\x80\x84\x93\x94\xa0\xab\xbb";
-    const bool lacks_ascii = std::all_of(word.begin(), word.end(), is_high);
-    std::size_t run = 0;
-    for (std::size_t i = 0; i < word.size(); ++i) {
-      const char c = word[i];
-      run = is_high(c) && gaps.find(c) == std::string_view::npos ? run + 1 : 0;
-      if (!is_high(c)) continue;
-      if (run > 3 || (run > 1 && lacks_ascii) || rare.find(c) != std::string_view::npos) return false;
-      const bool is_inside = i > 0 && is_small(word[i - 1]) && i + 1 < word.size() && is_small(word[i + 1]);
-      if (is_inside && static_cast<std::uint8_t>(c) < 0xdf && inner.find(c) == std::string_view::npos)
-        return false;
-    }
-    return true;
-  }
-
-  void keep_new_letters() {
-    const std::size_t known = letters_.size();
-    for (const char c : word_)
-      if (is_high(c) && letters_.find(c) == std::string::npos) letters_ += c;
-    if (known == 0) example_line_ = line_;
-    if (letters_.size() > known) examples_.push_back(word_);
-  }
-
-  void end_word() {
-    if (std::any_of(word_.begin(), word_.end(), is_high)) {
-      std::string_view rest = word_;
-      while (const std::size_t size = character_size(rest)) rest.remove_prefix(size);
-      is_western_ = is_western_ && !rest.empty() && is_western_word(word_);
-      if (!rest.empty()) keep_new_letters();
-    }
-    word_.clear();
-  }
-
-  std::string word_;
-  char last_ = '\0';
-  std::size_t line_ = 1;
-  std::size_t line_bytes_ = 0;
-  std::string letters_;
-  std::vector<std::string> examples_;
-  std::size_t example_line_ = 0;
-  bool is_western_ = true;
-};
 
 }  // namespace
 
@@ -160,31 +91,30 @@ void ImportText::rewind(bool is_last) {
   has_ended_ = false;
 }
 
-void ImportText::settle_encoding(std::size_t line_bytes_max, ImportNotes& notes) {
+void ImportText::check_utf8(std::size_t line_bytes_max) {
+  constexpr std::size_t character_bytes_max = 4;
   if (converter_) return;
   rewind();
-  EncodingSigns signs;
-  for (std::string_view part; !(part = read()).empty();) {
-    const std::size_t zero = part.find('\0');  // No reader gets past it.
-    for (const char c : part.substr(0, zero)) signs.see(c);
-    if (zero != std::string_view::npos || signs.line_bytes() > line_bytes_max) break;
-    if (!signs.is_western() && !signs.examples().empty()) break;
+  std::size_t line = 1;
+  std::size_t line_bytes = 0;
+  char last = '\0';
+  std::string rest;  // It may end with the first bytes of a character.
+  for (bool has_more = true; has_more;) {
+    const std::string_view part = read();
+    has_more = !part.empty();
+    std::string_view text = rest += part;
+    while (text.size() >= (has_more ? character_bytes_max : 1)) {
+      const char first = text.front();
+      if (first == '\0' || line_bytes > line_bytes_max) return;  // No reader gets past it.
+      const std::size_t size = (first & 0x80) == 0 ? 1 : character_size(text);
+      if (size == 0) throw wrong_line(line, other_encoding_advice, Errc::malformed);
+      if (first == '\r' || (first == '\n' && last != '\r')) ++line;
+      line_bytes = first == '\r' || first == '\n' ? 0 : line_bytes + size;
+      last = first;
+      text.remove_prefix(size);
+    }
+    rest.erase(0, rest.size() - text.size());
   }
-  if (signs.line_bytes() <= line_bytes_max) signs.see('\n');  // Otherwise the last character may be cut.
-  if (signs.examples().empty()) return;
-  if (!signs.is_western())
-    throw wrong_line(signs.example_line(),
-                     fmt::format("{} isn't UTF-8: save the whole file as UTF-8, or name its encoding, like "
-                                 "--encoding windows-1252, windows-1251, macintosh, cp932 or gb18030",
-                                 cited(signs.examples().front())),
-                     Errc::malformed);
-  convert_from("WINDOWS-1252");
-  std::vector<std::string> words;
-  for (const std::string& example : signs.examples()) words.push_back(converted(example));
-  notes.add(
-      fmt::format("line {}: the file is read as windows-1252, which gives the characters {}, as in {}; if "
-                  "one is wrong, pass --encoding",
-                  signs.example_line(), printable(converted(signs.letters())), cited_list(words)));
 }
 
 }  // namespace syncline::service

@@ -32,9 +32,9 @@ class ImportText {
   // Like the calls of ImportBytes. What doesn't fit the encoding becomes a zero, or stays invalid UTF-8.
   std::string_view read();
   void rewind(bool is_last = false);
-  // Reads the text, up to a line that is too long. If it isn't Unicode, chooses Windows-1252 where that gives
-  // plausible words.
-  void settle_encoding(std::size_t line_bytes_max, ImportNotes& notes);
+  // Refuses text that isn't Unicode, unless its encoding was named: the bytes don't tell which one it is.
+  // Reads up to a line that is too long.
+  void check_utf8(std::size_t line_bytes_max);
 
  private:
   void convert_from(const std::string& encoding);

@@ -51,7 +51,7 @@ class Tables(Files):
         for content in [
             *(plain.replace(",", each) for each in [",", ";", "\t", "|", ", "]),
             *(plain.replace("\n", each) for each in ["\r\n", "\r", "\r\r\n", ",\n", "\n,,\n \n"]),
-            *(german.encode(each) for each in ["utf-8-sig", "utf-16", "utf-16-be", "utf-32", "cp1252"]),
+            *(german.encode(each) for each in ["utf-8-sig", "utf-16", "utf-16-be", "utf-32"]),
             *(title + german for title in titles),
             plain.replace("1234.5", '"1,234.5"').strip(),
             plain.replace("\n2", '\n\ufeff"id",name,price\n2') + "\x1a",
@@ -93,9 +93,10 @@ class Tables(Files):
 
     def test_other_encodings_are_named_and_not_guessed(self):
         words = {"cp1251": "Москва", "cp1250": "Łódź", "cp932": "東京", "gbk": "北京", "macintosh": "Müller"}
+        words |= {"cp1252": "Müller", "iso-8859-2": "Dvořák", "cp1254": "Işık"}
         for encoding, word in words.items():
             content = f"id,a\n1,{word * 20_000}\n2,{word}".encode(encoding)
-            self.assertStops(content, "line 2: .*--encoding")
+            self.assertStops(content, "line 2: .*--encoding.*windows-1252")
             self.assertEqual(self.read(content, "--encoding", encoding)["1"]["a"], word * 20_000)
         self.assertStops("id,a\n1,é\n".encode() + "2,é\n".encode("cp1252"), "line 3: .*isn't UTF-8")
         self.assertStops(b"id,a\n1,\x93", "line 2: .*--encoding", "--encoding=cp932")
@@ -177,7 +178,6 @@ class Guesses(Files):
             ("a, b\nx, y", "spaces around all cells", {"a": "x", "b": "y"}),
             ("a ,b\nx ,y", "spaces around the names", {"a": "x ", "b": "y"}),
             ("a,b\nx,y\n,", "line 3: .*empty", {"a": "x", "b": "y"}),
-            ("a\nGül\nIşık".encode("cp1254"), "üþý.*Iþýk.*--encoding", {"a": "Gül"}),
         ]:
             with self.subTest(text):
                 self.assertEqual(self.records(text, note=note)[0], first)
