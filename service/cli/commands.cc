@@ -56,7 +56,8 @@ std::span<const Command> all_commands() {
       {"export", "KEYSPACE [PREFIX]", "Print all keys as JSON", "fresh force" + reads, run_export},
       {"import", "KEYSPACE [FILE]", "Put the keys of an export, or JSON or CSV as documents",
        "dry-run show key-member generate-keys key-prefix replace format records encoding separator decimal "
-       "header-line last-line columns text-columns null pad-rows no-quotes guard-text confirm timeout" +
+       "header-line last-line columns text-columns null pad-rows no-quotes guard-text keep-apostrophes "
+       "confirm timeout" +
            asks,
        run_import},
       {"file attach", "KEYSPACE FILE", "Store a file, or standard input for -, and print its reference",
@@ -267,6 +268,7 @@ std::span<const Option> all_options() {
       {"explain", "", "Show how the query would run, and which indexes it uses"},
       {"csv", "", "Print the result as CSV, for spreadsheets"},
       {"guard-text", "", "In CSV, an apostrophe in front keeps cells like 01067 as text"},
+      {"keep-apostrophes", "", "In CSV, an apostrophe in front of a cell is part of its text"},
       {"parameter", "NAME=VALUE", "The value of :NAME in the query, as JSON or text; repeat it for more"},
       {"name", "NAME", "Run this query of the declaration, instead of SQL"},
       {"keyspace", "KEYSPACE", "The value of :keyspace, which a named query is limited to"},

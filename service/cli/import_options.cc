@@ -47,6 +47,8 @@ std::optional<std::size_t> counting_option(const CommandLine& line, std::string_
 ImportOptions import_options_of(const CommandLine& line) {
   if (line.has("key-member") && line.has("generate-keys"))
     throw invalid("give either --key-member or --generate-keys");
+  if (line.has("guard-text") && line.has("keep-apostrophes"))
+    throw invalid("give either --guard-text or --keep-apostrophes");
   if (line.has("show") && !line.has("dry-run")) throw line.wrong("show", "needs --dry-run");
   const auto text = [&](std::string_view name) {
     return line.has(name) ? std::optional(line.option(name)) : std::nullopt;
@@ -67,7 +69,8 @@ ImportOptions import_options_of(const CommandLine& line) {
                   .nulls = line.list("null"),
                   .has_quotes = !line.has("no-quotes"),
                   .pads_rows = line.has("pad-rows"),
-                  .has_guards = line.has("guard-text")}};
+                  .has_guards = line.has("guard-text"),
+                  .keeps_apostrophes = line.has("keep-apostrophes")}};
 }
 
 }  // namespace syncline::service

@@ -1,7 +1,5 @@
 #include "service/cli/result_text.h"
 
-#include <absl/strings/ascii.h>
-#include <absl/strings/match.h>
 #include <absl/strings/str_replace.h>
 #include <fmt/core.h>
 #include <utf8proc.h>
@@ -12,6 +10,7 @@
 
 #include "net/text/printable.h"
 #include "service/data/key_form.h"
+#include "service/import/csv_guards.h"
 
 namespace syncline::service {
 namespace {
@@ -48,24 +47,13 @@ std::string cell_text(const Json& value) {
   return wrapped ? to_string(*wrapped) : json_text(value);
 }
 
-// Each language has its own forms of dates and amounts, so any digit counts. Errors begin with #.
-bool may_be_converted(std::string_view text) {
-  const std::string word(absl::StripAsciiWhitespace({text.data(), text.size()}));
-  if (word.starts_with('\'') || word.starts_with('#')) return true;
-  if (absl::EqualsIgnoreCase(word, "true") || absl::EqualsIgnoreCase(word, "false")) return true;
-  while (!text.empty())
-    if (utf8proc_category(take_character(text).point) == UTF8PROC_CATEGORY_ND) return true;
-  return false;
-}
-
 std::string csv_field(const Json& value, CsvStyle style) {
   if (value.is_null()) return {};
   std::string text = cell_text(value);
   if (is_plain_number(value)) return text;
-  // Some spreadsheets drop the spaces before they look for a formula.
-  const std::size_t first = text.find_first_not_of(' ');
-  const bool is_formula = first != std::string::npos && text.find_first_of("=+-@\t\r\n") == first;
-  if (is_formula || (style.guards_text && value.is_string() && may_be_converted(text)))
+  // A text that only looks guarded gets a guard, too. Otherwise an import would take its apostrophe.
+  if (looks_like_formula(text) || looks_guarded(text) ||
+      (style.guards_text && value.is_string() && may_be_converted(text)))
     text.insert(0, 1, '\'');
   // Text in Arabic or Hebrew needs the three marks for its direction, and they override nothing.
   text = printable(text, {.kept = style.is_for_terminal ? "" : "\t\r\n\u061c\u200e\u200f"});

@@ -3,6 +3,7 @@ find_package(Iconv REQUIRED)
 
 add_library(syncline_import STATIC
   csv_column.cc csv_column.h
+  csv_guards.cc csv_guards.h
   csv_header.cc csv_header.h
   csv_layout.cc csv_layout.h
   csv_records.cc csv_records.h
@@ -16,7 +17,8 @@ add_library(syncline_import STATIC
   record_keys.cc record_keys.h
   record_reader.cc record_reader.h
   record_source.h)
-target_link_libraries(syncline_import PUBLIC syncline::net syncline_dep::fmt PRIVATE Iconv::Iconv syncline_dep::xxhash)
+target_link_libraries(syncline_import PUBLIC syncline::net syncline_dep::fmt
+  PRIVATE Iconv::Iconv syncline_dep::utf8proc syncline_dep::xxhash)
 syncline_private_flags(syncline_import)
 syncline_compile_together(syncline_import)
 syncline_precompile_library_headers(syncline_import)

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "crdt/document/json_scalars.h"
+#include "service/import/csv_guards.h"
 #include "service/import/letters.h"
 
 namespace syncline::service {
@@ -48,6 +49,7 @@ void CsvRecords::name_columns() {
   std::set<std::string> names;
   for (const std::string& given : layout_.names)
     if (!given.empty()) names.emplace(unguarded(given));
+  for (const std::string& given : layout_.names) check_guard(given, layout_.header_line);
   std::map<std::string, std::size_t> uses;
   for (const std::string& given : layout_.names) {
     const std::string wanted =
@@ -82,11 +84,7 @@ void CsvRecords::see_cell(const CsvRow& row, std::size_t column) {
   if (encloses_rows(row, column, layout_.separator))
     notes_.add_once(row.line,
                     "quotes make one cell of lines that look like rows; if they are rows, pass --no-quotes");
-  if (!options_.has_guards && cell.starts_with('\'') &&
-      has_only(without_padding(cell.substr(1)).substr(0, 1), "=+-@\r\n0123456789"))
-    notes_.add_once(row.line, fmt::format("cells in the column {} keep the apostrophe at their front; if it "
-                                          "only guards text in spreadsheets, pass --guard-text",
-                                          cited(seen.name())));
+  check_guard(row.cells[column].text, row.line);
   seen.see(cell, row.line);
 }
 
@@ -131,7 +129,15 @@ bool CsvRecords::means_null(std::string_view cell) const {
 }
 
 std::string_view CsvRecords::unguarded(std::string_view cell) const {
-  return cell.substr(options_.has_guards && cell.starts_with('\'') ? 1 : 0);
+  return cell.substr(options_.has_guards && looks_guarded(cell) ? 1 : 0);
+}
+
+void CsvRecords::check_guard(std::string_view cell, std::size_t line) const {
+  if (options_.has_guards || options_.keeps_apostrophes || !looks_guarded(cell)) return;
+  throw wrong_line(line, fmt::format("the apostrophe of {} may only guard the text in spreadsheets, as after "
+                                     "syncline query --csv: remove it with --guard-text, or keep it with "
+                                     "--keep-apostrophes",
+                                     cited(cell)));
 }
 
 // Even an empty cell too many may come from a separator inside a text, unless all rows have it.

@@ -30,6 +30,7 @@ class CsvRecords final : public RecordSource {
   void check_width(const CsvRow& row);
   bool means_null(std::string_view cell) const;
   std::string_view unguarded(std::string_view cell) const;
+  void check_guard(std::string_view cell, std::size_t line) const;
 
   ImportText& text_;
   const CsvLayout layout_;

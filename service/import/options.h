@@ -20,7 +20,9 @@ struct CsvOptions {
   std::vector<std::string> nulls{};         // Cells that mean null, such as "NA".
   bool has_quotes = true;
   bool pads_rows = false;
-  bool has_guards = false;  // An apostrophe at the front of a cell only says that the rest is text.
+  // What an apostrophe means where it may be a guard (csv_guards.h). With neither, such a cell is an error.
+  bool has_guards = false;
+  bool keeps_apostrophes = false;
 };
 
 struct ImportOptions {

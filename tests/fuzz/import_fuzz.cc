@@ -139,7 +139,8 @@ void expect_text_survives_in_cell(std::string_view text) {
   std::string table = "a;id\r\n\"";
   for (const char c : text) table.append(c == '"' ? 2 : 1, c);
   table += "\";7\r\n";
-  const service::ImportOptions options{.csv = {.separator = ';', .last_line = 2, .text_columns = {"a"}}};
+  const service::ImportOptions options{
+      .csv = {.separator = ';', .last_line = 2, .text_columns = {"a"}, .keeps_apostrophes = true}};
   EXPECT_EQ(import_in_parts(table, table.size(), options).texts,
             std::vector{fmt::format(R"({{"a":{},"id":7}})", *json)});
 }

@@ -174,7 +174,6 @@ class Guesses(Files):
             ("a;b\n12.500;5.2", '"12.500".*--decimal', {"a": 12.5, "b": 5.2}),
             ("a;b\n12,500;5,2", '"12,500".*--decimal', {"a": 12.5, "b": 5.2}),
             ("a\n3.10\n3.9", '"3.10".*--text-columns', {"a": 3.1}),
-            ("a\n'+44", '"a".*--guard-text', {"a": "'+44"}),
             ("a, b\nx, y", "spaces around all cells", {"a": "x", "b": "y"}),
             ("a ,b\nx ,y", "spaces around the names", {"a": "x ", "b": "y"}),
             ("a,b\nx,y\n,", "line 3: .*empty", {"a": "x", "b": "y"}),
@@ -200,6 +199,22 @@ class Guesses(Files):
         self.assertEqual(self.records(json.dumps(order), name="a.jsonl", note="--records"), [order])
         self.assertEqual(self.records('{"a":1}', name="a.ndjson"), [{"a": 1}])
         self.assertEqual(self.records("{a},b\nx,y"), [{"{a}": "x", "b": "y"}])
+
+    def test_an_apostrophe_that_may_be_a_guard_stops_the_import(self):
+        for cell in "'+4930123", "'\tx", "'May 1", "'TRUE", "''tis":
+            text = f"a,b\nx,{cell}"
+            self.assertStops(text, "line 2: .*--guard-text.*--keep-apostrophes", "--separator=,")
+            for option, stored in ("--guard-text", cell[1:]), ("--keep-apostrophes", cell):
+                self.assertEqual(self.records(text, "--separator=,", option), [{"a": "x", "b": stored}])
+        self.assertStops("a,'-b\nx,y", "line 1: .*--guard-text")
+        self.assertEqual(self.records("a\n's-Hertogenbosch"), [{"a": "'s-Hertogenbosch"}])
+
+    def test_the_plain_table_of_a_query_comes_back_without_its_guards(self):
+        record = {"a": "+4930123", "b": "'+44", "c": "'tis"}
+        daemon = Daemon(self, "a")
+        daemon.cli("doc", "put", "shop", "k", json.dumps(record))
+        sql = "SELECT " + ", ".join(f"value ->> '{name}' AS {name}" for name in record) + " FROM keys"
+        self.assertEqual(self.records(daemon.cli("query", "shop", sql, "--csv"), "--guard-text"), [record])
 
     def test_guarded_texts_of_a_query_come_back(self):
         texts = ["01067", "12E3", "3.10", "May 1", "TRUE", "#N/A", "'tis", "+44 20", "=1"]
