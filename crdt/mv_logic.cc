@@ -1,6 +1,24 @@
 #include "crdt/mv_logic.h"
 
 namespace syncline {
+namespace {
+
+// Converts the double, because a double can't hold each integer above 2^53. NaN is above all numbers.
+bool is_at_most_real(std::int64_t integer, double real) {
+  constexpr double end = 0x1p63;
+  if (!(real < end)) return true;
+  if (real < -end) return false;
+  const auto whole = static_cast<std::int64_t>(real);
+  return integer != whole ? integer < whole : static_cast<double>(whole) <= real;
+}
+
+}  // namespace
+
+bool ranks_below(const Value& a, const Value& b) {
+  if (a.integer() != nullptr && b.real() != nullptr) return is_at_most_real(*a.integer(), *b.real());
+  if (a.real() != nullptr && b.integer() != nullptr) return !is_at_most_real(*b.integer(), *a.real());
+  return a < b;
+}
 
 std::vector<Value> mv_payload_values(std::string_view payload) {
   std::vector<Value> values;
@@ -34,9 +52,9 @@ std::vector<Value> mv_values(std::span<const LiveDotView> live) {
 
 std::vector<Value> mv_values(Type type, std::span<const LiveDotView> live) {
   std::vector<Value> values = mv_values(live);
-  if (values.size() > 1 && type == Type::max_register) values.erase(values.begin(), values.end() - 1);
-  if (values.size() > 1 && type == Type::min_register) values.erase(values.begin() + 1, values.end());
-  return values;
+  if (values.size() < 2 || type == Type::mv_register) return values;
+  const auto [least, greatest] = std::minmax_element(values.begin(), values.end(), ranks_below);
+  return {type == Type::max_register ? *greatest : *least};
 }
 
 }  // namespace syncline

@@ -41,6 +41,10 @@ SYNCLINE_EXPORT std::vector<Value> mv_payload_values(std::string_view payload);
 // writes them.
 SYNCLINE_EXPORT std::vector<Value> mv_values(std::span<const LiveDotView> live);
 
+// Returns whether `a` is less than `b` in a MaxRegister or MinRegister. An integer and a double compare
+// exactly by their values. All other pairs, and equal numbers, compare by their canonical bytes.
+SYNCLINE_EXPORT bool ranks_below(const Value& a, const Value& b);
+
 // Returns what a register of that type shows: all values, the greatest, or the least.
 SYNCLINE_EXPORT std::vector<Value> mv_values(Type type, std::span<const LiveDotView> live);
 
@@ -65,9 +69,9 @@ bool mv_set(A& access, Type type, Place place, const Value& value) {
   bool better = true;
   if (type != Type::mv_register) {
     access.for_each_live(slot, [&](const LiveDotView& dot) {
-      if (!Value::from_bytes(dot.bytes)) return;
-      const int order = std::string_view(bytes).compare(dot.bytes);
-      better = better && (type == Type::max_register ? order > 0 : order < 0);
+      const Result<Value> held = Value::from_bytes(dot.bytes);
+      if (!held) return;
+      better = better && (type == Type::max_register ? ranks_below(*held, value) : ranks_below(value, *held));
     });
   }
   // The stamp decides nothing. It only records when this was written.

@@ -110,8 +110,7 @@ class MvRegister : public BasicMvRegister<MvRegister<T>, T, Type::mv_register> {
   }
 };
 
-// The greatest value ever written. Numbers of one kind are compared as numbers, and text is compared as
-// bytes.
+// The greatest value ever written. Integers and doubles are compared by their values, and text as bytes.
 //
 //   Ada sets 7 while Bob sets 9. Both then read 9. Bob's next set(8) changes nothing.
 //

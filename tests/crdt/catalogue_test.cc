@@ -3,6 +3,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <cmath>
+#include <limits>
+
 #include "crdt/crdt.h"
 #include "tests/crdt/writers.h"
 
@@ -48,6 +51,29 @@ TEST(MaxRegister, KeepsTheGreatest) {
   EXPECT_EQ(ada.set(a, 8), MaxRegister<std::int64_t>());
   EXPECT_EQ(ada.set(a, 9), MaxRegister<std::int64_t>()) << "a value that is already there makes no delta";
   EXPECT_EQ(ada, bob);
+}
+
+TEST(MaxRegister, RanksIntegersAndDoublesByTheirExactValues) {
+  using Integer = std::numeric_limits<std::int64_t>;
+  constexpr std::int64_t large = std::int64_t{1} << 53;
+  const std::vector<Value> ascending = {
+      -HUGE_VAL, -0x1.1p63,  Integer::min(), -0x1p63, -large - 1, -0x1p53,      -2,    -1.5, -1,
+      -0.5,      0,          -0.0,           0.0,     9,          9.5,          10,    10.0, 0x1p53,
+      large + 1, 0x1p53 + 2, Integer::max(), 0x1p63,  HUGE_VAL,   std::nan(""), "text"};
+  const auto kept = [](auto ada, const Value& first, const Value& second) {
+    auto bob = ada, alone = ada;
+    ada.set(a, first);
+    ada.merge(bob.set(b, second));
+    alone.set(a, first), alone.set(a, second);
+    EXPECT_EQ(alone.value(), ada.value());
+    return ada.value();
+  };
+  for (std::size_t i = 0; i < ascending.size(); ++i) {
+    for (std::size_t j = 0; j < ascending.size(); ++j) {
+      EXPECT_EQ(kept(MaxRegister<Value>(), ascending[i], ascending[j]), ascending[std::max(i, j)]);
+      EXPECT_EQ(kept(MinRegister<Value>(), ascending[i], ascending[j]), ascending[std::min(i, j)]);
+    }
+  }
 }
 
 TEST(MinRegister, KeepsTheLeast) {

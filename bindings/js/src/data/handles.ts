@@ -22,7 +22,7 @@ export interface TypeOption<Type extends KnownType> {
 }
 
 export interface RegisterOptions extends TypeOption<'lww_register' | 'max_register' | 'min_register'> {
-  /** Stores all numbers as doubles. Without it, a `max_register` or `min_register` refuses fractions. */
+  /** Stores whole numbers as doubles, too, as a `MaxRegister<double>` in C++ needs them. */
   readonly doubles?: boolean;
 }
 
@@ -115,8 +115,7 @@ export class Handles {
 
   register<V extends Value = Value>(name: string, options?: RegisterOptions): Register<V> {
     const type = registers.one(options, ['doubles']);
-    const usual = type === 'lww_register' ? 'mixed' : 'integers';
-    return new Register(this.#place(name, type), options?.doubles ? 'doubles' : usual);
+    return new Register(this.#place(name, type), Boolean(options?.doubles));
   }
 
   multiRegister<V extends Value = Value>(name: string): MultiRegister<V> {

@@ -1,12 +1,8 @@
 // The objects that hold one scalar: registers and flags.
-import { invalidArgument } from '../core/errors.js';
 import type { Value } from '../core/items.js';
 import { keepRaw } from '../core/kinds.js';
 import { noElements, type TypedPlace } from './objects.js';
 import type { Change, Read } from './types.js';
-
-/** How a register stores numbers. One that compares them must not mix, because any double beats any integer. */
-type Numbers = 'mixed' | 'integers' | 'doubles';
 
 /** One value. Of concurrent writes, the later one wins; or the greatest or the least, if its type says so. */
 export class Register<V extends Value = Value> {
@@ -15,12 +11,12 @@ export class Register<V extends Value = Value> {
   }
 
   readonly #place: TypedPlace;
-  readonly #numbers: Numbers;
+  readonly #storesDoubles: boolean;
 
   /** @internal */
-  constructor(place: TypedPlace, numbers: Numbers) {
+  constructor(place: TypedPlace, storesDoubles: boolean) {
     this.#place = place;
-    this.#numbers = numbers;
+    this.#storesDoubles = storesDoubles;
   }
 
   get(): Read<V> | undefined {
@@ -29,13 +25,8 @@ export class Register<V extends Value = Value> {
 
   set(value: Read<V>): Change {
     const given: Value = value;
-    if (this.#numbers === 'integers' && typeof given === 'number') {
-      if (!Number.isSafeInteger(given))
-        throw invalidArgument('a whole number, or the option `doubles`', given);
-      return this.#place.write('register_write', BigInt(given));
-    }
     const isNumber = typeof given === 'number' || typeof given === 'bigint';
-    return this.#place.write('register_write', given, isNumber && this.#numbers === 'doubles');
+    return this.#place.write('register_write', given, isNumber && this.#storesDoubles);
   }
 
   clear(): Change {

@@ -42,12 +42,13 @@ test('a text in a map reports only its own edits', async (t) => {
   assert.deepEqual(heard, [{ at: 0, erased: 0, inserted: 'tea' }]);
 });
 
-test('a register that compares never mixes integers and doubles', async (t) => {
+test('a register that compares ranks whole numbers and fractions alike', async (t) => {
   const { shop } = await openShop(t);
-  assert.throws(() => shop.register('best', { type: 'max_register' }).set(2.5), /doubles/);
-  const best = shop.register('best', { type: 'max_register', doubles: true });
-  for (const score of [2.5, 3, 1.5]) best.set(score);
-  assert.equal(best.get(), 3);
+  for (const doubles of [false, true]) {
+    const best = shop.register(`best/${doubles}`, { type: 'max_register', doubles });
+    for (const score of [2.5, 3, 1.5]) best.set(score);
+    assert.equal(best.get(), 3);
+  }
 });
 
 test('a type that does not fit is refused', async (t) => {
