@@ -1723,6 +1723,9 @@ paths:
                     type: array
                     description: The stores of other hubs that hold deletions back. Absent if none does.
                     items: {type: string}
+                  roles_paused:
+                    type: boolean
+                    description: Present while roles from before a restore wait for their confirmation.
                   grants:
                     type: object
                     description: Present if changes of grants after `last_change` may be undone.
@@ -1754,7 +1757,8 @@ paths:
       tags: [Operating]
       x-needs: operating
       summary: Finish a restore, so that the doctor no longer reports it
-      description: Also ends the finding `grants_outdated`, unless a device refuses a keyspace.
+      description: >-
+        Also confirms the roles, and ends the finding `grants_outdated` unless a device refuses a keyspace.
       responses:
         '200':
           description: The restore is finished.
@@ -1766,6 +1770,24 @@ paths:
                   dismissed_users:
                     type: integer
                     description: The users whose devices knew newer grants. Absent if there are none.
+        4XX: {$ref: '#/components/responses/Refused'}
+        5XX: {$ref: '#/components/responses/Failed'}
+
+  /v1/restored/roles:
+    post:
+      operationId: confirmRoles
+      tags: [Operating]
+      x-needs: operating
+      summary: Let the roles and invitations from before a restore take effect again
+      description: Repeat the removals since the backup first.
+      parameters:
+        - $ref: '#/components/parameters/timeout'
+      responses:
+        '200':
+          description: No role is paused any more.
+          content:
+            application/json:
+              schema: {type: object}
         4XX: {$ref: '#/components/responses/Refused'}
         5XX: {$ref: '#/components/responses/Failed'}
 

@@ -57,6 +57,8 @@ syncline_library(net UMBRELLA
     grants/newer_entries.h
     grants/job_thread.h
     grants/link_requests.h
+    grants/paused_roles.cc
+    grants/paused_roles.h
     grants/role_cache.cc
     grants/role_cache.h
     login/claim_bindings.h

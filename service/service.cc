@@ -87,6 +87,7 @@ Result<std::unique_ptr<Service>> Service::start(Replica& replica, ServiceOptions
   auto impl = std::make_unique<Impl>(replica, std::move(options));
   Daemon& daemon = impl->daemon;
   review_deletions(daemon);
+  recall_restore(daemon);
   if (const auto read = daemon.gate.reload(); !read) return tl::unexpected(read.error());
   daemon.log_for_gate(daemon.gate.warnings());
   const auto rules_file = daemon.write_rules.read();

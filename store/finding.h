@@ -108,9 +108,9 @@ struct Finding {
     // Notice or warning: The store comes from a backup, or was declared as restored, so it may lack newer
     // changes. A daemon warns if it began without its data, if its grants are older, or if an offline device
     // has more.
-    // Remedy: Other hubs bring the newer changes. On a daemon, `syncline restored` lists what is left to do,
-    // and `syncline restored --done` ends the finding. See
-    // docs/operate/recovery.md#restore-a-hub-from-a-backup.
+    // Remedy: Other hubs bring the newer changes. If roles are paused, set or remove each of them. On a
+    // daemon, `syncline restored` lists what is left to do, and `syncline restored --done` ends the finding.
+    // See docs/operate/recovery.md#restore-a-hub-from-a-backup.
     restored,
     // Notice: Something went wrong in the last hour. For example, a write to the disk failed, or two replicas
     // differed and needed a repair.

@@ -5,6 +5,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "fmt/core.h"
+#include "net/grants/paused_roles.h"
 
 namespace syncline::granting {
 namespace {
@@ -34,6 +35,8 @@ bool GrantChange::refuse(Errc code, std::string why) {
 bool GrantChange::check_manages(std::string_view keyspace) {
   if (book_.deleted_at(keyspace) != 0)
     return refuse(Errc::denied, fmt::format("keyspace \"{}\" was deleted: choose another name", keyspace));
+  if (!asker_.is_operator && book_.is_paused(keyspace, asker_.user))
+    return refuse(Errc::no_peer, paused_role_text);
   tx_.map(key_of(unasked_roles, asker_.user)).erase(keyspace);  // The caller takes part from now on.
   return asker_.is_operator || book_.manages(keyspace, asker_.user) ||
          refuse(Errc::denied, fmt::format("this caller may not manage \"{}\": ask its owner", keyspace));
@@ -69,7 +72,8 @@ void GrantChange::change_role(std::string_view keyspace, std::string_view user, 
   if (before.role.empty() && !(make_room_for_user(user, keyspace) && make_room_in_keyspace(keyspace, user)))
     return;
   const std::uint64_t invited_at = number_in(tx_.reg(key_of(last_invitation, keyspace)).value());
-  write_entry(keyspace, user, {std::max({before.serial + 1, invited_at + 1, now_}), std::string(role)});
+  const std::uint64_t last = std::max({before.serial, invited_at, book_.paused_until()});
+  write_entry(keyspace, user, {std::max(last + 1, now_), std::string(role)});
   steps_.push_back(
       {role.empty() ? "remove" : "set", std::string(keyspace), std::string(user), std::string(role)});
   tx_.map(key_of(accepted_by, user)).erase(keyspace);
@@ -144,6 +148,11 @@ bool GrantChange::make_room_in_keyspace(std::string_view keyspace, std::string_v
 void GrantChange::forget_entry_of(std::string_view user, std::string_view keyspace) {
   for (const std::string_view kind : {by_user, unasked_roles, accepted_by, codes_used_by})
     tx_.map(key_of(kind, user)).erase(keyspace);
+}
+
+void GrantChange::confirm_roles() {
+  tx_.erase(paused_until_key);
+  steps_.push_back({"confirm roles"});
 }
 
 // ---- deleting ----

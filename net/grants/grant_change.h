@@ -58,6 +58,8 @@ class SYNCLINE_EXPORT GrantChange {
   void accept(std::string_view hash);
   void revoke(std::string_view keyspace, std::string_view id);
   void delete_keyspace(std::string_view keyspace);
+  // Ends the pause after a restore. It checks no right.
+  void confirm_roles();
   // The steps of deleting a user. They check no right.
   void spare(std::string_view keyspace) { note_shared(keyspace); }
   void shut_out(std::string_view user);

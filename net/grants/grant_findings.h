@@ -12,6 +12,7 @@ namespace syncline {
 void diagnose_grants(const GrantReport& report, bool has_users, Diagnosis& diagnosis);
 // Reports the devices that know newer grants than this hub, unless it may only lag behind its peers.
 void diagnose_newer_entries(GrantService& hub, Diagnosis& diagnosis);
+void diagnose_paused_roles(GrantService& hub, Diagnosis& diagnosis);
 // For any other node.
 void diagnose_roles(Diagnosis& diagnosis);
 // Returns whether this is a keyspace of the grants whose voters don't matter.

@@ -4,17 +4,46 @@
 #include <utility>
 
 #include "fmt/core.h"
+#include "net/grants/paused_roles.h"
 #include "sync/names/names.h"
 
 namespace syncline::granting {
 namespace {
 
 constexpr std::string_view caught_up_fact = "grants caught up";
+constexpr std::string_view restored_fact = "grants restored";
 
 }  // namespace
 
 GrantFreshness::GrantFreshness(Replica& replica, std::string keyspace, bool joins)
-    : replica_(replica), host_(Grants(replica)), keyspace_(std::move(keyspace)), knows_hubs_(joins) {}
+    : replica_(replica), host_(Grants(replica)), keyspace_(std::move(keyspace)), knows_hubs_(joins) {
+  is_restored_ = shows_restore();
+  if (is_restored_) note_restore(replica_);
+}
+
+// On error, only this run knows it.
+void GrantFreshness::note_restore(Replica& replica) {
+  static_cast<void>(ReplicaGrants(Grants(replica)).store_fact(restored_fact, "1"));
+}
+
+// Only the first opening has the verdict. But unlike a moved store, a backup never had a vote to lose.
+bool GrantFreshness::shows_restore() {
+  if (replica_.keyspace(keyspace()).version().empty()) return false;
+  if (replica_.health().origin.verdict >= StoreOrigin::Verdict::restored) return true;
+  if (!host_.fact(restored_fact).empty()) return true;
+  const std::vector<ActorId> voters = replica_.voters(keyspace());
+  return voters.size() == 1 && own_mark() != voters.front().view() && is_alone() &&
+         !replica_.voting(keyspace()).lost_vote;
+}
+
+// On error, the next run tries again.
+void GrantFreshness::forget_restore() {
+  if (is_restored_.exchange(false)) static_cast<void>(host_.store_fact(restored_fact, {}));
+}
+
+bool GrantFreshness::may_have_restored_copy() const {
+  return state_ != State::current && (is_restored_ || !replica_.voting(keyspace()).lost_vote);
+}
 
 std::string GrantFreshness::keyspace() const {
   const std::lock_guard lock(naming_);
@@ -37,15 +66,17 @@ void GrantFreshness::review() {
   state_.compare_exchange_strong(before, has_caught_up ? State::current
                                          : is_alone()  ? State::alone
                                                        : State::behind);
+  if (has_caught_up) forget_restore();
 }
 
 void GrantFreshness::note_decided() {
   if (state_.exchange(State::current) == State::current) return;
   // On error, the next run catches up once more.
   if (replica_.voter_id(keyspace())) static_cast<void>(host_.store_fact(caught_up_fact, own_mark()));
+  forget_restore();
 }
 
-Result<void> GrantFreshness::prepare_change() {
+Result<void> GrantFreshness::prepare_change(std::chrono::milliseconds timeout) {
   const std::lock_guard lock(preparing_);
   if (replica_.keyspace(keyspace()).version().empty()) {
     if (is_alone()) return replica_.found(keyspace());
@@ -55,8 +86,11 @@ Result<void> GrantFreshness::prepare_change() {
                                keyspace()));
   }
   const std::vector<ActorId> voters = replica_.voters(keyspace());
-  if (voters.size() != 1 || own_mark() == voters.front().view() || !is_alone()) return {};
-  return host_.vote_as(keyspace(), voters.front());
+  if (voters.size() != 1 || !is_alone()) return {};
+  if (own_mark() != voters.front().view())
+    if (auto voting = host_.vote_as(keyspace(), voters.front()); !voting) return voting;
+  if (!is_restored()) return {};
+  return pause_roles(replica_.keyspace(keyspace()), timeout).map([this] { note_decided(); });
 }
 
 bool GrantFreshness::is_alone() {

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <atomic>
+#include <chrono>
 #include <mutex>
 #include <string>
 
@@ -25,7 +26,15 @@ class GrantFreshness {
   // `joins` says that the hub was told of other hubs.
   GrantFreshness(Replica& replica, std::string keyspace, bool joins);
 
+  // Notes in the store that it was restored. A program that knows this from an earlier opening calls it.
+  SYNCLINE_EXPORT static void note_restore(Replica& replica);
+
   State state() const { return state_; }
+  // Returns whether the store was restored, and no voter has decided anything since.
+  bool is_restored() const { return is_restored_ && state_ != State::current; }
+  // Like is_restored(), but also true for a hub that has only loaded the grants from others, which may have
+  // been restored. A voter that was moved has its own copy.
+  bool may_have_restored_copy() const;
   // Returns the generation of the grants that is in use.
   std::string keyspace() const;
   // Begins again with another generation.
@@ -36,11 +45,14 @@ class GrantFreshness {
   void note_decided();
   void note_dropped() { state_ = State::behind; }
   // Makes a lone hub the voter: founds the keyspace, or takes the vote that a restore has cost. This waits
-  // for the first change, because until then other hubs may turn up with the true grants.
-  Result<void> prepare_change();
+  // for the first change, because until then other hubs may turn up with the true grants. After a
+  // restore, it pauses the roles.
+  Result<void> prepare_change(std::chrono::milliseconds timeout);
 
  private:
   bool is_alone();
+  bool shows_restore();
+  void forget_restore();
   std::string own_mark();
 
   Replica& replica_;
@@ -49,6 +61,7 @@ class GrantFreshness {
   std::string keyspace_;
   std::atomic<bool> knows_hubs_;
   std::atomic<State> state_{State::behind};
+  std::atomic<bool> is_restored_{false};
   std::mutex preparing_;
 };
 

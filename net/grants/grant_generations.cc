@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "fmt/core.h"
+#include "net/grants/paused_roles.h"
 #include "store/agreed/voter_admin.h"
 #include "store/keyspaces/keyspace_admin.h"
 
@@ -28,12 +29,15 @@ std::string newest_generation(Replica& replica, const std::string& first) {
   }
 }
 
-Result<void> add_generation(Replica& replica, const std::string& first, std::chrono::milliseconds timeout) {
+Result<void> add_generation(Replica& replica, const std::string& first, bool is_restored,
+                            std::chrono::milliseconds timeout) {
   const std::string source = newest_generation(replica, first);
   int number = 2;
   while (replica.find_keyspace(generation_name(first, number))) ++number;
   const std::string name = generation_name(first, number);
   if (auto copied = VoterAdmin(replica).recover(source, name); !copied) return copied;
+  if (is_restored)
+    if (auto paused = pause_roles(replica.keyspace(name), timeout); !paused) return paused;
   const auto marked =
       replica.keyspace(name).agree([&](Update& update) { update.reg(copied_from_key).set(source); }, timeout);
   return marked ? Result<void>() : tl::unexpected(marked.error());

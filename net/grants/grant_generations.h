@@ -22,7 +22,8 @@ inline std::string_view first_generation_of(std::string_view name) {
 // Returns the newest complete generation. Opens those that linked hubs have, so that they arrive.
 std::string newest_generation(Replica& replica, const std::string& first);
 // Copies the newest generation to a new one, with this replica as its only voter. Fails like
-// Replica::recover(), and the former one then stays in use.
-Result<void> add_generation(Replica& replica, const std::string& first, std::chrono::milliseconds timeout);
+// Replica::recover(), and the former one then stays in use. With `is_restored`, the new one pauses all roles.
+Result<void> add_generation(Replica& replica, const std::string& first, bool is_restored,
+                            std::chrono::milliseconds timeout);
 
 }  // namespace syncline::granting

@@ -30,6 +30,8 @@ inline constexpr std::string_view last_invitation = "invited-at/";
 inline constexpr std::string_view accepted_by = "accepted/";
 inline constexpr std::string_view codes_used_by = "used/";
 inline constexpr std::string_view unasked_roles = "unasked/";
+// A whole key; see paused_roles.h.
+inline constexpr std::string_view paused_until_key = "paused-until";
 
 inline constexpr std::size_t invitation_id_digits = 16;  // The first ones of its hash.
 
@@ -63,6 +65,12 @@ using RoleEntries = std::map<std::string, RoleEntry, std::less<>>;
 // Returns the user in the place of {owner}, or an empty text.
 inline std::string creator_of(const RulesFile& rules, std::string_view keyspace) {
   return rules.right_of(keyspace, owner_role) ? plain_id(rules.owner_of(keyspace)).value_or("") : "";
+}
+
+// Returns whether a user's entry waits for an operator, if the serials up to `paused_until` do.
+inline bool is_paused_entry(const RulesFile& rules, std::string_view keyspace, std::string_view user,
+                            const RoleEntry& entry, std::uint64_t paused_until) {
+  return entry.serial <= paused_until && !entry.role.empty() && creator_of(rules, keyspace) != user;
 }
 
 // What the deletion of a user does to one keyspace; see UserDeletion.
@@ -127,6 +135,12 @@ class GrantReader {
   // Returns whether the user is shut out, but keeps all keyspaces until the deletion is repeated.
   bool is_deletion_held(std::string_view user) const {
     return source_.reg(key_of(held_deletions, user)).value().has_value();
+  }
+
+  // Returns the newest serial from before an unconfirmed restore, or 0.
+  std::uint64_t paused_until() const { return number_in(source_.reg(paused_until_key).value()); }
+  bool is_paused(std::string_view keyspace, std::string_view user) const {
+    return is_paused_entry(rules_, keyspace, user, entry(keyspace, user), paused_until());
   }
 
   bool is_managing(std::string_view keyspace, std::string_view role) const {

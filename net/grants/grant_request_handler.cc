@@ -6,6 +6,7 @@
 #include "fmt/format.h"
 #include "net/crypto/identity.h"
 #include "net/crypto/tokens.h"
+#include "net/grants/paused_roles.h"
 #include "net/names/users.h"
 #include "net/system/system.h"
 #include "store/keyspaces/keyspace_admin.h"
@@ -86,7 +87,12 @@ Result<GrantAnswer> GrantRequestHandler::answer(const GrantRequest& request) {
   return roles(request.user);
 }
 
-// Checks what doesn't depend on the grants.
+Result<void> GrantRequestHandler::confirm_roles() {
+  const Result<GrantAnswer> agreed = agree([](GrantChange& change) { change.confirm_roles(); });
+  return agreed ? Result<void>() : tl::unexpected(agreed.error());
+}
+
+// Checks what needs no agreed change.
 Result<void> GrantRequestHandler::check(const GrantRequest& request) const {
   const RequestKind kind = request.kind;
   const auto wrong = [](std::string why) { return failure(Errc::invalid_argument, std::move(why)); };
@@ -107,6 +113,10 @@ Result<void> GrantRequestHandler::check(const GrantRequest& request) const {
     return wrong(fmt::format("the rules have no roles for \"{}\": check its name", request.keyspace));
   if (access_.shuts(request.keyspace))
     return failure(Errc::denied, fmt::format("the policy shuts this caller out of \"{}\"", request.keyspace));
+  const bool reads_by_policy = kind == RequestKind::members && access_.of(request.keyspace) != Access::none;
+  if (!asker_.is_operator && !reads_by_policy &&
+      office_.cache.roles_of(asker_.user)->is_paused(request.keyspace))
+    return failure(Errc::no_peer, paused_role_text);
   if (kind == RequestKind::invite && (request.ttl.count() <= 0 || request.ttl > Grants::ttl_max))
     return wrong(fmt::format("an invitation lasts from 1 ms to 365 days, not {} ms", request.ttl.count()));
   const bool has_role = kind == RequestKind::set || kind == RequestKind::invite;
@@ -114,7 +124,7 @@ Result<void> GrantRequestHandler::check(const GrantRequest& request) const {
 }
 
 Result<GrantAnswer> GrantRequestHandler::agree(absl::FunctionRef<void(GrantChange&)> change) {
-  if (const auto prepared = office_.freshness.prepare_change(); !prepared)
+  if (const auto prepared = office_.freshness.prepare_change(timeout_); !prepared)
     return tl::unexpected(prepared.error());
   const std::chrono::milliseconds now = office_.replica.now().wall;
   GrantAnswer made;

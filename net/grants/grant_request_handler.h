@@ -31,6 +31,8 @@ class GrantRequestHandler {
 
   // Fails like the calls of Grants.
   Result<GrantAnswer> answer(const GrantRequest& request);
+  // See GrantService::confirm_roles().
+  Result<void> confirm_roles();
 
  private:
   Result<void> check(const GrantRequest& request) const;

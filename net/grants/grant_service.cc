@@ -12,6 +12,7 @@
 #include "net/grants/link_requests.h"
 #include "net/grants/lost_roles.h"
 #include "net/grants/newer_entries.h"
+#include "net/grants/paused_roles.h"
 #include "net/names/users.h"
 #include "store/async/shared_replica.h"
 
@@ -142,9 +143,7 @@ class RunningGrants final : public GrantService, public std::enable_shared_from_
                                         : options_.is_stopped(name_of_user(user), keyspace);
     };
     const GrantChange::Asker asker{user_named(name), is_operator, is_stopped, std::string(name)};
-    auto result = GrantRequestHandler({*replica_, options_.cluster, freshness_, cache_, options_.is_open},
-                                      asker, access, timeout)
-                      .answer(request);
+    auto result = GrantRequestHandler(office(), asker, access, timeout).answer(request);
     if (request.only_reads()) return result;
     ++(result ? changes_ : refusals_);
     // A deletion of a user that fails may have shut that user out.
@@ -179,10 +178,31 @@ class RunningGrants final : public GrantService, public std::enable_shared_from_
     return NewerEntries::dismiss(newer_entries(), were_wrong, host_);
   }
 
+  bool pauses_roles() override {
+    if (freshness_.state() == GrantFreshness::State::behind) return false;
+    const auto setting = cache_.setting();
+    return has_paused_role(in_use(), *setting->rules, freshness_.is_restored());
+  }
+
+  Result<void> confirm_roles(std::string_view name, std::chrono::milliseconds timeout) override {
+    if (freshness_.state() == GrantFreshness::State::behind)
+      return failure(Errc::no_peer,
+                     "this hub hasn't caught up with the grants: connect or recover them first");
+    const auto paused_until = in_use().reg(paused_until_key).value();
+    if (!paused_until) return tl::unexpected(paused_until.error());
+    if (!*paused_until && !freshness_.is_restored()) return {};
+    const GrantChange::Asker asker{{}, true, {}, std::string(name)};
+    const AccessRules all;
+    auto confirmed = GrantRequestHandler(office(), asker, all, timeout).confirm_roles();
+    follow_footing();
+    renew_all();
+    return confirmed;
+  }
+
   Result<void> check_deciding(std::chrono::milliseconds timeout) override {
     const bool is_alone = freshness_.state() == GrantFreshness::State::alone;
     if (is_alone && in_use().version().empty()) return {};  // The first change founds them.
-    if (auto prepared = freshness_.prepare_change(); !prepared) return prepared;
+    if (auto prepared = freshness_.prepare_change(timeout); !prepared) return prepared;
     if (auto decided = in_use().catch_up(timeout); !decided) return decided;
     freshness_.note_decided();
     follow_footing();
@@ -190,7 +210,8 @@ class RunningGrants final : public GrantService, public std::enable_shared_from_
   }
 
   Result<void> recover(std::chrono::milliseconds timeout) override {
-    if (auto added = add_generation(*replica_, options_.keyspace, timeout); !added) return added;
+    const bool is_restored = freshness_.may_have_restored_copy();
+    if (auto added = add_generation(*replica_, options_.keyspace, is_restored, timeout); !added) return added;
     follow_generations();
     return check_deciding(timeout);
   }
@@ -201,6 +222,9 @@ class RunningGrants final : public GrantService, public std::enable_shared_from_
   static constexpr Pause long_pause{60'000};
 
   Keyspace in_use() const { return replica_->keyspace(freshness_.keyspace()); }
+  GrantRequestHandler::Office office() {
+    return {*replica_, options_.cluster, freshness_, cache_, options_.is_open};
+  }
 
   void watch_keyspace() {
     const WatchOptions only_keys{.leaves_max = 4'096,
@@ -263,6 +287,7 @@ class RunningGrants final : public GrantService, public std::enable_shared_from_
     if (deletes) copies_.suspect_all();
     if (deletes) renew_all();
     for (const Event& event : batch.events) {
+      if (event.key == paused_until_key) renew_all();
       const std::string name = event.key.substr(event.key.find('/') + 1);
       const bool deletes_user = event.key.starts_with(deleted_users) || event.key.starts_with(held_deletions);
       if (event.key.starts_with(by_user) || deletes_user) renew(name);
@@ -296,7 +321,8 @@ class RunningGrants final : public GrantService, public std::enable_shared_from_
 
   void follow_footing() {
     std::unique_lock lock(following_);
-    const bool is_news = cache_.set_behind(freshness_.state() == GrantFreshness::State::behind);
+    const bool is_news =
+        cache_.set_freshness(freshness_.state() == GrantFreshness::State::behind, freshness_.is_restored());
     lock.unlock();
     if (is_news) host_.wake_links();
   }

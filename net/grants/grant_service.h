@@ -95,9 +95,15 @@ class SYNCLINE_EXPORT GrantService : public GrantAuthority {
   // Ends the newer_entries() for good. With `were_wrong`, the later ones of their users are doubted.
   virtual Result<void> dismiss_newer_entries(bool were_wrong) = 0;
 
+  // Returns whether roles from before a restore wait for an operator; see paused_roles.h.
+  virtual bool pauses_roles() = 0;
+  // Lets those roles and invitations take effect on all hubs. Fails like the calls of Grants.
+  virtual Result<void> confirm_roles(std::string_view name, std::chrono::milliseconds timeout) = 0;
+
   // Proves that a change can be decided, by asking the voters. A lone hub takes its vote back for that.
   virtual Result<void> check_deciding(std::chrono::milliseconds timeout) = 0;
   // Makes this hub's copy the grants of all hubs, with this hub as the only voter; see grant_generations.h.
+  // Pauses the roles if that copy may come from a restore.
   virtual Result<void> recover(std::chrono::milliseconds timeout) = 0;
 };
 

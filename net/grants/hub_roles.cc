@@ -6,6 +6,7 @@
 
 #include "net/crypto/tokens.h"
 #include "net/grants/grant_change.h"
+#include "net/grants/paused_roles.h"
 #include "sync/grants/grant_bytes.h"
 #include "sync/names/names.h"
 
@@ -42,14 +43,21 @@ RoleSetting::RoleSetting(std::string its_keyspace, std::shared_ptr<const RulesFi
   print = hash_of_token(print);
 }
 
-HubRoles::Content HubRoles::read(Reader& reader, const RulesFile& rules, std::string_view user) {
+HubRoles::Content HubRoles::read(Reader& reader, const RulesFile& rules, std::string_view user,
+                                 bool pauses_all) {
   const GrantReader<Reader> book(reader, rules);
   Content content{book.user_deleted_at(user) != 0 ? Kind::deleted : Kind::user, std::string(user)};
+  const std::uint64_t paused_until = pauses_all ? all_serials : book.paused_until();
   for (auto& [keyspace, entry] : book.entries(by_user, user)) {
     if (!may_have_rules(keyspace) || keyspace.empty()) continue;
     if (const std::uint64_t serial = book.deleted_at(keyspace); serial != 0) {
       entry = {serial};
       content.deleted.insert(keyspace);
+    }
+    // A device keeps a keyspace of which it hears nothing, while an entry without access could evict it.
+    if (is_paused_entry(rules, keyspace, user, entry, paused_until)) {
+      content.paused.insert(keyspace);
+      continue;
     }
     content.entries.push_back(grant_of(rules, keyspace, entry));
     content.entries.back().is_shared = creator_of(rules, keyspace) != user;
@@ -63,6 +71,7 @@ HubRoles::HubRoles(std::shared_ptr<const RoleSetting> setting, Content content)
       kind_(content.kind),
       spelled_(spelled_id(user())),
       deleted_(std::move(content.deleted)),
+      paused_(std::move(content.paused)),
       to_secrets_(content.to_secrets) {
   if (kind_ == Kind::no_user) return;
   std::string bytes = setting_->print + static_cast<char>(kind_);
@@ -86,7 +95,8 @@ std::span<const Grant> HubRoles::owned() const {
 Access HubRoles::access(std::string_view keyspace, Access otherwise) const {
   if (setting_->is_secret(keyspace)) return std::min(otherwise, to_secrets_);
   if (kind_ == Kind::no_user) return otherwise;
-  if (kind_ == Kind::deleted || is_undecided(keyspace) || deleted_.contains(keyspace)) return Access::none;
+  if (kind_ == Kind::deleted || deleted_.contains(keyspace)) return Access::none;
+  if (is_behind() && is_undecided(keyspace)) return Access::none;
   if (setting_->roles_only && setting_->rules->has_roles(keyspace)) otherwise = Access::none;
   return PeerRoles::access(keyspace, otherwise);
 }
@@ -121,7 +131,7 @@ bool HubRoles::may_take_under(std::string_view prefix) const {
 }
 
 bool HubRoles::is_undecided(std::string_view keyspace) const {
-  return is_behind() && setting_->rules->has_roles(keyspace);
+  return (is_behind() && setting_->rules->has_roles(keyspace)) || is_paused(keyspace);
 }
 
 }  // namespace syncline::granting

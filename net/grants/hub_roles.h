@@ -46,12 +46,14 @@ class HubRoles final : public PeerRoles {
     std::vector<Grant> entries{};
     std::set<std::string, std::less<>> deleted{};  // Those of the entries' keyspaces that were deleted.
     Access to_secrets = Access::none;
+    std::set<std::string, std::less<>> paused{};  // The keyspaces of the paused roles, which `entries` lacks.
   };
 
-  static Content read(Reader& reader, const RulesFile& rules, std::string_view user);
+  static Content read(Reader& reader, const RulesFile& rules, std::string_view user, bool pauses_all);
   HubRoles(std::shared_ptr<const RoleSetting> setting, Content content);
 
   Kind kind() const { return kind_; }
+  bool is_paused(std::string_view keyspace) const { return paused_.contains(keyspace); }
   // Returns whether both differ at most in their entries.
   bool is_like(const HubRoles& other) const {
     return kind_ == other.kind_ && setting_->print == other.setting_->print;
@@ -74,6 +76,7 @@ class HubRoles final : public PeerRoles {
   const Kind kind_;
   const std::string spelled_;
   const std::set<std::string, std::less<>> deleted_;
+  const std::set<std::string, std::less<>> paused_;
   const Access to_secrets_;
   std::string print_;
 };

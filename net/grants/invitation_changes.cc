@@ -3,6 +3,7 @@
 
 #include "fmt/core.h"
 #include "net/grants/grant_change.h"
+#include "net/grants/paused_roles.h"
 
 namespace syncline::granting {
 namespace {
@@ -40,7 +41,7 @@ void GrantChange::invite(std::string_view keyspace, std::string_view role, std::
   if (!check_manages(keyspace) || !make_room_to_invite(invitations_to, keyspace)) return;
   if (!maker.empty() && !make_room_to_invite(invitations_by, maker)) return;
   const std::string last = key_of(last_invitation, keyspace), key = key_of(invitations, hash);
-  std::uint64_t serial = std::max(now_, number_in(tx_.reg(last).value()) + 1);
+  std::uint64_t serial = std::max({now_, number_in(tx_.reg(last).value()) + 1, book_.paused_until() + 1});
   for (const auto& [user, entry] : book_.entries(by_keyspace, keyspace))
     serial = std::max(serial, entry.serial + 1);
   tx_.reg(last).set(static_cast<std::int64_t>(serial));
@@ -78,13 +79,18 @@ void GrantChange::accept(std::string_view hash) {
     refuse(Errc::denied, "the policy shuts this user out of the invitation's keyspace");
     return;
   }
+  if (const std::uint64_t paused = book_.paused_until(); paused != 0 && invitation.serial <= paused) {
+    refuse(Errc::no_peer,
+           "the hubs were restored, so this invitation is paused: try later, or ask for a new one");
+    return;
+  }
   own_ = grant_of(rules_, invitation.keyspace, book_.entry(invitation.keyspace, asker_.user));
   if (invitation.maker != asker_.user) take_role(invitation, hash);  // The maker only tries the link.
 }
 
 void GrantChange::take_role(const StoredInvitation& invitation, std::string_view hash) {
   const std::string &keyspace = invitation.keyspace, &user = asker_.user;
-  const RoleEntry before = book_.entry(keyspace, user);
+  const RoleEntry before = book_.is_paused(keyspace, user) ? RoleEntry() : book_.entry(keyspace, user);
   // A role that came by an invitation was decided when that was made.
   const auto source = tx_.map(key_of(accepted_by, user)).find(keyspace);
   const RoleEntry decided =
@@ -117,6 +123,8 @@ void GrantChange::accept_again(std::string_view hash) {
   if (own_->access == Access::none || book_.deleted_at(keyspace) != 0 ||
       asker_.is_stopped(asker_.user, keyspace))
     refuse(Errc::denied, "the invitation is unknown, was used or has ended: ask for a new one");
+  else if (book_.is_paused(keyspace, asker_.user))
+    refuse(Errc::no_peer, paused_role_text);
 }
 
 bool GrantChange::make_room_to_invite(std::string_view kind, std::string_view name) {

@@ -12,12 +12,12 @@ std::shared_ptr<const HubRoles> RoleCache::roles_of(const std::string& user) {
   if (const auto found = known_.find(user); found != known_.end()) return found->second;
   const std::shared_ptr<const RoleSetting> used = setting_;
   const std::uint64_t changes = changes_;
-  const bool is_behind = is_behind_;
+  const bool is_behind = is_behind_, is_restored = is_restored_;
   const Keyspace grants = grants_;
   lock.unlock();
   HubRoles::Content content;
   const auto read =
-      grants.read([&](Reader& reader) { content = HubRoles::read(reader, *used->rules, user); });
+      grants.read([&](Reader& reader) { content = HubRoles::read(reader, *used->rules, user, is_restored); });
   if (!read || (is_behind && content.kind != HubRoles::Kind::deleted))
     content = {HubRoles::Kind::waiting, user};
   auto roles = std::make_shared<const HubRoles>(used, std::move(content));
@@ -40,9 +40,11 @@ void RoleCache::move_to(Keyspace grants) {
   clear();
 }
 
-bool RoleCache::set_behind(bool is_behind) {
+bool RoleCache::set_freshness(bool is_behind, bool is_restored) {
   const std::lock_guard lock(mutex_);
-  if (std::exchange(is_behind_, is_behind) == is_behind) return false;
+  if (is_behind_ == is_behind && is_restored_ == is_restored) return false;
+  is_behind_ = is_behind;
+  is_restored_ = is_restored;
   clear();
   return true;
 }

@@ -27,7 +27,7 @@ class RoleCache {
   // Reads this generation of the grants from now on.
   void move_to(Keyspace grants);
   // Returns whether this is news.
-  bool set_behind(bool is_behind);
+  bool set_freshness(bool is_behind, bool is_restored);
   void forget(const std::string& user);
   void forget_all();
 
@@ -40,6 +40,7 @@ class RoleCache {
   Keyspace grants_;
   std::shared_ptr<const RoleSetting> setting_;
   bool is_behind_ = true;
+  bool is_restored_ = false;
   std::unordered_map<std::string, std::shared_ptr<const HubRoles>> known_;
   std::size_t weight_ = 0;
   std::uint64_t changes_ = 0;

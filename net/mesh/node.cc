@@ -252,6 +252,7 @@ void Node::Impl::diagnose(Diagnosis& diagnosis) const {
     const Credentials::Files files = entrance.admission->credentials()->files();
     diagnose_grants(hub->report(), files && files->logins() != nullptr, diagnosis);
     diagnose_newer_entries(*hub, diagnosis);
+    diagnose_paused_roles(*hub, diagnosis);
   } else {
     diagnose_roles(diagnosis);
   }

@@ -90,8 +90,8 @@ std::span<const Command> all_commands() {
        run_rejoin},
       {"adopt", "NAMES KEYSPACE", "Take back from devices what the hubs have lost; both may end with *", asks,
        run_adopt},
-      {"restored", "", "Show what is left to do after a restore, or declare one", "declare done" + asks,
-       run_restored},
+      {"restored", "", "Show what is left to do after a restore, or declare one",
+       "declare confirm-roles done" + asks, run_restored},
       {"recover", "KEYSPACE", "Go on with this hub's copy if the voters are lost; needs --really",
        "really timeout" + asks, run_recover},
       {"recover-grants", "", "Go on with this hub's grants if their voters are lost; needs --really",
@@ -282,7 +282,8 @@ std::span<const Option> all_options() {
       {"last-copy", "", "Also drop data that no connected hub has"},
       {"ttl", "DURATION", "How long a document, an invitation (7d) or a dead holder's key (10s) lasts"},
       {"declare", "", "Declare that the data folder went back to a snapshot, while its daemon is stopped"},
-      {"done", "", "Finish the restore, so that the doctor no longer reports it"},
+      {"confirm-roles", "", "Let the roles and invitations from before the restore take effect again"},
+      {"done", "", "Finish the restore, which also confirms the roles"},
       {"found", "", "Create the keyspace, with this daemon as its only voter"}};
   return options;
 }

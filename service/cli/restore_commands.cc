@@ -101,7 +101,8 @@ int finish_restore(const CommandLine& line) {
 }
 
 int declare_restore(const CommandLine& line) {
-  if (line.has("done")) throw invalid("pass either --declare or --done");
+  if (line.has("done") || line.has("confirm-roles"))
+    throw invalid("pass either --declare, or --confirm-roles or --done");
   if (line.has("url") && !line.has("data"))
     throw invalid("--declare works on the folder of a stopped daemon: pass --data instead of --url");
   or_refuse(Replica::declare_restored(line.option("data", default_folder) + "/replica.db"));
@@ -119,6 +120,10 @@ std::string origin_text(const Json& answer) {
 
 int run_restored(const CommandLine& line) {
   if (line.has("declare")) return declare_restore(line);
+  if (line.has("confirm-roles")) {
+    const Json confirmed = Client(line).ask({Client::Method::post, "/v1/restored/roles"});
+    if (!line.has("done")) return show(line, confirmed, "The roles are confirmed.\n");
+  }
   if (line.has("done")) return finish_restore(line);
   const Json answer = ask_about_restore(line);
   const bool is_open = answer.at("restored");
@@ -127,10 +132,16 @@ int run_restored(const CommandLine& line) {
   text += origin_text(answer) + (is_open ? "\n" : "");
   if (answer.contains("grants"))
     text += undone_grants_text(answer["grants"]) + old_invitations_text(answer["grants"]) + "\n";
+  const bool is_paused = answer.contains("roles_paused");
+  if (is_paused)
+    text +=
+        "The roles and invitations from before the restore are paused. Repeat the removals since the "
+        "backup.\n"
+        "Then, before you adopt devices, run: syncline restored --confirm-roles\n\n";
   text += other_holds_text(answer) + devices_with_more_text(answer) + hubs_to_ask_text(answer);
   show(line, answer,
        is_open ? text + "\nThen check syncline doctor, and finish with: syncline restored --done\n" : text);
-  return is_open || !answer.at("devices").empty() ? answer_is_no : done;
+  return is_open || is_paused || !answer.at("devices").empty() ? answer_is_no : done;
 }
 
 int run_recover(const CommandLine& line) {

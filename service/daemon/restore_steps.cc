@@ -5,6 +5,7 @@
 #include <set>
 #include <vector>
 
+#include "net/grants/grant_freshness.h"
 #include "net/grants/grant_reader.h"
 #include "net/grants/grant_service.h"
 #include "net/peers/node_id.h"
@@ -174,6 +175,13 @@ void review_deletions(Daemon& daemon) {
   }
   // On error, the check of the store says why, and the next call tells the other hubs.
   static_cast<void>(KeyspaceAdmin(daemon.replica).hold_deletions(std::move(reason)));
+}
+
+void recall_restore(Daemon& daemon) {
+  const RestoreNote note(daemon.options.folder);
+  if (!daemon.options.node.security.rules.empty() && note.time_of(Restored::data) &&
+      !note.time_of(Restored::grants) && !note.time_of(Restored::emptied))
+    granting::GrantFreshness::note_restore(daemon.replica);
 }
 
 void notice_restore(Daemon& daemon) {

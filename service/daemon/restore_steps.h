@@ -20,6 +20,8 @@ inline constexpr std::size_t restore_rows_max = 10'000;
 // Holds deletions back while a restore is unfinished, or commits are lost. Call it whenever that changes,
 // and every few seconds, because a write may fail or another hub may end the hold.
 void review_deletions(Daemon& daemon);
+// Tells the grants of a restore that an earlier, failed start has found. Call it before they run.
+void recall_restore(Daemon& daemon);
 // Notes and logs a restore. Call it once, when the daemon's grants run.
 void notice_restore(Daemon& daemon);
 // Begins a restore if the notice shows that two histories of the grants have met. That happens when a lone

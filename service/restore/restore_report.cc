@@ -71,6 +71,10 @@ void diagnose_restore(const Call& call, std::vector<Remark>& found) {
          fmt::format("The hub with the store {} may have lost changes, so all hubs hold deletions back",
                      store),
          "Run syncline doctor there. If that hub is gone for good, run here: syncline restored --done"});
+  const auto hub = call.daemon.grants();
+  if (hub && hub->pauses_roles())
+    found.push_back({LogLevel::warning, "The roles from before a restore are paused, so they give no access",
+                     "Repeat the removals since the backup. Then run: syncline restored --confirm-roles"});
   const RestoreNote note(call.daemon.options.folder);
   if (note.time_of(Restored::emptied)) {
     found.push_back({LogLevel::warning,
@@ -118,6 +122,7 @@ Response get_restored(Call& call) {
     answer.update({{"restored", true}, {"time", time->count()}});
   if (const auto hub = call.daemon.grants(); hub && of_grants)
     answer["grants"] = old_grants_to_json(call.daemon, *hub, *of_grants);
+  if (const auto hub = call.daemon.grants(); hub && hub->pauses_roles()) answer["roles_paused"] = true;
   return json_response(answer);
 }
 
@@ -125,8 +130,10 @@ Response delete_restored(Call& call) {
   Daemon& daemon = call.daemon;
   const RestoreNote note(daemon.options.folder);
   // Without its vote, the hub would take itself for restored at its next start.
-  if (const auto hub = daemon.grants(); hub && note.time_of(Restored::grants))
+  if (const auto hub = daemon.grants(); hub && note.time_of(Restored::grants)) {
     or_refuse(hub->check_deciding(call.wait_of("timeout")));
+    or_refuse(hub->confirm_roles(call.caller.proof.name, call.wait_of("timeout")));
+  }
   Json answer = Json::object();
   if (const auto hub = daemon.grants()) {
     if (const std::size_t users = hub->newer_entries().size(); users > 0) answer["dismissed_users"] = users;
@@ -134,6 +141,13 @@ Response delete_restored(Call& call) {
   }
   finish_restore(daemon);
   return json_response(answer);
+}
+
+Response post_confirm_roles(Call& call) {
+  const auto hub = call.daemon.grants();
+  if (!hub) throw invalid("this daemon keeps no grants: use a hub whose rules have roles");
+  or_refuse(hub->confirm_roles(call.caller.proof.name, call.wait_of("timeout")));
+  return json_response(Json::object());
 }
 
 Response post_recover_grants(Call& call) {

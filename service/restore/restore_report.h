@@ -12,6 +12,7 @@ void diagnose_restore(const Call& call, std::vector<Remark>& found);
 
 Response get_restored(Call& call);
 Response delete_restored(Call& call);
+Response post_confirm_roles(Call& call);
 Response post_recover_grants(Call& call);
 Response post_recover(Call& call);
 

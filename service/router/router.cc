@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 
+#include "net/grants/paused_roles.h"
 #include "service/access/dev_login.h"
 #include "service/access/user_view.h"
 #include "service/api/call.h"
@@ -156,6 +157,7 @@ constexpr Route routes[] = {
     {"POST", "/v1/adopt", Needs::operating, Waits::for_disk, post_adopt, "names keyspace"},
     {"GET", "/v1/restored", Needs::operating, Waits::for_long, get_restored},
     {"DELETE", "/v1/restored", Needs::operating, Waits::for_long, delete_restored},
+    {"POST", "/v1/restored/roles", Needs::operating, Waits::for_long, post_confirm_roles, "timeout"},
     {"POST", "/v1/recover", Needs::operating, Waits::for_long, post_recover,
      "keyspace dry_run really timeout"},
     {"POST", "/v1/grants/recover", Needs::operating, Waits::for_long, post_recover_grants,
@@ -263,7 +265,9 @@ Caller authorise(const Gate& gate, const Request& request, Needs needs) {
   if (caller.may(access, keyspace)) return caller;
   if (const auto& roles = caller.proof.rules.roles(); roles && !caller.is_shut_out_of(keyspace)) {
     if (roles->is_undecided(keyspace))
-      throw Refusal(Errc::no_peer, "this hub hasn't caught up with the grants yet: try again");
+      throw Refusal(Errc::no_peer, roles->is_behind()
+                                       ? "this hub hasn't caught up with the grants yet: try again"
+                                       : granting::paused_role_text);
     if (!roles->user().empty())
       throw Refusal(Errc::denied, fmt::format("neither a role nor the policy lets '{}' {} \"{}\"",
                                               caller.proof.name, to_string(access), keyspace));

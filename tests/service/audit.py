@@ -52,6 +52,7 @@ REMEDIES: dict[str, Remedy] = {
     "syncline adopt": attempt("adopt", "*", "*"),
     "run here: syncline start-over": start_over,
     "syncline recover-grants": attempt("recover-grants", "--really", "grants"),
+    "syncline restored --confirm-roles": attempt("restored", "--confirm-roles"),
     "syncline restored --done": attempt("restored", "--done"),
 }
 

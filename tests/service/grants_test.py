@@ -219,6 +219,7 @@ class OneHub(Case):
             hub.grant("ada", "bob", role)
         eventually(lambda: not has(bob))
         hub.restore()
+        hub.cli("restored", "--confirm-roles")
         bobs = "A device of the user 'bob'"
         expected = f"{bobs} knows a later change[^.]* {bobs} refuses[^.]* The grants were restored[^.]* again"
         eventually(lambda: re.fullmatch(expected, findings(hub)))

@@ -340,6 +340,7 @@ class LastCopies(Case):
         bob = hub.device("bob", PLANS)
         bob.cli("file", "fetch", PLANS, photo, "photo", "--timeout", "50s")
         hub.restore()
+        hub.cli("restored", "--confirm-roles")
         eventually(lambda: cause_in(bob, PLANS) == ("unavailable", "hub_lost_data"))
         self.assertIn("may need the file", syncline("--data", "bob", "file", "evict", PLANS, photo).stderr)
         audit([hub, bob], files={PLANS: {photo: b"a photo"}})

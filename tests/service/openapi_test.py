@@ -329,6 +329,7 @@ class Answers(Case):
         hub.stop()
         self.call(heir, "POST /v1/grants/recover", really="grants")
         self.call(heir, "GET /v1/restored")
+        self.call(heir, "POST /v1/restored/roles")
 
 
 unittest.main()

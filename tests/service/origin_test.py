@@ -220,6 +220,96 @@ class Declarations(Case):
         self.assertEqual(listed(), (["bob"], 0))
 
 
+class PausedRoles(Case):
+    """Bob and Carl have roles in the backup, and Bob is removed after it."""
+
+    def setUp(self) -> None:
+        super().setUp()
+        self.hub = Hub(self, "hub")
+        self.hub.write("ada")
+        self.hub.cli("grant", PLANS, "bob", "owner")
+        self.hub.cli("grant", PLANS, "carl", "editor")
+        self.code = answer_of(self.hub, "invite", PLANS, "editor")["code"]
+        self.hub.cli("backup", "backup.db")
+        self.hub.cli("grant", PLANS, "bob", "none")
+
+    def writes(self, hub: Hub) -> list[int]:
+        return [hub.write(user) for user in ("ada", "bob", "carl", "eve")]
+
+    def accept(self, user: str, code: str) -> Any:
+        return self.hub.call(user, "POST", "grants/accept", {"code": code}).status
+
+    def test_they_wait_over_restarts_until_the_operator_confirms_them(self) -> None:
+        self.hub.restore()
+        for _ in range(2):
+            self.assertEqual(self.writes(self.hub), [200, 503, 503, 403])
+            self.hub.kill()
+            self.hub.start()
+            self.assertEqual(self.writes(self.hub), [200, 503, 503, 403])
+            self.assertEqual(self.hub.grant("bob", "bob", "owner"), 503)
+            self.assertEqual(self.accept("bob", self.code), 503)
+        self.assertIn("restored --confirm-roles", self.hub.cli("doctor", status=1))
+        self.hub.cli("grant", PLANS, "bob", "none")
+        self.assertEqual(self.writes(self.hub), [200, 403, 503, 403])
+        self.hub.cli("restored", "--confirm-roles")
+        self.assertNotIn("paused", self.hub.cli("doctor", status=1))
+        self.assertEqual(self.writes(self.hub), [200, 403, 200, 403])
+        self.assertEqual((self.accept("dora", self.code), is_restored(self.hub)), (200, True))
+
+    def test_a_new_role_or_invitation_counts_and_brings_no_older_role_back(self) -> None:
+        self.hub.restore()
+        self.assertEqual(self.hub.grant("ada", "carl", "editor"), 200)
+        self.assertEqual(self.accept("bob", answer_of(self.hub, "invite", PLANS, "viewer")["code"]), 200)
+        self.assertEqual(self.writes(self.hub), [200, 403, 200, 403])
+        self.assertNotIn("roles_paused", answer_of(self.hub, "restored"))
+
+    def test_a_device_keeps_its_work_and_delivers_it_after_the_confirmation(self) -> None:
+        device = self.hub.device("carl", PLANS)
+        self.hub.restore()
+        device.cli("put", PLANS, "task", "1")
+        self.hub.cli("put", PLANS, "secret", "2")
+        eventually(lambda: "user:carl" in self.hub.cli("status"))
+        self.assertNotEqual(syncline("--data", "carl", "delivery", PLANS, "--wait", "1s").returncode, 0)
+        self.assertEqual(device.ask("GET", "/v1/data", keyspace=PLANS, key="secret").status, 404)
+        self.assertEqual(mine(device), {PLANS: "editor"})
+        self.hub.cli("restored", "--confirm-roles")
+        eventually(lambda: self.hub.ask("GET", "/v1/data", keyspace=PLANS, key="task").status == 200)
+        eventually(lambda: device.ask("GET", "/v1/data", keyspace=PLANS, key="secret").status == 200)
+
+    def test_a_hub_that_loads_the_restored_grants_pauses_them_too(self) -> None:
+        self.hub.restore()
+        other = Hub(self, "other", "--join", self.hub.address)
+        eventually(lambda: other.state() == "behind")
+        eventually(lambda: answer_of(other, "recover-grants", "--really", "grants").get("done"))
+        for hub in self.hub, other:
+            eventually(lambda: hub.write("ada") == 200)  # noqa: B023
+            self.assertEqual(self.writes(hub), [200, 503, 503, 403])
+        self.hub.cli("restored", "--confirm-roles")
+        eventually(lambda: other.write("carl") == 200)
+
+    def test_the_recovery_of_a_moved_voter_pauses_nothing(self) -> None:
+        other = Hub(self, "other", "--join", self.hub.address)
+        eventually(lambda: other.write("carl") == 200)
+        for hub in other, self.hub:
+            hub.stop()
+        shutil.copytree("hub", "copy", ignore=shutil.ignore_patterns("socket"))
+        moved = Hub(self, "copy", "--join", other.address)
+        moved.cli("recover-grants", "--really", "grants", "--timeout", "2s")
+        self.assertEqual(self.writes(moved), [200, 403, 200, 403])
+
+    def test_a_move_pauses_nothing_but_a_declaration_does_even_after_a_failed_start(self) -> None:
+        self.hub.stop()
+        shutil.copytree("hub", "copy", ignore=shutil.ignore_patterns("socket"))
+        self.assertEqual(self.writes(Hub(self, "copy")), [200, 403, 200, 403])
+        self.hub.cli("restored", "--declare")
+        wrong = "serve", "--cluster", "other", "--listen", "127.0.0.1:0", "--http", "127.0.0.1:0"
+        self.assertIn("--cluster", syncline(*wrong, "--data", "hub").stderr)
+        self.hub.start()
+        self.assertEqual(self.writes(self.hub), [200, 403, 503, 403])
+        self.hub.cli("restored", "--done")
+        self.assertEqual(self.writes(self.hub), [200, 403, 200, 403])
+
+
 class NewerGrants(Case):
     def setUp(self) -> None:
         super().setUp()

@@ -28,6 +28,7 @@ SOURCES_OF_ADVICE = [
     *("restore/restore_report.cc", "daemon/rules_in_use.cc", "status/advice.cc"),
 ]
 FOLLOWED_ELSEWHERE = {
+    "restored --confirm-roles": "origin_test.py test_they_wait_over_restarts",
     "If most are lost for good": "agreed_test.py test_the_remedy_of_doctor_recovers_a_keyspace",
     "To reject only this edit": "postgres_safety_test.py test_an_operator_rejects_one_edit",
     "syncline voters {} --found": "slow_remedies_test.py test_found_an_election_and_name_its_voters",
@@ -341,6 +342,7 @@ class Restores(Following, SecuredCase):
         eventually(lambda: list(mine(bob)) == [later] and not has(carl, own))
         carl.stop()
         hub.restore()
+        hub.cli("restored", "--confirm-roles")
 
         def refused() -> list[Finding]:
             return [each for each in findings(hub) if "shall have the keyspace" in each["advice"]]

@@ -26,3 +26,18 @@ class Grants(Case):
         self.assertEqual([each[:2] for each in grants.writers("p/ada")], [("ada", "owner"), ("bob", None)])
         grants.delete_keyspace("p/ada")
         self.assertRaises(syncline.DeniedError, grants.of, "p/ada")
+
+    def test_a_restored_hub_pauses_each_role_until_it_is_set_again(self) -> None:
+        folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        rules = folder / "app.json"
+        rules.write_text('{"p/{owner}": {"roles": {"owner": "manage", "viewer": "read"}}}')
+        with self.db.start_node(rules=str(rules)):
+            self.db.grants.set("p/ada", "bob", "viewer")
+            self.db.backup(folder / "monday.db")
+        syncline.open(folder / "monday.db").close()  # Only this opening has the verdict.
+        with syncline.open(folder / "monday.db") as hub, hub.start_node(rules=str(rules)):
+            self.assertIn("are paused", str(hub.findings()))
+            hub.grants.set("p/ada", "carl", "viewer")
+            self.assertIn("are paused", str(hub.findings()))
+            hub.grants.set("p/ada", "bob", "viewer")
+            self.assertNotIn("are paused", str(hub.findings()))

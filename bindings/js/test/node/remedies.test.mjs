@@ -114,6 +114,7 @@ test("files: a viewer's last copy is neither safe nor evicted, until she may wri
   const backup = join(scratchFolder(), 'backup.db');
   site.hub.command('backup', backup);
   await site.hub.wipe({ backup });
+  site.hub.command('restored', '--confirm-roles');
 
   for (const db of [eve, other])
     assert.match(await remedyFor(db, 'files'), /write access; or drop the keyspace/);
