@@ -984,7 +984,9 @@ paths:
         - $ref: '#/components/parameters/timeout'
       responses:
         '200':
-          description: What happens to the user's keyspaces.
+          description: >-
+            What happens to the user's keyspaces. If some of `left` have the user's id but no roles, the
+            further member `without_roles` lists them.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/UserDeletion'}

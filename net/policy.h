@@ -59,6 +59,8 @@ class SYNCLINE_EXPORT Policy {
   bool has_claim(std::string_view claim) const;
   // Returns whether a line may let a device, or a user other than this one, write to the keyspace.
   bool lets_others_write(std::string_view user, std::string_view keyspace) const;
+  // Returns whether a line may let a user other than this one read the keyspace.
+  bool lets_other_users_read(std::string_view user, std::string_view keyspace) const;
 
  private:
   struct Line {

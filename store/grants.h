@@ -100,7 +100,8 @@ class SYNCLINE_EXPORT Grants {
   // Makes all hubs and devices drop the keyspace, and refuse its name for ever.
   Result<void> delete_keyspace(std::string_view keyspace) const;
   // Shuts a user out for ever, deletes the keyspaces that only this user has, and removes the other roles.
-  // Only an operator may. After an error, a part may be done: call it again.
+  // A keyspace without roles counts if the user's id is a segment of its name. It is `left` if others may use
+  // it. Only an operator may call this. After an error, a part may be done: call it again.
   Result<UserDeletion> delete_user(std::string_view user) const;
   // Returns what delete_user() would do. That fails with `aborted` while `needs_owner` has a keyspace.
   Result<UserDeletion> preview_delete_user(std::string_view user) const;

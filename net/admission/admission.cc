@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "net/names/users.h"
 #include "sync/grants/peer_roles.h"
 
 namespace syncline {
@@ -20,13 +21,16 @@ PeerAdmission::PeerAdmission(Replica& replica, const NodeOptions& options)
     const Credentials::Files files = credentials ? credentials->files() : nullptr;
     return files && files->policy().rules_for(name, false, {}).shuts(keyspace);
   };
-  const auto is_open = [kept = std::weak_ptr(credentials_)](std::string_view user,
-                                                            std::string_view keyspace) {
+  const auto reach = [kept = std::weak_ptr(credentials_)](std::string_view user, std::string_view keyspace) {
     const auto credentials = kept.lock();
     const Credentials::Files files = credentials ? credentials->files() : nullptr;
-    return files && files->may_let_others_write(user, keyspace);
+    if (!files) return PolicyReach();
+    const Policy& policy = files->policy();
+    return PolicyReach{policy.rules_for(name_of_user(user), false, {}).of(keyspace) >= Access::write,
+                       files->may_let_others_write(user, keyspace),
+                       policy.lets_other_users_read(user, keyspace)};
   };
-  grant_options_ = {options.security.grants, options.cluster, !options.join.empty(), is_stopped, is_open};
+  grant_options_ = {options.security.grants, options.cluster, !options.join.empty(), is_stopped, reach};
 }
 
 Result<void> PeerAdmission::use_roles(std::shared_ptr<const RulesFile> rules, bool roles_only) {

@@ -10,6 +10,7 @@
 #include "net/names/users.h"
 #include "net/system/system.h"
 #include "store/keyspaces/keyspace_admin.h"
+#include "sync/names/names.h"
 #include "sync/names/seed_id.h"
 
 namespace syncline::granting {
@@ -157,10 +158,18 @@ void GrantRequestHandler::log(const char* text, const GrantChange::Step& step) c
   office_.replica.log(LogLevel::info, text, fields);
 }
 
+PolicyReach GrantRequestHandler::reach_of(const std::string& keyspace, const std::string& user) const {
+  return office_.reach ? office_.reach(user, keyspace) : PolicyReach();
+}
+
+Authors GrantRequestHandler::authors_of(const std::string& keyspace, const std::string& user) const {
+  return authors_of(keyspace, user, !setting_->roles_only && reach_of(keyspace, user).others_write);
+}
+
 // A write over HTTP shows only the hub, and a keyspace of another group shows nothing. Both may be a
 // colleague's.
-Authors GrantRequestHandler::authors_of(const std::string& keyspace, const std::string& user) const {
-  const bool is_open = !setting_->roles_only && office_.is_open && office_.is_open(user, keyspace);
+Authors GrantRequestHandler::authors_of(const std::string& keyspace, const std::string& user,
+                                        bool is_open) const {
   const auto here = office_.replica.find_keyspace(keyspace);
   if (!here) return {.has_colleagues = is_open};
   const ActorPrefix own = actors_of(office_.cluster, name_of_user(user));
@@ -170,6 +179,26 @@ Authors GrantRequestHandler::authors_of(const std::string& keyspace, const std::
     if (!own.begins(actor) && !has_seed_mark(actor)) authors.has_colleagues = is_open;
   }
   return authors;
+}
+
+std::set<std::string> GrantRequestHandler::named_after(const std::string& user) const {
+  const std::string segment = '/' + spelled_id(user) + '/';
+  std::set<std::string> names;
+  for (const auto& all : {office_.replica.keyspaces(), office_.replica.offered()})
+    for (const std::string& name : all)
+      if (('/' + name + '/').find(segment) != std::string::npos && !rules_.has_roles(name) &&
+          !has_votes(name) && !name.starts_with("syncline.") && !setting_->is_secret(name))
+        names.insert(name);
+  return names;
+}
+
+// The name alone proves nothing, because "invoices/7" needn't belong to the user "7".
+bool GrantRequestHandler::is_private(const std::string& keyspace, const std::string& user) const {
+  const PolicyReach reach = reach_of(keyspace, user);
+  if (!may_have_rules(keyspace) || reach.other_users_read) return false;
+  if (reach.user_writes && !reach.others_write) return true;
+  const Authors authors = authors_of(keyspace, user, true);
+  return (reach.user_writes || authors.has_user) && !authors.has_colleagues;
 }
 
 Result<GrantAnswer> GrantRequestHandler::remove(const GrantRequest& request) {
@@ -282,6 +311,16 @@ Result<GrantAnswer> GrantRequestHandler::preview(const std::string& user) const 
       add_legacy(found.deletion, GrantReader<Reader>(reader, rules_).legacy_of(name, user, authors), name);
     });
   }
+  for (const std::string& name : named_after(user)) {
+    if (!read || !names->insert(name).second) continue;
+    const bool is_own = is_private(name, user);
+    read = grants_.read([&](Reader& reader) {
+      const GrantReader<Reader> book(reader, rules_);
+      if (book.deleted_at(name) != 0) return;
+      // The rules may have had roles here before.
+      add_legacy(found.deletion, is_own && book.members(name).empty() ? Legacy::deleted : Legacy::left, name);
+    });
+  }
   if (!read) return tl::unexpected(read.error());
   for (const std::string& name : *names)
     if (access_.shuts(name))
@@ -324,8 +363,12 @@ Result<GrantAnswer> GrantRequestHandler::delete_user(const std::string& user) {
        {&rest->deletion.deleted, &rest->deletion.left, &rest->deletion.needs_owner}) {
     for (const std::string& name : *names) {
       const Authors authors = authors_of(name, user);
-      auto released =
-          agree([&](GrantChange& change) { legacies[name] = change.release(name, user, authors); });
+      auto released = agree([&](GrantChange& change) {
+        Legacy& legacy = legacies[name] = change.release(name, user, authors);
+        if (legacy != Legacy::nothing || rules_.has_roles(name)) return;
+        legacy = names == &rest->deletion.deleted ? Legacy::deleted : Legacy::left;
+        if (legacy == Legacy::deleted) change.delete_keyspace(name);
+      });
       if (!released) return released;
     }
   }

@@ -10,6 +10,7 @@
 
 #include "net/grants/grant_change.h"
 #include "net/grants/grant_freshness.h"
+#include "net/grants/grant_service.h"
 #include "net/grants/role_cache.h"
 
 namespace syncline::granting {
@@ -22,7 +23,7 @@ class GrantRequestHandler {
     const std::string& cluster;
     GrantFreshness& freshness;
     RoleCache& cache;
-    const std::function<bool(std::string_view, std::string_view)>& is_open;  // See GrantService::Options.
+    const decltype(GrantService::Options::reach)& reach;
   };
 
   // All arguments must outlive the handler. `timeout` holds for each agreed change.
@@ -42,7 +43,13 @@ class GrantRequestHandler {
   Result<GrantAnswer> remove(const GrantRequest& request);
   Result<GrantAnswer> revoke(const GrantRequest& request);
   Result<GrantAnswer> open_invitations(const std::string& keyspace) const;
+  PolicyReach reach_of(const std::string& keyspace, const std::string& user) const;
+  // With `is_open`, the changes of others count as those of colleagues.
+  Authors authors_of(const std::string& keyspace, const std::string& user, bool is_open) const;
   Authors authors_of(const std::string& keyspace, const std::string& user) const;
+  // Returns the keyspaces without roles that have the user's id as a segment, here or on a linked peer.
+  std::set<std::string> named_after(const std::string& user) const;
+  bool is_private(const std::string& keyspace, const std::string& user) const;
   Result<GrantAnswer> members(const std::string& keyspace) const;
   Result<GrantAnswer> roles(const std::string& user) const;
   Result<GrantAnswer> preview(const std::string& user) const;

@@ -129,6 +129,10 @@ class RunningGrants final : public GrantService, public std::enable_shared_from_
     return lost_roles(in_use(), replica_->keyspaces(), *cache_.setting()->rules, rules);
   }
 
+  bool has_roles(std::string_view keyspace) const override {
+    return cache_.setting()->rules->has_roles(keyspace);
+  }
+
   Result<GrantAnswer> operate(const GrantRequest& request, std::chrono::milliseconds timeout) override {
     return answer(request, {}, {}, true, timeout);
   }
@@ -223,7 +227,7 @@ class RunningGrants final : public GrantService, public std::enable_shared_from_
 
   Keyspace in_use() const { return replica_->keyspace(freshness_.keyspace()); }
   GrantRequestHandler::Office office() {
-    return {*replica_, options_.cluster, freshness_, cache_, options_.is_open};
+    return {*replica_, options_.cluster, freshness_, cache_, options_.reach};
   }
 
   void watch_keyspace() {

@@ -41,6 +41,13 @@ struct GrantReport {
   bool serves_users() const { return state == State::alone || state == State::current; }
 };
 
+// Who may use a keyspace without a role, as one user sees it.
+struct PolicyReach {
+  bool user_writes = false;       // The policy says so, whatever the user's claims are.
+  bool others_write = false;      // That includes devices, and all that tokens or the application may allow.
+  bool other_users_read = false;  // The policy may let them.
+};
+
 // An entry that a user's device says it has got, and that this hub's grants lack.
 struct NewerEntry {
   std::string user;
@@ -58,9 +65,8 @@ class SYNCLINE_EXPORT GrantService : public GrantAuthority {
     bool joins = false;  // The hub was told of other hubs.
     // Returns whether the policy shuts a name out of a keyspace. Must not call the replica.
     std::function<bool(std::string_view name, std::string_view keyspace)> is_stopped{};
-    // Returns whether others than this user may write to a keyspace without a role. Must not call the
-    // replica.
-    std::function<bool(std::string_view user, std::string_view keyspace)> is_open{};
+    // Must not call the replica.
+    std::function<PolicyReach(std::string_view user, std::string_view keyspace)> reach{};
   };
 
   // The hub runs until stop(). For the last arguments, see use().
@@ -80,6 +86,7 @@ class SYNCLINE_EXPORT GrantService : public GrantAuthority {
   virtual std::shared_ptr<const PeerRoles> newer_roles(const Proof& proof) = 0;
   // Returns a sentence about each role that users have, and that these rules lack. O(all entries).
   virtual std::vector<std::string> roles_lost_by(const RulesFile& rules) = 0;
+  virtual bool has_roles(std::string_view keyspace) const = 0;
   static bool is_deleted_user(const Proof& proof);
 
   // Answers the caller with this name and access. Fails like the calls of Grants.

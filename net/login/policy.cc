@@ -208,17 +208,34 @@ bool Policy::has_claim(std::string_view claim) const {
   });
 }
 
+namespace {
+
+bool is_line_about_users(std::string_view names) { return names == "*" || names.starts_with(user_prefix); }
+
+// Returns whether a line with these names and keyspaces may apply there to others than this user.
+bool line_reaches_others(std::string_view names, const std::string& keyspaces, std::string_view user,
+                         std::string_view keyspace) {
+  if (names == spelled_in_policy(name_of_user(user))) return false;
+  const auto pattern = NamePattern::parse(keyspaces);
+  if (!pattern) return keyspace.starts_with(keyspaces.substr(0, keyspaces.find_first_of("{*")));
+  const auto parts = pattern->match(keyspace);
+  return parts && parts->user != spelled_id(user);
+}
+
+}  // namespace
+
 bool Policy::lets_others_write(std::string_view user, std::string_view keyspace) const {
   return std::ranges::any_of(lines_, [&](const Line& line) {
-    const bool is_about_users = line.names == "*" || line.names.starts_with(user_prefix);
-    const bool writes =
-        is_about_users ? line.rule.access >= Access::write : line.rule.access == Access::write;
-    if (!writes || line.names == spelled_in_policy(name_of_user(user))) return false;
-    const std::string& text = line.rule.keyspaces;
-    const auto pattern = NamePattern::parse(text);
-    if (!pattern) return keyspace.starts_with(text.substr(0, text.find_first_of("{*")));
-    const auto parts = pattern->match(keyspace);
-    return parts && parts->user != spelled_id(user);
+    const Access access = line.rule.access;
+    const bool writes = is_line_about_users(line.names) ? access >= Access::write : access == Access::write;
+    return writes && line_reaches_others(line.names, line.rule.keyspaces, user, keyspace);
+  });
+}
+
+bool Policy::lets_other_users_read(std::string_view user, std::string_view keyspace) const {
+  return std::ranges::any_of(lines_, [&](const Line& line) {
+    return is_line_about_users(line.names) && line.rule.access >= Access::read &&
+           line_reaches_others(line.names, line.rule.keyspaces, user, keyspace);
   });
 }
 

@@ -120,11 +120,16 @@ int run_delete_user(const CommandLine& line) {
   add_rows("deleted", "deleted");
   add_rows("left", "stays, without this user");
   const std::string rows = table.size() > 1 ? table_text(table) : "";
-  if (line.has("really"))
-    return show(
-        line, answer,
+  if (line.has("really")) {
+    std::string text =
         rows +
-            "The user is shut out. Run syncline purge on each hub to remove deleted data from its files.\n");
+        "The user is shut out. Run syncline purge on each hub to remove deleted data from its files.\n";
+    for (const Json& name : answer.value("without_roles", Json::array()))
+      text += fmt::format("{} has this user's id, but others may use it. Erase the user's data there.\n",
+                          printable(name.get<std::string>()));
+    show(line, answer, text);
+    return answer.contains("without_roles") ? answer_is_no : done;
+  }
   show(line, answer,
        rows + "Nothing has changed. To shut this user out for ever, repeat the name after --really.\n");
   return line.has("dry-run") && answer.at("needs_owner").empty() ? done : answer_is_no;

@@ -73,7 +73,17 @@ Response delete_invitation(Call& call) {
 Response delete_granted_keyspace(Call& call) { return forward_grants(call, "delete_keyspace"); }
 
 Response delete_user(Call& call) {
-  return forward_grants(call, is_meant(call, call.required("user")) ? "delete_user" : "preview_delete_user");
+  Response response =
+      forward_grants(call, is_meant(call, call.required("user")) ? "delete_user" : "preview_delete_user");
+  const auto hub = call.daemon.grants();
+  if (!hub) return response;
+  Json answer = Json::parse(response.body);
+  Json unchecked = Json::array();
+  for (const Json& name : answer.at("left"))
+    if (!name.is_string() || !hub->has_roles(name.get<std::string>())) unchecked.push_back(name);
+  if (unchecked.empty()) return response;
+  answer["without_roles"] = std::move(unchecked);
+  return json_response(answer);
 }
 
 }  // namespace syncline::service

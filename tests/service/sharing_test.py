@@ -211,6 +211,22 @@ class Tenants(LoginCase):
         self.assertEqual((done["deleted"], done["left"]), ([PLANS], ["project/ada/team"]))
         self.assertEqual(hub.value("k", keyspace="project/ada/team", token=self.token("bob")), 1)
 
+    def test_deleting_a_user_deletes_what_the_policy_gives_only_to_that_user(self):
+        policy = "user:* notes/{user} write\nuser:* profile/{user} write\nuser:* profile/* read\n"
+        hub = self.start(RULES, policy + "user:* team/* write")
+        for user, name in itertools.product(("bob", "bobby", "ada"), ("notes/", "profile/")):
+            self.assertEqual(self.write(self.token(user), name + user), 200)
+        self.write(self.token("ada"), "team/bob/1")
+        hub.cli("put", "invoices/bob", "k", "1")
+        kept = ["invoices/bob", "profile/bob", "team/bob/1"]
+        plan = {"deleted": ["notes/bob"], "left": kept, "needs_owner": [], "without_roles": kept}
+        self.assertEqual(answer_of(hub, "delete-user", "bob", "--dry-run"), plan)
+        self.assertEqual(answer_of(hub, "delete-user", "bob", "--really", "bob", status=1), plan)
+        names = {each["name"] for each in answer_of(hub, "keyspaces")["keyspaces"]}
+        self.assertEqual({"notes/bob", "notes/bobby", "notes/ada", *kept} - names, {"notes/bob"})
+        again = hub.cli("delete-user", "bob", "--really", "bob", status=1)
+        self.assertIn("profile/bob has this user's id", again)
+
     def test_the_log_names_each_change_and_a_reload_warns_of_a_renamed_role(self):
         hub = self.start(RULES, "")
         self.grant(self.token("ada"), PLANS, "bob", "editor")
