@@ -104,8 +104,9 @@ void sl_close(sl_replica* replica);
 // Other threads may be in calls, and it waits for their open updates. Afterwards calls fail with sl_closed,
 // but you still free each handle. Don't call it from a watcher.
 sl_code sl_shutdown(sl_replica* replica);
-// Copies the replica to a new file while other threads read and write. Fails with sl_no_peer while a new
-// replica without own writes awaits its first sync; the call "backup" can force it.
+// Copies the replica to a new file while other threads read and write, and its attached files to the folder
+// PATH-files. Fails with sl_no_peer while a new replica without own writes awaits its first sync; the call
+// "backup" can force it.
 sl_code sl_backup(sl_replica* replica, sl_text path);
 // Removes erased and overwritten values from the replica's files; other calls wait meanwhile. `changes_kept`
 // may be null. It gets the number of a device's changes that stay whole, because they wait for a hub.

@@ -81,6 +81,8 @@ syncline_library(store UMBRELLA
     attachments/file_connector.cc
     attachments/file_connector.h
     attachments/file_host.h
+    attachments/native/file_backup.cc
+    attachments/native/file_backup.h
     attachments/native/file_folder.cc
     attachments/native/file_folder.h
     attachments/native/file_ledger.cc

@@ -130,7 +130,8 @@ class SYNCLINE_EXPORT Attachments {
   std::optional<std::chrono::milliseconds> surveyed_at() const;
   // Like search(), and hashes all files. Replica::scrub() calls it, too. Fails with `storage`.
   Result<ScrubbedAttachments> scrub() const;
-  // Collects no garbage until the result ends, as a backup needs it. A drop still deletes its files.
+  // Collects no garbage until the result ends, so that you can back up the files yourself. Meanwhile,
+  // Replica::backup() copies only the store. A drop still deletes its files.
   Subscription pause_deletion() const;
 
  private:

@@ -457,6 +457,9 @@ class SYNCLINE_EXPORT Replica {
   // room for one copy. Fails with `invalid_argument` if `path` exists, and with `disk_full` or `storage`.
   // If pages of the store are lost or a keyspace is withheld, saves the rest, and then fails with `damaged`.
   //
+  // Then copies the attached files that the replica has to the folder `path` + "-files". If that fails, the
+  // copy of the store stays. During Attachments::pause_deletion(), it leaves the files to the caller.
+  //
   // A new replica that awaits its first sync lacks its cluster's data. So it makes no backup, and fails with
   // `no_peer`, unless it has writes of its own or `options` force it.
   Result<void> backup(const std::string& path);

@@ -219,6 +219,8 @@ Response post_backup(Call& call) {
   const std::lock_guard lock(backup_mutex);
   const std::string& folder = call.daemon.options.folder;
   remove_backup_file(folder);
+  const Subscription only_store =
+      call.daemon.replica.files().pause_deletion();  // The caller fetches the files.
   Result<DamagedData> made =
       call.daemon.replica.checked_backup_with(backup_file_in(folder), {.force = is_flag_set(call, "force")});
   Response response{.type = "application/vnd.sqlite3",

@@ -175,6 +175,7 @@ int run_rejoin(const CommandLine& line) {
 }
 
 int run_backup(const CommandLine& line) {
+  if (line.has("files") && line.has("without-files")) throw invalid("pass either --files or --without-files");
   Json answer;
   std::string text;
   const auto copy_store = [&] {
@@ -193,12 +194,14 @@ int run_backup(const CommandLine& line) {
   };
   if (!line.has("files")) {
     copy_store();
-    if (const std::uint64_t omitted = count_files_of_daemon(line); omitted > 0) {
-      answer["files_omitted"] = omitted;
-      tell(fmt::format("warning: this backup omits {}: add --files DIR", file_count_text(omitted)));
-    }
+    const std::uint64_t omitted = count_files_of_daemon(line);
+    if (omitted > 0) answer["files_omitted"] = omitted;
+    const bool lacks_files = omitted > 0 && !line.has("without-files");
+    if (lacks_files)
+      tell(
+          fmt::format("this backup omits {}: add --files DIR, or --without-files", file_count_text(omitted)));
     show(line, answer, text);
-    return answer.contains("damage") ? answer_is_no : done;
+    return lacks_files || answer.contains("damage") ? answer_is_no : done;
   }
   const BackedUpFiles files = back_up_with_files(line, copy_store);
   answer.update(

@@ -92,7 +92,12 @@ class FileConnector {
   // Returns how many files have been collected.
   std::uint64_t collected() const { return collected_; }
   void pause_deletion(bool begins) { begins ? ++pauses_ : --pauses_; }
-  bool is_deletion_paused() const { return pauses_ > 0; }
+  // Returns whether a caller has paused the deletion, apart from the backups that copy the files themselves.
+  bool is_deletion_paused() const { return pauses_ > backups_; }
+  void pause_for_backup(bool begins) {
+    pause_deletion(begins);
+    begins ? ++backups_ : --backups_;
+  }
   // See FileExchange::suspect_loss(). Also holds if the connector opens later.
   void suspect_loss();
   // Keeps files without a reference while peers may bring lost references back.
@@ -129,6 +134,7 @@ class FileConnector {
   std::unique_ptr<FileDriver> driver_;
   std::unique_ptr<Open> open_;
   std::size_t pauses_ = 0;
+  std::size_t backups_ = 0;  // A part of `pauses_`.
   bool awaits_references_ = false;
   bool suspects_loss_ = false;
   std::uint64_t collected_ = 0;

@@ -106,7 +106,7 @@ class RealServer(BucketCase):
         self.serve()
         a = self.hub("a")
         file = keep(a, b"tea")
-        a.cli("backup", "1.db")
+        a.cli("backup", "1.db", "--without-files")
         b = self.hub("b")
         self.assertIn("give each hub its own prefix", post(b, b"tea").body["detail"])
         b.stop()

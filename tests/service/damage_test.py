@@ -174,12 +174,12 @@ class OnlyHub(DamageRound):
         self.hub.stop()
         overwrite(STORE, STORE.read_bytes().index(b"title 5."), b"garbage")
         self.hub.start()
-        self.assertIn('"card/5" in "shop"', self.hub.cli("backup", "damaged.db", status=1))
+        self.assertIn('"card/5" in "shop"', self.hub.cli("backup", "damaged.db", "--without-files", status=1))
         self.restore("damaged.db")
         self.assertEqual(json.loads(self.hub.cli("give-up", "shop", "--json", status=1))["keys"], ["card/5"])
         self.assertIn("quarantine", " ".join(self.end_with_audit()))
         self.assertEqual(self.written.keys() - self.hub.keys().keys(), {"card/5"})
-        self.hub.cli("backup", "whole.db")
+        self.hub.cli("backup", "whole.db", "--without-files")
 
 
 class HubWithRoles(Case):

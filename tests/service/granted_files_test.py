@@ -106,7 +106,7 @@ class EvictionsAfterARestore(Case):
         bob.cli("put", PLANS, "photo", json.dumps(file))
         await_files(self.hub, 1)
         bob.cli("status", "--wait-equal", "50s")
-        self.hub.cli("backup", "backup.db")
+        self.hub.cli("backup", "backup.db", "--without-files")
         self.hub.cli("put", PLANS, "later", "1")
         bob.cli("status", "--wait-equal", "50s")
         bob.stop()

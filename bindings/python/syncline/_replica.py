@@ -103,7 +103,10 @@ class Replica:
         _native.sl_member(self._handle, id, "", False)
 
     def backup(self, path: str | os.PathLike[str], *, force: bool = False) -> None:
-        """Copies the running replica to a new file. Before its first sync or write, that needs `force`."""
+        """Copies the running replica to a new file, and its attached files to the folder `PATH-files`.
+
+        Before the replica's first sync or write, that needs `force`.
+        """
         check_usable_after_fork("SQLite")
         if force:
             call(self._handle, "backup", path=file_name(path), force=Encoded(b"true"))

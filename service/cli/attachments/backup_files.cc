@@ -168,7 +168,9 @@ std::uint64_t count_files_of_daemon(const CommandLine& line) {
       sum += counts.value(state, std::uint64_t{0});
     return sum;
   } catch (const std::exception&) {
-    return 0;  // The backup is complete, even if the daemon has stopped since.
+    const auto referenced =
+        open_backup(line.argument(0)).and_then([](const Replica& copy) { return copy.files().referenced(); });
+    return referenced ? referenced->size() : 0;  // The command reports a damaged backup anyway.
   }
 }
 

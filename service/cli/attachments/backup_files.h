@@ -19,7 +19,7 @@ struct BackedUpFiles {
 // Calls `copy_store`, which writes the backup, and then adds its files to the folder of --files. The daemon
 // deletes no garbage meanwhile. Throws a Failure or a Refusal.
 BackedUpFiles back_up_with_files(const CommandLine& line, absl::FunctionRef<void()> copy_store);
-// Returns how many files the daemon has or seeks, or 0 if it doesn't tell.
+// Returns how many files the daemon has or seeks. If it has stopped, counts those of the written backup.
 std::uint64_t count_files_of_daemon(const CommandLine& line);
 
 }  // namespace syncline::service

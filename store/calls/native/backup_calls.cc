@@ -1,14 +1,19 @@
 // Copies a replica while it is in use.
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <string>
 #include <type_traits>
 #include <utility>
+#include <vector>
 
+#include "store/attachments/native/file_backup.h"
+#include "store/attachments/native/file_workers.h"
 #include "store/calls/replica_state.h"
 #include "store/chores/hidden_sweep.h"
 #include "store/chores/record_backup.h"
 #include "store/commit/told_store.h"
+#include "store/file/backup_reader.h"
 #include "store/file/sqlite_backup.h"
 #include "store/health/health_admin.h"
 #include "store/health/replica_health.h"
@@ -137,7 +142,7 @@ void store_readiness(const detail::ReplicaHandle& state) {
   turn.finish();
 }
 
-Result<MadeBackup> make_backup(const detail::ReplicaHandle& state, const std::string& path) {
+Result<MadeBackup> back_up_store(const detail::ReplicaHandle& state, const std::string& path) {
   store_readiness(state);
   // A backup must rescue the data even if this fails.
   if (const auto swept = sweep_hidden_leaves(turns_of(state), state->committer, state->links, state->log);
@@ -146,19 +151,12 @@ Result<MadeBackup> make_backup(const detail::ReplicaHandle& state, const std::st
                          {{"detail", swept.error().detail}});
   bool in_file = false;
   bool may_be_mixed = false;
-  std::size_t attached = 0;
   {
     const auto lock = state->gate.lock();
     // After a failed sync, the file's pages have a commit that was undone.
     in_file = state->file.store() != nullptr && !state->file.store()->hides_commit();
     may_be_mixed = state->file.store() != nullptr && state->file.store()->is_overwritten();
-    // A caller that pauses the deletion copies the files itself.
-    if (state->files.exchange() != nullptr && !state->files.is_deletion_paused())
-      attached = state->files.exchange()->stored().size();
   }
-  if (attached > 0)
-    state->log.write_now(LogLevel::warning, "the backup omits the attached files: copy them, too",
-                         {{"files", std::to_string(attached)}});
   const auto of_file = [&](const WriteAccess& access) {
     return SqliteBackup::begin(state->file.store(), access.engine(), path);
   };
@@ -177,6 +175,55 @@ Result<MadeBackup> make_backup(const detail::ReplicaHandle& state, const std::st
   return failure(Errc::disk_full, "the disk is too full for the backup " + path +
                                       ", which needs room for a copy of the store: make room, or close "
                                       "the store and copy its files to another disk");
+}
+
+std::vector<FileRecord> records_of_stored_files(const detail::ReplicaHandle& state) {
+  std::vector<FileRecord> records;
+  const auto lock = state->gate.lock();
+  const FileExchange* const files = state->files.exchange();
+  if (files == nullptr || state->files.driver() == nullptr) return records;
+  for (const FileId& file : files->stored())
+    records.push_back(files->record(file).value_or(FileRecord{file}));
+  return records;
+}
+
+Result<void> back_up_files(const detail::ReplicaHandle& state, const std::string& path) {
+  std::vector<FileRecord> files = records_of_stored_files(state);
+  if (!state->gate.lock().is_open()) return tl::unexpected(closed_error());
+  if (files.empty()) return {};
+  // Leaves erased files out, unless damage hides the references.
+  if (const auto used =
+          open_backup(path).and_then([](const Replica& copy) { return copy.files().referenced(); }))
+    std::erase_if(files, [&](const FileRecord& each) {
+      return each.was_referenced && !std::binary_search(used->begin(), used->end(), each.file);
+    });
+  if (files.empty()) return {};
+  const auto counts_on = [&](const FileId& file) {  // A device may evict a file meanwhile.
+    const auto lock = state->gate.lock();
+    const FileExchange* const exchange = state->files.exchange();
+    return exchange == nullptr || exchange->status(file).is_readable;
+  };
+  const auto copied =
+      copy_files_beside(path, FileWorkers::of(state->files).folder(), std::move(files), counts_on);
+  if (copied) return {};
+  if (!state->gate.lock().is_open()) return tl::unexpected(closed_error());
+  return failure(copied.error().code, "the backup " + path +
+                                          " was written, but not all of its attached files (" +
+                                          copied.error().detail + "): keep your older backups");
+}
+
+Result<MadeBackup> make_backup(const detail::ReplicaHandle& state, const std::string& path) {
+  bool copies_files = false;
+  {
+    const auto lock = state->gate.lock();
+    copies_files = !state->files.is_deletion_paused();  // Such a caller copies the files itself.
+    state->files.pause_for_backup(true);
+  }
+  Result<MadeBackup> made = back_up_store(state, path);
+  if (made && copies_files) made = back_up_files(state, path).map([&] { return *made; });
+  const auto lock = state->gate.lock();
+  state->files.pause_for_backup(false);
+  return made;
 }
 
 }  // namespace

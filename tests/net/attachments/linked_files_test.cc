@@ -103,6 +103,7 @@ TEST_F(LinkedFiles, AHubFromABackupWithoutFilesGetsThemFromTheWriter) {
   const std::string reference = ada.keep("tea");
   ASSERT_TRUE(ada.shop.uploaded(patience) && hub.shop.wait_for(ada.shop.version(), patience));
   ASSERT_TRUE(hub.replica.backup(place / "backup.db"));
+  ASSERT_GT(std::filesystem::remove_all(place / "backup.db-files"), 0U);
   hub.node.reset();
   FileNode restored(quick(), {.path = place / "backup.db"});
   ada.start(attached({restored.address()}));

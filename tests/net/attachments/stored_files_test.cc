@@ -303,6 +303,49 @@ TEST_F(StoredFiles, PurgeDeletesWhatIsUnreferencedAndAnHourOldUnlessABackupRuns)
   EXPECT_TRUE(!has("erased") && has("named") && has("young"));
 }
 
+TEST_F(StoredFiles, ABackupHasTheFilesThatWereNotErased) {
+  const std::string erased = attach("erased"), kept = attach("kept"), empty = attach("");
+  ASSERT_TRUE(shop().update([&](Update& tx) { tx.reg("photo").set(erased); }));
+  now += 1s;
+  run();
+  ASSERT_TRUE(shop().update([&](Update& tx) { tx.reg("photo").set(kept + ' ' + empty); }));
+  ASSERT_EQ(code_of(replica->backup(folder / "monday.db")), "ok");
+  Replica restored = Replica::open({.path = folder / "monday.db"}).value();
+  const auto is_there = [&](const std::string& file) {
+    return restored.keyspace("shop").file(file).status().is_readable;
+  };
+  EXPECT_TRUE(is_there(kept) && is_there(empty) && !is_there(erased));
+  EXPECT_TRUE(restored.files().scrub().value().damaged.empty());
+}
+
+TEST_F(StoredFiles, ABackupOfAReplicaInMemoryHasItsFiles) {
+  replica = Replica::open({.files = {.limits = {.disk_free_bytes_min = 0}}}).value();
+  const std::string large(2'500'000, 'x');
+  attach(large);
+  ASSERT_EQ(code_of(replica->checked_backup(folder / "shop.db2")), "ok");
+  replica.reset();
+  EXPECT_EQ(std::filesystem::file_size(folder / "shop.db2-files/" + storage_name(file_of("shop", large))),
+            large.size());
+}
+
+TEST_F(StoredFiles, ABackupFailsWithoutADamagedFileButSavesTheOthers) {
+  attach("tea"), attach("jam"), attach("ham");
+  std::ofstream(path_of("jam")) << "yam";
+  std::filesystem::remove(path_of("ham"));
+  EXPECT_EQ(code_of(replica->backup(folder / "monday.db")), "damaged");
+  const auto is_saved = [&](std::string_view bytes) {
+    return std::filesystem::exists(folder / "monday.db-files/" + storage_name(file_of("shop", bytes)));
+  };
+  EXPECT_TRUE(is_saved("tea") && !is_saved("jam") && !is_saved("ham"));
+}
+
+TEST_F(StoredFiles, ABackupLeavesTheFilesToACallerThatPausesTheirDeletion) {
+  attach("tea");
+  const Subscription paused = replica->files().pause_deletion();
+  ASSERT_TRUE(replica->backup(folder / "monday.db"));
+  EXPECT_FALSE(std::filesystem::exists(folder / "monday.db-files"));
+}
+
 TEST_F(StoredFiles, AMemberInDoubtDeletesNothing) {
   ASSERT_TRUE(replica->add_member(replica->member_id()) && replica->add_member("0123456789abcdef"));
   ASSERT_TRUE(shop().update([](Update& tx) { tx.reg("tea").set(1); }));

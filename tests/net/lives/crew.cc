@@ -224,6 +224,7 @@ bool Crew::back_up(Host& host, const BackupOptions& options) {
   const std::string folder = site_.folder() + "/backup-" + std::to_string(++backups_);
   std::filesystem::create_directories(folder);
   if (!host.call([&](Replica& replica, Node& /*node*/) {
+        const Subscription paused = replica.files().pause_deletion();  // The files are copied below.
         return replica.backup_with(folder + "/replica.db", options);
       }))
     return false;

@@ -258,7 +258,7 @@ test('a reader keeps the last copy of a file after a restore without files, unle
   for (const menu of [shown, cached]) await menu.loaded().then(() => menu.file(photo).fetch());
   assert.deepEqual(await lastCopies(first), []);
   const backup = join(scratchFolder(), 'backup.db');
-  site.hub.command('backup', backup);
+  site.hub.command('backup', backup, '--without-files');
   await site.hub.wipe({ backup });
   for (const db of [first, second]) await db.catchUp({ timeout: 30_000 });
   await assert.rejects(first.logout(), { code: 'unsynced' });

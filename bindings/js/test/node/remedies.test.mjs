@@ -112,7 +112,7 @@ test("files: a viewer's last copy is neither safe nor evicted, until she may wri
   for (const db of [eve, other]) await (await loaded(db, name)).file(photo).fetch();
   await ada.logout();
   const backup = join(scratchFolder(), 'backup.db');
-  site.hub.command('backup', backup);
+  site.hub.command('backup', backup, '--without-files');
   await site.hub.wipe({ backup });
   site.hub.command('restored', '--confirm-roles');
 

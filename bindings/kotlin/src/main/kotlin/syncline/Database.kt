@@ -214,7 +214,7 @@ class Database internal constructor(
     suspend fun setMember(id: String, label: String, isListed: Boolean) =
         replica.direct { Native.sl_member(it, id.utf8(), label.utf8(), if (isListed) 1 else 0) }
 
-    /** Copies the store to a new file, without attached files. Throws before the first sync. */
+    /** Copies the store to a new file, and attached files to `FILE-files`. Throws before the first sync. */
     suspend fun backup(file: File) = replica.direct { Native.sl_backup(it, file.path.utf8()) }
 
     /** With [force], also copies a new store that hasn't received its cluster's data yet. */
