@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <span>
 
+#include "crdt/sequence/index.h"
 #include "sync/attachments/references.h"
+#include "sync/state/keyspace_state.h"
 
 namespace syncline {
 namespace {
@@ -34,12 +36,56 @@ void find_references_across(std::string_view keyspace, const std::string& tail, 
     if (std::find(earlier.begin(), earlier.end(), file) == earlier.end()) found.push_back(file);
 }
 
+// Returns the leaf_prefix() of the text whose characters are on this leaf, or an empty view.
+std::string_view text_of_page(std::string_view leaf) {
+  const std::string_view object = sequence::object_of_page(leaf);
+  return !object.empty() && sequence::type_of(object) == Type::text ? object : std::string_view();
+}
+
 }  // namespace
 
 Result<bool> ReferenceWalk::step(Engine& engine, std::string_view keyspace, std::vector<FileId>& found,
                                  std::size_t leaves_max) {
   const KeyspaceState* const state = engine.find_keyspace(keyspace);
   if (state == nullptr) return false;
+  std::vector<std::string> texts;
+  Result<bool> has_more = read_leaves(engine, *state, found, leaves_max, texts);
+  for (const std::string& text : texts)
+    if (const auto read = read_text(engine, *state, text, found); !read) return tl::unexpected(read.error());
+  return has_more;
+}
+
+Result<void> ReferenceWalk::revisit(Engine& engine, std::string_view keyspace, std::vector<FileId>& found) {
+  const KeyspaceState* const state = engine.find_keyspace(keyspace);
+  if (state == nullptr) return {};
+  if (const std::string_view text = text_of_page(from_); !text.empty())
+    return read_text(engine, *state, text, found);
+  std::vector<std::string> unchanged;
+  const Result<bool> read = read_leaves(engine, *state, found, 2, unchanged);
+  return read ? Result<void>() : tl::unexpected(read.error());
+}
+
+// Each character is a dot, and edits scatter neighbours over pages. Only the index has their order.
+Result<void> ReferenceWalk::read_text(Engine& engine, const KeyspaceState& keyspace, std::string_view text,
+                                      std::vector<FileId>& found) {
+  const Result<const sequence::Index*> index = engine.index(keyspace, text);
+  if (!index) return tl::unexpected(index.error());
+  if ((*index)->size() == 0) return {};
+  const std::size_t before = found.size();
+  find_references(keyspace.name(), text, found);
+  find_references(keyspace.name(), (*index)->text(), found);
+  note_holder(text, std::span(found).subspan(before));
+  return {};
+}
+
+void ReferenceWalk::note_holder(std::string_view name, std::span<const FileId> files) {
+  if (holders_ != nullptr && !files.empty()) holders_->try_emplace(std::string(name), checksum_of(files));
+}
+
+Result<bool> ReferenceWalk::read_leaves(Engine& engine, const KeyspaceState& state,
+                                        std::vector<FileId>& found, std::size_t leaves_max,
+                                        std::vector<std::string>& texts) {
+  const std::string& keyspace = state.name();
   const auto search = [&](const LiveDotView& dot) {
     find_references(keyspace, dot.bytes, found);
     if (!tail_.empty()) find_references_across(keyspace, tail_, dot.bytes, found);
@@ -49,22 +95,26 @@ Result<bool> ReferenceWalk::step(Engine& engine, std::string_view keyspace, std:
   };
   std::optional<std::string> next;
   std::size_t bytes = 0;
-  const Result<void> scanned = engine.scan(*state, from_, [&](std::string_view leaf, std::string_view value) {
+  const Result<void> scanned = engine.scan(state, from_, [&](std::string_view leaf, std::string_view value) {
     if (leaves_max == 0 || bytes >= reference_slice_bytes) {
       next = leaf;
       return false;
     }
     --leaves_max;
     bytes += value.size();
+    if (const std::string_view text = text_of_page(leaf); !text.empty()) {
+      if (text != text_) texts.push_back(text_ = text);
+      tail_.clear();
+      return true;
+    }
     const std::size_t before = found.size();
     find_references(keyspace, leaf, found);  // The element of a set is a part of its leaf's name.
-    engine.for_each_live(*state, value, search);
-    if (holders_ != nullptr && found.size() > before)
-      holders_->try_emplace(std::string(leaf), checksum_of(std::span(found).subspan(before)));
+    engine.for_each_live(state, value, search);
+    note_holder(leaf, std::span(found).subspan(before));
     return true;
   });
   if (!scanned) return tl::unexpected(scanned.error());
-  if (!next && engine.is_unsound(*state))
+  if (!next && engine.is_unsound(state))
     return failure(Errc::damaged, "the data doesn't match its digest, so references to files may be missing");
   if (next) from_ = *next;
   return next.has_value();
@@ -165,12 +215,16 @@ void ReferenceSearch::search_changed(Engine& engine, const std::string& keyspace
     const auto holder = plan.holders.find(leaf);
     return holder != plan.holders.end() ? holder->second : 0;
   };
-  for (; leaves_max > 0 && !leaves.empty(); --leaves_max, leaves.erase(leaves.begin())) {
-    const std::string& leaf = *leaves.begin();
-    const std::uint64_t before = checksum_at(leaf);
-    plan.holders.erase(leaf);
-    if (!ReferenceWalk(leaf, &plan.holders).step(engine, keyspace, found, 2).has_value()) has_failed = true;
-    if (before != 0 && checksum_at(leaf) != before) plan.has_loss = true;
+  for (; leaves_max > 0 && !leaves.empty(); --leaves_max) {
+    const std::string leaf = std::move(leaves.extract(leaves.begin()).value());
+    const std::string_view text = text_of_page(leaf);
+    while (!text.empty() && !leaves.empty() && text_of_page(*leaves.begin()) == text)
+      leaves.erase(leaves.begin());
+    const std::string holder(text.empty() ? leaf : text);
+    const std::uint64_t before = checksum_at(holder);
+    plan.holders.erase(holder);
+    if (!ReferenceWalk(leaf, &plan.holders).revisit(engine, keyspace, found)) has_failed = true;
+    if (before != 0 && checksum_at(holder) != before) plan.has_loss = true;
   }
   if (plan.has_loss && plan.outcome) schedule(keyspace, plan, std::min(plan.due, plan.rests_until));
   if (leaves.empty()) changed_.erase(changed);

@@ -11,6 +11,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -22,12 +23,13 @@
 
 namespace syncline {
 
-// Reads the names of leaves and the payloads of all their live dots, a slice at a time.
+// Reads the names of leaves, the payloads of all their live dots, and whole texts, a slice at a time.
 class ReferenceWalk {
  public:
   static constexpr std::size_t slice_leaves = 512;
 
-  // The leaves that have references, each with a checksum of those.
+  // The leaves and the texts that have references, each with a checksum of those. A text has its
+  // leaf_prefix() as its name.
   using Holders = std::map<std::string, std::uint64_t, std::less<>>;
 
   // Adds the leaves that `holders` lacks, unless that is null.
@@ -36,11 +38,22 @@ class ReferenceWalk {
   // Appends the references of the next leaves. Returns whether there are more leaves. Fails like a read.
   Result<bool> step(Engine& engine, std::string_view keyspace, std::vector<FileId>& found,
                     std::size_t leaves_max = slice_leaves);
+  // Like step(), but reads only the first leaf and the next one, into which a long value may continue. If the
+  // first leaf is a page of a text, reads that text instead, even if the page is gone.
+  Result<void> revisit(Engine& engine, std::string_view keyspace, std::vector<FileId>& found);
 
  private:
+  // Adds the texts that it comes to for the first time to `texts`, and doesn't read them.
+  Result<bool> read_leaves(Engine& engine, const KeyspaceState& state, std::vector<FileId>& found,
+                           std::size_t leaves_max, std::vector<std::string>& texts);
+  Result<void> read_text(Engine& engine, const KeyspaceState& keyspace, std::string_view text,
+                         std::vector<FileId>& found);
+  void note_holder(std::string_view name, std::span<const FileId> files);
+
   std::string from_;
   Holders* holders_;
   std::string tail_;  // The end of the last payload, because a long value continues in the next leaf.
+  std::string text_;  // The last text that the walk came to.
 };
 
 class ReferenceSearch final : public LeafListener {

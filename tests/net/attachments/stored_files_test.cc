@@ -346,6 +346,29 @@ TEST_F(StoredFiles, ABackupLeavesTheFilesToACallerThatPausesTheirDeletion) {
   EXPECT_FALSE(std::filesystem::exists(folder / "monday.db-files"));
 }
 
+TEST_F(StoredFiles, AReferenceInATextKeepsItsFileUntilItIsErased) {
+  const std::string pasted = attach("pasted"), typed = attach("typed");
+  const auto edit = [&](std::size_t at, std::size_t erased, std::string_view inserted) {
+    ASSERT_TRUE(shop().update([&](Update& tx) { tx.at<Text>("note").splice(at, erased, inserted); }));
+  };
+  const auto purged = [&] {
+    now += 2h;
+    run();
+    return replica->purge().value().files_deleted;
+  };
+  edit(0, 0, std::string(230, '.') + "![](" + pasted + ")");  // It lies on two pages.
+  for (std::size_t left = typed.size(); left > 0; --left) edit(0, 0, typed.substr(left - 1, 1));
+  EXPECT_EQ(purged(), 0U);
+  reopen();
+  EXPECT_EQ(replica->files().referenced().value().size(), 2U);
+  EXPECT_EQ(purged(), 0U);
+  edit(0, typed.size(), "");
+  EXPECT_EQ(purged(), 1U);
+  EXPECT_TRUE(has("pasted") && !has("typed"));
+  ASSERT_TRUE(shop().update([](Update& tx) { tx.erase("note"); }));
+  EXPECT_EQ(purged(), 1U);
+}
+
 TEST_F(StoredFiles, AMemberInDoubtDeletesNothing) {
   ASSERT_TRUE(replica->add_member(replica->member_id()) && replica->add_member("0123456789abcdef"));
   ASSERT_TRUE(shop().update([](Update& tx) { tx.reg("tea").set(1); }));
