@@ -6,7 +6,8 @@ import enum
 import functools
 import json
 import sys
-from collections.abc import Callable, Mapping
+from collections import deque
+from collections.abc import Callable, Iterator, Mapping
 from decimal import Decimal
 from typing import Any, TypeVar
 
@@ -65,13 +66,37 @@ def _from_pydantic(model: Any) -> object:
     """Returns the JSON from which the model's class can build it again."""
     try:
         if hasattr(model, "model_dump"):
-            return model.model_dump(mode="json", by_alias=True, round_trip=True)
-        return json.loads(model.json(by_alias=True))
+            stored = model.model_dump(mode="json", by_alias=True, round_trip=True)
+            fields = model.model_dump(round_trip=True, warnings=False)
+        else:
+            stored, fields = json.loads(model.json(by_alias=True)), model.dict()
     except (TypeError, ValueError) as error:
         raise WrongTypeError(
             f"pydantic can't turn a {type(model).__name__} into JSON ({error}): "
             "give it a serializer, or call syncline.register_type()"
         ) from error
+    # A serializer may reveal a secret, so it counts only if the JSON has its mask.
+    secrets = [each for each in _scalars(fields) if hasattr(each, "get_secret_value")]
+    masks = {mask for each in secrets if str(each) for mask in (str(each), "*" * 10)}
+    if masks and not masks.isdisjoint(_scalars(stored)):
+        raise WrongTypeError(
+            f"a {type(model).__name__} has a secret, of which pydantic would store only a mask: "
+            "exclude that field, or give it a serializer that calls get_secret_value()"
+        )
+    return stored
+
+
+def _scalars(value: Any) -> Iterator[Any]:
+    """Yields the keys and values at all depths."""
+    if isinstance(value, Mapping):
+        value = [*value, *value.values()]
+    elif dataclasses.is_dataclass(value) and not isinstance(value, type):
+        value = [getattr(value, field.name) for field in dataclasses.fields(value)]
+    if isinstance(value, (list, tuple, set, frozenset, deque)):
+        for each in value:
+            yield from _scalars(each)
+    else:
+        yield value
 
 
 def _from_numpy(value: Any) -> object:

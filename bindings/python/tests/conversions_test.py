@@ -91,6 +91,32 @@ class Conversions(Case):
             offer.more = object()
             self.assertRaisesRegex(syncline.WrongTypeError, "Offer", self.shop["k"].append, offer)
 
+    @unittest.skipUnless(importlib.util.find_spec("pydantic"), "pydantic isn't installed")
+    def test_a_secret_is_refused_unless_its_model_reveals_or_excludes_it(self):
+        import pydantic.v1
+
+        for module in (pydantic, pydantic.v1):
+
+            class Login(module.BaseModel):
+                secret: object
+
+            for secret in module.SecretStr("tea"), [{"deep": Login(secret=module.SecretBytes(b"tea"))}]:
+                with self.assertRaisesRegex(syncline.WrongTypeError, "get_secret_value"):
+                    self.shop["k"] = Login(secret=secret)
+            self.assertRaises(TypeError, self.shop.__setitem__, "k", {"secret": module.SecretStr("tea")})
+            self.assertNotIn("k", self.shop)
+
+        class Account(pydantic.BaseModel):
+            shown: pydantic.SecretStr
+            hidden: pydantic.SecretStr = pydantic.Field(exclude=True)
+
+            @pydantic.field_serializer("shown", when_used="json")
+            def reveal(self, value):
+                return value.get_secret_value()
+
+        self.shop["k"] = Account(shown="tea", hidden="jam")
+        self.assertEqual(self.shop["k"], {"shown": "tea"})
+
     def query(self, sql):
         with self.db.tables("t", {"keyspaces": "shop", "tables": {"t": {"columns": ["a"]}}}) as tables:
             return tables.query(sql)
