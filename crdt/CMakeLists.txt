@@ -12,7 +12,6 @@ syncline_library(crdt UMBRELLA
     bytes.h
     causal_context.h
     codec.h
-    collecting.h
     compact_counter.h
     counter.h
     counter_logic.h

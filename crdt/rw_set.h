@@ -16,8 +16,8 @@ namespace syncline {
 //   erasure brings him back.
 //
 // Erasing leaves a marker at the element, which beats concurrent inserts. The next insert replaces the
-// marker. It can also be garbage-collected once every copy has it, which a keyspace with members does by
-// itself. If an unknown copy then brings an insert from before the erasure, the element is back.
+// marker. A keyspace never collects markers by itself, because an unknown device may still bring an insert
+// from before the erasure. If you know every copy, collect() removes them.
 //
 // A mutation costs O(log elements). Memory: one dot per element or marker, and one per concurrent mutation
 // until the next.

@@ -277,8 +277,8 @@ class SYNCLINE_EXPORT Keyspace {
   // members, and with `invalid_argument` if there are no members; otherwise like wait_for().
   Result<void> wait_stable(const Version& version, std::chrono::milliseconds timeout) const;
   StabilityReport stability() const;
-  // Removes markers that a type (RwSet) needs only until all members have them. These are the markers of this
-  // replica, and, on the first member of the list, those of writers that are gone. Checks the next
+  // Removes what edits have left in documents, texts and lists, once all members have it. That is the garbage
+  // of this replica, and, on the first member of the list, that of writers that are gone. Checks the next
   // `leaves_max` leaves after those of the last call, and makes an ordinary change. Fails like update(). A
   // replica with links does this by itself; see ReplicaOptions::collect_leaves.
   //

@@ -4,7 +4,6 @@
 #include <span>
 #include <utility>
 
-#include "crdt/collecting.h"
 #include "crdt/counter_logic.h"
 #include "crdt/document/garbage.h"
 #include "crdt/reading.h"
@@ -139,7 +138,6 @@ Result<CollectingWalk::Due> CollectingWalk::next(Engine& engine, const KeyspaceS
       if (entry->is_floor) floors.emplace_back(entry->owner, leaf);
     }
     if (walk_ == Walk::counters) return true;
-    if (is_collectable(leaf, live, stable_, collects)) due.leaves.emplace_back(leaf);
     const auto is_ours = [&](const LiveDotView& each) { return collects(each.dot); };
     if (enclosing_document(leaf) && std::any_of(live.begin(), live.end(), is_ours))
       of_documents.emplace_back(leaf);

@@ -286,82 +286,117 @@ std::size_t leaves(const Keyspace& keyspace, std::string_view key) {
   return (*keyspace.describe(key)).size();
 }
 
-TEST_F(MembersTest, MarkersOfAnRwSetGoOnceAllMembersHaveThem) {
+// Returns the leaves of a key, also those that readers don't see.
+std::size_t stored_leaves(const Keyspace& keyspace, std::string_view key) {
+  std::size_t count = 0;
+  must(keyspace.read(
+      [&](Reader& reader) { reader.scan(Place(key).path(), [&](auto, auto) { return ++count, true; }); }));
+  return count;
+}
+
+// Leaves `count` hidden edits of the writer in the document "order", which the other replica erases
+// meanwhile.
+template <class Clock>
+void hide_edits(Clock& clock, Replica& writer, Replica& eraser, int count) {
+  Keyspace writers = writer.keyspace("shop"), erasers = eraser.keyspace("shop");
+  must(erasers.update([](Update& tx) { tx.doc("order").put("{}"); }));
+  ASSERT_TRUE(Wire(clock, writer, eraser).sync());
+  must(erasers.update([](Update& tx) { tx.erase("order"); }));
+  must(writers.update([&](Update& tx) {
+    for (int i = 0; i < count; ++i) tx.doc("order").at("/" + std::to_string(i)).put("{}");
+  }));
+  ASSERT_TRUE(Wire(clock, writer, eraser).sync());
+}
+
+TEST_F(MembersTest, AnOldInsertOfADeviceLosesAfterAllMembersHaveTheErasure) {
   Replica ada = open(1);
   Replica bob = open(2);
+  Replica device = open(3);
   Keyspace shop = ada.keyspace("shop");
+  const Keyspace other = bob.keyspace("shop");
+  Keyspace offline = device.keyspace("shop");
+  ASSERT_TRUE(offline.update([](Update& tx) { tx.at<RwSet<Value>>("rights").insert("carl"); }));
+  ASSERT_TRUE(shop.update([](Update& tx) { tx.at<RwSet<Value>>("rights").erase("carl"); }));
+  Wire wire(clock, ada, bob);
+  ASSERT_TRUE(ada.add_member(ada.member_id()));
+  ASSERT_TRUE(ada.add_member(bob.member_id()));
+  run({&wire}, 10s);
+  ASSERT_EQ(shop.stable_version(), shop.version());
+  EXPECT_EQ(must(shop.collect()).leaves, 0U);
+  Wire late(clock, bob, device);
+  run({&wire, &late}, 10s);
+  for (const Keyspace& each : {shop, other, offline}) {
+    EXPECT_EQ(each.version(), offline.version());
+    EXPECT_FALSE(*each.at<RwSet<Value>>("rights").contains("carl"));
+  }
+}
+
+TEST_F(MembersTest, GarbageGoesOnceAllMembersHaveIt) {
+  Replica ada = open(1);
+  Replica bob = open(2);
+  hide_edits(clock, ada, bob, 2);
+  const Keyspace shop = ada.keyspace("shop");
   Keyspace other = bob.keyspace("shop");
-  const auto set_of = [](Update& tx) { return tx.at<RwSet<Value>>("rights"); };
-  ASSERT_TRUE(shop.update([&](Update& tx) { set_of(tx).erase("carl"); }));
-  ASSERT_TRUE(
-      shop.update([&](Update& tx) { tx.at<OrMap>("user").at<RwSet<Value>>("rights").erase("dora"); }));
-  ASSERT_TRUE(other.update([&](Update& tx) { set_of(tx).insert("carl"); }));  // Concurrent with the removal.
   Wire wire(clock, ada, bob);
   run({&wire}, 3s);
-  EXPECT_EQ(leaves(shop, "rights"), 2U);  // There are no members, so the marker stays.
+  EXPECT_EQ(stored_leaves(shop, "order"), 2U);  // There are no members, so it stays.
   std::size_t events = 0;
   const auto watch = other.watch("", [&](const EventBatch&) { ++events; });
   ASSERT_TRUE(ada.add_member(ada.member_id()));
   ASSERT_TRUE(ada.add_member(bob.member_id()));
   run({&wire}, 10s);
-  for (const Keyspace& each : {shop, other}) {
-    EXPECT_EQ(leaves(each, "rights"), 0U);
-    EXPECT_EQ(leaves(each, "user"), 0U);
-    EXPECT_FALSE(*each.at<RwSet<Value>>("rights").contains("carl"));
-  }
+  EXPECT_EQ(stored_leaves(shop, "order"), 0U);
   EXPECT_EQ(events, 0U);  // Readers don't notice.
   EXPECT_EQ(shop.digests(), other.digests());
 }
 
-TEST_F(MembersTest, MarkersStayWhileAMemberIsAway) {
+TEST_F(MembersTest, GarbageStaysWhileAMemberIsAway) {
   Replica ada = open(1);
   Replica bob = open(2);
-  Keyspace shop = ada.keyspace("shop");
-  bob.keyspace("shop");
-  Wire wire(clock, ada, bob);
   ASSERT_TRUE(ada.add_member(ada.member_id()));
   ASSERT_TRUE(ada.add_member(bob.member_id()));
   ASSERT_TRUE(ada.add_member(std::string(16, '7'), "on a ship"));
-  ASSERT_TRUE(shop.update([&](Update& tx) { tx.at<RwSet<Value>>("rights").erase("carl"); }));
+  hide_edits(clock, ada, bob, 1);
+  Keyspace shop = ada.keyspace("shop");
+  Wire wire(clock, ada, bob);
   run({&wire}, 10s);
-  EXPECT_EQ(leaves(shop, "rights"), 1U);
+  EXPECT_EQ(stored_leaves(shop, "order"), 1U);
   EXPECT_EQ(must(shop.collect()).leaves, 0U);
   ASSERT_TRUE(ada.remove_member(std::string(16, '7')));
   run({&wire}, 10s);
-  EXPECT_EQ(leaves(shop, "rights"), 0U);
+  EXPECT_EQ(stored_leaves(shop, "order"), 0U);
 }
 
-// The actor that erased an element never writes again, so the first member of the list removes its markers.
-TEST_F(MembersTest, MarkersOfAnActorThatIsGoneAreCollectedByTheFirstMember) {
+// The actor that made the edit never writes again, so the first member of the list removes it.
+TEST_F(MembersTest, GarbageOfAnActorThatIsGoneIsCollectedByTheFirstMember) {
   Replica ada = open(1);
   Replica bob = open(2);
   const Keyspace shop = ada.keyspace("shop");
   bob.keyspace("shop");
   {
     Replica gone = open(3);
-    ASSERT_TRUE(
-        gone.keyspace("shop").update([&](Update& tx) { tx.at<RwSet<Value>>("rights").erase("carl"); }));
-    Wire wire(clock, ada, gone);
-    ASSERT_TRUE(wire.sync());
+    hide_edits(clock, gone, ada, 1);
   }
+  ASSERT_EQ(stored_leaves(shop, "order"), 1U);
   Wire wire(clock, ada, bob);
   ASSERT_TRUE(ada.add_member(ada.member_id()));
   ASSERT_TRUE(ada.add_member(bob.member_id()));
   run({&wire}, 10s);
-  EXPECT_EQ(leaves(shop, "rights"), 0U);
-  EXPECT_EQ(leaves(bob.keyspace("shop"), "rights"), 0U);
+  EXPECT_EQ(stored_leaves(shop, "order"), 0U);
+  EXPECT_EQ(stored_leaves(bob.keyspace("shop"), "order"), 0U);
 }
 
 TEST_F(MembersTest, EachCallToCollectContinuesAfterTheLastLeaf) {
   ReplicaOptions options;
   options.collect_leaves = 0;  // Only the test's own calls collect.
   Replica ada = open_replica(clock, 1, options);
+  Replica bob = open(2);
+  hide_edits(clock, ada, bob, 25);
   Keyspace shop = ada.keyspace("shop");
   ASSERT_TRUE(ada.add_member(ada.member_id()));
   ASSERT_TRUE(shop.update([&](Update& tx) {
     // These aren't removed, and come before the others.
-    for (int i = -12; i < 0; ++i) tx.at<RwSet<Value>>("rights").insert(i);
-    for (int i = 0; i < 25; ++i) tx.at<RwSet<Value>>("rights").erase(i);
+    for (int i = 0; i < 12; ++i) tx.at<RwSet<Value>>("admins").insert(i);
   }));
   EXPECT_EQ(shop.stable_version(), shop.version());
   for (const std::size_t expected : {0U, 8U, 10U, 7U}) {
@@ -370,7 +405,7 @@ TEST_F(MembersTest, EachCallToCollectContinuesAfterTheLastLeaf) {
     EXPECT_EQ(collected->leaves, expected);
     EXPECT_EQ(collected->finished, expected == 7);
   }
-  EXPECT_EQ(leaves(shop, "rights"), 12U);
+  EXPECT_EQ(leaves(shop, "admins"), 12U);
 }
 
 // Two replicas collect the same markers at the same time, which does no harm. An insert that has seen the
@@ -392,7 +427,10 @@ TEST_F(MembersTest, ConcurrentCollectionsAndInsertsConverge) {
   run({wire.get()});
   ASSERT_EQ(shop.stable_version(), shop.version());
   wire.reset();
-  ASSERT_TRUE(shop.collect() && shop.collect() && other.collect() && other.collect());
+  for (Keyspace each : {shop, other}) {
+    const Version stable = each.version();
+    must(each.update([&](Update& tx) { tx.at<RwSet<Value>>("rights").collect(stable); }));
+  }
   ASSERT_TRUE(other.update([&](Update& tx) { tx.at<RwSet<Value>>("rights").insert("dora"); }));
   wire = std::make_unique<Wire>(clock, ada, bob);
   run({wire.get()});
