@@ -40,6 +40,7 @@ syncline_library(store UMBRELLA
   SOURCES
     access/after_lock.cc
     access/after_lock.h
+    access/app_gate.h
     access/fair_lock.cc
     access/fair_lock.h
     access/guarded.h

@@ -146,10 +146,15 @@ inline void add_node_calls(CallTable& table) {
                 "bool"},
                [](const Call& call) { return call.node().bootstrap(); });
   constexpr Parameter patience{"within_ms", Takes::timeout, "5000"};
-  table.answer({"node_stop",
-                "Stops the node. Fails unless a hub has this replica's writes in time.",
-                {node, patience}},
-               [](const Call& call) { return call.node().stop_within(call.duration("within_ms")); });
+  table.answer(
+      {"node_stop",
+       "Stops the node. Fails unless a hub has this replica's writes in time. With `briefly`, waits a "
+       "second, and fails only if the linked hubs lack data of a hub in memory.",
+       {node, patience, {"briefly", Takes::flag, "false"}}},
+      [](const Call& call) {
+        return call.flag("briefly") ? call.node().checked_stop()
+                                    : call.node().stop_within(call.duration("within_ms"));
+      });
   table.answer({"node_leave",
                 "Stops the node for good. Fails if data or a majority would be lost, unless it is forced.",
                 {node, patience, {"force", Takes::flag, "false"}}},

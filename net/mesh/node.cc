@@ -106,9 +106,10 @@ struct Node::Impl final : Dependent, FindingSource {
   Departure::Terms plan_departure(bool leaves, std::chrono::milliseconds timeout, bool awaits_links) const;
   Result<void> check_majorities() const;
   Result<void> hand_over(Departure& departure, std::chrono::milliseconds timeout);
-  void hand_over_briefly(Departure& departure);
+  Departure::Terms plan_brief_departure() const;
+  Result<void> hand_over_briefly(Departure& departure);
+  Result<void> checked_stop();
   void warn_of_leaving(const Result<void>& allowed) const;
-  void warn_of_last_copy() const;
   Result<void> check_may_wait(const std::string& call) const;
   Result<void> stop_within(std::chrono::milliseconds timeout, std::optional<LeaveOptions> leaving);
   std::shared_ptr<UnsentWork> work_to_await(SyncOptions chosen) const {
@@ -165,10 +166,9 @@ struct Node::Impl final : Dependent, FindingSource {
 
   void shut_down() override {
     std::optional<Departure> departure;
-    if (host.is_started() && !has_handed_over) {
-      const auto patience = host.has_own_thread() ? brief_patience : std::chrono::milliseconds(0);
-      hand_over_briefly(departure.emplace(plan_departure(host.leaves(), patience, is_ephemeral)));
-    }
+    if (host.is_started() && !has_handed_over)
+      if (const auto kept = hand_over_briefly(departure.emplace(plan_brief_departure())); !kept)
+        HealthAdmin(*replica()).report_loss(kept.error());
     if (reuses_ids && !has_handed_over) HealthAdmin(*replica()).hand_on_ids();  // The start has failed.
     if (entrance.admission) entrance.admission->stop_grants();
     host.stop(shared_from_this());
@@ -263,8 +263,18 @@ Departure::Terms Node::Impl::plan_departure(bool leaves, std::chrono::millisecon
                                             bool awaits_links) const {
   const bool can_wait = timeout.count() > 0 && !host.is_loop_thread() && !NetworkEvent::is_running_here() &&
                         !mailbox->is_abandoned();
-  return {leaves || is_ephemeral ? Departure::Kind::leave : Departure::Kind::stop, entrance.session.node,
-          keyspaces, awaits_links, can_wait};
+  const bool goes = leaves || is_ephemeral;
+  return {.kind = goes ? Departure::Kind::leave : Departure::Kind::stop,
+          .node = entrance.session.node,
+          .keyspaces = keyspaces,
+          .awaits_links = awaits_links,
+          .can_wait = can_wait,
+          .ends_copy = !goes && !is_device && HealthAdmin(*replica()).is_in_memory()};
+}
+
+Departure::Terms Node::Impl::plan_brief_departure() const {
+  const auto patience = host.has_own_thread() ? brief_patience : std::chrono::milliseconds(0);
+  return plan_departure(host.leaves(), patience, is_ephemeral);
 }
 
 Result<void> Node::Impl::check_majorities() const {
@@ -280,6 +290,7 @@ Result<void> Node::Impl::hand_over(Departure& departure, std::chrono::millisecon
   // Only a member can be removed.
   if (leaves && (is_ephemeral || health.is_in_memory()))
     static_cast<void>(replica()->remove_member(replica()->member_id()));
+  if (is_ephemeral) health.end_writes(entrance.session.node);
   if (departure.terms().can_wait && departure.terms().awaits_links)
     mailbox->post([this] { mesh->hurry(); });
   Result<void> proven =
@@ -294,30 +305,30 @@ void Node::Impl::warn_of_leaving(const Result<void>& allowed) const {
                    {{"detail", allowed.error().detail}});
 }
 
-// Programs stop such replicas on purpose, so this is no error.
-void Node::Impl::warn_of_last_copy() const {
-  const HealthAdmin health(*replica());
-  Departure question({Departure::Kind::question, entrance.session.node, keyspaces, false, false});
-  static_cast<void>(health.decide(question, std::chrono::milliseconds(0)));
-  health.end(question, true);
-  const std::vector<LastCopy>& copies = question.last_copies();
-  if (const auto last = std::ranges::find(copies, LastCopy::Cause::unheld, &LastCopy::cause);
-      last != copies.end())
-    replica()->log(LogLevel::warning,
-                   "the last copy may end with this process: give the replica a path, or set ephemeral",
-                   {{"detail", last->reason}});
-}
-
-void Node::Impl::hand_over_briefly(Departure& departure) {
+// Fails only if a hub's data ends with its process although another hub is linked. Programs stop a lone hub
+// on purpose.
+Result<void> Node::Impl::hand_over_briefly(Departure& departure) {
   const bool is_forced = host.leaves() && !is_ephemeral;
   if (is_forced) warn_of_leaving(check_majorities());
-  const Result<void> sent = hand_over(departure, brief_patience);
-  if (is_forced) return warn_of_leaving(sent);
-  if (sent || sent.error().code == Errc::closed) return;
+  Result<void> sent = hand_over(departure, brief_patience);
+  if (is_forced) warn_of_leaving(sent);
+  if (is_forced || sent || sent.error().code == Errc::closed) return {};
+  const bool is_fleeting = is_ephemeral || HealthAdmin(*replica()).is_in_memory();
+  if (is_fleeting && !is_device && departure.has_hubs()) return sent;
   const bool has_waited_in_vain =
       sent.error().code == Errc::timeout && host.has_own_thread() && !host.is_loop_thread();
-  if (is_ephemeral || (has_waited_in_vain && HealthAdmin(*replica()).is_in_memory()))
+  if (is_ephemeral || (has_waited_in_vain && is_fleeting))
     replica()->log(LogLevel::warning, "changes may end with this process", {{"detail", sent.error().detail}});
+  return {};
+}
+
+Result<void> Node::Impl::checked_stop() {
+  if (!check_outside() || has_handed_over) return stop(), Result<void>();
+  Departure departure(plan_brief_departure());
+  Result<void> kept = hand_over_briefly(departure);
+  stop();
+  HealthAdmin(*replica()).end(departure, false);
+  return kept;
 }
 
 // Without `leaving`, the node only stops.
@@ -336,7 +347,6 @@ Result<void> Node::Impl::stop_within(std::chrono::milliseconds timeout, std::opt
   if (done) done = overrule(hand_over(departure, timeout));
   if (done && leaving) host.leave();
   const HealthAdmin health(*replica());
-  if (done && departure.terms().kind == Departure::Kind::stop && health.is_in_memory()) warn_of_last_copy();
   stop();
   if (outside) health.end(departure, false);
   return done;
@@ -344,6 +354,11 @@ Result<void> Node::Impl::stop_within(std::chrono::milliseconds timeout, std::opt
 
 void Node::stop() {
   if (impl_) impl_->stop();
+}
+
+Result<void> Node::checked_stop() {
+  return Dependent::ended(impl_.get()) ? Result<void>()
+                                       : Dependent::with(impl_, std::mem_fn(&Impl::checked_stop));
 }
 
 void Node::leave() {

@@ -1,6 +1,7 @@
 #include "store/access/replica_log.h"
 
 #include <algorithm>
+#include <cstdio>
 
 #include "store/access/guarded.h"
 #include "store/system/thread.h"
@@ -147,6 +148,11 @@ void ReplicaLog::write_now(LogLevel level, std::string_view text, const Fields& 
   const std::function<void()> post = kept_.size() == 1 ? post_ : nullptr;
   lock.unlock();
   if (post) post();
+}
+
+void ReplicaLog::write_or_print(const std::string& text, const std::string& detail) const {
+  if (hook_) return write_now(LogLevel::error, text, {{"detail", detail}});
+  std::fputs(("syncline: " + text + ": " + detail + "\n").c_str(), stderr);
 }
 
 void ReplicaLog::use_executor(std::function<void()> post) {

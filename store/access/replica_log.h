@@ -41,6 +41,8 @@ class ReplicaLog {
   // ---- without the lock, on any thread ----
   // Like call_hook(), but keeps the line for the executor, if there is one.
   void write_now(LogLevel level, std::string_view text, const Fields& fields) const;
+  // Like write_now() for an error, but prints it to stderr if there is no hook.
+  void write_or_print(const std::string& text, const std::string& detail) const;
   // Calls the hook with one line. Drops what the hook throws.
   void call_hook(LogLevel level, std::string_view text, const Fields& fields) const;
   // Makes write_now() keep its lines, and call `post` so that write_kept() follows. An empty function ends

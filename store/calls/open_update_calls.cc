@@ -32,6 +32,7 @@ class OpenUpdate::Writing {
   Result<void> open() {
     const auto access = slot_.enter(turn_.lock());
     if (!access) return turn_.fail(access.error());
+    if (const auto refused = committer_.app_gate().write_refusal(slot_.name)) return turn_.fail(*refused);
     if (token_) repeated_ = updater_.repeated(*access, slot_, *token_);
     if (!repeated_)
       if (const auto refused = committer_.update_refusal(*access, slot_.keyspace(*access)))

@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "absl/functional/function_ref.h"
+#include "store/access/app_gate.h"
 #include "store/access/read_access.h"
 #include "store/access/replica_log.h"
 #include "store/access/timekeeper.h"
@@ -129,6 +130,7 @@ class Committer {
   // Like refusal(), for an update that may turn out to free room. Call screen_update() before its commit.
   // Most updates needn't wait until all logs are loaded.
   std::optional<Error> update_refusal(const WriteAccess& access, const KeyspaceState& keyspace);
+  AppGate& app_gate() { return app_gate_; }
   // Fails the transaction if the disk is full, unless it only removes data.
   void screen_update(Transaction& transaction);
   // Makes the next refusal() ask the store, because there may be room now.
@@ -218,6 +220,7 @@ class Committer {
   RecordWriter writer_;
   KnownCluster cluster_;
   DiskWait disk_wait_;
+  AppGate app_gate_;
 };
 
 }  // namespace syncline

@@ -64,6 +64,8 @@ void KeyspaceSweep::run(const SweepRound& round) {
     witnessed_ = {};
   }
   if (swept || swept.error().code == Errc::closed) return report_.error.reset();  // It was just dropped.
+  // An instance leaves the keys to the others while it doesn't serve its app.
+  if (round.is_ephemeral && swept.error().code == Errc::no_peer) return report_.error.reset();
   if (!report_.error)
     round.replica.log(LogLevel::warning, "expired keys can't be erased",
                       {{"keyspace", report_.keyspace}, {"detail", swept.error().detail}});

@@ -58,6 +58,7 @@ bool Departure::counts(const Parts& parts, const std::string& keyspace) const {
   if (keyspace == members_keyspace) return terms_.kind != Kind::stop && (engine.is_hub() || has_own_writes);
   if (!has_delivery(keyspace)) return false;
   if (!terms_.keyspaces.empty() && std::ranges::count(terms_.keyspaces, keyspace) == 0) return false;
+  if (terms_.ends_copy) return true;
   return terms_.kind != Kind::stop || (has_own_writes && !is_agreed(keyspace));
 }
 
@@ -134,8 +135,9 @@ bool Departure::rests_on_last_words(const Parts& parts, const std::string& keysp
 void Departure::judge(const Parts& parts, const std::string& keyspace, Goal& goal) {
   Engine& engine = parts.access.engine();
   const KeyspaceState* const state = engine.find_keyspace(keyspace);
-  const bool is_done = state == nullptr ||
-                       (!proof_ && (goal.best == Heir::heir || engine.pending(*state) == 0)) ||
+  const bool needs_all = terms_.ends_copy && has_hubs();
+  const auto has_no_work = [&] { return !needs_all && (is_agreed(keyspace) || engine.pending(*state) == 0); };
+  const bool is_done = state == nullptr || (!proof_ && (goal.best == Heir::heir || has_no_work())) ||
                        rests_on_last_words(parts, keyspace, goal.version);
   goal = {.version = std::move(goal.version),
           .best = is_done ? Heir::heir : Heir::absent,
@@ -143,13 +145,20 @@ void Departure::judge(const Parts& parts, const std::string& keyspace, Goal& goa
           .was_last = goal.was_last};
   if (is_done) return;
   bool has_straggler = false;
+  bool may_be_alone = false;
   for (Hub& peer : hubs_.all()) {
     Session& hub = peer.session();
-    const Heir found = proof_ ? proof_->judge(parts.access, peer.link(), keyspace, goal.version)
-                              : CopyProof::reach(parts.access, hub, keyspace, goal.version);
+    Heir found = proof_ ? proof_->judge(parts.access, peer.link(), keyspace, goal.version)
+                        : CopyProof::reach(parts.access, hub, keyspace, goal.version);
+    if (needs_all && found == Heir::heir && parts.files.has_files(keyspace, true)) found = Heir::lacks_files;
     if (found == Heir::behind || found == Heir::unanswered) {
       has_straggler = has_straggler || !peer.is_silent;
       if (peer.probes() < probes_max && !peer.awaits_probe()) peer.probe();
+    }
+    // A hub that has just stopped may still have a link here. So only one that answers fails the stop.
+    if (needs_all && found == Heir::absent) {
+      if (peer.probes() == 0) peer.probe();
+      may_be_alone = may_be_alone || (peer.awaits_probe() && !peer.is_silent);
     }
     if (found == Heir::refuses)
       goal.refusal = LinkPoint::refusal_of_hub(hub, keyspace).value_or(Obstacle::no_access);
@@ -168,7 +177,7 @@ void Departure::judge(const Parts& parts, const std::string& keyspace, Goal& goa
   goal.may_arrive = goal.best > Heir::refuses || expects_hub;
   goal.was_last = goal.was_last || !goal.may_arrive;
   goal.is_awaited = goal.best == Heir::heir ? has_straggler && hands_over(parts)
-                                            : goal.may_arrive || terms_.awaits_successor;
+                                            : goal.may_arrive || terms_.awaits_successor || may_be_alone;
 }
 
 bool Departure::review(const Parts& parts, bool only_awaited) {
@@ -176,6 +185,7 @@ bool Departure::review(const Parts& parts, bool only_awaited) {
     return !link.error && link.session->is_to_hub() && (!terms_.node || link.own_node == *terms_.node);
   });
   for (Hub& hub : hubs_.all()) hub.listen(parts.access.now().monotonic);
+  has_hubs_ = !std::ranges::all_of(hubs_.all(), says_it_leaves);
   bool waits = false;
   for (auto& [name, goal] : goals_) {
     if (goal.is_awaited || !only_awaited) judge(parts, name, goal);

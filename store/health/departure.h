@@ -32,7 +32,7 @@ namespace syncline {
 class SYNCLINE_EXPORT Departure {
  public:
   enum class Kind : std::uint8_t {
-    stop,      // The replica keeps its copy. So a hub only has to acknowledge its own writes.
+    stop,      // A hub only has to acknowledge the replica's own writes; but see `ends_copy`.
     leave,     // The copy goes. A hub also tells its peers, and waits for each linked hub that lacks data.
     question,  // Needs the proof of `leave`, but tells no peer, and the replica stays.
   };
@@ -43,6 +43,8 @@ class SYNCLINE_EXPORT Departure {
     bool awaits_links = true;              // It is worth waiting for a hub that has no link now.
     bool can_wait = true;                  // Otherwise, what the hubs said last must do.
     bool awaits_successor = false;         // It is worth waiting for a hub that doesn't exist yet.
+    // For `stop` of a hub in memory: while hubs are linked, they must also have the data of other writers.
+    bool ends_copy = false;
   };
   struct Parts {
     const WriteAccess& access;
@@ -68,6 +70,8 @@ class SYNCLINE_EXPORT Departure {
   // Ends the questions. If the replica `stays`, tells its peers so. Wake the links afterwards.
   void end(const Parts& parts, bool stays);
 
+  // Returns whether a hub that stays was linked at the last look.
+  bool has_hubs() const { return has_hubs_; }
   // Returns what decide() has found.
   const std::vector<LastCopy>& last_copies() const { return last_copies_; }
   // Succeeds if there are no last_copies(). Fails with `timeout` if a known hub may still take them, with
@@ -111,6 +115,7 @@ class SYNCLINE_EXPORT Departure {
   std::optional<CopyProof> proof_;  // From the first look on, unless the replica keeps its copy.
   std::map<std::string, Goal> goals_;
   QuestionTable<Hub> hubs_;  // Those that were linked at the last review.
+  bool has_hubs_ = false;
   std::vector<LastCopy> last_copies_;
   Result<void> verdict_;
 };

@@ -159,6 +159,10 @@ class SYNCLINE_EXPORT HealthAdmin {
   // Begins or ends a pause in which the app's keyspaces take nothing from peers. A hub that leaves must not
   // acknowledge a change that it won't hand over.
   void pause_intake(bool is_paused) const;
+  // Refuses the app's updates until a new transport begins, unless another one is running.
+  void end_writes(const NodeName& node) const;
+  // Reports why a stop without a result has failed; see Node::stop().
+  void report_loss(const Error& why) const;
   // Like the functions of these types.
   bool look(Departure& departure) const;
   void end(Departure& departure, bool stays) const;

@@ -64,6 +64,8 @@ Result<Version> create_on_trial(WriteAccess access, Committer& committer, SlotTa
   if (change.token)
     if (auto repeated = repeated_since_drop(access, links, name, *change.token)) return *std::move(repeated);
   if (const auto refused = committer.refusal(access)) return tl::unexpected(*refused);
+  if (const auto refused = committer.app_gate().write_refusal(name); refused && !change.is_seed)
+    return tl::unexpected(*refused);
   const auto keyspace = access.engine().begin_trial(name);
   if (!keyspace) return tl::unexpected(keyspace.error());
   std::optional<KeyspaceTrial> trial(std::in_place, access, keyspaces, links, name);

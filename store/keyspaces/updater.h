@@ -64,6 +64,9 @@ class Updater {
   }
   // Runs `write`, and applies what it wrote.
   [[gnu::always_inline]] Result<Version> run(const WriteAccess& access, KeyspaceSlot& slot, Write write) {
+    if (!committer_.app_gate().is_open())
+      if (auto refused = committer_.app_gate().write_refusal(slot.name))
+        return tl::unexpected(*std::move(refused));
     const bool is_partial = lacks_data(access, slot);
     Transaction transaction = begin(access, slot);
     write_inside(access, transaction, write);

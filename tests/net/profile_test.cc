@@ -5,6 +5,7 @@
 
 #include <future>
 
+#include "store/gathered_counter.h"
 #include "tests/net/fixture.h"
 #include "tests/net/raw_peer.h"
 #include "tests/support/folder.h"
@@ -62,6 +63,61 @@ TEST(Profile, AStopEndsTheWaitAndTheNodesThreadCannotBlock) {
   auto waiting = wait_async(instance.node, patience);
   instance.node.stop();
   EXPECT_THAT(text_of(waiting.get()), StartsWith("closed"));
+}
+
+Result<Version> visit(Replica& replica) {
+  return replica.keyspace("edge").update([](Update& tx) { tx.counter("visits").add(1); });
+}
+
+TEST(Profile, AStoppedInstanceTakesNoWritesUntilItHasANewNode) {
+  const Folder folder;
+  ServiceInstance instance = start_instance(joining({})).value();
+  ASSERT_TRUE(instance.node.bootstrap().value());
+  GatheredCounter gathered(instance.replica.keyspace("edge"), "visits", 1h);
+  ASSERT_TRUE(gathered.add(1) && gathered.add(1));
+  instance.node.stop();
+  EXPECT_EQ(visit(instance.replica).error().code, Errc::no_peer);
+  EXPECT_THAT(text_of(gathered.add(1)), HasSubstr("start a new node"));
+  EXPECT_FALSE(instance.replica.check_ready());
+  EXPECT_EQ(instance.replica.keyspace("edge").counter("visits").total(), 2);
+  EXPECT_EQ(text_of(instance.replica.backup(folder / "last.db")), "ok");
+
+  const Node again = Node::start(instance.replica, instance_options(joining({})).node).value();
+  EXPECT_TRUE(visit(instance.replica));
+}
+
+TEST(Stop, OfAHubInMemoryFailsIfTheLinkedHubLacksWhatAnotherWrote) {
+  Peer old(quick());
+  old.replica.keyspace("edge");
+  {
+    Peer writer(quick({old.address()}));
+    ASSERT_TRUE(visit(writer.replica) && writer.node->wait_until_synced(patience));
+    writer.node->leave();
+  }
+  Peer heir(quick({old.address()}));
+  ASSERT_TRUE(heir.node->wait_until_synced(patience));
+  EXPECT_THAT(text_of(old.node->stop_within(patience)), AllOf(StartsWith("no_peer"), HasSubstr("\"edge\"")));
+
+  old.start(quick({heir.address()}));
+  ASSERT_TRUE(old.node->wait_until_synced(patience));
+  old.node->stop();
+  EXPECT_EQ(old.log.count(LogLevel::error, "data ends with this process"), 1U);
+
+  heir.replica.keyspace("edge");
+  old.start(quick({heir.address()}));
+  ASSERT_TRUE(old.node->wait_until_synced(patience));
+  EXPECT_EQ(text_of(old.node->checked_stop()), "ok");
+}
+
+TEST(Stop, WithoutALogPrintsTheLoss) {
+  Replica old = Replica::open().value();
+  ASSERT_TRUE(visit(old));
+  Node node = Node::start(old, quick()).value();
+  const Peer heir(quick({node.address()}));
+  ASSERT_TRUE(node.wait_until_synced_with(patience, {.strict = false}));
+  testing::internal::CaptureStderr();
+  node.stop();
+  EXPECT_THAT(testing::internal::GetCapturedStderr(), StartsWith("syncline: data ends with this process"));
 }
 
 TEST(Readiness, EndsForANewReplicaWhoseNodeHasFailedToStart) {

@@ -6,7 +6,7 @@ from typing import Any
 
 from . import _native
 from ._calls import Encoded, call, call_async, flag, in_ms, integer, named, watch
-from ._errors import TimedOutError
+from ._errors import ClosedError, TimedOutError
 from ._library import close_and_wait
 from ._records import NodeEvent, NodeInfo, node_event_of, node_info_of
 from ._streams import Mailbox, Stream
@@ -94,10 +94,16 @@ class Node:
         return int(call(self._handle, "node_erase_by", name=name, keyspace=keyspace))
 
     def stop(self, timeout: float | None = None) -> None:
-        """Stops the node. With a timeout, raises afterwards unless a hub has this replica's writes."""
+        """Stops the node. A hub in memory raises afterwards if its linked hubs lack some of its data.
+
+        With a timeout, any node raises afterwards unless a hub has this replica's writes.
+        """
         try:
             if timeout is not None:
                 call(self._handle, "node_stop", within_ms=in_ms(timeout))
+            else:
+                with contextlib.suppress(ClosedError):
+                    call(self._handle, "node_stop", briefly=flag(True))
         finally:
             close_and_wait(self._handle)
 

@@ -90,6 +90,15 @@ class Health(Case):
         node.wait_ready(PATIENCE)
         self.assertRaisesRegex(syncline.StorageError, "in use", syncline.open, "own.db")
 
+    def test_a_plain_stop_raises_if_the_linked_hub_lacks_the_data_of_a_hub_in_memory(self):
+        old, new = self.open(), self.open()
+        old.keyspace("tenant/42")["name"] = "Tea shop"
+        old.start_node(listen="127.0.0.1:0").stop()
+        seed = old.start_node(listen="127.0.0.1:0")
+        new.start_node(listen="127.0.0.1:0", join=seed.address).wait_synced(PATIENCE)
+        self.assertRaisesRegex(syncline.NoPeerError, "tenant/42", seed.stop)
+        seed.stop()
+
     def test_an_ephemeral_node_leaves_with_its_writes_delivered_or_says_why_not(self):
         seed = self.db.start_node(listen="127.0.0.1:0")
         instance = self.open()

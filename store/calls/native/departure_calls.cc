@@ -85,6 +85,18 @@ Result<void> HealthAdmin::check_majorities(bool ends_membership) const {
   });
 }
 
+void HealthAdmin::end_writes(const NodeName& node) const {
+  write_gathered(state_);
+  const auto lock = state_->gate.lock();
+  if (lock.is_open() && state_->health->transports().size() == 1 &&
+      state_->health->transports().contains(node))
+    state_->committer.app_gate().handle_stop();
+}
+
+void HealthAdmin::report_loss(const Error& why) const {
+  state_->log.write_or_print("data ends with this process", why.detail);
+}
+
 bool HealthAdmin::look(Departure& departure) const {
   write_gathered(state_);
   CallTurn turn(state_);

@@ -15,7 +15,7 @@ GatheredCounter::GatheredCounter(Keyspace keyspace, std::string_view key, std::c
 [[gnu::flatten]] Result<void> GatheredCounter::add(std::int64_t amount) {
   constexpr std::int64_t gathered_max = 1'000'000;  // No sum of such amounts overflows within a window.
   if (!sum_->is_writable() || amount > gathered_max || amount < -gathered_max || !sum_->slot().is_found() ||
-      keyspace_.state_->gate.is_barred())
+      keyspace_.state_->gate.is_barred() || !keyspace_.state_->committer.app_gate().is_open())
     return add_at_once(amount);
   if (sum_->add(amount)) return {};
   return keyspace_.state_->gathered.add(sum_);

@@ -112,6 +112,8 @@ Result<void> Replica::check_ready() {
   if (HealthAdmin(*this).is_joining())
     return failure(Errc::no_peer, "this new replica hasn't received its cluster's data yet");
   if (auto lock = state_->gate.lock(); lock.is_open()) {
+    if (auto refused = state_->committer.app_gate().write_refusal())
+      return tl::unexpected(*std::move(refused));
     if (auto started = state_->health->check_transport(); !started) return started;
     if (const auto names = state_->file.withheld(lock.open_access().engine()); !names.empty())
       return failure(Errc::damaged,
@@ -184,6 +186,7 @@ void HealthAdmin::begin_transport(const NodeName& node, Surroundings around, boo
     ReplicaHealth& health = *turn->health;
     health.joining().handle_transport(around, is_new);
     health.doubts().handle_transport(is_new);
+    turn->committer.app_gate().handle_start();
     health.set_surroundings(node, std::move(around), access->now());
   }
   turn.finish();

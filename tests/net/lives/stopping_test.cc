@@ -203,15 +203,14 @@ TEST_F(Stopping, APlainStopWaitsForNoSuccessor) {
   EXPECT_THAT(last.warnings, HasSubstr("changes may end with this process"));
 }
 
-TEST_F(Stopping, AHubInMemoryWarnsOnlyOfTheLastCopy) {
+TEST_F(Stopping, AHubInMemoryStopsQuietlyWithAnHeirOrAlone) {
   ProfileOptions options = instance();
   options.node.ephemeral = false;
   Pod& writer = begin_cluster(options);
   Pod& reader = join(options);
   EXPECT_EQ(stop(writer), "ok");
-  EXPECT_THAT(writer.warnings, testing::Not(HasSubstr("last copy")));
   EXPECT_EQ(stop(reader), "ok");
-  EXPECT_THAT(reader.warnings, HasSubstr("the last copy may end with this process"));
+  EXPECT_THAT(writer.warnings + reader.warnings, testing::Not(HasSubstr("with this process")));
 }
 
 // ---- hubs that don't answer ----
