@@ -690,9 +690,9 @@ void sl_node_stop(sl_node* node);
 // Returns a JSON object with the node's own "address" and its "peers". Each peer has "address", "name",
 // "connected", "encrypted", "in_sync", "lacks_changes" and "last_error".
 sl_code sl_node_peers(sl_node* node, sl_bytes* json);
-// Waits until a peer is connected, and all connected peers are in sync. Fails with sl_timeout. A keyspace
-// that a peer lacks or denies doesn't count, even if changes wait in it. For that, make the call "node_wait"
-// with "strict".
+// Waits until a peer is connected, and all connected peers are in sync. Each own change and each unsent
+// file must reach a peer. Fails with sl_timeout, and with sl_denied if the hubs deny that work. The call
+// "node_wait" with "strict": false leaves out files, and keyspaces that the peers lack or deny.
 sl_code sl_node_wait(sl_node* node, uint32_t timeout_ms);
 // Gives the device of a user a new token, such as a JWT. Doesn't wait for hubs: "last_error" shows a refusal.
 sl_code sl_node_log_in(sl_node* node, sl_text token);

@@ -1302,8 +1302,11 @@ paths:
           schema: {type: string}
         - name: strict
           in: query
-          description: Changes that a hub refuses, or that no peer takes, keep `mark_reached` false.
-          schema: {$ref: '#/components/schemas/Flag'}
+          description: >-
+            By default, own changes and files that no peer takes keep `mark_reached` false, except on
+            the only hub of a cluster. `false` turns that off. With `true` or without a value, they
+            count on each hub, and so does the refused work of its devices.
+          schema: {type: string, enum: ['', 'true', '1', 'false']}
       responses:
         '200':
           description: The status.

@@ -99,7 +99,7 @@ inline void add_node_calls(CallTable& table) {
   table.wait(
       {"node_wait",
        "Waits until this replica and its peers have exchanged what they had at the call.",
-       {node, {"strict", Takes::flag, "false"}}},
+       {node, {"strict", Takes::flag, "true"}}},
       [](const Call& call) {
         return call.node().wait_until_synced_with(call.timeout(), {call.flag("strict")});
       },

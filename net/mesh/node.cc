@@ -524,7 +524,7 @@ Result<void> Node::set_tags(const NodeTags& tags) {
 bool Node::is_attaching() const { return Dependent::find(impl_) && impl_->board->is_attaching(); }
 
 Result<void> Node::wait_until_synced(std::chrono::milliseconds timeout) {
-  return wait_until_synced_with(timeout, {.strict = false});
+  return wait_until_synced_with(timeout, {});
 }
 
 Result<void> Node::wait_until_synced_with(std::chrono::milliseconds timeout, SyncOptions options) {

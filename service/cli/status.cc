@@ -111,10 +111,11 @@ std::string status_text(const CommandLine& line, const Json& status) {
 
 // Asks for the status at a mark. Clears the mark if the daemon is too old to know marks.
 Json status_at(Client& client, const CommandLine& line, std::string& mark) {
+  Fields query = with_options({{"mark", mark}}, line, {"prefix", "strict"});
+  if (line.has("no-strict") && !query.emplace("strict", "false").second)
+    throw invalid("give only one of --strict and --no-strict");
   try {
-    if (!mark.empty())
-      return client.ask(
-          {Client::Method::get, "/v1/status", with_options({{"mark", mark}}, line, {"prefix", "strict"})});
+    if (!mark.empty()) return client.ask({Client::Method::get, "/v1/status", query});
   } catch (const std::runtime_error& error) {
     if (std::string_view(error.what()).find("no parameter \"mark\"") == std::string_view::npos) throw;
     mark.clear();

@@ -160,14 +160,26 @@ bool Health::is_equal() const {
   const auto is_here = [&](const std::string& name) {
     return daemon_.replica.find_keyspace(name).has_value();
   };
+  const std::shared_ptr<UnsentWork> work = call_.has("mark") ? work_of_mark() : nullptr;
   return !diagnosis_.facts().is_joining && !is_attaching() &&
          std::ranges::none_of(diagnosis_.unheld(), is_here) && reservation().empty() &&
-         std::ranges::all_of(survey_.peers, has_all);
+         std::ranges::all_of(survey_.peers, has_all) &&
+         (!work || HealthAdmin(daemon_.replica).has_arrived(*work));
+}
+
+Health::Strictness Health::strictness() const {
+  const std::optional<std::string> word = call_.request.parameter("strict");
+  if (!word) return Strictness::own_work;
+  if (word == "false") return Strictness::none;
+  if (word->empty() || word == "true" || word == "1") return Strictness::all_work;
+  throw invalid(fmt::format("strict takes true or false, not \"{}\"", *word));
 }
 
 // The library uses the terms under its lock, where the caller's rights can't be looked up.
 PointTerms Health::terms_of_mark() const {
-  PointTerms terms{.counts = std::not_fn(has_votes), .excuses_refusals = !call_.has("strict")};
+  // On a hub, the refused work is that of its devices.
+  const Strictness needed = diagnosis_.facts().is_hub ? Strictness::all_work : Strictness::own_work;
+  PointTerms terms{.counts = std::not_fn(has_votes), .excuses_refusals = strictness() < needed};
   if (!call_.has("prefix") && !call_.caller.proof.rules.is_limited()) return terms;
   std::vector<std::string> names = daemon_.replica.keyspaces();
   names.emplace_back(members_keyspace);
@@ -177,9 +189,13 @@ PointTerms Health::terms_of_mark() const {
   return terms;
 }
 
-// Returns null unless the mark is strict, and covers any keyspace.
+// Returns null unless the mark covers any own work. The only hub of a cluster has delivered its own.
 std::shared_ptr<UnsentWork> Health::work_of_mark() const {
-  if (!call_.has("strict")) return nullptr;
+  const auto is_other_hub = [this](const Survey::Peer& peer) {
+    return peer.link.role != PeerState::Role::device && !is_excused(peer);
+  };
+  const bool is_only_hub = diagnosis_.facts().is_hub && std::ranges::none_of(survey_.peers, is_other_hub);
+  if (strictness() < (is_only_hub ? Strictness::all_work : Strictness::own_work)) return nullptr;
   std::vector<std::string> names = call_.readable(daemon_.replica.keyspaces());
   return names.empty() ? nullptr : std::make_shared<UnsentWork>(std::move(names));
 }
@@ -187,16 +203,25 @@ std::shared_ptr<UnsentWork> Health::work_of_mark() const {
 Result<void> Health::check_mark() const {
   const std::string mark = call_.required("mark");
   if (mark.empty() || mark.size() > Marks::id_bytes_max) throw invalid("a mark has 1 to 64 bytes");
-  const std::string id = fmt::format("{} {} {} {}{}", call_.caller.proof.name, call_.has("strict"),
+  const std::string id = fmt::format("{} {} {} {}{}", call_.caller.proof.name, static_cast<int>(strictness()),
                                      mark.size(), mark, call_.request.parameter("prefix").value_or(""));
   // A user's marks must not wake the devices of others.
   const bool is_user = call_.caller.is_user();
   Marks& marks = is_user ? daemon_.marks_of_users : daemon_.marks;
   const SyncScope::Asks asks = is_user ? SyncScope::Asks::hubs : SyncScope::Asks::all_peers;
+  const auto is_missed = [this](const Survey::Peer& peer) {
+    return peer.overall.state == Standing::State::away && std::ranges::count(indirect_, peer.address) == 0 &&
+           !is_excused(peer);
+  };
   if (auto synced = marks.check(
           id, daemon_.replica, {.asks = asks, .terms = terms_of_mark(), .needs_peer = false}, work_of_mark());
-      !synced)
-    return synced;
+      !synced) {
+    // Without a link, the absent peer is the reason why own work waits.
+    const auto missed = std::ranges::find_if(survey_.peers, is_missed);
+    if (diagnosis_.facts().has_links || missed == survey_.peers.end() || synced.error().code != Errc::timeout)
+      return synced;
+    return failure(Errc::timeout, peer_text(*missed, daemon_.replica.now().wall));
+  }
   // Maintenance must not go on to the next hub while a voter is about to return.
   if (auto seated = is_user ? Result<void>() : VoterAdmin(daemon_.replica).check_seats(); !seated)
     return seated;
@@ -206,19 +231,17 @@ Result<void> Health::check_mark() const {
           Errc::timeout,
           fmt::format("a voter of \"{}\" runs without its vote: see syncline doctor", report.keyspace()));
   // Unlike the library, a hub also answers for the changes of its devices.
-  if (call_.has("strict") && !survey_.refused_work.empty())
+  const bool covers_all = strictness() == Strictness::all_work;
+  if (covers_all && !survey_.refused_work.empty())
     return failure(Errc::timeout, refusal_text(survey_.refused_work.front()));
-  if (call_.has("strict") && !diagnosis_.undelivered().empty())
+  if (covers_all && !diagnosis_.undelivered().empty())
     return failure(Errc::timeout, refusal_text(diagnosis_.undelivered().front()));
-  for (const Survey::Peer& peer : survey_.peers) {
-    const bool is_away = peer.overall.state == Standing::State::away &&
-                         std::ranges::count(indirect_, peer.address) == 0 && !is_excused(peer);
-    if (is_away || !peer.stalls.empty())
+  for (const Survey::Peer& peer : survey_.peers)
+    if (is_missed(peer) || !peer.stalls.empty())
       return failure(Errc::timeout, peer_text(peer, daemon_.replica.now().wall));
-  }
   for (const std::string& name : diagnosis_.unheld()) {
     const auto keyspace = daemon_.replica.find_keyspace(name);
-    if (keyspace && (call_.has("strict") || keyspace->delivery().obstacle != Obstacle::no_access))
+    if (keyspace && (covers_all || keyspace->delivery().obstacle != Obstacle::no_access))
       return failure(Errc::timeout, fmt::format("no connected hub replicates \"{}\"", name));
   }
   const std::string why = reservation();

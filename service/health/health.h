@@ -36,7 +36,7 @@ class Health {
   // Returns whether all peers have equal data, and all hubs equal files.
   bool is_equal() const;
   // Like Node::wait_until_synced() since the request's mark. Also needs each known hub, and the attached
-  // files. Excuses refused work and own changes that no peer takes, unless the request is strict.
+  // files. The parameter `strict` says which work counts that is refused, or that no peer takes.
   Result<void> check_mark() const;
   // Returns one sentence about the peers.
   std::string summary() const;
@@ -52,6 +52,10 @@ class Health {
   const FilesReport& files() const { return files_; }
 
  private:
+  // Which refused or unsent work keeps a mark from being reached. `all_work` includes that of devices.
+  enum class Strictness : std::uint8_t { none, own_work, all_work };
+
+  Strictness strictness() const;
   // Adds a check with the library's findings about it, and with the daemon's own ones, which get this code.
   void add(Claim claim, std::vector<Remark> own = {}, std::string_view code = {});
   void check_bridges();

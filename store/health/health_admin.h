@@ -150,6 +150,8 @@ class SYNCLINE_EXPORT HealthAdmin {
   // Looks at a point once. Fails like SyncPoint::why_not(), and like UnsentWork::why_not() if there is
   // `unsent`.
   Result<void> check(SyncPoint& point, UnsentWork* unsent = nullptr) const;
+  // Looks at the work once, and asks no peer.
+  bool has_arrived(UnsentWork& work) const;
   // Waits while that may help, and then calls Departure::decide(). Without time, it only looks.
   Result<void> decide(Departure& departure, std::chrono::milliseconds timeout) const;
   // Like decide(), and returns Departure::verdict().

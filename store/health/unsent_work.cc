@@ -8,8 +8,44 @@
 
 namespace syncline {
 
+void UnsentWork::note_files(const WriteAccess& access, FileConnector& files,
+                            const std::vector<std::string>& names) {
+  if (files.exchange() == nullptr) return;
+  files.catch_up(access);
+  const FileExchange& exchange = *files.exchange();
+  for (const std::string& name : names)
+    for (const AttachmentStatus& each :
+         access.engine().is_hub() ? exchange.list(name) : exchange.unsent(name))
+      files_.push_back(each.file);
+}
+
+// A device's file must reach a hub. A hub's file must reach a second one, if a linked hub has the keyspace.
+std::optional<Error> UnsentWork::why_not_files(const WriteAccess& access, const Links& links,
+                                               const FileConnector& files) {
+  const FileExchange* const exchange = files.exchange();
+  const auto waits = [&](const FileId& file) {
+    const std::optional<FileRecord> record = exchange->record(file);
+    const AttachmentStatus status = exchange->status(file);
+    if (!record || record->is_dropped || status.is_erased) return false;
+    if (!access.engine().is_hub()) return record->copies == 0;
+    return status.is_readable && !status.is_unreferenced && !record->is_safe &&
+           std::ranges::any_of(links.all(), [&](const auto& link) {
+             return link->session && link->session->is_to_hub() && link->session->peer_lists(file.keyspace);
+           });
+  };
+  while (exchange != nullptr && !files_.empty() && !waits(files_.back())) files_.pop_back();
+  if (exchange == nullptr || files_.empty()) return std::nullopt;
+  const AttachmentStatus status = exchange->status(files_.back());
+  if (status.state == AttachmentState::refused || status.obstacle == FileObstacle::older_hub)
+    return Error{Errc::denied, fmt::format("an attached file of \"{}\" can't be sent: {}",
+                                           status.file.keyspace, file_error(status.obstacle).detail)};
+  return Error{Errc::timeout,
+               fmt::format("no {}hub has an attached file of \"{}\" yet: wait longer, or see the findings",
+                           access.engine().is_hub() ? "other " : "", status.file.keyspace)};
+}
+
 std::optional<Error> UnsentWork::why_not(const WriteAccess& access, const Links& links,
-                                         const AsideList& aside) {
+                                         const AsideList& aside, FileConnector& files) {
   Engine& engine = access.engine();
   const auto delivery_in = [&](const std::string& name) {
     const KeyspaceState* const keyspace = engine.find_keyspace(name);
@@ -18,7 +54,9 @@ std::optional<Error> UnsentWork::why_not(const WriteAccess& access, const Links&
   if (!goals_) {
     goals_.emplace();
     set_aside_ = aside.count(engine).value_or(0);
-    for (const std::string& name : keyspaces_.empty() ? engine.keyspace_names() : keyspaces_)
+    const std::vector<std::string> names = keyspaces_.empty() ? engine.keyspace_names() : keyspaces_;
+    note_files(access, files, names);
+    for (const std::string& name : names)
       if (has_delivery(name) && delivery_in(name).waiting > 0)
         goals_->emplace(name, engine.version(*engine.find_keyspace(name)));
   }
@@ -43,7 +81,7 @@ std::optional<Error> UnsentWork::why_not(const WriteAccess& access, const Links&
                   fmt::format("no peer has the changes in \"{}\": connect a hub that replicates it", name)};
     goal = std::next(goal);
   }
-  return why;
+  return why ? why : why_not_files(access, links, files);
 }
 
 }  // namespace syncline

@@ -1,5 +1,5 @@
-// What a strict wait adds to a SyncPoint: the own changes that waited at the call must reach a peer, also in
-// a keyspace that no link shares.
+// What a strict wait adds to a SyncPoint: the own changes and the files that waited at the call must reach a
+// peer, also in a keyspace that no link shares.
 //
 // Internal to the library. Look at it under the replica's lock. It may be destroyed anywhere.
 #pragma once
@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "store/access/read_access.h"
+#include "store/attachments/file_connector.h"
 #include "store/commit/aside_list.h"
 #include "store/links/links.h"
 
@@ -22,13 +23,19 @@ class UnsentWork {
   // Without `keyspaces`, all count.
   explicit UnsentWork(std::vector<std::string> keyspaces = {}) : keyspaces_(std::move(keyspaces)) {}
 
-  // Returns nothing once the changes have arrived, `denied` if the hubs refuse some, and otherwise `timeout`.
-  // The first look notes the changes.
-  std::optional<Error> why_not(const WriteAccess& access, const Links& links, const AsideList& aside);
+  // Returns nothing once the work has arrived, `denied` if the hubs refuse some, and otherwise `timeout`. The
+  // first look notes the work. Wake the links afterwards.
+  std::optional<Error> why_not(const WriteAccess& access, const Links& links, const AsideList& aside,
+                               FileConnector& files);
 
  private:
+  void note_files(const WriteAccess& access, FileConnector& files, const std::vector<std::string>& names);
+  std::optional<Error> why_not_files(const WriteAccess& access, const Links& links,
+                                     const FileConnector& files);
+
   std::vector<std::string> keyspaces_;
   std::optional<std::map<std::string, Version>> goals_;
+  std::vector<FileId> files_;
   std::size_t set_aside_ = 0;  // The number of items at the first look.
 };
 

@@ -57,15 +57,15 @@ TEST_F(Operating, AHubIsSyncedAndReadyAndMissesItsPeer) {
     const auto order = shop.doc("order/7").json().value();
     std::cout << order.value_or("no order") << '\n';  // Prints: {"status":"open"}
   }
+  const auto exchanged = node.wait_until_synced_with(1min, {.strict = false});
+  if (!exchanged) std::cerr << to_string(exchanged.error()) << '\n';
   const auto only_here = replica.last_copies(1min).value();
   for (const syncline::LastCopy& each : only_here) std::cerr << each.reason << '\n';
   if (only_here.empty()) std::cout << "Safe to delete.\n";  // Prints: Safe to delete.
-  const auto delivered = node.wait_until_synced_with(1min, {.strict = true});
-  if (!delivered) std::cerr << to_string(delivered.error()) << '\n';
   if (const auto ready = replica.check_ready(); !ready) {
     std::cerr << "unavailable: " << ready.error().detail << '\n';
   }
-  EXPECT_TRUE(delivered);
+  EXPECT_TRUE(exchanged);
   EXPECT_TRUE(replica.check_ready());
 
   a.node.reset();

@@ -349,7 +349,8 @@ TEST(Ephemeral, NamesTheFilesThatNoHubTakes) {
   Peer instance(folder / "instance.db");
   instance.start(ephemeral({node.address()}));
   instance.put("photo", instance.shop.attach("a photo", "image/png").value());
-  ASSERT_TRUE(instance.node->wait_until_synced(patience));
+  ASSERT_TRUE(instance.node->wait_until_synced_with(patience, {.strict = false}));
+  EXPECT_THAT(instance.node->wait_until_synced(0ms).error().detail, HasSubstr("attached file of \"shop\""));
   const Result<void> stopped = instance.node->stop_within(0ms);
   ASSERT_FALSE(stopped);
   EXPECT_THAT(to_string(stopped.error()), HasSubstr("attached files in \"shop\""));

@@ -53,7 +53,7 @@ class Devices(SecuredCase):
     def test_both_sides_report_the_work_of_a_device_without_access(self) -> None:
         self.set_policy("ada shop write", self.office)
         self.ada.cli("put", "payroll", "k", "1")
-        self.assertRegex(self.ada.cli("status", "--wait-equal", "50s"), "error: .*payroll")
+        self.assertRegex(self.ada.cli("status", "--wait-equal", "50s", "--no-strict"), "error: .*payroll")
         self.set_policy("ada * none", self.office)
         eventually(lambda: answer_of(self.office, "status")["peers"] == [])
         self.ada.cli("put", "shop", "late", "1")

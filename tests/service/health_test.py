@@ -380,8 +380,11 @@ class Reports(Case):
         bob = hub.device("bob")
         bob.cli("put", "secrets", "k", "1")
         eventually(lambda: "refuses" in findings(hub) and "refuses" in findings(bob))
+        hub.cli("status", "--wait-equal", "50s")
+        for patience in "0s", "2s":
+            bob.cli("status", "--wait-equal", patience, status=1)
         for daemon in hub, bob:
-            daemon.cli("status", "--wait-equal", "50s")
+            daemon.cli("status", "--wait-equal", "50s", "--no-strict")
             strict = daemon.cli("status", "--wait-equal", "2s", "--strict", status=1)
             self.assertIn("The wait has failed", strict)
 

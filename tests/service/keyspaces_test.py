@@ -267,7 +267,8 @@ class Misspelt(Case):
         a.cli("status", "--wait-equal", "50s", "--strict")
         eventually(lambda: syncline("--data", b.folder, "drop", "shop", "--really", "shop").returncode == 0)
         a.cli("put", "shop", "k", "2")
-        a.cli("status", "--wait-equal", "50s")
+        a.cli("status", "--wait-equal", "50s", "--no-strict")
+        a.cli("status", "--wait-equal", "1s", status=1)
         a.cli("status", "--wait-equal", "50s", "--strict", "--prefix", "other")
 
         def cause():

@@ -98,8 +98,10 @@ class Procedures(SecuredCase):
         hub.start()
         for device in self.devices:
             eventually(lambda: "refuse" in str(answer_of(device, "doctor")["findings"]))
+            device.cli("status", "--wait-equal", "1s", status=1)
+        wait = "status", "--wait-equal", "50s", "--no-strict"
         for each in self.everybody():
-            eventually(lambda: "refuse" in each.cli("status", "--wait-equal", "50s").partition("error:")[2])
+            eventually(lambda: "refuse" in each.cli(*wait).partition("error:")[2])
         return hub
 
     def test_monitor_back_up_drop_and_purge(self) -> None:

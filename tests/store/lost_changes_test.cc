@@ -179,8 +179,8 @@ TEST_F(DeviceAndHub, OnlyAStrictWaitFailsForChangesInADeniedKeyspace) {
   EXPECT_TRUE(device->wait_until_synced_with(0ms, {.strict = true}));
   must(device->keyspace("denied").update([](Update& tx) { tx.reg("order").set(1); }));
   run(6s);
-  EXPECT_TRUE(device->wait_until_synced(0ms));
-  EXPECT_EQ(code_of(device->wait_until_synced_with(0ms, {.strict = true})), "denied");
+  EXPECT_TRUE(device->wait_until_synced_with(0ms, {.strict = false}));
+  EXPECT_EQ(code_of(device->wait_until_synced(0ms)), "denied");
 }
 
 TEST_F(DeviceAndHub, AHubIsNoLongerInSyncOnceADeviceHasMore) {

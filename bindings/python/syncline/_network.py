@@ -40,15 +40,15 @@ class Node:
         """Replaces the tags of this node. Raises LimitError for more than 16 tags or 512 bytes."""
         call(self._handle, "node_set_tags", tags=Encoded(encode_json(dict(tags))))
 
-    def wait_synced(self, timeout: float | None = None, *, strict: bool = False) -> None:
+    def wait_synced(self, timeout: float | None = None, *, strict: bool = True) -> None:
         """Waits until this replica and its connected peers have exchanged what they had at the call.
 
-        A keyspace that a peer lacks or denies counts only with `strict`. Refused changes in it then raise
-        DeniedError.
+        Raises DeniedError if the hubs deny a keyspace with own changes, or refuse a file. With
+        `strict=False`, attached files don't count, and neither do keyspaces that the peers lack or deny.
         """
         call(self._handle, "node_wait", timeout_ms=in_ms(timeout), strict=flag(strict))
 
-    async def wait_synced_async(self, timeout: float | None = None, *, strict: bool = False) -> None:
+    async def wait_synced_async(self, timeout: float | None = None, *, strict: bool = True) -> None:
         await call_async(self._handle, "node_wait", timeout_ms=in_ms(timeout), strict=flag(strict))
 
     def wait_ready(self, timeout: float | None = None) -> None:

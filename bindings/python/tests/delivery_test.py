@@ -106,9 +106,9 @@ class Delivery(Case):
         node.wait_synced(PATIENCE, strict=True)
         self.assertEqual(self.db.last_copies(PATIENCE), [])
         self.db.keyspace("orders")["order/1"] = "tea"
-        node.wait_synced(PATIENCE)
-        self.assertRaises(syncline.DeniedError, node.wait_synced, PATIENCE, strict=True)
-        self.assertRaises(syncline.DeniedError, asyncio.run, node.wait_synced_async(PATIENCE, strict=True))
+        node.wait_synced(PATIENCE, strict=False)
+        self.assertRaises(syncline.DeniedError, node.wait_synced, PATIENCE)
+        self.assertRaises(syncline.DeniedError, asyncio.run, node.wait_synced_async(PATIENCE))
         [copy] = asyncio.run(self.db.last_copies_async(PATIENCE))
         self.assertEqual((copy.keyspace, copy.cause), ("orders", "refused"))
         node.leave(PATIENCE, force=True)

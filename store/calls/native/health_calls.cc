@@ -32,10 +32,10 @@ std::optional<Error> why_not_synced(SyncPoint& point, ReplicaHealth& health) {
 
 // A refusal counts only once the point is reached, because it may be from an earlier link.
 std::optional<Error> why_not_delivered(SyncPoint& point, UnsentWork* unsent, const WriteAccess& access,
-                                       ReplicaHealth& health, const AsideList& aside) {
+                                       ReplicaHealth& health, const AsideList& aside, FileConnector& files) {
   std::optional<Error> why = why_not_synced(point, health);
   if (unsent == nullptr) return why;
-  std::optional<Error> undelivered = unsent->why_not(access, health.sync_facts().links, aside);
+  std::optional<Error> undelivered = unsent->why_not(access, health.sync_facts().links, aside, files);
   return why ? why : undelivered;
 }
 
@@ -89,11 +89,11 @@ std::shared_ptr<UnsentWork> work_to_await(SyncOptions options) {
 // ---- the public calls ----
 
 Result<void> Replica::wait_until_synced(std::chrono::milliseconds timeout) {
-  return HealthAdmin(*this).wait({}, timeout);
+  return wait_until_synced_with(timeout, {});
 }
 
 PendingCall Replica::wait_until_synced_async(std::chrono::milliseconds timeout, Completion<void> done) {
-  return HealthAdmin(*this).wait_async({}, timeout, std::move(done));
+  return wait_until_synced_with_async(timeout, {}, std::move(done));
 }
 
 Result<void> Replica::wait_until_synced_with(std::chrono::milliseconds timeout, SyncOptions options) {
@@ -259,7 +259,7 @@ Result<void> HealthAdmin::wait(SyncScope scope, std::chrono::milliseconds timeou
   if (timeout.count() <= 0) scope.asks = SyncScope::Asks::nobody;
   const auto point = std::make_shared<SyncPoint>(std::move(scope), std::move(earlier));
   const auto look = [&](const WriteAccess& access) {
-    return why_not_delivered(*point, unsent.get(), access, *state_->health, state_->aside);
+    return why_not_delivered(*point, unsent.get(), access, *state_->health, state_->aside, state_->files);
   };
   Result<void> synced = state_->notifier.wait({nullptr, AwaitedState::Trigger::peers, look}, timeout);
   if (synced) return state_->gathered.take_loss();
@@ -278,7 +278,8 @@ PendingCall HealthAdmin::wait_async(SyncScope scope, std::chrono::milliseconds t
   promise->post([state = state_] { write_gathered(state); });
   const auto look = [point = std::make_shared<SyncPoint>(std::move(scope)), promise, unsent,
                      state = state_.get()](const WriteAccess& access) {
-    std::optional<Error> why = why_not_delivered(*point, unsent.get(), access, *state->health, state->aside);
+    std::optional<Error> why =
+        why_not_delivered(*point, unsent.get(), access, *state->health, state->aside, state->files);
     if (const Result<void> kept = why ? Result<void>() : state->gathered.take_loss(); !kept)
       why = kept.error();
     // A host that sleeps until its deadline doesn't see what the thread of a transport has done.
@@ -295,8 +296,14 @@ Result<void> HealthAdmin::check(SyncPoint& point, UnsentWork* unsent) const {
   CallTurn turn(state_);
   if (!turn.is_open()) return turn.fail(turn.lock().refusal());
   const std::optional<Error> why =
-      why_not_delivered(point, unsent, turn.open_access(), *turn->health, turn->aside);
+      why_not_delivered(point, unsent, turn.open_access(), *turn->health, turn->aside, turn->files);
   return why ? turn.fail(*why) : turn.finish(Result<void>());
+}
+
+bool HealthAdmin::has_arrived(UnsentWork& work) const {
+  CallTurn turn(state_);
+  return turn.finish(turn.is_open() &&
+                     !work.why_not(turn.open_access(), turn->links, turn->aside, turn->files));
 }
 
 void HealthAdmin::pause_intake(bool is_paused) const {

@@ -13,6 +13,16 @@ void expect_to_pass(std::string_view story) {
     ADD_FAILURE() << each.check << " fails " << each.detail;
 }
 
+// ---- what the defaults promise ----
+
+TEST(Stories, ThePlainWaitCoversUnsentWork) {
+  for (const char* const work : {"order", "tenant", "file"})
+    expect_to_pass(
+        fmt::format("set options defaults; set links certificates; start a lasting; start b device; settle; "
+                    "throttle b 2000; deliver b {0}; start c lasting; settle; throttle a 2000; deliver a {0}",
+                    work));
+}
+
 // ---- how a replica begins ----
 
 TEST(Stories, ARefusedHubBeginsNoCluster) {

@@ -18,10 +18,10 @@ class Node private constructor(private val replica: Replica, id: Long) {
     /** Replaces the tags of this node. Throws for more than 16 tags or 512 bytes. */
     suspend fun setTags(tags: Map<String, String>): Unit = replica.call("node_set_tags", node, "tags" to tags)
 
-    /** Waits until this replica and its peers have exchanged what they had at the call. Covers no files. */
+    /** Waits until this replica and its peers have exchanged what they had. Throws if the hubs deny own work. */
     suspend fun awaitSynced(): Unit = replica.await("node_wait", node, FOREVER)
 
-    /** Like [awaitSynced]. If it is [strict], it throws for unsent changes in a keyspace that the hubs deny. */
+    /** Like [awaitSynced]. Unless it is [strict], it leaves out files, and keyspaces that the hubs lack or deny. */
     suspend fun awaitSynced(strict: Boolean): Unit = replica.await("node_wait", node, "strict" to strict, FOREVER)
 
     /** Waits until the replica has its cluster's data. After [withinMillis], throws what is missing. */

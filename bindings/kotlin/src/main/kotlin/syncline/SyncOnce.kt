@@ -64,7 +64,7 @@ internal class SyncOnce(private val db: Database, private val node: Node, privat
     /** Waits until nothing more can travel. Returns true if everything has. */
     private suspend fun transferAll(): Boolean {
         node.reconnect()
-        node.awaitSynced()
+        node.awaitSynced(strict = false)
         val settled = db.deliveriesFlow().firstOrNull { all -> all.all { it.state in STUCK || hasArrived(it) } }
         return settled?.map { transferFiles(it) && hasArrived(it) }?.all { it } ?: false
     }
