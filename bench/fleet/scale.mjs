@@ -56,8 +56,10 @@ async function startHub(folder, ports, transport) {
   const words = `serve --data hub --http 127.0.0.1:${ports.websocket}
     ${tls} --rules rules.json
     --jwt-keys keys.json --jwt-issuer bench --jwt-audience bench --log-level error`;
-  const hub = new Child(path.resolve(build, 'service/syncline'), words.split(/\s+/), folder);
+  const program = path.resolve(build, 'service/syncline');
+  const hub = new Child(program, words.split(/\s+/), folder);
   await hub.line();
+  execFileSync(program, ['--data', 'hub', 'bootstrap'], { cwd: folder });
   return hub;
 }
 

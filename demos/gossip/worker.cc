@@ -226,6 +226,8 @@ class Worker {
     auto node = start_node(*replica_, node_options(*setup), setup->web);
     if (!node) return tl::unexpected(node.error());
     node_ = node->node;
+    if (setup->attach.empty())
+      static_cast<void>(node_->bootstrap());  // Each run of the demo is a new cluster.
     channel_.send(MessageWriter(MessageKind::ready).text(node_->address()).text(node->dashboard).take());
     return {};
   }

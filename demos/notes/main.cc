@@ -100,6 +100,7 @@ int run(const Options& options) {
   Notebook notebook(replica->keyspace("notes"), [&random] { return std::uint64_t{random()}; });
   auto node = syncline::Node::start(*replica, options.node);
   if (!node) return complain(syncline::to_string(node.error()), 1);
+  if (options.node.join.empty()) static_cast<void>(node->bootstrap());  // The first notebook of a group.
   if (terminal.interactive())
     print(fmt::format("{}; listening on {}; type help", options.path, node->address()));
   Shell shell(notebook, *node, print);

@@ -82,6 +82,7 @@ Result<void> edit(syncline::Replica& replica, syncline::Keyspace keyspace, Optio
   options.node.backoff_max = std::chrono::seconds(1);  // A person waits for the link to come back.
   auto node = syncline::Node::start(replica, options.node);
   if (!node) return tl::unexpected(node.error());
+  if (options.node.join.empty()) static_cast<void>(node->bootstrap());  // The first pad of a group.
   Network network(*node);
   const auto terminal = Terminal::open();
   if (!terminal)

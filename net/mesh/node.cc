@@ -193,8 +193,10 @@ Result<Node> Node::start(Replica& replica, NodeOptions options) {
 }
 
 Result<Node> Entrance::start_node(Replica& replica, NodeOptions options) {
-  const bool expects_data = !options.join.empty() || !options.attach.empty() || options.bootstrap_after;
   const SharedReplica shared(replica);
+  const bool expects_data =
+      !options.join.empty() || !options.attach.empty() || options.bootstrap_after ||
+      (needs_bootstrap(options) && !shared.ended() && !HealthAdmin(*shared).is_in_memory());
   auto impl = checked(std::move(options)).and_then([&](NodeOptions good) {
     return Dependent::launch<Node::Impl>(shared, std::move(good));
   });
@@ -222,6 +224,7 @@ Result<void> Node::Impl::start() {
   const HealthAdmin health(*replica());
   is_ephemeral = options.ephemeral = options.ephemeral || health.is_ephemeral();
   if (is_ephemeral) host.leave();
+  if (needs_bootstrap(options) && !health.is_in_memory()) options.bootstrap_after = NodeOptions::never;
   expects_successors = is_ephemeral && may_get_successor(options);
 
   // A node that can't start must not bind the replica to its cluster. So the node first opens its address...

@@ -18,6 +18,16 @@ Result<NodeOptions> checked(NodeOptions options);
 Result<void> check_rules_bind(const NodeOptions& options);
 // Reads the files of the options' security. Returns null if links need no TLS.
 Result<std::shared_ptr<const TlsContext>> read_security(const NodeOptions& options);
+
+// Returns whether these are the options of a lasting hub that is set up for other machines or for users. With
+// an empty store, such a hub can't tell a new cluster from a lost disk, so `bootstrap_after` is `never` for
+// it.
+inline bool needs_bootstrap(const NodeOptions& options) {
+  const Security& security = options.security;
+  return !options.bootstrap_after && !options.ephemeral && options.attach.empty() &&
+         (security.enabled() || security.takes_logins() || !security.tokens.empty() ||
+          options.insecure_plaintext);
+}
 // Returns whether links to other machines are allowed, because they are encrypted or plaintext is allowed.
 inline bool may_leave_machine(const NodeOptions& options) {
   return options.security.enabled() || options.insecure_plaintext;

@@ -19,10 +19,6 @@ bool is_only_absent(const AddressBook::Entry& entry) {
   return entry.last_error.empty() || entry.fault <= LinkFault::silent;
 }
 
-bool has_unknown_name(const AddressBook::Entry& entry) {
-  return !entry.last_error.empty() && entry.fault == LinkFault::unknown_name;
-}
-
 }  // namespace
 
 Topology::Topology(const NodeId& node, std::string address, const NodeOptions& options, std::uint16_t port)
@@ -144,17 +140,6 @@ bool Topology::owes_visit(Milliseconds now) const {
   });
 }
 
-// The pods of a StatefulSet all have the same options, and get their names only after the first is ready.
-bool Topology::is_founder(const LinkPeers& links) const {
-  if (options_.join.empty() || !links.hubs().empty()) return false;
-  const auto& known = book_.entries();
-  const auto first = known.find(shortest_form(options_.join.front()).value_or(""));
-  return first != known.end() && first->second.self && !balancers_.is_untried(first->first) &&
-         std::all_of(known.begin(), known.end(), [](const auto& one) {
-           return one.second.self || (!one.second.node && has_unknown_name(one.second));
-         });
-}
-
 Surroundings Topology::first_surroundings() const {
   Surroundings around{.is_attaching = is_device(),
                       .bootstrap_after = is_device() ? std::nullopt : options_.bootstrap_after,
@@ -169,8 +154,7 @@ Surroundings Topology::first_surroundings() const {
 
 Surroundings Topology::surroundings(const LinkPeers& links) const {
   const MetHubs::View view = view_of(links);
-  Surroundings around{.is_founder = is_founder(links),
-                      .is_attaching = is_attaching(links),
+  Surroundings around{.is_attaching = is_attaching(links),
                       .bootstrap_after = is_device() ? std::nullopt : options_.bootstrap_after,
                       .lacks_names = !unresolved_.empty(),
                       .refusal = refusal(links),

@@ -177,7 +177,6 @@ class Topology {
   static bool has_tenant(const AddressBook::Entry& entry, const LinkPeers& links);
   static bool is_linked(const std::string& address, const AddressBook::Entry& entry, const LinkPeers& links);
   bool is_former(const AddressBook::Entry& entry, const LinkPeers& links) const;
-  bool is_founder(const LinkPeers& links) const;
   bool is_kin(const std::optional<KeyspacePrefixes>& prefixes) const;
   bool may_dial(const std::string& address, const AddressBook::Entry& entry, const LinkPeers& links) const;
   void meet(const std::string& address, const LinkPeer& peer, bool reached, Milliseconds now);

@@ -12,6 +12,7 @@
 #include <filesystem>
 #include <thread>
 
+#include "net/peers/check_options.h"
 #include "service/access/peer_port.h"
 #include "service/bridges/idle_options.h"
 #include "service/cli/attachments/file_options.h"
@@ -217,6 +218,14 @@ int run_config_check(const CommandLine& line) {
     text +=
         "info: with tokens and no secret, this daemon opens no port for peers, and doesn't start if its "
         "store knows another hub\n";
+  // Such a hub has begun its cluster by itself under 0.8, and wouldn't do so again.
+  const std::string store = options.folder + "/replica.db";
+  NodeOptions node = options.node;
+  if (!options.logins.providers.empty()) node.security.jwt.issuer = options.logins.providers.front().issuer;
+  if (needs_bootstrap(node) && std::filesystem::exists(store) && !std::filesystem::exists(store + "-joined"))
+    text +=
+        "info: without bootstrap-after, this hub isn't ready while its store is empty. If the whole cluster "
+        "is new or empty, run once: syncline bootstrap\n";
   for (const std::string& warning : *warnings) text += "warning: " + printable(warning) + "\n";
   return show(line,
               {{"file", file}, {"valid", true}, {"overruled", line.overruled()}, {"warnings", *warnings}},

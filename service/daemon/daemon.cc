@@ -5,6 +5,7 @@
 #include <fstream>
 
 #include "net/admission/entrance.h"
+#include "net/peers/check_options.h"
 #include "service/daemon/restore_steps.h"
 #include "store/access/interruption.h"
 #include "store/health/departure.h"
@@ -173,6 +174,9 @@ void Daemon::log_lost_roles() const {
 NodeOptions Daemon::node_options() const {
   NodeOptions of_node = options.node;
   if (!only_gate_takes_tokens(options)) return of_node;
+  // The node won't see the logins. That of --dev is no sign of data that must last.
+  if (needs_bootstrap(of_node) && !options.dev && !HealthAdmin(replica).is_in_memory())
+    of_node.bootstrap_after = NodeOptions::never;
   Security& security = of_node.security;
   security.tokens.clear();
   security.policy.clear();

@@ -60,13 +60,12 @@ bool Joining::has_data(Millis now) const {
   return now >= *whole_since_ + dial_patience || !(is_dialling || offers_.has(Offer::unknown));
 }
 
-// Returns whether no hub is left that could have the rest. Without `bootstrap_after`, silent hubs don't
-// count.
+// Returns whether no hub is left that could have the rest.
 bool Joining::has_all_parts() const {
   const bool has_part = offers_.has(Offer::part);
   if (expects_data() || !(has_part || offers_.has(Offer::opened))) return false;
   if (!engine_.is_hub() || transports_.empty()) return has_part;
-  return offers_.is_introduced() && (unanswered().empty() || (has_part && !around().bootstrap_after));
+  return offers_.is_introduced() && unanswered().empty();
 }
 
 bool Joining::expects_data() const {
@@ -84,7 +83,7 @@ Joining::State Joining::assess(Millis now) {
   if (around().is_stopping) return State::loading;
   if (std::ranges::any_of(transports_, is_refused)) return State::refused;
   const std::optional<Millis> after = around().bootstrap_after;
-  if (!after) return waits_for_seeds(now) ? State::awaits_seeds : State::agreeing;
+  if (!after) return unanswered().empty() ? State::agreeing : State::awaits_seeds;
   if (after == Millis::max()) return State::awaits_operator;
   if (!has_looked_for(*after, now)) return State::looking;
   if (is_outnumbered()) return State::awaits_seeds;
@@ -107,22 +106,8 @@ bool Joining::is_outnumbered() const {
   return silent > offers_.count(Offer::fellow) + 1;
 }
 
-// A hub that stays down may have the cluster's data. So only as many new hubs may go on without it.
-bool Joining::waits_for_seeds(Millis now) {
-  std::size_t missing = 0;
-  for (const auto& [node, each] : transports_) missing += each.is_founder ? 0 : each.unanswered.size();
-  const std::size_t present =
-      offers_.count(Offer::fellow) + (any_transport(transports_, &Surroundings::is_seed) ? 1 : 0);
-  if (missing == 0 || (present < missing && !offers_.has(Offer::opened) && !offers_.has(Offer::unproven))) {
-    search_.outnumbers_since.reset();
-    return missing > 0;
-  }
-  if (!search_.outnumbers_since) search_.outnumbers_since = now;
-  return now - *search_.outnumbers_since < around().seed_patience;
-}
-
 // Devices may have outlived all hubs, and one whose link breaks may come back. But none may hold this hub up
-// for longer than a silent seed.
+// for ever.
 bool Joining::waits_for_devices(Millis now) {
   if (!search_.gathers_since) {
     search_.gathers_since = now;
@@ -136,7 +121,7 @@ bool Joining::waits_for_devices(Millis now) {
   const PointTerms terms{.counts = std::not_fn(has_votes), .excuses_refusals = true, .only_receives = true};
   search_.devices.forget_if(
       [&](AskedPeer& device) { return !device.has_failed() && !device.shortfall(terms); });
-  return !search_.devices.all().empty() && now - *search_.gathers_since < around().seed_patience;
+  return !search_.devices.all().empty() && now - *search_.gathers_since < device_patience;
 }
 
 // A write before the hubs have answered would cost a new id.

@@ -74,13 +74,13 @@ class Joining {
   static constexpr Millis look_pause_max{5'000};
   // How long a replica that has the data of one hub still waits for first dials. Those hubs may have more.
   static constexpr Millis dial_patience{1'000};
+  // How long a hub takes the data of its devices, before it begins a cluster.
+  static constexpr Millis device_patience{60'000};
 
   // The progress of a hub that finds no data. Data or a refusal starts it again.
   struct Search {
     Millis looked{0};                   // The time with good evidence.
     std::optional<Millis> looked_at{};  // Nothing if the evidence was bad at the last look.
-    std::optional<Millis>
-        outnumbers_since{};  // Since when the new hubs have been as many as the silent ones.
     std::optional<Millis> gathers_since{};
     QuestionTable<> devices{};  // Those whose data hasn't arrived.
     bool has_met_device = false;
@@ -94,7 +94,6 @@ class Joining {
   State assess(Millis now);
   bool has_looked_for(Millis time, Millis now);
   bool is_outnumbered() const;
-  bool waits_for_seeds(Millis now);
   bool waits_for_devices(Millis now);
   bool waits_for_ids(Millis now);
   const Surroundings& around() const { return transports_.begin()->second; }

@@ -27,12 +27,9 @@ struct RefusedLink {
 
 struct Surroundings {
   // ---- for the first sync ----
-  // The first address that this hub joins is its own, and the other names don't exist.
-  bool is_founder = false;
   bool is_seed = false;  // One of the addresses that it joins is its own.
   // The hubs without a link that may have the cluster's data, by their addresses.
   std::vector<std::string> unanswered{};
-  std::chrono::milliseconds seed_patience{60'000};  // See NodeOptions.
   // It dials a hub for the first time. For a device, only the hubs of the groups that it needs count.
   bool is_attaching = false;
   std::optional<std::chrono::milliseconds> bootstrap_after{};  // See NodeOptions. Nothing on a device.

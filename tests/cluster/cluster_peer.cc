@@ -149,8 +149,9 @@ int run(const std::vector<std::string>& arguments) {
   auto replica = Replica::open(replica_options);
   if (!replica) return complain(to_string(replica.error()));
   Keyspace keyspace = replica->keyspace("names");
-  const auto node = Node::start(*replica, node_options);
+  auto node = Node::start(*replica, node_options);
   if (!node) return complain(to_string(node.error()));
+  if (node_options.join.empty() && node_options.attach.empty()) static_cast<void>(node->bootstrap());
   std::cout << (node->address().empty() ? "device" : node->address()) << std::endl;
   for (std::string command; std::cin >> command;) {
     std::string name;

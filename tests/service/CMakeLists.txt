@@ -30,7 +30,7 @@ foreach(subject IN ITEMS access backups cli commits documents edits events exact
 endforeach()
 program_test(service_delivery_test delivery_test.py)
 program_test(service_openapi_test openapi_test.py)
-foreach(subject IN ITEMS advice config instances lost_folder manual old_peers output stopping timers)
+foreach(subject IN ITEMS advice config first_sync instances lost_folder manual old_peers output stopping timers)
   program_test(service_${subject}_test ${subject}_test.py)
 endforeach()
 program_test(service_import_files_test import_files_test.py)

@@ -105,6 +105,7 @@ def apply(keys, event):
 
 class Daemon:
     listen = http = "127.0.0.1:0"
+    is_first = True  # See begin_cluster().
 
     def __init__(self, case, folder, *options, **variables):
         self.case, self.folder, self.options, self.variables = case, folder, options, variables
@@ -120,6 +121,15 @@ class Daemon:
         self.url = re.search(r"https?://\S+", line)[0].replace("https://127.0.0.1", "https://localhost")
         self.port = int(self.url.rsplit(":")[-1])
         self.address = line.split()[-1]
+        self.begin_cluster()
+
+    def begin_cluster(self) -> None:
+        """Bootstraps a new hub that waits only because it has credentials, and knows of no other hub."""
+        files = [Path(self.options[at + 1]) for at, word in enumerate(self.options) if word == "--config"]
+        settings = " ".join([*map(str, self.options), *self.variables, *(each.read_text() for each in files)])
+        chooses = re.search(r"(?im)(--|SYNCLINE_|^| )(join|attach|bootstrap.after|profile|ephem)", settings)
+        if self.is_first and not chooses and Path(self.folder, "replica.db-joining").exists():
+            self.cli("bootstrap")
 
     def keep_ports(self) -> None:
         """Makes later starts use the present ports, because a device with a URL finds no other."""

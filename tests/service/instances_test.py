@@ -171,12 +171,10 @@ class Ephemeral(Case):
         b.kill()
         shutil.rmtree("b")
         a.process.send_signal(signal.SIGSTOP)
-        b.listen, b.options = b.address, (*b.options, "--join", b.address)
-        self.shorten_timers("seed-patience=3s")
+        b.listen, b.options = b.address, (*b.options, "--join", b.address, "--bootstrap-after", "3s")
         b.start()
         self.addCleanup(b.kill)
-        with mock.patch("harness.PATIENCE", 60 + PATIENCE):
-            eventually(lambda: b.ask("GET", "/readyz").status == 200)
+        eventually(lambda: b.ask("GET", "/readyz").status == 200)
         b.cli("status", "--wait-equal", "2s", status=1)
 
     def test_a_failed_wait_for_a_frozen_hub_does_not_call_it_equal(self):

@@ -120,6 +120,7 @@ class Hub(Replica):
         self.port = int(self.url.rsplit(":")[-1])
         self.address = line.split()[-1]
         self.keep_ports()
+        self.begin_cluster()
 
     def bridge(self):
         return self.ask("GET", "/v1/status").body["bridges"][0]

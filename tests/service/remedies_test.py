@@ -10,7 +10,6 @@ import subprocess
 import threading
 import unittest
 from pathlib import Path
-from unittest import mock
 
 import slow_remedies_test  # noqa: F401 (It adds to FOLLOWED.)
 from attached import MIB, files_in, keep
@@ -113,10 +112,9 @@ class Links(Following):
         seed.process.send_signal(signal.SIGSTOP)
         self.addCleanup(seed.kill)
         hub.listen, hub.options = hub.address, ("--join", f"{seed.address},{hub.address}")
-        self.shorten_timers("seed-patience=3s")
         hub.start()
-        with mock.patch("harness.PATIENCE", 60 + PATIENCE):
-            self.follow(hub, "its data will be merged", "forget")
+        hub.cli("bootstrap")
+        self.follow(hub, "its data will be merged", "forget")
 
 
 class Beginning(Following):

@@ -5,8 +5,7 @@ import unittest
 from pathlib import Path
 from unittest import mock
 
-from bridge_servers import own_ports
-from harness import Case, Daemon, eventually, syncline
+from harness import Case, Daemon, syncline
 
 
 def tick_of(daemon: Daemon) -> int:
@@ -25,13 +24,6 @@ class Timers(Case):
                 self.shorten_timers("tick=250ms")
             self.assertEqual(tick_of(Daemon(self, f"hub{tick}")), tick)
 
-    def test_a_new_hub_begins_without_its_seed_after_the_shorter_patience(self) -> None:
-        seed, own = (f"127.0.0.1:{port}" for port in own_ports(self, 2))
-        self.enterContext(mock.patch.object(Daemon, "listen", own))
-        hub = Daemon(self, "hub", "--join", f"{seed},{own}", SYNCLINE_TEST_TIMERS="seed-patience=50ms")
-        with mock.patch("harness.PATIENCE", 45):  # The real patience is a minute.
-            eventually(lambda: hub.ask("GET", "/readyz").status == 200)
-
     def test_a_wrong_value_is_refused_with_its_reason(self) -> None:
         Path("hub.toml").touch()
         for value, words in [
@@ -42,7 +34,6 @@ class Timers(Case):
             ("tick=49ms", "takes 50ms to 1000ms, not 49ms"),
             ("tick=2s", "takes 50ms to 1000ms, not 2s"),
             ("backoff-max=99ms", "takes 100ms to 15000ms, not 99ms"),
-            ("seed-patience=2m", "takes 50ms to 60000ms, not 2m"),
         ]:
             with self.subTest(value):
                 done = syncline("config", "check", "hub.toml", SYNCLINE_TEST_TIMERS=value)

@@ -64,7 +64,10 @@ class Case(unittest.TestCase):
         )
         self.addCleanup(process.communicate)
         self.addCleanup(process.kill)
-        return process.stdout.readline()
+        line = process.stdout.readline()
+        if "--jwt-keys" in options:
+            self.command("bootstrap")
+        return line
 
     def command(self, *words):
         words = [BUILD / "service/syncline", "--data", "hub", *words]

@@ -1,5 +1,5 @@
 // Runs the daemon that the browsers sync with.
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -40,6 +40,8 @@ export async function startHub(program: string, folder: string, login: Login): P
     const port = /http:\/\/127\.0\.0\.1:(\d+)/.exec(line)?.[1];
     if (port === undefined) continue;
     daemon.stdout.resume();
+    // The demo has only this hub, so an empty folder means a new cluster.
+    execFileSync(program, ['--data', options.data, 'bootstrap']);
     return { port: Number(port), ended, stop: () => daemon.kill() };
   }
   throw new Error(`${program} ended before it listened: see its message above`);

@@ -69,6 +69,8 @@ class LinkedHosts {
     if (n < hubs_) plan.node.listen = "0.0.0.0:7946";
     (n < hubs_ ? plan.node.join : plan.node.attach).push_back(seeds_[n]);
     ASSERT_TRUE(hosts_[n].start(plan));
+    const auto bootstrap = [](Replica& /*replica*/, Node& node) { return node.bootstrap().has_value(); };
+    ASSERT_TRUE(n > 0 || hosts_[n].call(bootstrap));
   }
   void start_all() {
     for (std::size_t n = 0; n < hosts_.size(); ++n)

@@ -40,13 +40,6 @@ Writes Oracle::look_at(Host& host) {
 // Returns the writes that arrive with a sync, and stay.
 Writes Oracle::comparable() const { return ~(ledger_.of(Ledger::Sort::file) | ledger_.expiring()); }
 
-// Without `bootstrap_after` and `bootstrap`, nothing but data tells a hub that it was ready before.
-bool Oracle::is_new_again(Host& host) {
-  const Copy& copy = copy_of(host);
-  return host.kind().is_hub && copy.when_ready && copy.had.none() && !copy.is_damaged &&
-         !host.plan().node.bootstrap_after && !copy.was_bootstrapped && !host.is_ready();
-}
-
 void Oracle::handle_start(Host& host, bool is_restored) {
   const auto [place, is_new] = copies_.try_emplace(host.store());
   Copy& copy = place->second;
@@ -61,12 +54,7 @@ void Oracle::handle_start(Host& host, bool is_restored) {
                            std::ranges::count(hubs[0]->linked_stores(), hubs[1]->store()) > 0 &&
                            std::ranges::count(hubs[1]->linked_stores(), hubs[0]->store()) > 0;
   if (is_restored) copy.when_ready = ledger_.held_by(host);
-  if (!is_new) {
-    if (!is_new_again(host)) return;
-    copy.when_ready.reset();
-    copy.others_at_start.clear();
-    for (auto& [store, other] : copies_) other.others_at_start.erase(host.store());
-  }
+  if (!is_new) return;
   for (const auto& [store, other] : copies_) {
     if (!exists(store)) {
       copy.gone_at_start.insert(store);

@@ -129,7 +129,6 @@ class Oracle {
   Copy& copy_of(const Host& host) { return copies_.at(host.store()); }
   Writes comparable() const;
   Writes held_beside(const Host& host) const;
-  bool is_new_again(Host& host);
   void read(Host& host);
   void note_links(Host& host);
   void excuse_by_clocks(Host& host);

@@ -180,9 +180,7 @@ void Oracle::check_loads(Host& hub) {
       return each != peer && each->kind().is_hub && (each->is_on() || site_.names_in_join(*peer, *each)) &&
              !site_.can_link(*peer, *each);
     };
-    if (hub.has_only_part_for(*peer) && peer->plan().node.bootstrap_after &&
-        std::ranges::any_of(site_.hosts(), is_silent))
-      continue;
+    if (hub.has_only_part_for(*peer) && std::ranges::any_of(site_.hosts(), is_silent)) continue;
     const auto has_damage = [&](const Host* each) { return each != &hub && is_damaged(*each); };
     if (hub.has_only_part_for(*peer) && std::ranges::any_of(site_.running_hubs(), has_damage)) continue;
     report("healthy/no-peer-loads",

@@ -33,6 +33,9 @@ class Peers : public ::testing::Test {
     (host.kind().is_hub ? plan.node.join : plan.node.attach) = std::move(seeds);
     return plan;
   }
+  static void bootstrap(Host& host) {
+    EXPECT_TRUE(host.call([](Replica& /*replica*/, Node& node) { return node.bootstrap().has_value(); }));
+  }
   void stop(Host& host) {
     EXPECT_TRUE(host.call([](Replica& /*replica*/, Node& node) { return node.stop_within(10s); }));
     host.close();
@@ -145,6 +148,7 @@ class ScaledToZero : public Peers {
     Host::Plan plan = plan_of(host, std::move(seeds));
     plan.expiry_rules = rules_;
     ASSERT_TRUE(host.start(plan));
+    if (&host == &lasting_) bootstrap(host);
     world_.pass_time(3s);
   }
   // Returns the key, which ends in 30 s.
@@ -258,6 +262,7 @@ TEST_F(Peers, ARestoredHubDoesNotMissTheFormerStoreAtItsAddress) {
   Host& a = add("lasting");
   Host& b = add("lasting");
   ASSERT_TRUE(a.start(plan_of(a)) && b.start(plan_of(b, {address_of(a)})));
+  bootstrap(a);
   put(a, "price");
   world_.pass_time(5s);
   const std::string backup = folder_ / "night.db";
@@ -281,6 +286,7 @@ TEST_F(Peers, AHubWithANewDiskDoesNotMissItsFormerStore) {
   Host& b = add("lasting");
   const std::vector<std::string> both = {address_of(a), address_of(b)};
   ASSERT_TRUE(a.start(plan_of(a)) && b.start(plan_of(b, both)));
+  bootstrap(a);
   world_.pass_time(5s);
   b.wipe();
   ASSERT_TRUE(b.start(plan_of(b, both)));
@@ -323,6 +329,7 @@ class MistypedCluster : public Peers {
  protected:
   MistypedCluster() {
     EXPECT_TRUE(old_.start(plan_of(old_)));
+    bootstrap(old_);
     put(old_, "price");
   }
   Result<void> start(Host& host, const std::string& cluster, std::vector<std::string> seeds = {}) {

@@ -23,6 +23,20 @@ TEST(Stories, ThePlainWaitCoversUnsentWork) {
                     work));
 }
 
+TEST(Stories, ALastingHubThatHasLostItsDiskWaitsForTheOperator) {
+  for (const char* const join : {"name", "addresses", "pods"})
+    expect_to_pass(fmt::format(
+        "set options defaults; set join {}; start a lasting; settle; write a; wipe a; start a lasting; "
+        "wait 80s; expect-unready a; back-up a; bootstrap a; expect-ready a; restart a; expect-ready a",
+        join));
+}
+
+TEST(Stories, HubsInMemoryWaitForEachAddressThatTheyJoin) {
+  expect_to_pass(
+      "set options defaults; set join addresses; start a memory; write a; freeze a; start b memory; "
+      "start c memory; wait 80s; expect-unready b; expect-unready c; thaw a; settle; expect-loaded b");
+}
+
 // ---- how a replica begins ----
 
 TEST(Stories, ARefusedHubBeginsNoCluster) {

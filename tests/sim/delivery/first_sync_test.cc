@@ -11,7 +11,6 @@ namespace syncline::sim {
 namespace {
 
 enum class Age : std::uint8_t { fresh, old, down };
-constexpr Micros seed_patience = 6 * second;
 
 class Beginning {
  public:
@@ -35,7 +34,7 @@ class Beginning {
 
   // Returns what goes wrong, or an empty text.
   std::string run() {
-    while (fleet_.now() < seed_patience + 4 * second) {
+    while (fleet_.now() < 10 * second) {
       fleet_.run_for(250 * millisecond);
       bool are_all_ready = true;
       for (Host hub = 0; hub < hubs(); ++hub) {
@@ -44,10 +43,7 @@ class Beginning {
         are_all_ready = are_all_ready && is_ready(hub);
         if (!is_ready(hub) || has_routes(hub)) continue;
         if (reaches(hub, Age::old)) return name_of(hub) + " is ready without the data of a running hub";
-        if (reaches(hub, Age::down) && fleet_.now() < seed_patience)
-          return name_of(hub) + " hasn't waited for a seed";
-        if (reaches(hub, Age::down) && !names_missing_seed())
-          return name_of(hub) + " has begun without a finding";
+        if (reaches(hub, Age::down)) return name_of(hub) + " hasn't waited for a seed";
       }
       if (are_all_ready) return fleet_.finding();
     }
@@ -78,16 +74,8 @@ class Beginning {
         return true;
     return false;
   }
-  bool names_missing_seed() {
-    for (Host hub = 0; hub < hubs(); ++hub)
-      if (std::ranges::count(fleet_.replica(hub).findings(), syncline::Finding::Code::seed_missing,
-                             &syncline::Finding::code) > 0)
-        return true;
-    return false;
-  }
   Surroundings surroundings_of(Host hub) {
-    Surroundings around{.is_seed = true,
-                        .seed_patience = std::chrono::milliseconds(seed_patience / millisecond)};
+    Surroundings around{.is_seed = true};
     for (Host other = 0; other < hubs(); ++other)
       if (are_linked(hub, other) && !fleet_.was_greeted(hub, other))
         around.unanswered.push_back(name_of(other));
@@ -120,11 +108,11 @@ TEST(FirstSync, AChainOfNewHubsWaitsForItsFarEnd) {
     EXPECT_EQ(Beginning({Age::fresh, Age::fresh, Age::fresh, last}, chain, Background::delay).run(), "");
 }
 
-TEST(FirstSync, TwoNewSeedsGoOnWithoutAThirdButOneNeverGoesOnWithoutTwo) {
+TEST(FirstSync, NewSeedsNeverGoOnWithoutASilentOne) {
   constexpr unsigned all = link_of(0, 1) | link_of(0, 2) | link_of(1, 2);
   Beginning two({Age::fresh, Age::fresh, Age::down}, all, Background::delay);
   EXPECT_EQ(two.run(), "");
-  EXPECT_TRUE(two.is_ready(0) && two.is_ready(1));
+  EXPECT_FALSE(two.is_ready(0) || two.is_ready(1));
   Beginning one({Age::fresh, Age::down, Age::down}, all, Background::delay);
   EXPECT_EQ(one.run(), "");
   EXPECT_FALSE(one.is_ready(0));

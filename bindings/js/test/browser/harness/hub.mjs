@@ -68,6 +68,7 @@ export async function startHub({ policy = 'user:* * write', origins = [], rules,
         if (child.exitCode !== null) throw new Error(`the daemon has ended: ${output}`);
         return /http:\/\/(127\.0\.0\.1:\d+)\D/.exec(output)?.[1];
       });
+      if (!more.includes('--join')) hub.command('bootstrap');
     },
 
     /** Starts the daemon again without its data, or with that of a backup. */

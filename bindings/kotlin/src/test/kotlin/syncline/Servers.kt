@@ -30,6 +30,11 @@ class Hub(folder: File, vararg options: String) : AutoCloseable {
     val port = Regex("""https?://[^:]+:(\d+)""").find(addresses)!!.groupValues[1].toInt()
     val url = "ws://127.0.0.1:$port"
 
+    init {
+        val bootstrap = start(folder, "$BUILD/service/syncline", "--data", "hub", "bootstrap")
+        check(bootstrap.waitFor() == 0) { "the hub has begun no cluster" }
+    }
+
     fun devToken(user: String): String {
         val answer = URL("http://127.0.0.1:$port/v1/dev/token?user=$user").readText()
         return Json.parseToJsonElement(answer).jsonObject.getValue("token").jsonPrimitive.content

@@ -1,0 +1,52 @@
+"""A new hub begins no cluster unless it may, and serves no data until it has its cluster's."""
+
+import shutil
+import subprocess
+import unittest
+from pathlib import Path
+from unittest import mock
+
+from harness import Case, Daemon, syncline
+
+
+class Beginning(Case):
+    def setUp(self) -> None:
+        super().setUp()
+        self.enterContext(mock.patch.object(Daemon, "is_first", False))
+
+    def check_lost_disk(self, *options: str) -> None:
+        hub = Daemon(self, "hub", *options)
+        self.assertEqual(hub.ask("GET", "/readyz").status, 503)
+        hub.cli("bootstrap")
+        self.assertEqual(hub.ask("GET", "/readyz").status, 200)
+        hub.cli("put", "shop", "k", "7")
+        hub.stop()
+        shutil.rmtree("hub")
+        hub.start()
+        self.assertEqual(hub.ask("GET", "/readyz").status, 503)
+        hub.cli("backup", "empty.db", status=2)
+
+    def test_a_hub_with_a_secret_waits_after_it_has_lost_its_disk(self) -> None:
+        subprocess.run(["syncline-keys", "secret", "secret"], check=True, capture_output=True)
+        self.check_lost_disk("--secret", "secret")
+
+    def test_a_hub_with_only_tokens_waits_too(self) -> None:
+        Path("tokens").write_bytes(subprocess.check_output(["syncline-keys", "token", "ada"]))
+        Path("policy").write_text("ada shop write\n")
+        self.check_lost_disk("--tokens", "tokens", "--policy", "policy", "--behind-proxy")
+
+    def test_a_bare_hub_and_one_for_development_begin_at_once(self) -> None:
+        for hub in Daemon(self, "bare"), Daemon(self, "dev", "--dev"):
+            self.assertEqual(hub.ask("GET", "/readyz").status, 200)
+
+    def test_the_check_names_a_hub_that_would_wait_with_an_empty_store(self) -> None:
+        subprocess.run(["syncline-keys", "secret", "secret"], check=True, capture_output=True)
+        Daemon(self, "hub").stop()
+        Path("hub.toml").write_text('data = "hub"\nsecret = "secret"\n')
+        self.assertIn("run once: syncline bootstrap", syncline("config", "check", "hub.toml").stdout)
+        Daemon(self, "hub", "--secret", "secret").cli("bootstrap")
+        self.assertEqual(syncline("config", "check", "hub.toml").stdout, "hub.toml is valid.\n")
+
+
+if __name__ == "__main__":
+    unittest.main()
