@@ -5,6 +5,7 @@
 #include "bindings/call.h"
 #include "bindings/handles.h"
 #include "store/attachments.h"
+#include "store/keyspaces/keyspace_admin.h"
 
 using namespace syncline;
 using namespace syncline::bindings;
@@ -18,7 +19,7 @@ namespace {
 Attachment attachment_of(sl_keyspace* keyspace, sl_text reference) {
   Attachment file = unwrap(keyspace).file(view(reference));
   take(file.reference());
-  take(unwrap(keyspace).read([](Reader&) {}));  // Reports a keyspace that is closed or dropped.
+  take(KeyspaceAdmin::check_open(unwrap(keyspace)));
   return file;
 }
 

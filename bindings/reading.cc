@@ -11,6 +11,7 @@
 #include "bindings/step.h"
 #include "bindings/text_units.h"
 #include "crdt/document/layout.h"
+#include "store/keyspaces/keyspace_admin.h"
 #include "store/operations/json.h"
 #include "store/reading/leaf_group.h"
 
@@ -174,7 +175,7 @@ sl_code sl_describe(sl_keyspace* keyspace, sl_text key, sl_bytes* json) {
 sl_code sl_digest(sl_keyspace* keyspace, sl_bytes* version, sl_bytes* digest) {
   return call([&] {
     Version now;
-    take(unwrap(keyspace).read([&](Reader& reader) { now = reader.version(); }));
+    take(KeyspaceAdmin::inspect(unwrap(keyspace), [&](Reader& reader) { now = reader.version(); }));
     const DigestPair pair = unwrap(keyspace).digests();
     if (version != nullptr) *version = copy_out(version_to_text(now));
     if (digest != nullptr) *digest = copy_out(digest_to_text(pair.context) + digest_to_text(pair.state));

@@ -6,6 +6,7 @@
 #include "net/names/users.h"
 #include "query/tables.h"
 #include "store/async/shared_replica.h"
+#include "store/keyspaces/keyspace_admin.h"
 
 using namespace syncline;
 using namespace syncline::bindings;
@@ -199,7 +200,7 @@ sl_code sl_keyspace_open(sl_replica* replica, sl_text name, sl_keyspace** keyspa
   return call([&] {
     sl_keyspace*& out = required(keyspace, "keyspace");
     const Keyspace opened = unwrap(replica).keyspace(view(name));
-    take(opened.read([](Reader&) {}));  // A keyspace reports an invalid name only when it is used.
+    take(KeyspaceAdmin::check_open(opened));  // A keyspace reports an invalid name only when it is used.
     out = new sl_keyspace{opened, replica->positions, replica->integers};
   });
 }

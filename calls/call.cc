@@ -8,6 +8,7 @@
 
 #include "store/async/shared_replica.h"
 #include "store/grants/replica_grants.h"
+#include "store/keyspaces/keyspace_admin.h"
 
 namespace syncline::calls {
 namespace {
@@ -115,7 +116,7 @@ Result<Call> Call::check(std::string_view name, std::span<const Parameter> param
 }
 
 Result<Keyspace> Call::living_keyspace() const {
-  return target_.keyspace->read([](Reader&) {}).map([this] { return keyspace(); });
+  return KeyspaceAdmin::check_open(*target_.keyspace).map([this] { return keyspace(); });
 }
 
 Result<GrantAnswer> Call::ask_grants(const GrantRequest& request) const {

@@ -242,6 +242,11 @@ paths:
           allowEmptyValue: true
           description: Adds the `formats` and `places` of an export.
           schema: {$ref: '#/components/schemas/Flag'}
+        - name: force
+          in: query
+          allowEmptyValue: true
+          description: Reads what a new hub has before its first sync, instead of answering 503.
+          schema: {$ref: '#/components/schemas/Flag'}
         - $ref: '#/components/parameters/fresh'
         - $ref: '#/components/parameters/ifMatch'
         - $ref: '#/components/parameters/ifNoneMatch'

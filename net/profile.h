@@ -76,9 +76,9 @@ struct ServiceInstance {
   return ServiceInstance{std::move(*replica), std::move(*node)};
 }
 
-// Opens a replica with instance_options(), and starts its node. Doesn't wait for any peer, so call
-// Node::wait_until_ready() before the first read or write. That covers all keyspaces of the cluster, also
-// those that the app opens later. Fails like Replica::open() and Node::start().
+// Opens a replica with instance_options(), and starts its node. Doesn't wait for any peer, so reads and
+// writes fail with `no_peer` until Node::wait_until_ready() succeeds. That covers all keyspaces of the
+// cluster, also those that the app opens later. Fails like Replica::open() and Node::start().
 [[nodiscard]] inline Result<ServiceInstance> start_instance(const ServiceProfile& profile) {
   return start_instance_with(instance_options(profile));
 }

@@ -272,6 +272,7 @@ void Tables::close() {
 Result<Rows> Tables::query(std::string_view sql, const std::vector<Value>& parameters) {
   return Dependent::with(impl_, [&](Impl& tables) -> Result<Rows> {
     if (auto outside = tables.check_outside(); !outside) return tl::unexpected(outside.error());
+    if (auto loaded = tables.check_loaded(); !loaded) return tl::unexpected(loaded.error());
     ++tables.context().counts.queries;
     return tables.main().query({sql, &parameters});
   });
@@ -281,6 +282,7 @@ Result<Rows> Tables::query(const Query& query) {
   return Dependent::with(impl_, [&](Impl& tables) -> Result<Rows> {
     const Result<QueryView> view = tables.view_of(query);
     if (!view) return tl::unexpected(view.error());
+    if (auto loaded = tables.check_loaded(); !loaded) return tl::unexpected(loaded.error());
     ++tables.context().counts.queries;
     return tables.database_for(query)->query(*view);
   });
@@ -290,6 +292,7 @@ Result<void> Tables::query_into(const Query& query, RowSink& sink) {
   return Dependent::with(impl_, [&](Impl& tables) -> Result<void> {
     Result<QueryView> view = tables.view_of(query);
     if (!view) return tl::unexpected(view.error());
+    if (auto loaded = tables.check_loaded(); !loaded) return loaded;
     view->sink = &sink;
     ++tables.context().counts.queries;
     const Result<Rows> done = tables.database_for(query)->query(*view);

@@ -100,6 +100,10 @@ Result<std::unique_ptr<Service>> Service::start(Replica& replica, ServiceOptions
   auto node = Entrance::start_node(replica, daemon.node_options());
   if (!node) return tl::unexpected(node.error());
   daemon.node = std::move(*node);
+  // A lasting store that took writes before its first sync, as 0.8 allowed, may be in use.
+  const HealthAdmin health(replica);
+  daemon.lacks_data = daemon.options.node.attach.empty() && health.is_joining() &&
+                      (health.is_ephemeral() || health.held_data() == HeldData::none);
   if (const auto started = daemon.start_expiry(); !started) return tl::unexpected(started.error());
   daemon.gate.share(Entrance::of(*daemon.node).admission->credentials());
   if (const auto used = daemon.use_roles(); !used) return tl::unexpected(used.error());

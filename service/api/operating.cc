@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <fstream>
+#include <thread>
 
 #include "net/admission/entrance.h"
 #include "service/access/peer_port.h"
@@ -186,7 +187,17 @@ Response get_last_copies(Call& call) {
 }
 
 Response post_bootstrap(Call& call) {
-  return json_response({{"began", or_refuse(call.daemon.node->bootstrap())}});
+  Daemon& daemon = call.daemon;
+  const bool has_begun = or_refuse(daemon.node->bootstrap());
+  // Users can write only when the hub has its grants, too.
+  const auto lacks_grants = [&] {
+    const Result<void> ready = daemon.check_ready();
+    return !ready && ready.error().code == Errc::no_peer;
+  };
+  const auto deadline = std::chrono::steady_clock::now() + 2 * Daemon::data_patience;
+  while (has_begun && lacks_grants() && std::chrono::steady_clock::now() < deadline)
+    std::this_thread::sleep_for(std::chrono::milliseconds(10));
+  return json_response({{"began", has_begun}});
 }
 
 Response post_adopt(Call& call) {

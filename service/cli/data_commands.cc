@@ -35,6 +35,8 @@ std::optional<std::string> next_of_page(std::string_view body) {
 void print_exported_keys(const CommandLine& line, std::size_t& printed) {
   Client client(line);
   Client::Ask ask = keys_request(line, {{"types", ""}, {"formats", ""}});
+  if (line.has("force") && !line.has("from-backup") && held_data_of(line) != "cluster")
+    ask.query.emplace("force", "");
   std::string member;
   for (std::string body = fetch_page(client, ask);;) {
     // The daemon reads the following page while this one is parsed and printed.

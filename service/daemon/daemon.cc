@@ -121,6 +121,20 @@ Result<void> Daemon::check_ready() {
   return {};
 }
 
+Result<void> Daemon::await_data(std::chrono::milliseconds deadline) {
+  if (!lacks_data) return {};
+  const auto time_left = deadline - replica.now().monotonic;
+  if (time_left.count() > 0)
+    static_cast<void>(node->wait_until_ready(time_left));  // Other faults don't count.
+  if (HealthAdmin(replica).is_joining())
+    return failure(
+        Errc::no_peer,
+        "this new hub hasn't received its cluster's data yet: try again, or run syncline doctor. If "
+        "the cluster is new, run syncline bootstrap");
+  lacks_data = false;
+  return {};
+}
+
 std::vector<std::string> Daemon::offered() const {
   if (node) Entrance::of(*node).visit_hubs();
   return replica.offered();
@@ -276,6 +290,7 @@ void Daemon::stop() {
   ends_waits = true;
   if (server) server->stop(answering_time);
   prober.stop();
+  early_workers.stop();
   disk_workers.stop();
   read_workers.stop();
   small_writes.stop();

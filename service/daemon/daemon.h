@@ -31,6 +31,9 @@ inline bool is_reserved(std::string_view keyspace) {
 }
 
 struct Daemon {
+  // How long a request waits for the first sync.
+  static constexpr std::chrono::seconds data_patience{3};
+
   Daemon(Replica& its_replica, ServiceOptions its_options);
 
   // Does the chores. Call it once a second.
@@ -39,6 +42,9 @@ struct Daemon {
   void take_notices();
   // Fails with the reason while the daemon has no data of its cluster yet, takes no writes, leaves or stops.
   Result<void> check_ready();
+  // Waits until this hub has had its first sync. Fails with `no_peer` at the deadline, on the monotonic
+  // clock.
+  Result<void> await_data(std::chrono::milliseconds deadline);
   // Like Replica::offered(), but first visits the hubs that are apart. May wait for two ticks.
   std::vector<std::string> offered() const;
   // See Service::reload().
@@ -76,6 +82,7 @@ struct Daemon {
   const ServiceOptions options;
   std::atomic<bool> leaves = options.node.ephemeral;
   std::atomic<bool> ends_waits = false;  // Requests must stop waiting, because the daemon stops.
+  std::atomic<bool> lacks_data = false;  // Requests for data must call await_data().
   Gate gate;
   WriteQuotas quotas;
   Journals journals;
@@ -100,6 +107,7 @@ struct Daemon {
   Workers waiting_workers{256, 256};
   Workers key_workers{256, 256};
   Workers file_workers{16, 4'096};
+  Workers early_workers{4, 1'024};  // Their requests wait for the first sync.
   QueryTurns query_turns;
   Prober prober{*this, replica.now().monotonic};
   WriteGate writes;

@@ -85,7 +85,7 @@ constexpr Route routes[] = {
                 "keyspace key pointer existing identified_by ttl once confirm timeout"),
     write_route("DELETE", "/v1/documents", write_document, "keyspace key pointer once confirm timeout"),
     {"GET", "/v1/data", Needs::read, Waits::for_disk, get_data,
-     "keyspace key prefix after limit types writes spans items formats fresh"},
+     "keyspace key prefix after limit types writes spans items formats fresh force"},
     write_route("PUT", "/v1/data", write_key, of_key_writes),
     write_route("PATCH", "/v1/data", write_key, of_key_writes),
     write_route("DELETE", "/v1/data", write_key, of_key_writes),
@@ -153,7 +153,7 @@ constexpr Route routes[] = {
     {"DELETE", "/v1/grants/user", Needs::name, Waits::for_long, delete_user, "user dry_run really timeout"},
     {"POST", "/v1/join", Needs::operating, Waits::never, change_address, "address"},
     {"DELETE", "/v1/join", Needs::operating, Waits::never, change_address, "address"},
-    {"POST", "/v1/bootstrap", Needs::operating, Waits::for_disk, post_bootstrap},
+    {"POST", "/v1/bootstrap", Needs::operating, Waits::for_long, post_bootstrap},
     {"POST", "/v1/adopt", Needs::operating, Waits::for_disk, post_adopt, "names keyspace"},
     {"GET", "/v1/restored", Needs::operating, Waits::for_long, get_restored},
     {"DELETE", "/v1/restored", Needs::operating, Waits::for_long, delete_restored},
@@ -420,12 +420,24 @@ WriteGate::Ticket ticket_for(const Route& route, Daemon& daemon) {
   return route.waits == Waits::for_key ? nullptr : ticket;  // The voters keep a hold, which may take long.
 }
 
+// Returns whether a new hub would give a wrong answer without its cluster's data. A seed is the same
+// everywhere, and a stream that resumes waits by itself.
+bool needs_data(const Route& route, const Call& call) {
+  if (route.handle == get_events) return !call.has("from") && call.request.header("last-event-id").empty();
+  if (route.handle == post_query || route.handle == delete_user) return true;
+  return (route.needs == Needs::read || route.needs == Needs::write) && !call.has("seed") &&
+         !call.has("force");
+}
+
 PartHandler upload_handler(Call call, WriteGate::Ticket ticket) {
   return [upload = std::make_shared<HttpUpload>(std::move(call)), ticket = std::move(ticket)](
              std::string part, bool is_last, const PartReply& reply) {
     auto take = [upload, ticket, part = std::move(part), is_last, reply] {
       bool wants_more = false;
       Response response = guarded(upload->call(), [&] {
+        Daemon& daemon = upload->call().daemon;
+        if (daemon.lacks_data)
+          or_refuse(daemon.await_data(daemon.replica.now().monotonic + Daemon::data_patience));
         const std::optional<Response> last = upload->take(part, is_last);
         wants_more = !last;
         return last.value_or(Response());
@@ -462,6 +474,24 @@ void dispatch(const Route& route, Call call, Reply reply) {
                            daemon.gate, request));
 }
 
+// Like dispatch(), but first waits some seconds for the first sync.
+void dispatch_with_data(const Route& route, Call call, Reply reply) {
+  Daemon& daemon = call.daemon;
+  const auto job = std::make_shared<std::pair<Call, Reply>>(std::move(call), std::move(reply));
+  const auto go_on = [&route, job](std::chrono::milliseconds deadline) {
+    bool has_data = false;
+    Response refusal = guarded(job->first, [&] {
+      or_refuse(job->first.daemon.await_data(deadline));
+      has_data = true;
+      return Response();
+    });
+    has_data ? dispatch(route, std::move(job->first), std::move(job->second))
+             : job->second(std::move(refusal));
+  };
+  const auto now = daemon.replica.now().monotonic;
+  if (!daemon.early_workers.run([go_on, now] { go_on(now + Daemon::data_patience); })) go_on(now);
+}
+
 }  // namespace
 
 HeaderVerdict route(Daemon& daemon, const Request& request) {
@@ -479,7 +509,9 @@ HeaderVerdict route(Daemon& daemon, const Request& request) {
     if (found.waits == Waits::for_parts)
       return upload_handler({daemon, std::move(caller), request}, ticket_for(found, daemon));
     return BodyHandler([&daemon, &found, caller = std::move(caller)](Request whole, Reply reply) {
-      dispatch(found, {daemon, caller, std::move(whole)}, std::move(reply));
+      Call call{daemon, caller, std::move(whole)};
+      const bool waits = daemon.lacks_data && needs_data(found, call);
+      (waits ? dispatch_with_data : dispatch)(found, std::move(call), std::move(reply));
     });
   } catch (const Refusal& refusal) {
     return for_browsers(response_to(refusal, request), daemon.gate, request);

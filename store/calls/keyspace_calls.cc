@@ -9,6 +9,7 @@
 #include "store/file/cached_leaves.h"
 #include "store/json/keyspace_json.h"
 #include "store/keyspace.h"
+#include "store/keyspaces/keyspace_admin.h"
 #include "store/reading/leaf_group.h"
 #include "store/watch/document_events.h"
 #include "sync/names/names.h"
@@ -21,6 +22,10 @@ Result<void> need_logs(ReplicaGate& gate, Committer& committer) {
   auto lock = gate.lock();
   committer.load_logs(lock);
   return lock.is_open() ? committer.need_logs(lock.open_access()) : Result<void>();
+}
+
+std::optional<Error> why_no_read(const ReplicaGate& gate, const AppGate& app, const KeyspaceSlot& slot) {
+  return app.is_open() || gate.is_closed() ? std::nullopt : app.read_refusal(slot.name);
 }
 
 // With `hides_reserved`, leaves out the keys of edit records.
@@ -115,8 +120,12 @@ auto Keyspace::try_look(FairLock::Claims claims, Fn&& fn) const {
 // While the logs load, `fn` may have to finish that. So it can't be the guest of a writer.
 template <class Fn>
 auto Keyspace::look(Fn&& fn) const {
+  using Answer = Result<std::invoke_result_t<Fn, const ReadAccess&, Reader&>>;
+  if (auto refused = why_no_read(state_->gate, state_->committer.app_gate(), *slot_))
+    return Answer(tl::unexpected(*std::move(refused)));
   const bool may_load = state_->committer.is_loading_logs();
-  return *try_look(FairLock::app_function | (may_load ? FairLock::newest_state : FairLock::no_claims), fn);
+  return Answer(
+      *try_look(FairLock::app_function | (may_load ? FairLock::newest_state : FairLock::no_claims), fn));
 }
 
 bool Keyspace::try_without_lock(absl::FunctionRef<void(Reader&)> look_at) const {
@@ -140,6 +149,9 @@ Result<void> detail::read_repeatable(const Keyspace& keyspace, absl::FunctionRef
   if (!os::has_threads ||
       (keyspace.slot_->screens() != nullptr && keyspace.state_->keeper.has_clock_of_app()))
     return keyspace.read(look);
+  if (auto refused =
+          why_no_read(keyspace.state_->gate, keyspace.state_->committer.app_gate(), *keyspace.slot_))
+    return tl::unexpected(*std::move(refused));
   if (SharedRead::is_worth_trying(keyspace.state_->gate) && keyspace.try_without_lock(look)) return {};
   const auto under_lock = [look](const ReadAccess&, Reader& reader) { look(reader); };
   if (auto done = keyspace.try_look(FairLock::no_claims, under_lock)) return std::move(*done);
@@ -148,6 +160,13 @@ Result<void> detail::read_repeatable(const Keyspace& keyspace, absl::FunctionRef
 
 Result<void> Keyspace::read(absl::FunctionRef<void(Reader&)> look_at) const {
   return look([&](const ReadAccess&, Reader& reader) { look_at(reader); });
+}
+
+Result<void> KeyspaceAdmin::inspect(const Keyspace& keyspace, absl::FunctionRef<void(Reader&)> look) {
+  const bool may_load = keyspace.state_->committer.is_loading_logs();
+  return *keyspace.try_look(
+      FairLock::app_function | (may_load ? FairLock::newest_state : FairLock::no_claims),
+      [look](const ReadAccess&, Reader& reader) { look(reader); });
 }
 
 Result<void> Keyspace::for_each_key(std::string_view prefix,

@@ -63,7 +63,8 @@ Result<void> ReplicaState::open(ReplicaOptions& options, Head head) {
   agreements.open(access);
   evictions.restore(access);
   access.engine().restore_name();
-  health = std::make_shared<ReplicaHealth>(access.engine(), file, files, links, notifier.waits(), log);
+  health = std::make_shared<ReplicaHealth>(access.engine(), file, files, links, notifier.waits(),
+                                           committer.app_gate(), log);
   const auto is_reached = [this](const std::string& store, Successions::Millis now) {
     return health->reach().find({store}, now).front().way == Reach::Way::through_hub;
   };

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "store/access/guarded.h"
+#include "store/health/health_admin.h"
 #include "store/system/forks.h"
 #include "store/watch/companion.h"
 
@@ -44,6 +45,8 @@ PendingCall Dependent::refuse(const Dependent* part, Completion<void> done) {
 Error Dependent::stopped_error() const { return {Errc::closed, std::string(what_) + " was stopped"}; }
 
 Result<void> Dependent::check_outside() const { return CompanionHost(*replica_).check_outside(); }
+
+Result<void> Dependent::check_loaded() const { return HealthAdmin(*replica_).check_loaded(); }
 
 void Dependent::stop() {
   if (replica_.is_inherited()) return;

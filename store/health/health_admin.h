@@ -136,6 +136,8 @@ class SYNCLINE_EXPORT HealthAdmin {
   IdFacts id_facts() const;
 
   // ---- ready? ----
+  // Fails with `no_peer` while an instance awaits its first sync. Takes no lock.
+  Result<void> check_loaded() const;
   // Like Node::wait_until_ready() and its form with a completion.
   Result<void> wait_until_ready(const NodeName& node, std::chrono::milliseconds timeout) const;
   PendingCall wait_until_ready_async(const NodeName& node, std::chrono::milliseconds timeout,

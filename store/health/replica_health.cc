@@ -17,12 +17,13 @@
 namespace syncline {
 
 ReplicaHealth::ReplicaHealth(Engine& engine, const ScrubbedFile& file, const FileConnector& files,
-                             Links& links, OpenWaits& waits, ReplicaLog& log)
+                             Links& links, OpenWaits& waits, AppGate& app_gate, ReplicaLog& log)
     : engine_(engine),
       file_(file),
       files_(files),
       links_(links),
       waits_(waits),
+      app_gate_(app_gate),
       joining_(engine, links, transports_, progress_, log,
                file.store() ? store_path_of(file) : std::string()) {
   engine.delivery_desk().follow(*this);
@@ -96,6 +97,7 @@ bool ReplicaHealth::bootstrap(Time now) {
 }
 
 void ReplicaHealth::handle_settled() {
+  app_gate_.handle_loaded();
   doubts_.handle_settled();
   waits_.note_news();
 }

@@ -17,6 +17,7 @@
 #include <thread>
 #include <vector>
 
+#include "store/access/app_gate.h"
 #include "store/attachments/file_connector.h"
 #include "store/commit/scrubbed_file.h"
 #include "store/health/finding_log.h"
@@ -39,7 +40,7 @@ class ReplicaHealth final : public HealthViewer {
 
   // Must outlive the engine.
   ReplicaHealth(Engine& engine, const ScrubbedFile& file, const FileConnector& files, Links& links,
-                OpenWaits& waits, ReplicaLog& log);
+                OpenWaits& waits, AppGate& app_gate, ReplicaLog& log);
 
   // ---- events; wake the links afterwards ----
   // Looks at what is due. Call it after a link has worked.
@@ -112,6 +113,7 @@ class ReplicaHealth final : public HealthViewer {
   const FileConnector& files_;
   Links& links_;
   OpenWaits& waits_;
+  AppGate& app_gate_;
   Transports transports_;
   PeerProgress progress_;
   Joining joining_;

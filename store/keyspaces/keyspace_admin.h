@@ -68,6 +68,12 @@ class SYNCLINE_EXPORT KeyspaceAdmin {
   // Returns a handle on a keyspace that need not exist. A watch on it gets the first change of create(), but
   // may miss changes if a peer brings the keyspace. Takes some memory for good.
   Keyspace handle(std::string_view name) const;
+  // Like Keyspace::read(), but also on an instance that awaits its first sync.
+  static Result<void> inspect(const Keyspace& keyspace, absl::FunctionRef<void(Reader&)> look);
+  // Fails if the keyspace has an invalid name, was dropped or is closed.
+  static Result<void> check_open(const Keyspace& keyspace) {
+    return inspect(keyspace, [](Reader&) {});
+  }
   Copies copies(std::string_view name, const Version& version) const;
   // Drops these keyspaces and their votes in one commit, once a hub has confirmed for each that it keeps all
   // changes, and has read its copy again. Drops nothing if it fails with `no_peer` or `timeout` because no

@@ -69,6 +69,19 @@ Result<Version> visit(Replica& replica) {
   return replica.keyspace("edge").update([](Update& tx) { tx.counter("visits").add(1); });
 }
 
+TEST(Profile, AnInstanceTakesOnlySeedsBeforeItsFirstSync) {
+  ServiceInstance instance = start_instance(joining({})).value();
+  Keyspace edge = instance.replica.keyspace("edge");
+  EXPECT_EQ(edge.counter("visits").total().error().code, Errc::no_peer);
+  EXPECT_EQ(edge.to_json().error().code, Errc::no_peer);
+  EXPECT_EQ(edge.read([](Reader&) {}).error().code, Errc::no_peer);
+  EXPECT_EQ(visit(instance.replica).error().code, Errc::no_peer);
+  EXPECT_TRUE(edge.seed([](Update& tx) { tx.reg("theme").set("dark"); }));
+  ASSERT_TRUE(instance.node.bootstrap().value());
+  EXPECT_TRUE(visit(instance.replica));
+  EXPECT_EQ(edge.to_json().value(), R"({"theme":"dark","visits":1})");
+}
+
 TEST(Profile, AStoppedInstanceTakesNoWritesUntilItHasANewNode) {
   const Folder folder;
   ServiceInstance instance = start_instance(joining({})).value();

@@ -54,6 +54,15 @@ class Backups(Case):
         self.assertEqual((state_of("shelf"), os.stat("shelf").st_mtime_ns), before)
         self.assertEqual(select.select([peer], [], [], 0)[0], [])
 
+    def write_as_under_0_8(self, hub):
+        """Leaves a hub that has a write of its own, and still awaits its first sync."""
+        hub.stop()
+        alone = Daemon(self, hub.folder)
+        alone.cli("put", "shop", "sale", "3")
+        alone.stop()
+        Path(hub.folder, "replica.db-joining").touch()
+        hub.start()
+
     def test_only_a_new_daemon_without_own_writes_is_refused(self):
         hub = Daemon(self, "hub")
         hub.stop()
@@ -63,7 +72,9 @@ class Backups(Case):
                 new.cli("update", "shop", "--seed", stdin='[{"reg":"currency","set":"EUR"}]')
                 new.cli("backup", "refused.db", status=2)
                 new.cli("export", "shop", status=2)
-                new.cli("put", "shop", "sale", "3")
+                new.cli("put", "shop", "sale", "3", status=0 if way == "attach" else 2)
+                if way == "join":
+                    self.write_as_under_0_8(new)
                 for run in "first", "killed", "restored":
                     file = f"{way}-{run}.db"
                     for words in ("backup", file), ("export", "shop"):

@@ -171,7 +171,7 @@ class TwoDaemons(Case):
         b = Daemon(self, "b", "--cluster", "other", "--join", Daemon(self, "a").address)
         eventually(lambda: "the same --cluster" in b.cli("doctor", status=1))
         b.cli("status", "--ready", status=2)
-        b.cli("put", "shop", "k", "1")
+        b.cli("update", "shop", "--seed", stdin='[{"reg":"k","set":1}]')
         b.kill()
         b.start()
         b.cli("status", "--ready", status=2)

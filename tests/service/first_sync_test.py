@@ -3,6 +3,7 @@
 import shutil
 import subprocess
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from unittest import mock
 
@@ -46,6 +47,41 @@ class Beginning(Case):
         self.assertIn("run once: syncline bootstrap", syncline("config", "check", "hub.toml").stdout)
         Daemon(self, "hub", "--secret", "secret").cli("bootstrap")
         self.assertEqual(syncline("config", "check", "hub.toml").stdout, "hub.toml is valid.\n")
+
+
+class EarlyRequests(Case):
+    def setUp(self) -> None:
+        super().setUp()
+        self.old = Daemon(self, "old")
+        self.old.cli("doc", "put", "shop", "order/7", '{"status":"paid"}')
+        self.old.keep_ports()
+        self.old.stop()
+        self.new = Daemon(self, "new", "--join", self.old.address)
+
+    def test_requests_for_data_get_503_also_after_a_seed_and_a_restart(self) -> None:
+        self.new.update({"reg": "default", "set": 1}, seed="")
+        self.new.stop()
+        self.new.start()
+        order = {"keyspace": "shop", "key": "order/7"}
+        requests = [
+            ("GET", "/v1/documents", None, order),
+            ("PUT", "/v1/documents", {"status": "open"}, order),
+            ("GET", "/v1/events", None, {}),
+            ("POST", "/v1/query", {"sql": "SELECT 1"}, {"keyspace": "shop"}),
+            ("POST", "/v1/files", "photo", {"keyspace": "shop"}),
+        ]
+        with ThreadPoolExecutor(len(requests)) as pool:
+            for answer in pool.map(lambda each: self.new.ask(*each[:3], **each[3]), requests):
+                self.assertRefused(answer, 503, "no_peer")
+        self.assertIn("default", self.new.cli("export", "shop", "--force"))
+        self.old.start()
+        self.new.cli("status", "--wait-equal", "50s")
+        self.assertEqual(self.new.ask("GET", "/v1/documents", **order).body, {"status": "paid"})
+
+    def test_a_device_works_before_its_first_sync(self) -> None:
+        device = Daemon(self, "device", "--attach", self.new.address)
+        device.cli("put", "shop", "k", "7")
+        self.assertEqual(device.value("k"), 7)
 
 
 if __name__ == "__main__":

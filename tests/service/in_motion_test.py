@@ -85,7 +85,7 @@ class Busy(Case):
         old.stop()
         new = [FarHub(self, name, *join, way=way) for name, way in zip("bc", ways[1:], strict=True)]
         Background(self, *new)
-        eventually(lambda: {"b", "c", "ada"} <= set(new[1].keys(keyspace=TRAFFIC)))
+        eventually(lambda: "ada" in new[1].keys(keyspace=TRAFFIC, force=""))
         self.assertIn(ways[0].address, new[0].cli("status", "--wait-equal", "2s", status=1))
         new[1].stop()
         new[1].start()

@@ -127,6 +127,7 @@ class Pods(Case):
         tables = {"keyspaces": "sh*", "tables": {"notes": {"columns": ["text"]}}}
         (pod.volume / "all.json").write_text(json.dumps(tables))
         pod.start(**{"tables": f"{IMAGE['VOLUME']}/all.json", "query-timeout": "50s"})
+        pod.execute("syncline", "bootstrap")
         notes = [{"document": f"k{i}", "put": {"text": f"{i} " * 10_000}} for i in range(150)]
         self.assertEqual(pod.ask("POST", "/v1/update?keyspace=shop", notes, self.token), 200)
         sql = "SELECT count(*) FROM (SELECT text FROM notes GROUP BY text)"

@@ -75,6 +75,9 @@ class Health(Case):
         old, seed = syncline.start_instance("edge", peers=[], listen="127.0.0.1:0", has_lasting_hub=True)
         self.addCleanup(old.close)
         self.assertRaisesRegex(TimeoutError, "never begins a cluster", seed.wait_ready, 0.01)
+        tenant = old.keyspace("tenant/42")
+        self.assertRaises(syncline.NoPeerError, tenant.get, "name")
+        self.assertRaises(syncline.NoPeerError, tenant.counter("visits").add, 1)
         seed.bootstrap()
         old.keyspace("tenant/42")["name"] = "Tea shop"
         new, node = syncline.start_instance("edge", peers=seed.address, listen="127.0.0.1:0")

@@ -186,7 +186,8 @@ void HealthAdmin::begin_transport(const NodeName& node, Surroundings around, boo
     ReplicaHealth& health = *turn->health;
     health.joining().handle_transport(around, is_new);
     health.doubts().handle_transport(is_new);
-    turn->committer.app_gate().handle_start();
+    const bool is_instance = access->engine().is_ephemeral() && around.bootstrap_after;
+    turn->committer.app_gate().handle_start(is_instance && health.joining().is_awaited());
     health.set_surroundings(node, std::move(around), access->now());
   }
   turn.finish();
@@ -202,6 +203,11 @@ Result<bool> HealthAdmin::bootstrap() const {
   CallTurn turn(state_);
   if (!turn.is_open()) return turn.fail(turn.lock().refusal());
   return turn.finish(Result<bool>(turn->health->bootstrap(turn->keeper.now())));
+}
+
+Result<void> HealthAdmin::check_loaded() const {
+  if (auto refused = state_->committer.app_gate().read_refusal()) return tl::unexpected(*std::move(refused));
+  return {};
 }
 
 JoiningState HealthAdmin::joining_state() const {

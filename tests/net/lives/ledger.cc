@@ -6,6 +6,8 @@
 #include <filesystem>
 #include <utility>
 
+#include "store/keyspaces/keyspace_admin.h"
+
 namespace syncline::lives {
 namespace {
 
@@ -111,7 +113,7 @@ Writes Ledger::held_by(Host& host) const {
                                                : reader.reg(entry.key).value() == Value(entry.value);
       }
     };
-    const bool is_read = keyspace.read(look).has_value();
+    const bool is_read = KeyspaceAdmin::inspect(keyspace, look).has_value();
     if (is_read) held |= found;
     return is_read;
   };
