@@ -138,6 +138,7 @@ syncline_library(store UMBRELLA
     calls/native/lease_calls.cc
     calls/native/memory_calls.cc
     calls/native/promise_calls.cc
+    calls/native/rights_calls.cc
     calls/native/ready_calls.cc
     calls/native/shared_replica_calls.cc
     calls/native/voter_admin_calls.cc
@@ -443,6 +444,9 @@ syncline_library(store UMBRELLA
     keyspaces/polled_call.h
     keyspaces/rights_giver.cc
     keyspaces/rights_giver.h
+    keyspaces/rights_heirs.cc
+    keyspaces/rights_heirs.h
+    keyspaces/rights_holdings.h
     keyspaces/turn.cc
     keyspaces/turn.h
     keyspaces/update.cc

@@ -350,6 +350,13 @@ struct Finding {
     // devices, this is a notice.
     // Remedy: Set `reuse_ids` on that name's instances and on their hubs. See docs/operate/writer-ids.md.
     ids_near_quota,
+    // Warning or notice: Rights of a bounded counter belong to an id under which no store seems to write. The
+    // instance that asked this replica for them is away, or they belong to a former id of this store. For a
+    // former id, this is a notice.
+    // Remedy: If no store writes under that id any more, wait until this replica has the changes of all its
+    // peers. Then take the rights over on one replica. See
+    // docs/types/bounded_counter.md#recover-rights-from-a-lost-store.
+    rights_stranded,
   };
   // Tells apart the findings of some codes.
   using Cause = std::variant<std::monostate, Errc, Obstacle, FileObstacle, LinkFault>;

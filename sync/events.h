@@ -2,6 +2,7 @@
 // peers.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -40,6 +41,7 @@ struct Asked {
   ActorId asker;        // The actor for which the peer asks.
   std::string leaf;     // The object's leaf key with an empty element.
   std::string request;  // In a format of the data type.
+  std::array<std::uint8_t, 16> node{};  // Session::peer_node() of the link that brought the request.
 };
 
 // A peer lists keyspaces that this replica doesn't have. Their names come again if another peer lists them,

@@ -71,7 +71,8 @@ inline void add_health_calls(CallTable& table) {
                 "expiry_late",
                 "cluster_begun",
                 "ids_growing",
-                "ids_near_quota"});
+                "ids_near_quota",
+                "rights_stranded"});
   table.record(
       "Finding", "Something that is wrong with a replica, or worth knowing.",
       {{"code", "FindingCode"},

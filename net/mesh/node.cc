@@ -43,6 +43,7 @@ Result<void> bind_replica(Replica& replica, const std::string& cluster, const Me
     if (auto told = replica.name_writer(identity.name); !told) return told;
   auto named =
       identity.writer ? replica.write_as(*identity.writer, std::move(identity.former)) : Result<void>();
+  HealthAdmin(replica).take_up_rights(true);
   return named || named.error().code == Errc::disk_full ? Result<void>() : named;
 }
 
@@ -296,8 +297,17 @@ Result<void> Node::Impl::hand_over(Departure& departure, std::chrono::millisecon
   if (is_ephemeral) health.end_writes(entrance.session.node);
   if (departure.terms().can_wait && departure.terms().awaits_links)
     mailbox->post([this] { mesh->hurry(); });
-  Result<void> proven =
-      health.prove(departure, departure.terms().can_wait ? timeout : std::chrono::milliseconds(0));
+  const auto patience = clamped_timeout(departure.terms().can_wait ? timeout : std::chrono::milliseconds(0));
+  const auto end = std::chrono::steady_clock::now() + patience;
+  const auto time_left = [end] {
+    return std::chrono::ceil<std::chrono::milliseconds>(end - std::chrono::steady_clock::now());
+  };
+  Result<void> proven = health.prove(departure, patience);
+  // The rights follow the data, so that they can't take its time. Half of the rest is for their delivery.
+  if (proven && leaves && patience.count() > 0 && health.hand_on_rights(time_left() / 2)) {
+    departure.renew();
+    proven = health.prove(departure, time_left());
+  }
   if (reuses_ids) health.hand_on_ids();
   return proven;
 }

@@ -178,6 +178,7 @@ Result<Replica> Replica::open(ReplicaOptions options) {
     state->log.use_executor(
         [parts = state.get()] { parts->notifier.post([parts] { parts->log.write_kept(); }); });
   VoterAdmin(replica).finish_recoveries();
+  if constexpr (os::has_threads) HealthAdmin(replica).find_former_rights();
   // Closing waits for the thread of the chores, so the state outlives this function.
   if constexpr (os::has_threads)
     state->chores.set_review(

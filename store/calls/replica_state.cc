@@ -28,6 +28,7 @@ ReplicaState::ReplicaState(ReplicaOptions& options, std::shared_ptr<SqliteStore>
       updater(committer, keyspaces, links),
       async(options.async_calls_max, keeper, notifier, updater, gathered, log),
       rights(std::move(options.give_rights), committer, keyspaces, log),
+      heirs(committer, keyspaces, links),
       quorums(member_id_of(id), committer, links, log),
       chores(options.collect_leaves, committer, keyspaces, keeper, file, links, log, async),
       files(options.files.limits, member_id_of(id), committer, notifier, quorums, aside, links),
@@ -152,7 +153,11 @@ bool ReplicaState::handle_events(const WriteAccess& access) {
   }
   if (!changes.empty()) notifier.add_changes(access, std::move(changes));
   bool answered = false;
-  for (const Asked& asked : requests) answered = rights.answer(access, asked) || answered;
+  for (const Asked& asked : requests) {
+    const bool has_given = rights.answer(access, asked);
+    if (os::has_threads && has_given) heirs.note_gift(asked);
+    answered = has_given || (os::has_threads && heirs.answer(access, asked)) || answered;
+  }
   return answered;
 }
 

@@ -23,6 +23,7 @@
 #include "store/dropping/order_changes.h"
 #include "store/grants/evictions.h"
 #include "store/keyspaces/rights_giver.h"
+#include "store/keyspaces/rights_heirs.h"
 #include "store/keyspaces/turn.h"
 #include "store/keyspaces/updater.h"
 #include "store/links/named_links.h"
@@ -74,6 +75,7 @@ struct ReplicaState final : private CommitListener, public std::enable_shared_fr
   GatheredAdds gathered{keeper, updater, committer, log};
   AsyncWork async;
   RightsGiver rights;
+  RightsHeirs heirs;
   Quorums quorums;
   Chores chores;
   FileConnector files;

@@ -54,9 +54,9 @@ Result<void> verify_tables(Connection& connection, bool has_quarantine, bool has
   if (!done) return done;
   done = expect_no_row(connection, R"sql(
       SELECT 1 FROM meta WHERE substr(name, 1, instr(name || ' ', ' ') - 1) NOT IN (
-        'addresses', 'bundling', 'closed', 'cluster', 'compressed', 'doubts', 'dropped', 'hlc', 'log',
-        'lost', 'mixed', 'moved', 'repairs', 'scrubbed', 'seal', 'shows', 'store', 'tried', 'unsound',
-        'voter', 'votes'))sql",
+        'addresses', 'bundling', 'closed', 'cluster', 'compressed', 'doubts', 'dropped', 'hlc', 'holder',
+        'log', 'lost', 'mixed', 'moved', 'repairs', 'rights', 'scrubbed', 'seal', 'shows', 'store', 'tried',
+        'unsound', 'voter', 'votes'))sql",
                        "a fact about the store has an unknown name");
   if (!done) return done;
   const std::string miscounted = fmt::format(

@@ -27,6 +27,31 @@ bool is_own_list(const Part& keyspace) {
   return keyspace.self && keyspace.name == members_keyspace;
 }
 
+// A store that may own rights keeps a seal like a voter, so that it can prove them after a reboot.
+bool may_bring_rights(const KeyspaceRecord& part) {
+  static constexpr char type_mark[] = {'\1', static_cast<char>(Type::bounded_counter)};
+  return part.self && std::ranges::any_of(part.leaves, [](const auto& each) {
+           const std::string& leaf = each.first;
+           if (leaf.find(type_mark, 0, sizeof type_mark) == std::string::npos) return false;
+           const auto object = object_leaf(leaf);
+           return object && object->type == Type::bounded_counter;
+         });
+}
+
+Result<bool> has_rights_row(SqliteDatabase& database) {
+  auto row = database.connection().prepare("SELECT 1 FROM meta WHERE name = 'rights'");
+  return row ? row->step() : tl::unexpected(row.error());
+}
+
+// Returns nothing if the writer's id can't be read.
+std::optional<ActorId> writer_of(SqliteDatabase& database, std::int64_t keyspace) {
+  auto row = database.connection().prepare(
+      "SELECT actors.id FROM keyspaces, actors "
+      "WHERE keyspaces.id = ? AND keyspace = keyspaces.id AND number = writer");
+  if (!row || !row->bind(keyspace).step().value_or(false)) return std::nullopt;
+  return ActorId::from(row->bytes(0));
+}
+
 // Stores Head::restored_writers, and removes those that have written on or were dropped. The rows are named
 // like the repairs of no keyspace, because release 0.6 takes an unknown name for damage.
 Result<void> note_restored_writers(SqliteDatabase& database) {
@@ -156,9 +181,12 @@ Result<void> SqliteStore::load_head(Head& head) {
 Result<void> SqliteStore::take_up_writers(Head& head, std::vector<WrittenHead> written, bool was_opened) {
   const auto sealed = seal_.load(*database_);
   if (!sealed) return tl::unexpected(sealed.error());
+  const Result<bool> has_rights = has_rights_row(*database_);
+  if (!has_rights) return tl::unexpected(has_rights.error());
+  has_rights_ = *has_rights;
   const auto is_voter = [](const WrittenHead& each) { return each.has_votes; };
   const bool needs_seal =
-      seal_.is_used() || std::any_of(written.begin(), written.end(), is_voter) ||
+      seal_.is_used() || has_rights_ || std::any_of(written.begin(), written.end(), is_voter) ||
       std::any_of(head.keyspaces.begin(), head.keyspaces.end(), is_own_list<KeyspaceHead>);
   head.notices_copies = true;
   origin_facts_.seal_holds = *sealed;
@@ -187,6 +215,8 @@ Result<void> SqliteStore::take_up_writers(Head& head, std::vector<WrittenHead> w
                                    : is_of_device && !origin_.may_be_old() && proven_.is_proven_by_files()) {
         kept.insert(numbers_.find(keyspace.name)->id);
       } else {
+        if (keeps_votes && has_rights_ && keyspace.self)
+          if (const auto id = writer_of(*database_, numbers_.find(keyspace.name)->id)) continued_.insert(*id);
         keyspace.self.reset();
       }
     }
@@ -307,6 +337,24 @@ Result<bool> SqliteStore::was_voter(const ActorId& id) {
   return row->bind(id.view()).step();
 }
 
+std::vector<ActorId> SqliteStore::former_holders() {
+  if (!has_rights_) return {};
+  std::set<ActorId> former = continued_;
+  if (auto rows = database_->connection().prepare("SELECT value FROM meta WHERE name GLOB 'holder *'")) {
+    static_cast<void>(rows->each([&]() -> Result<void> {
+      if (const auto id = ActorId::from(rows->bytes(0))) former.insert(*id);
+      return {};
+    }));
+  }
+  return {former.begin(), former.end()};
+}
+
+void SqliteStore::forget_former_holders() {
+  if (state_ == State::stopped || !unforgotten_.empty() || !await_disk()) return;
+  static_cast<void>(transact(
+      [this] { return database_->connection().execute("DELETE FROM meta WHERE name GLOB 'holder *'"); }));
+}
+
 Result<void> SqliteStore::forget_writers(const std::vector<WrittenHead>& written) {
   if (written.empty()) return {};
   auto forget =
@@ -316,12 +364,16 @@ Result<void> SqliteStore::forget_writers(const std::vector<WrittenHead>& written
       "INSERT OR IGNORE INTO meta SELECT 'voter ' || hex(actors.id), 1 FROM keyspaces, actors "
       "WHERE keyspaces.id = ? AND keyspace = keyspaces.id AND number = writer");
   if (!keep_voter) return tl::unexpected(keep_voter.error());
+  auto keep_holder = database_->connection().prepare(
+      "INSERT OR IGNORE INTO meta SELECT 'holder ' || hex(actors.id), actors.id FROM keyspaces, actors "
+      "WHERE keyspaces.id = ? AND keyspace = keyspaces.id AND number = writer");
+  if (!keep_holder) return tl::unexpected(keep_holder.error());
   return transact([&]() -> Result<void> {
     if (origin_.may_be_old() || origin_facts_.is_new)  // A store that is new and has writers is a backup.
       if (auto noted = note_restored_writers(*database_); !noted) return noted;
     for (const auto& [id, hash, votes] : written) {
-      if (votes)
-        if (auto kept = keep_voter->bind(id).run(); !kept) return kept;
+      if (votes || has_rights_)
+        if (auto kept = (votes ? keep_voter : keep_holder)->bind(id).run(); !kept) return kept;
       if (auto forgotten = forget->bind(shortened(hash), id).run(); !forgotten) return forgotten;
       proven_.set_head(id, hash);
     }
@@ -464,7 +516,13 @@ Result<void> SqliteStore::finish(const Record& record, Result<void> synced) {
 
 Result<void> SqliteStore::put_record(const Record& record, Sync sync) {
   if (state_ == State::stopped || !check_files_for_commit()) return tl::unexpected(failure_);
-  const auto write = [&] { return write_within_room(record); };
+  const bool brings_rights = !has_rights_ && std::ranges::any_of(record.keyspaces, may_bring_rights);
+  const auto write = [&] {
+    const Result<void> noted =
+        brings_rights ? database_->connection().execute("INSERT OR REPLACE INTO meta VALUES ('rights', 1)")
+                      : Result<void>();
+    return noted ? write_within_room(record) : noted;
+  };
   const bool votes =
       std::any_of(record.keyspaces.begin(), record.keyspaces.end(),
                   [](const KeyspaceRecord& part) { return part.self && has_votes(part.name); });
@@ -473,7 +531,7 @@ Result<void> SqliteStore::put_record(const Record& record, Sync sync) {
   const auto attempt = [&] {
     if (auto idle = await_disk(); !idle) return idle;
     if (auto opened = finish_opening(); !opened) return opened;
-    const Result<void> sealed = votes || lists ? begin_seal() : Result<void>();
+    const Result<void> sealed = votes || lists || brings_rights ? begin_seal() : Result<void>();
     if (!sealed) return sealed;
     if (auto set = database_->sync_commits(std::ranges::any_of(record.keyspaces, &KeyspaceRecord::must_sync));
         !set)
@@ -488,6 +546,7 @@ Result<void> SqliteStore::put_record(const Record& record, Sync sync) {
   if (state_ == State::stopped) return tl::unexpected(failure_);
   if (done) {
     has_voted_ = votes;
+    has_rights_ = has_rights_ || brings_rights;
     if (!expects_removal_ && record.sequence != 0) state_ = State::writing;
   } else if (done.error().code == Errc::disk_full) {
     state_ = State::full;

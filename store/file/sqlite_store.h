@@ -60,6 +60,13 @@ class SqliteStore final : public RecordStore {
   Result<void> forget_identity();
   // Returns whether this store voted under `id` before it lost its proof.
   Result<bool> was_voter(const ActorId& id);
+  // Returns the ids that this store has given up while it had bounded counters, as far as it can read them.
+  std::vector<ActorId> former_holders();
+  // Call it if none of those has rights. Ignores a failure, because the next opening can try again.
+  void forget_former_holders();
+  // Returns whether this opening has given the id up, although it has proven that no copy continues the
+  // store.
+  bool continues(const ActorId& id) const { return continued_.contains(id); }
   Result<std::optional<std::string_view>> find(std::string_view keyspace, std::string_view leaf) override;
   Result<void> scan(std::string_view keyspace, std::string_view from,
                     absl::FunctionRef<bool(std::string_view leaf, std::string_view value)> visit) override;
@@ -275,6 +282,8 @@ class SqliteStore final : public RecordStore {
   OriginFacts origin_facts_;
   StoreOrigin origin_;
   std::vector<WrittenHead> unforgotten_;  // Heads whose writers must leave the file before the next record.
+  std::set<ActorId> continued_;
+  bool has_rights_ = false;  // The file says that the store has written where bounded counters are.
   State state_ = State::writing;
   Error failure_{Errc::storage, {}};  // Why the store stopped.
   std::int64_t tries_ = 0;            // How often ready() has tried to write to a full disk.

@@ -83,6 +83,7 @@ std::vector<Finding> Diagnosis::take_findings() {
   check_members();
   check_writers();
   check_ids();
+  check_rights();
   protect_good_copies(file);
   return std::exchange(found_, {});
 }

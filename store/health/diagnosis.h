@@ -107,6 +107,7 @@ class SYNCLINE_EXPORT Diagnosis {
   void check_members();
   void check_writers();
   void check_ids();
+  void check_rights();
   // file_findings.cc
   void check_file_room();
   void check_files();

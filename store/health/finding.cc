@@ -82,8 +82,9 @@ std::string_view to_string(Finding::Code code) {
                                     "expiry_late",
                                     "cluster_begun",
                                     "ids_growing",
-                                    "ids_near_quota"};
-  static_assert(names.size() == static_cast<std::size_t>(Finding::Code::ids_near_quota) + 1);
+                                    "ids_near_quota",
+                                    "rights_stranded"};
+  static_assert(names.size() == static_cast<std::size_t>(Finding::Code::rights_stranded) + 1);
   return names.at(static_cast<std::size_t>(code));
 }
 

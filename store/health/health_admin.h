@@ -28,6 +28,7 @@ class Departure;
 class Diagnosis;
 class UnsentWork;
 struct IdFacts;
+struct StrandedRights;
 
 // A part on top of a replica that has findings of its own, such as a node. Runs without the replica's lock.
 class FindingSource {
@@ -134,6 +135,18 @@ class SYNCLINE_EXPORT HealthAdmin {
   // Gives the linked hubs all spare ids, and each own id whose changes a peer has. Then ends the reuse.
   void hand_on_ids() const;
   IdFacts id_facts() const;
+
+  // ---- the rights of bounded counters; see store/keyspaces/rights_heirs.h ----
+  // Gives this replica's rights to a hub that stays, and warns if none accepts. Returns false if it has none.
+  bool hand_on_rights(std::chrono::milliseconds timeout) const;
+  // Finds the rights of the store's former ids, and takes up those that its proof allows. Call it once,
+  // before the first link. If there are such ids, it reads their keyspaces.
+  void find_former_rights() const;
+  // Takes them up again, because Replica::write_as() takes that change back. The call before the first link
+  // must be the last.
+  void take_up_rights(bool is_last_time) const;
+  // Returns the known rights whose holders seem to be gone, sorted by keyspace.
+  std::vector<StrandedRights> stranded_rights() const;
 
   // ---- ready? ----
   // Fails with `no_peer` while an instance awaits its first sync. Takes no lock.

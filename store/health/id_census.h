@@ -29,6 +29,14 @@ struct IdFacts {
   DailyQuota::Limits quota{};
 };
 
+struct StrandedRights {
+  std::string keyspace;
+  std::string counter;  // Its place, as messages write it.
+  ActorId holder;
+  std::int64_t amount = 0;
+  std::string store;  // The holder's. Empty for a former id of this store.
+};
+
 class IdCensus {
  public:
   using Millis = std::chrono::milliseconds;

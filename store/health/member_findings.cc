@@ -163,6 +163,28 @@ void Diagnosis::check_writers() {
   }
 }
 
+// A backup may have become a second store, whose original still spends the rights. So that is only a notice.
+void Diagnosis::check_rights() {
+  const std::vector<StrandedRights> all = HealthAdmin(replica_).stranded_rights();
+  for (auto each = all.begin(); each != all.end();) {
+    const StrandedRights& first = *each;
+    const auto end =
+        std::find_if(each, all.end(), [&](const auto& next) { return next.keyspace != first.keyspace; });
+    const auto others = end - std::exchange(each, end) - 1;
+    if (!shows(first.keyspace)) continue;
+    const bool is_own = first.store.empty();
+    add(Code::rights_stranded, is_own ? Level::notice : Level::warning, first.keyspace,
+        fmt::format("In \"{}\", {} rights of the bounded counter {} belong to {}, {}{}", first.keyspace,
+                    first.amount, first.counter, to_string(first.holder),
+                    is_own ? "a former id of this store" : "the id of an instance that is away",
+                    others > 0 ? fmt::format(" (and {} more such holdings)", others) : ""),
+        "If no store writes under that id any more, wait until this replica has the changes of all its "
+        "peers. "
+        "Then take the rights over on one replica, with take_over() or POST /v1/take-over.")
+        .keyspace = first.keyspace;
+  }
+}
+
 void Diagnosis::check_ids() {
   const IdFacts ids = HealthAdmin(replica_).id_facts();
   if (const std::optional<IdCount>& most = ids.growing; most && shows(most->keyspace))

@@ -53,7 +53,7 @@ Result<void> Session::Impl::on(KeyspaceSession& each, const Ask& ask, Time now) 
   const auto& write_check = each.keyspace().write_rules.write_check();
   const bool may_ask = each.keyspace().terms.peer >= Access::write && is_own &&
                        (!write_check || write_check->may_write_at(ask.leaf));
-  const Asked asked{keyspace.name(), ask.asker, ask.leaf, ask.bytes};
+  const Asked asked{keyspace.name(), ask.asker, ask.leaf, ask.bytes, link.peer.node()};
   const bool taken = may_ask && link.requests.admit(now.monotonic) && !link.admission.is_read_only() &&
                      link.reports.events().add(asked);
   if (!taken) ++link.metrics.asks_dropped;

@@ -1,13 +1,20 @@
 """Rights on agreed keyspaces over HTTP, and a daemon whose files are saved oddly or are wrong."""
 
+import contextlib
+import itertools
+import json
+import re
+import shutil
 import subprocess
 import unittest
 from pathlib import Path
 
-from harness import Case, Daemon, eventually, needs, syncline
+from harness import Case, Daemon, LocalConnection, eventually, needs, syncline
+from origin_test import machine
 
 POLICY = "till * write\nadmin syncline.members carry\n"
 NODE = "--authority authority.pem --certificate localhost.pem --key localhost.key".split()
+STOCK = {"keyspace": "shop", "key": "stock"}
 TOKENS = "--tokens tokens.txt --policy policy.txt".split()
 
 
@@ -31,7 +38,96 @@ class Secured(Case):
         return self.ask("till", "PUT", "/v1/data", {"value": 1}, keyspace=keyspace, key="k").status
 
 
+class RightsOfEndedIds(Case):
+    def stocked(self, folder, *options, **variables):
+        daemon = Daemon(self, folder, *options, **variables)
+        daemon.cli("add", "shop", "stock", "10", "--type", "bounded_counter")
+        return daemon
+
+    def available(self, daemon):
+        return daemon.ask("GET", "/v1/rights", **STOCK).body["available"]
+
+    def stranded(self, daemon):
+        findings = json.loads(syncline("doctor", "--json", "--data", daemon.folder).stdout)["findings"]
+        return [each["what"] for each in findings if each["code"] == "rights_stranded"]
+
+    def seller(self, hub, link="--join"):
+        seller = Daemon(self, f"seller{link}", link, hub.address, "--ephemeral")
+        eventually(lambda: seller.value("stock") == 10)
+        self.assertEqual(seller.ask("POST", "/v1/rights", amount=4, timeout="50s", **STOCK).status, 200)
+        seller.update({"counter": "stock", "add": -1})
+        eventually(lambda: hub.value("stock") == 9)
+        return seller
+
+    def test_an_instance_that_stops_gives_its_rights_back(self):
+        hub = self.stocked("hub")
+        self.seller(hub).stop()
+        self.assertEqual((self.available(hub), self.stranded(hub)), (9, []))
+
+    def test_an_ephemeral_device_that_stops_gives_its_rights_back(self):
+        hub = self.stocked("hub")
+        self.seller(hub, "--attach").stop()
+        self.assertEqual(self.available(hub), 9)
+
+    def test_a_hub_that_leaves_gives_its_rights_to_one_that_has_never_written(self):
+        old = self.stocked("old")
+        new = Daemon(self, "new", "--join", old.address)
+        new.cli("status", "--wait-equal", "50s")
+        old.cli("leave")
+        eventually(lambda: self.available(new) == 10)
+        new.stop()
+        new.start()
+        self.assertEqual(self.available(new), 10)
+
+    def test_the_rights_of_a_killed_instance_are_a_finding_until_they_are_taken_over(self):
+        hub = self.stocked("hub")
+        seller = self.seller(hub)
+        self.assertEqual(self.stranded(hub), [])
+        seller.kill()
+        eventually(lambda: self.stranded(hub))
+        [lost] = re.findall(r"3 rights .*stock.* belong to (\w+)", self.stranded(hub)[0])
+        with contextlib.closing(LocalConnection(hub)) as operator:
+            operator.request("POST", f"/v1/take-over?keyspace=shop&key=stock&lost={lost}")
+            self.assertEqual(operator.getresponse().status, 200)
+        self.assertEqual((self.available(hub), self.stranded(hub)), (9, []))
+
+    def test_after_each_history_only_the_newest_files_have_the_rights(self):
+        """Plays each order of a copy, a sale and a reboot, after a stop and after a kill."""
+        for boot in ("one", "two", "three", "four"):
+            Path(boot).write_text(f"{boot}\n")
+        histories = itertools.product(itertools.permutations(("copy", "sell", "reboot")), (False, True))
+        for number, (steps, kills) in enumerate(histories):
+            with self.subTest(steps=steps, kills=kills):
+                till = self.stocked(f"till{number}", **machine(other_boot_id="one"))
+                for step in steps:
+                    till.kill() if kills else till.stop()
+                    if step == "copy":
+                        shutil.copytree(till.folder, f"copy{number}", ignore=shutil.ignore_patterns("socket"))
+                    if step == "reboot":
+                        till.variables = machine(other_boot_id="two")
+                    till.start()
+                    if step == "sell":
+                        till.update({"counter": "stock", "add": -1})
+                self.assertEqual((self.available(till), self.stranded(till)), (9, []))
+                till.stop()
+                copy = Daemon(self, f"copy{number}", **machine(other_boot_id="three"))
+                self.assertEqual((self.available(copy), len(self.stranded(copy))), (0, 1))
+                copy.stop()
+                copy.variables = machine(other_boot_id="four")
+                copy.start()
+                self.assertEqual((self.available(copy), len(self.stranded(copy))), (0, 1))
+                copy.stop()
+
+
 class BoundedCounters(Secured):
+    def test_a_hub_with_a_name_keeps_its_rights_after_a_reboot(self):
+        self.daemon.cli("add", "shop", "stock", "5", "--type", "bounded_counter")
+        Path("boot").write_text("another\n")
+        self.daemon.stop()
+        self.daemon.variables = machine(other_boot_id="boot")
+        self.daemon.start()
+        self.daemon.cli("add", "shop", "stock", "-5", "--type", "bounded_counter")
+
     def test_moving_rights_needs_access_and_taking_over_an_operator(self):
         self.daemon.cli("add", "shop", "stock", "5", "--type", "bounded_counter")
         self.add_to_policy("admin shop read\n")
