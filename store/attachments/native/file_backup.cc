@@ -49,7 +49,7 @@ Result<void> copy_files_beside(const std::string& backup, const FileFolder& from
   }
   // On error, the partial file only takes room.
   static_cast<void>(to.run({.kind = FileJob::Kind::discard, .partial = "copy"}));
-  const Result<void> saved = ledger.has_unsaved() ? ledger.save(to.root()) : Result<void>();
+  const Result<void> saved = ledger.has_unsaved() ? ledger.save(to.root(), to.rights()) : Result<void>();
   to.close();
   return outcome ? saved : outcome;
 }
