@@ -102,6 +102,12 @@ void Liar::learn(const Message& message) {
     learn(chunk->keyspace, chunk->definitions, chunk->version);
     for (const LeafView& leaf : chunk->leaves) remember(leaves_, std::string(leaf.leaf), rng_);
   }
+  // Without an answer, the peer would merge nothing. A higher counter makes it move its unsent changes.
+  if (const auto* ask = std::get_if<AskPrints>(&message)) {
+    Prints answer{.keyspace = ask->keyspace, .kind = Prints::Kind::answer};
+    for (const Dot& dot : ask->above) answer.known.push_back({dot.actor, dot.counter + rng_.below(3), {}});
+    say(answer);
+  }
   if (const auto* cut = std::get_if<Cut>(&message)) learn(cut->keyspace, cut->definitions, cut->stable);
   if (const auto* push = std::get_if<Push>(&message)) {
     learn(push->keyspace, push->definitions, {});
