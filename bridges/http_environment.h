@@ -1,6 +1,6 @@
 // Corrects what libcurl takes from the machine: its proxy and its certificate authorities.
 //
-// Internal to bridges/http.h.
+// Internal to the bridges and the daemon.
 #pragma once
 
 #include <curl/curl.h>
@@ -35,6 +35,11 @@ inline bool is_plain_loopback(const std::string& url) {
   if (host.find_first_not_of("0123456789.") == std::string::npos)
     return host.starts_with("127.") || host == "0.0.0.0";
   return host == "localhost" || host.ends_with(".localhost") || host == "[::1]" || host == "[::]";
+}
+
+// Returns whether a request to this URL would cross a network unencrypted.
+inline bool is_plain_and_remote(const std::string& url) {
+  return url.starts_with("http://") && !is_plain_loopback(url);
 }
 
 // Returns whether the environment gives libcurl an HTTP proxy for `http://`. Such a proxy reads the request.

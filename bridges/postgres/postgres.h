@@ -54,9 +54,10 @@ struct PostgresOptions {
   std::string database{};
   std::string user{};
   std::string password{};
-  // PEM files. With an authority, the bridge demands TLS and checks the server's name.
+  // PEM files. With an authority, and beyond loopback, the bridge demands TLS and checks the server's name.
+  // Without an authority, it trusts those of PGSSLROOTCERT, or else the system's.
   std::string authority{}, certificate{}, key{};
-  std::string write_role{};  // The role under which edits run. Empty means `user`.
+  std::string write_role{};  // The role under which edits run. Empty means `user`; row security needs one.
   std::vector<PostgresTable> tables{};
   std::string cluster = "default";  // NodeOptions::cluster, by which the bridge checks the authors of edits.
   std::chrono::milliseconds timeout = std::chrono::seconds(10);     // For connecting, and for each statement.
@@ -66,6 +67,9 @@ struct PostgresOptions {
   // NULL, and the keyspace. It must only change settings.
   std::string before_edit{};
   std::string confirm{};  // The word that the error `wrong_cluster` has named, to bind the keyspaces anew.
+  // Leaves TLS to libpq also beyond loopback, where it is then optional and unchecked. `authority` overrides
+  // it.
+  bool insecure_plaintext = false;
 };
 
 // A setting, right, key or column that the bridge needs and the database lacks.

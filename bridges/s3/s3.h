@@ -26,6 +26,8 @@ struct S3Options {
   std::string region = "us-east-1";
   std::string authority_file{};  // Certificates to trust for https, beside the system's.
   std::chrono::milliseconds patience = std::chrono::seconds(30);  // For a request that makes no progress.
+  // Allows "http://" beyond loopback. Otherwise each request to such a bucket fails before it is sent.
+  bool insecure_plaintext = false;
 };
 
 // Returns a storage for FileOptions::storage of one replica. Sends no request, so a hub also starts while the

@@ -10,6 +10,7 @@
 #include <thread>
 #include <utility>
 
+#include "bridges/http_environment.h"
 #include "bridges/s3/s3_answers.h"
 #include "net/text/saved_text.h"
 #include "sync/attachments/sha256.h"
@@ -86,6 +87,8 @@ S3Client::~S3Client() = default;
 
 Result<S3Client::Reply> S3Client::send(const Ask& ask) {
   if (auto ours = user_.check(); !ours) return tl::unexpected(ours.error());
+  if (!options_.insecure_plaintext && is_plain_and_remote(options_.url))
+    return trouble("isn't on this machine, and isn't encrypted: use https://, or set s3-insecure-plaintext");
   std::unique_lock lock(mutex_);
   if (idle_.empty()) idle_.push_back(std::make_unique<Line>(*this));
   std::unique_ptr<Line> line = std::move(idle_.back());

@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "crdt/error.h"
+#include "crdt/export.h"
 #include "net/system/system.h"
 
 namespace syncline {
@@ -28,14 +29,14 @@ Result<Address> parse_address(std::string_view text);
 std::string to_string(const Address& address);
 
 // Returns the system's form of a numeric address. Returns nothing for a name, which needs a resolver.
-std::optional<sockaddr_storage> numeric(const Address& address);
+SYNCLINE_EXPORT std::optional<sockaddr_storage> numeric(const Address& address);
 // Returns a system address as text, or "?" if it is neither IPv4 nor IPv6.
 std::string to_string(const sockaddr_storage& address);
 // Like to_string(), but without the port.
 std::string host_of(const sockaddr_storage& address);
 
 // Returns true for 127.0.0.0/8 and ::1, and for 127.0.0.0/8 written as IPv6.
-bool is_loopback(const sockaddr_storage& address);
+SYNCLINE_EXPORT bool is_loopback(const sockaddr_storage& address);
 // Returns true for 0.0.0.0 and ::, which mean "all addresses of this machine".
 bool is_wildcard(const sockaddr_storage& address);
 

@@ -59,7 +59,8 @@ void read_postgres(const ConfigTable& table, BridgeSettings& bridge) {
              .key = bridge.key,
              .write_role = table.text("write-role").value_or(""),
              .before_edit = table.text("before-edit").value_or(""),
-             .confirm = bridge.confirm};
+             .confirm = bridge.confirm,
+             .insecure_plaintext = table.flag("insecure-plaintext").value_or(false)};
   options.timeout = bridge.timeout.value_or(options.timeout);
   options.check_period = bridge.check_period.value_or(options.check_period);
   options.retry_max = bridge.retry_max.value_or(options.retry_max);

@@ -31,9 +31,23 @@ constexpr BridgeKind bridge_kinds[] = {{"kafka-export", BridgeSystem::kafka, Bri
 
 ConfigTable::Words options_of_kind(const BridgeKind& kind) {
   if (kind.system == BridgeSystem::postgres)
-    return {"kind",       "name",      "servers",     "database", "user",    "password-file",
-            "write-role", "authority", "certificate", "key",      "timeout", "check-period",
-            "retry-max",  "table",     "before-edit", "confirm"};
+    return {"kind",
+            "name",
+            "servers",
+            "database",
+            "user",
+            "password-file",
+            "write-role",
+            "authority",
+            "certificate",
+            "key",
+            "timeout",
+            "check-period",
+            "retry-max",
+            "table",
+            "before-edit",
+            "confirm",
+            "insecure-plaintext"};
   ConfigTable::Words words = {"kind", "name", "keyspace", "servers", "timeout"};
   const auto add = [&](bool applies, const ConfigTable::Words& more) {
     if (applies) words.insert(words.end(), more.begin(), more.end());

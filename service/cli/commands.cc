@@ -19,7 +19,7 @@ std::span<const Command> all_commands() {
   static const std::string keeps_files =
       " files-folder files-size-mib files-keyspace-mib files-daily-mib files-cache-mib files-free-mib "
       "files-keep"
-      " s3-url s3-prefix s3-credentials s3-region s3-authority";
+      " s3-url s3-prefix s3-credentials s3-region s3-authority s3-insecure-plaintext";
   static const Command commands[] = {
       {"serve", "", "Run a daemon with a replica, HTTP and a dashboard", serves + keeps_files, run_serve},
       {"config check", "[FILE]", "Check a configuration and its files, and start nothing",
@@ -224,6 +224,7 @@ std::span<const Option> all_options() {
       {"s3-credentials", "FILE", "The id of an access key and its secret, on two lines"},
       {"s3-region", "NAME", "The region of the bucket (default us-east-1)"},
       {"s3-authority", "FILE", "Trust this authority for --s3-url"},
+      {"s3-insecure-plaintext", "", "Allow an http:// bucket on another machine"},
       {"files", "DIR", "Also copy the attached files that this folder lacks"},
       {"without-files", "", "Save only the store, because the attached files are safe elsewhere"},
       {"uploaded", "", "Wait until a hub has the file"},

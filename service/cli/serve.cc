@@ -141,7 +141,7 @@ int run_serve(const CommandLine& line) {
 
   const DaemonLog log(line);
   ServiceOptions options = service_options_of(line);
-  check_file_options(line);
+  for (const std::string& warning : check_file_options(line)) log(LogLevel::warning, warning);
   options.on_reload = [log, config = line.config()] {
     if (config.file_has_changed())
       log(LogLevel::warning, "the configuration has changed, and takes effect only after a restart",
@@ -206,10 +206,11 @@ int run_config_check(const CommandLine& line) {
   if (file.empty()) throw invalid("name the file to check: syncline config check FILE");
   static_cast<void>(DaemonLog(line));
   replica_options_of(line);
-  check_file_options(line);
+  const std::vector<std::string> of_files = check_file_options(line);
   const ServiceOptions options = service_options_of(line);
   auto warnings = Service::check(options);
   if (!warnings) throw with_config_lines(line, warnings.error());
+  warnings->insert(warnings->end(), of_files.begin(), of_files.end());
   for (std::string& each : login_warnings_of(line)) warnings->push_back(std::move(each));
   for (std::string& each : warnings_of_idle_options(options.bridges)) warnings->push_back(std::move(each));
   std::string text;

@@ -188,6 +188,17 @@ class FaultyServer(BucketCase):
         threading.Thread(target=self.server.serve_forever).start()
         self.addCleanup(self.server.shutdown)
 
+    def test_plain_http_beyond_loopback_must_be_allowed(self) -> None:
+        self.url = f"http://[::ffff:127.0.0.1]:{self.port}/photos"  # The hub takes this for another machine.
+        hub = self.hub("a")
+        self.assertIn("set s3-insecure-plaintext", post(hub, b"jam").body["detail"])
+        Path("hub.toml").touch()
+        self.assertIn("stays unused", hub.cli("config", "check", "hub.toml", *hub.options))
+        hub.stop()
+        if not Path("/proc/net/if_inet6").exists():
+            self.skipTest("this machine has no IPv6")
+        self.assertEqual(post(self.hub("a", "--s3-insecure-plaintext"), b"jam").status, 200)
+
     def test_no_odd_answer_counts_as_success_or_as_a_lost_file(self) -> None:
         hub, faults = self.hub("a"), self.server.faults
         faults["PUT"] = [(503, b"<Code>SlowDown</Code>")] * 2

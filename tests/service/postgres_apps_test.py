@@ -123,7 +123,12 @@ class RowSecurity(PostgresCase):
             CREATE POLICY own ON memo USING (owner IS NOT DISTINCT FROM {SUBJECT})""")
         memos = table("memo", BY_CUSTOMER, allow=ALL)
         self.prepare(memos)
-        self.assertIn('edits bypass the row security of the table "memo"', self.check())
+        self.assertIn('edits would bypass the row security of the table "memo"', self.check())
+        stopped = self.hub(folder="stopped")
+        self.assertIn("row security", stopped.reaches("failing")["error"])
+        stopped.stop()
+        self.prepare(memos, f'write-role = "{self.user}"')
+        self.assertRegex(self.check(), '(?s)is ready.*edits bypass the row security of the table "memo"')
         self.prepare(memos, f'write-role = "app{self.user}"\nbefore-edit = "public.enter"')
         self.assertIn("can't call the function public.enter(text, text)", self.check())
         self.sql("""CREATE FUNCTION enter(id text, keyspace text) RETURNS void LANGUAGE plpgsql AS $$ BEGIN

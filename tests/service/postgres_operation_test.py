@@ -260,6 +260,14 @@ class OwnServer(PostgresCase):
         self.server.start()
         self.admin = self.session()
 
+    def test_a_server_beyond_loopback_needs_tls_unless_plaintext_is_allowed(self):
+        servers = [f"0.0.0.0:{self.server.port}"]  # This is no loopback address, but the same server.
+        self.prepare(servers=servers)
+        hub = self.hub()
+        self.assertIn("or set insecure-plaintext", hub.reaches("failing")["error"])
+        hub.stop()
+        self.assertMirrors(self.running_hub(more="insecure-plaintext = true", servers=servers))
+
     @needs("openssl")
     def test_an_authority_demands_tls_and_the_right_name(self):
         for name in ("server", "stranger"):

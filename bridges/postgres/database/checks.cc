@@ -204,6 +204,11 @@ class AccessCheck {
   void check_edits(const Table& table) {
     const PostgresTable& its = *table.options;
     const std::string& writer = options_.write_role.empty() ? options_.user : options_.write_role;
+    if (options_.write_role.empty() && (its.allows_insert || its.allows_update || its.allows_delete) &&
+        connection_.ask({row_security_sql, {std::to_string(table.id), writer}}).flag(0, 0))
+      complain(
+          fmt::format("edits would bypass the row security of the table \"{}\"", its.name),
+          "Set write-role to a role that the policies apply to, or to the bridge's user to bypass them.");
     if (its.allows_insert) need(writer, "INSERT", table, table.key);
     if (its.allows_update) need(writer, "UPDATE", table, {});
     if (its.allows_delete) need(writer, "DELETE", table, {});

@@ -13,7 +13,9 @@
 #include <utility>
 
 #include "bridges/postgres/database/failure.h"
+#include "net/names/address.h"
 #include "net/tcp/dial_order.h"
+#include "store/system/authority_bundle.h"
 
 namespace syncline::postgres {
 namespace {
@@ -71,6 +73,21 @@ std::vector<std::string> addresses_of(const std::string& host) {
       texts.emplace_back(text.data());
   }
   return texts.empty() ? std::vector<std::string>{""} : texts;
+}
+
+// Returns whether an attempt may leave this machine. `address` is a result of addresses_of().
+bool is_remote_server(const std::string& host, std::string address) {
+  if (const char* const set = std::getenv("PGHOSTADDR"); address.empty() && set != nullptr) address = set;
+  if (address.empty()) return !host.starts_with('/') && !host.starts_with('@');
+  const auto number = numeric({address, 0});
+  return !number || !is_loopback(*number);
+}
+
+// Returns the file with the authorities for a server that must prove its name. Empty leaves it to libpq.
+std::string authorities_for(const PostgresOptions& options) {
+  if (!options.authority.empty() || std::getenv("PGSSLROOTCERT") != nullptr) return options.authority;
+  const char* const bundle = os::authority_bundle();
+  return bundle != nullptr ? bundle : "";
 }
 
 // How far a failed attempt came. The one that came furthest tells an operator most.
@@ -183,6 +200,9 @@ Connection::Handle Connection::start_connecting(Kind kind, const std::string& ad
   const PostgresOptions& options = *options_;
   const auto [host, port] = host_and_port(server_);
   const std::string settings = session_settings(options, kind);
+  const bool checks_tls =
+      !options.authority.empty() || (!options.insecure_plaintext && is_remote_server(host, address));
+  const std::string authorities = checks_tls ? authorities_for(options) : "";
   // libpq takes an empty value from its own variables, such as PGSSLMODE.
   const std::vector<std::pair<const char*, const char*>> words = {
       {"host", host.c_str()},
@@ -191,8 +211,8 @@ Connection::Handle Connection::start_connecting(Kind kind, const std::string& ad
       {"dbname", options.database.c_str()},
       {"user", options.user.c_str()},
       {"password", options.password.c_str()},
-      {"sslmode", options.authority.empty() ? "" : "verify-full"},
-      {"sslrootcert", options.authority.c_str()},
+      {"sslmode", checks_tls ? "verify-full" : ""},
+      {"sslrootcert", authorities.c_str()},
       {"sslcert", options.certificate.c_str()},
       {"sslkey", options.key.c_str()},
       {"replication", kind == Kind::stream ? "database" : "false"},
@@ -223,8 +243,13 @@ void Connection::fail_connecting(const pg_conn* failed) const {
   why = why.substr(0, why.find('\n'));
   if (const std::size_t begin = why.find("failed: "); begin != std::string_view::npos)
     why.remove_prefix(begin + 8);
+  const bool lacks_tls = options_->authority.empty() && setback_of(failed) == Setback::answered &&
+                         (why.find("SSL") != why.npos || why.find("certificate") != why.npos);
   give_up(setback_of(failed) == Setback::login_refused ? Errc::denied : Errc::network,
-          fmt::format("can't connect to PostgreSQL at {}: {}", server_, secrets_.quote(why)));
+          fmt::format("can't connect to PostgreSQL at {}: {}{}", server_, secrets_.quote(why),
+                      lacks_tls ? "; a server beyond loopback needs TLS: name the authority of its "
+                                  "certificate, or set insecure-plaintext"
+                                : ""));
 }
 
 Connection Connection::open(const PostgresOptions& options, Alarm& alarm) {

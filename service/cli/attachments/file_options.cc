@@ -6,6 +6,7 @@
 #include <fstream>
 #include <random>
 
+#include "bridges/http_environment.h"
 #include "bridges/s3/s3.h"
 #include "service/cli/commands.h"
 #include "service/cli/new_file.h"
@@ -43,7 +44,8 @@ FileLimits file_limits_of(const CommandLine& line) {
 
 // Returns null if the options name no bucket.
 std::shared_ptr<FileStorage> bucket_of(const CommandLine& line, [[maybe_unused]] const std::string& owner) {
-  for (const char* const option : {"s3-prefix", "s3-credentials", "s3-region", "s3-authority"})
+  for (const char* const option :
+       {"s3-prefix", "s3-credentials", "s3-region", "s3-authority", "s3-insecure-plaintext"})
     if (line.has(option) && !line.has("s3-url")) throw line.wrong(option, "needs --s3-url");
   if (!line.has("s3-url")) return nullptr;
   if (!line.values("attach").empty()) throw line.wrong("s3-url", "is for hubs, but --attach makes a device");
@@ -55,7 +57,8 @@ std::shared_ptr<FileStorage> bucket_of(const CommandLine& line, [[maybe_unused]]
                                  .owner = owner,
                                  .credentials_file = line.option("s3-credentials"),
                                  .region = line.option("s3-region", S3Options().region),
-                                 .authority_file = line.option("s3-authority")});
+                                 .authority_file = line.option("s3-authority"),
+                                 .insecure_plaintext = line.has("s3-insecure-plaintext")});
   if (!bucket) throw with_config_lines(line, bucket.error());
   return *std::move(bucket);
 #else
@@ -90,9 +93,13 @@ std::string bucket_owner_in(const std::string& path) {
 
 }  // namespace
 
-void check_file_options(const CommandLine& line) {
+std::vector<std::string> check_file_options(const CommandLine& line) {
   file_limits_of(line);
   bucket_of(line, "unused");
+  if (line.has("s3-insecure-plaintext") || !bridges::is_plain_and_remote(line.option("s3-url"))) return {};
+  return {
+      "the bucket stays unused, because it isn't on this machine and isn't encrypted: use https://, or set "
+      "s3-insecure-plaintext"};
 }
 
 FileOptions prepare_file_options(const CommandLine& line) {

@@ -6,8 +6,9 @@
 
 namespace syncline::service {
 
-// Checks the options and their files. Opens no socket, and doesn't touch the data folder.
-void check_file_options(const CommandLine& line);
+// Checks the options and their files, and returns warnings. Opens no socket, and doesn't touch the data
+// folder.
+std::vector<std::string> check_file_options(const CommandLine& line);
 // Returns the options. With a bucket, keeps this hub's name for it in the data folder, which must exist.
 FileOptions prepare_file_options(const CommandLine& line);
 
