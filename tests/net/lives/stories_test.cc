@@ -23,6 +23,13 @@ TEST(Stories, ThePlainWaitCoversUnsentWork) {
                     work));
 }
 
+TEST(Stories, AHubInMemoryTellsThatItsHeirLacksAKeyspace) {
+  for (const char* const stop : {"stop", "shut-down"})
+    expect_to_pass(fmt::format(
+        "set options defaults; start a memory; settle; serve-tenant a; start b memory; await b; sync b; {} a",
+        stop));
+}
+
 TEST(Stories, ALastingHubThatHasLostItsDiskWaitsForTheOperator) {
   for (const char* const join : {"name", "addresses", "pods"})
     expect_to_pass(fmt::format(
