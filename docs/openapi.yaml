@@ -1969,6 +1969,11 @@ paths:
           allowEmptyValue: true
           description: Makes it although this new daemon has neither its cluster's data nor own writes.
           schema: {$ref: '#/components/schemas/Flag'}
+        - name: without_files
+          in: query
+          allowEmptyValue: true
+          description: Makes it although the daemon has attached files. Otherwise that fails with 409.
+          schema: {$ref: '#/components/schemas/Flag'}
       responses:
         '200':
           description: >-

@@ -227,11 +227,18 @@ Response post_reload(Call& call) {
 
 // The caller gets the bytes and names no path, because a daemon often may write only to its own folder.
 Response post_backup(Call& call) {
+  const Attachments files = call.daemon.replica.files();
+  const auto has_files = [](const AttachmentReport& each) {
+    return each.files + each.fetching + each.missing > 0;
+  };
+  if (!is_flag_set(call, "without_files") && std::ranges::any_of(files.reports(), has_files))
+    throw Refusal(409, name(Errc::aborted),
+                  "this backup would omit the attached files: run syncline backup with --files, or pass "
+                  "without_files");
   const std::lock_guard lock(backup_mutex);
   const std::string& folder = call.daemon.options.folder;
   remove_backup_file(folder);
-  const Subscription only_store =
-      call.daemon.replica.files().pause_deletion();  // The caller fetches the files.
+  const Subscription only_store = files.pause_deletion();
   Result<DamagedData> made =
       call.daemon.replica.checked_backup_with(backup_file_in(folder), {.force = is_flag_set(call, "force")});
   Response response{.type = "application/vnd.sqlite3",

@@ -40,17 +40,24 @@ std::size_t write_backup(const CommandLine& line, std::string& damage) {
   std::size_t size = 0;
   const bool shows_progress = ::isatty(STDERR_FILENO) != 0;
   if (shows_progress) fmt::print(stderr, "The daemon copies its store...\n");
-  Client(line).stream({.method = Client::Method::post,
-                       .path = "/v1/backup",
-                       .query = with_options({}, line, {"force"}),
-                       .patience = whole_store_patience,
-                       .header = read_header},
-                      [&](std::string_view bytes) {
-                        file.write(bytes);
-                        size += bytes.size();
-                        if (shows_progress && size % 1'000'000 < bytes.size())
-                          fmt::print(stderr, "{} MB\r", size / 1'000'000);
-                      });
+  const auto take = [&](std::string_view bytes) {
+    file.write(bytes);
+    size += bytes.size();
+    if (shows_progress && size % 1'000'000 < bytes.size()) fmt::print(stderr, "{} MB\r", size / 1'000'000);
+  };
+  Client::Ask ask{.method = Client::Method::post,
+                  .path = "/v1/backup",
+                  .query = with_options({}, line, {"force"}),
+                  .patience = whole_store_patience,
+                  .header = read_header};
+  try {
+    Client(line).stream(ask, take);
+  } catch (const Failure& failure) {
+    // The daemon has files. One of 0.8, which an upgrade backs up first, would refuse the parameter.
+    if (failure.error != name(Errc::aborted) || size > 0) throw;
+    ask.query["without_files"] = "";
+    Client(line).stream(ask, take);
+  }
   file.finish();
   return size;
 }

@@ -169,7 +169,7 @@ constexpr Route routes[] = {
     {"POST", "/v1/give-up", Needs::operating, Waits::for_long, post_give_up,
      "keyspace commits dry_run really"},
     {"POST", "/v1/scrub", Needs::operating, Waits::for_long, post_scrub},
-    {"POST", "/v1/backup", Needs::local_socket, Waits::for_long, post_backup, "force"},
+    {"POST", "/v1/backup", Needs::local_socket, Waits::for_long, post_backup, "force without_files"},
     {"POST", "/v1/purge", Needs::operating, Waits::for_long, post_purge},
     {"POST", "/v1/convert", Needs::operating, Waits::for_long, post_convert, "format"},
     {"GET", "/livez", Needs::nothing, Waits::never, get_live},

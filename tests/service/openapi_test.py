@@ -287,7 +287,7 @@ class Answers(Case):
         self.call(hub, "POST /v1/convert", format=7)
         self.call(hub, "PUT /v1/tags", {"zone": "a"})
         self.call(hub, "GET /v1/nodes")
-        self.call(hub, "POST /v1/backup", force="")
+        self.call(hub, "POST /v1/backup", force="", without_files="")
         self.call(hub, "POST /v1/give-up", commits="")
         upgrade = {"Connection": "Upgrade", "Upgrade": "websocket", "Sec-WebSocket-Protocol": "syncline",
                    "Sec-WebSocket-Version": "13", "Sec-WebSocket-Key": "A" * 22 + "=="}
