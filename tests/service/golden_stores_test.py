@@ -1,4 +1,4 @@
-"""Opens stores that release 0.6 has written, and checks that each stored thing still has its effect.
+"""Opens stores that earlier commits have written, and checks that each stored thing still has its effect.
 
 An archive in golden/ has data folders with only their databases. So each opens as a copy, without its votes.
 """
@@ -73,6 +73,14 @@ class Grants(Case):
         hub.device("bob")
         [finding] = eventually(lambda: outdated(hub))
         self.assertEqual((finding["subject"], finding["level"]), ("bob", "info"))
+
+
+class Rights(Case):
+    def test_a_former_id_still_has_its_rights(self) -> None:
+        """The golden hub is a copy, which has given up the id that added the stock."""
+        unpack("rights_1")
+        report = syncline("--data", Daemon(self, "hub").folder, "doctor").stdout
+        self.assertRegex(report, '10 rights .* "stock" belong to 9f6f2dcf091361d9ef8267fec35c2ff8')
 
 
 class Voters(Case):
