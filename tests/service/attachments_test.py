@@ -254,7 +254,6 @@ class Backups(Case):
         self.assertEqual((partial.returncode, os.path.exists("0.db")), (1, True))
         meant = json.loads(hub.cli("backup", "store.db", "--without-files", "--json"))
         self.assertEqual(meant["files_omitted"], 2)
-        self.assertRefused(hub.ask("POST", "/v1/backup"), 409, "aborted")
         hub.cli("backup", "both.db", "--without-files", "--files", "saved/files", status=2)
         self.assertEqual(self.back_up(hub, "1.db"), [1, 0, 0])
         files_in("saved/files")[0].write_bytes(PHOTO[::-1])

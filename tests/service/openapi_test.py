@@ -282,11 +282,12 @@ class Answers(Case):
         self.call(hub, "GET /v1/keyspaces", trouble_first="")
         for path in ("/v1/notices", "/metrics", "/livez", "/readyz", "/"):
             self.call(hub, "GET " + path)
-        for path in ("/v1/reload", "/v1/scrub", "/v1/backup", "/v1/purge", "/v1/bootstrap"):
+        for path in ("/v1/reload", "/v1/scrub", "/v1/purge", "/v1/bootstrap"):
             self.call(hub, "POST " + path)
         self.call(hub, "POST /v1/convert", format=7)
         self.call(hub, "PUT /v1/tags", {"zone": "a"})
         self.call(hub, "GET /v1/nodes")
+        self.call(hub, "POST /v1/backup", expect=409)  # The hub has attached files.
         self.call(hub, "POST /v1/backup", force="", without_files="")
         self.call(hub, "POST /v1/give-up", commits="")
         upgrade = {"Connection": "Upgrade", "Upgrade": "websocket", "Sec-WebSocket-Protocol": "syncline",
