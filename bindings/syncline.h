@@ -122,7 +122,7 @@ sl_code sl_member(sl_replica* replica, sl_text id, sl_text label, int listed);
 // Opens a keyspace, and creates it if it is new.
 sl_code sl_keyspace_open(sl_replica* replica, sl_text name, sl_keyspace** keyspace);
 void sl_keyspace_free(sl_keyspace* keyspace);
-// Removes a keyspace from this replica. Other replicas keep it. Only links to older versions may end.
+// Removes a keyspace from this replica. Other replicas keep it. Links go on.
 // A device sets its waiting work aside, like sl_start_over().
 sl_code sl_keyspace_drop(sl_replica* replica, sl_text name);
 

@@ -401,7 +401,7 @@ class SYNCLINE_EXPORT Keyspace {
   // replica. Fails like Attachment::read() and attach().
   Result<void> copy_file(const Attachment& from);
   // Waits until a hub has stored each file that was attached here. Fails with `timeout`, and at once with
-  // file_error() if a file is refused or the hub is too old. The bytes stay, and the replica keeps trying.
+  // file_error() if a file is refused or the hub keeps no files. The bytes stay, and the replica retries.
   // Fails with `denied` if a file is set aside meanwhile.
   Result<void> uploaded(std::chrono::milliseconds timeout) const;
   // Like uploaded(), but reports a refusal only when all other files are on a hub. Call it before you

@@ -183,9 +183,8 @@ class SYNCLINE_EXPORT Replica {
   // Returns all names, sorted.
   std::vector<std::string> keyspaces() const;
   // Removes the keyspace here; other replicas keep it. Handles on it fail with `closed` until keyspace()
-  // creates it again. Links go on, except those to peers of older versions that know of the keyspace: these
-  // end (Link::error()), and their peers connect again. Fails with `invalid_argument` if there is no such
-  // keyspace. ReplicaOptions::hold doesn't bring it back while this replica is open.
+  // creates it again. Links go on. Fails with `invalid_argument` if there is no such keyspace.
+  // ReplicaOptions::hold doesn't bring it back while this replica is open.
   //
   // A device puts the work that waits there into set_aside(), with the same commit. It also adds what its
   // hubs are known to have lost, and all values if it doubts its hubs (docs/operate/deletion.md).

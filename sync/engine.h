@@ -220,8 +220,7 @@ class SYNCLINE_EXPORT Engine {
   // Like keyspace_names(), for those with this prefix. After the first call, O(log keyspaces + names).
   std::vector<std::string> keyspace_names_under(std::string_view prefix) const;
   // Deletes this replica's copy of the keyspace. Peers keep theirs. If it is opened again, it writes under a
-  // fresh actor. Sessions tell their peers and go on. A session closes instead if it has named the keyspace
-  // to a peer of an older version.
+  // fresh actor. Sessions tell their peers and go on.
   Result<void> drop_keyspace(std::string_view name);
   // Returns whether the next record drops this keyspace. Until then, it can't be opened again.
   bool awaits_drop(std::string_view name) const;

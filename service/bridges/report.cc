@@ -62,8 +62,7 @@ void BridgeReport::diagnose(std::vector<Remark>& findings) const {
     findings.push_back({LogLevel::warning,
                         fmt::format("{}has undone {} write{} without an edit record", subject, undone->second,
                                     undone->second == 1 ? "" : "s"),
-                        "Give each hub this bridge or --judged, and upgrade older hubs. After a takeover, a "
-                        "few are normal."});
+                        "Give each hub this bridge or --judged. After a takeover, a few are normal."});
   }
   findings.insert(findings.end(), remarks.begin(), remarks.end());
 }

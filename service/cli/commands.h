@@ -110,7 +110,6 @@ int run_revoke_invitation(const CommandLine& line);
 int run_delete_keyspace(const CommandLine& line);
 int run_delete_user(const CommandLine& line);
 // Returns the peers and keyspaces with the worst trouble, for a cluster whose whole status is too long.
-// Returns nothing if the daemon is too old for that.
 std::string trouble_text(const CommandLine& line);
 // manual.cc
 int run_help(const CommandLine& line);

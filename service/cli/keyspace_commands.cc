@@ -192,7 +192,7 @@ int run_start_over(const CommandLine& line) {
   return show_removal(line, answer, text + shown_json(answer.at("given_up")) + "\n", line.argument(0));
 }
 
-std::string trouble_text(const CommandLine& line) try {
+std::string trouble_text(const CommandLine& line) {
   Client client(line);
   const Fields query = with_options({{"limit", "20"}}, line, {"prefix"});
   const Json peers = client.ask({Client::Method::get, "/v1/peers", query});
@@ -215,9 +215,6 @@ std::string trouble_text(const CommandLine& line) try {
       table_text(of_peers), of_peers.size() - 1, counted(peers.at("total"), "peer"),
       of_keyspaces.size() > 1 ? table_text(of_keyspaces) : "", keyspaces.at("troubled").dump(),
       counted(keyspaces.at("total"), "keyspace"), keyspaces["troubled"] == 1 ? "has" : "have");
-} catch (const Failure& failure) {
-  if (failure.error == "not_found") return {};
-  throw;
 }
 
 }  // namespace syncline::service

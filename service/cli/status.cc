@@ -77,8 +77,7 @@ std::string files_text(const Json& files) {
 std::string status_text(const CommandLine& line, const Json& status) {
   constexpr std::size_t rows_max = 500;
   const bool is_long = status.at("keyspaces").size() * status.at("peers").size() > rows_max;
-  std::string text = is_long ? trouble_text(line) : "";
-  if (text.empty()) text = copies_text(status);
+  std::string text = is_long ? trouble_text(line) : copies_text(status);
   const Json unheld = status.value("unheld", Json::array());
   for (const Json& name : unheld)
     text += "No connected hub holds " + printable(name.get<std::string>()) + ".\n";
@@ -109,18 +108,13 @@ std::string status_text(const CommandLine& line, const Json& status) {
   return text;
 }
 
-// Asks for the status at a mark. Clears the mark if the daemon is too old to know marks.
-Json status_at(Client& client, const CommandLine& line, std::string& mark) {
+// Asks for the status at a mark, or for the present one if the mark is empty.
+Json status_at(Client& client, const CommandLine& line, const std::string& mark) {
   Fields query = with_options({{"mark", mark}}, line, {"prefix", "strict"});
   if (line.has("no-strict") && !query.emplace("strict", "false").second)
     throw invalid("give only one of --strict and --no-strict");
-  try {
-    if (!mark.empty()) return client.ask({Client::Method::get, "/v1/status", query});
-  } catch (const std::runtime_error& error) {
-    if (std::string_view(error.what()).find("no parameter \"mark\"") == std::string_view::npos) throw;
-    mark.clear();
-  }
-  return client.ask({Client::Method::get, "/v1/status", with_options({}, line, {"prefix"})});
+  return client.ask(
+      {Client::Method::get, "/v1/status", mark.empty() ? with_options({}, line, {"prefix"}) : query});
 }
 
 std::string summary_text(const Json& status) { return printable(status.value("summary", "")) + ".\n"; }
@@ -160,7 +154,7 @@ int run_status(const CommandLine& line) {
   // After the mark, a quiet cluster gets a tick to become equal, which is the better report.
   constexpr milliseconds last_tick{1'300};
   std::random_device random;
-  std::string mark = line.has("wait-equal") ? fmt::format("{:08x}{:08x}", random(), random()) : "";
+  const std::string mark = line.has("wait-equal") ? fmt::format("{:08x}{:08x}", random(), random()) : "";
   bool is_reached = false;
   const auto patience = parse_duration("--wait-equal", line.option("wait-equal", "0s"));
   auto until = std::chrono::steady_clock::now() + patience;

@@ -89,16 +89,8 @@ void Links::follow(std::uint64_t generation, const Error& why) {
 
 Result<void> Links::drop_keyspace(Engine& engine, std::string_view name, const Error& why) {
   follow(engine.generation(), why);
-  std::vector<std::shared_ptr<LinkState>> established;
-  for (const auto& link : all_)
-    if (link->session && link->session->established()) established.push_back(link);
   if (auto dropped = engine.drop_keyspace(name); !dropped) return dropped;
   generation_ = engine.generation();
-  for (const auto& link : established) {
-    if (link->session->established()) continue;
-    link->end_session(why);
-    wake_later(link);
-  }
   wake_later();
   return {};
 }

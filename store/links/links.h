@@ -97,7 +97,7 @@ class Links {
   // Engine::generation().
   void follow(std::uint64_t generation, const Error& why);
   bool follows(std::uint64_t generation) const { return generation == generation_; }
-  // Drops a keyspace from the engine. Ends only the sessions whose peers are too old to hear of that.
+  // Drops a keyspace from the engine. The sessions tell their peers, and go on.
   Result<void> drop_keyspace(Engine& engine, std::string_view name, const Error& why);
 
  private:

@@ -26,7 +26,7 @@ constexpr std::array<FileObstacleWords, 11> file_obstacle_words{{
      "this device lacks the access to the file's keyspace: ask for it, and for write access to upload"},
     {"busy", Errc::timeout, "the file's transfer has stalled: wait for the next try"},
     {"no_hub", Errc::no_peer, "no connected hub serves the file's keyspace: connect to one"},
-    {"older_hub", Errc::unsupported, "the hub's release knows no files: upgrade the hub"},
+    {"older_hub", Errc::unsupported, "the hub keeps no files: attach to a hub that does"},
 }};
 
 }  // namespace
