@@ -38,6 +38,7 @@ std::string for_operator(std::string_view message) {
       {"members() returns the list", "syncline members shows the list"},
       {"use member_id() of that replica", "syncline members shows it on that daemon"},
       {"scrub both, or force it,", "run syncline scrub on both, or add --force,"},
+      {"with take_over() or POST", "with POST"},
       {"call hold() again", "hold the key again"},
       {"only Keyspace::agree() writes", "only the voters write"},
       {"use Keyspace::agree()", "make an ordinary write, on which the voters decide"},
