@@ -213,15 +213,17 @@ export class Database {
   }
 
   /**
-   * Resolves when a hub has this tab's changes, and all that were saved on this device before. Waits for as
-   * long as the device is offline, unless `timeout` is given. Rejects like saved(), with `denied` while the hub refuses
-   * some of these changes or if they are set aside during the wait, and with `no_peer` without a hub.
+   * Resolves when a hub has this tab's changes, all that were saved on this device before, and the files that were
+   * attached here. Waits for as long as the device is offline, unless `timeout` is given. Rejects like saved() and
+   * uploaded(), with `denied` while the hub refuses some of these changes or if they are set aside during the wait, and
+   * with `no_peer` without a hub.
    */
   synced(options: WaitOptions = {}): Promise<void> {
     return untilSynced(options, async () => {
       await this.saved();
       this.#checkOpen();
       await this.#backend.askHub();
+      await this.uploaded(options);
     });
   }
 
@@ -242,7 +244,7 @@ export class Database {
 
   /**
    * Returns what would be lost with this device. Before it returns nothing, it asks the connected hub what it has.
-   * Doesn't wait for uploads, so call synced() and uploaded() first. The entry about files has an empty `keyspace`.
+   * Doesn't wait for uploads, so call synced() first. The entry about files has an empty `keyspace`.
    */
   async lastCopies(): Promise<LastCopy[]> {
     this.#checkOpen();

@@ -61,6 +61,14 @@ test('bad input fails, and leaves nothing behind', async (t) => {
   assert.deepEqual(readdirSync(filesIn(directory)), []);
 });
 
+test('synced() of the database fails while the hub refuses a file', async (t) => {
+  const { db, data } = await device(t, 'covered');
+  await data.attach(bytesOf(10));
+  await db.synced();
+  await data.attach(bytesOf(9 * MiB));
+  await assert.rejects(db.synced(), { code: 'too_large' });
+});
+
 test('a file is attached offline, uploaded after a restart, and downloaded on request', async (t) => {
   const first = await device(t, 'trip', { online: false });
   const reference = await first.data.attach(bytesOf(300_000));
