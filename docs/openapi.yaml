@@ -1768,7 +1768,8 @@ paths:
       x-needs: operating
       summary: Finish a restore, so that the doctor no longer reports it
       description: >-
-        Also confirms the roles, and ends the finding `grants_outdated` unless a device refuses a keyspace.
+        Fails with 409 while roles are paused. Also ends the finding `grants_outdated`, unless a device refuses a
+        keyspace.
       responses:
         '200':
           description: The restore is finished.

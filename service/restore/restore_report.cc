@@ -132,6 +132,10 @@ Response delete_restored(Call& call) {
   // Without its vote, the hub would take itself for restored at its next start.
   if (const auto hub = daemon.grants(); hub && note.time_of(Restored::grants)) {
     or_refuse(hub->check_deciding(call.wait_of("timeout")));
+    if (hub->pauses_roles())
+      throw Refusal(409, name(Errc::aborted),
+                    "the roles from before the restore are still paused: repeat the removals since the "
+                    "backup, and then add --confirm-roles, or call POST /v1/restored/roles first");
     or_refuse(hub->confirm_roles(call.caller.proof.name, call.wait_of("timeout")));
   }
   Json answer = Json::object();

@@ -314,7 +314,8 @@ class LastCopies(Case):
 
         self.assertEqual(purge_an_old_file(), 0)
         hub.start()
-        eventually(lambda: syncline("--data", "hub", "restored", "--done").returncode == 0)
+        finish = "--data", "hub", "restored", "--confirm-roles", "--done"
+        eventually(lambda: syncline(*finish).returncode == 0)
         eventually(lambda: other.call("ada", "DELETE", "grants/keyspace", keyspace=PLANS).status == 200)
         self.assertEqual(purge_an_old_file(), 1)
 

@@ -46,7 +46,7 @@ def has_birth_times() -> bool:
 def roll_back_unnoticed(hub: Hub) -> None:
     """Leaves the hub as a snapshot of its disk would: with the data of backup.db, and no report."""
     hub.restore()
-    hub.cli("restored", "--done")
+    hub.cli("restored", "--confirm-roles", "--done")
 
 
 class Restarts(Case):
@@ -164,7 +164,7 @@ class Declarations(Case):
             self.assertIn("no keyspace was deleted", refusal["detail"])
             hub.kill()
             hub.start()
-        hub.cli("restored", "--done")
+        hub.cli("restored", "--confirm-roles", "--done")
         hub.kill()
         hub.start()
         self.assertEqual((origin(hub), is_restored(hub)), ("same note", False))
@@ -249,6 +249,7 @@ class PausedRoles(Case):
             self.assertEqual(self.hub.grant("bob", "bob", "owner"), 503)
             self.assertEqual(self.accept("bob", self.code), 503)
         self.assertIn("restored --confirm-roles", self.hub.cli("doctor", status=1))
+        self.assertIn("--confirm-roles", syncline("--data", self.hub.folder, "restored", "--done").stderr)
         self.hub.cli("grant", PLANS, "bob", "none")
         self.assertEqual(self.writes(self.hub), [200, 403, 503, 403])
         self.hub.cli("restored", "--confirm-roles")
@@ -306,7 +307,7 @@ class PausedRoles(Case):
         self.assertIn("--cluster", syncline(*wrong, "--data", "hub").stderr)
         self.hub.start()
         self.assertEqual(self.writes(self.hub), [200, 403, 503, 403])
-        self.hub.cli("restored", "--done")
+        self.hub.cli("restored", "--confirm-roles", "--done")
         self.assertEqual(self.writes(self.hub), [200, 403, 200, 403])
 
 

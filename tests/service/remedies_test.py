@@ -319,6 +319,7 @@ class Restores(Following, SecuredCase):
         for daemon in hub, bob:
             daemon.start()
         syncline("--data", "hub", "delete-user", "carl", "--really", "carl")
+        hub.cli("restored", "--confirm-roles")
         self.follow(hub, "Repeat that change", "restored --done")
         self.follow(hub, "Finish the restore, and then repeat", "delete-user", "--really", "carl")
 
