@@ -165,8 +165,9 @@ class ExpiryInUpdate final : public UpdateScreen {
     } else if (before.deadline && !tx.doc(key).at(rule.at).exists()) {
       set_deadline(tx, rule, key, *before.deadline);
     } else if (before.deadline || !before.had_document) {
-      refuse_key(tx, key,
-                 fmt::format("needs a deadline: put it with a ttl, or with seconds since 1970 at {}", rule.at));
+      refuse_key(
+          tx, key,
+          fmt::format("needs a deadline: put it with a ttl, or with seconds since 1970 at {}", rule.at));
     }
   }
 
@@ -209,7 +210,8 @@ bool ExpiryScreens::covers(std::string_view keyspace, std::string_view prefix) c
 }
 
 void ExpiryScreens::screen(Reader& reader, std::chrono::milliseconds wall, NoteDeadline note) const {
-  install(reader, std::make_unique<ExpiryInRead>(MetKey(*this, reader.keyspace_name(), wall, std::move(note))));
+  install(reader,
+          std::make_unique<ExpiryInRead>(MetKey(*this, reader.keyspace_name(), wall, std::move(note))));
 }
 
 void ExpiryScreens::screen(Transaction& transaction, std::chrono::milliseconds wall) const {

@@ -43,7 +43,7 @@ class StaleKeyspace {
   std::string from_;
   std::unique_ptr<CopyCursor> cursor_;
   std::unique_ptr<KeyDeadlines> deadlines_;  // Null unless the copy hides expired keys here.
-  std::size_t leaves_ = 0;  // How many the keyspace had at the last read.
+  std::size_t leaves_ = 0;                   // How many the keyspace had at the last read.
   bool is_queued_ = false;
   bool has_moved_ = false;
 };

@@ -27,7 +27,7 @@ std::string_view place_of_prefix(std::string_view prefix) { return prefix.substr
 [[gnu::always_inline]] inline std::string_view prefix_behind(std::string_view leaf, std::size_t from) {
   for (std::size_t at = from; at + 2 < leaf.size(); ++at) {
     at += find_zero({leaf.data() + at, leaf.size() - at});
-    if (at + 2 < leaf.size() && leaf[at + 1] == '\1') return {leaf.data(), at + 3};
+    if (at + 2 < leaf.size() && leaf[at + 1] == '\1') return leaf.substr(0, at + 3);
   }
   return {};
 }

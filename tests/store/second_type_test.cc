@@ -53,7 +53,7 @@ TEST_F(SecondType, ComesFromAPeerAndBothStayWritable) {
 }
 
 TEST_F(SecondType, IsRefusedInAMapInAListAndInAnAgreedKeyspace) {
-  const auto write_both = [](auto map) {
+  const auto write_both = [](const auto& map) {
     map.template at<PnCounter>("n").add(1);
     map.template at<Text>("n").insert(0, "one");
   };

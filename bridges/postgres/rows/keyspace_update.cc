@@ -80,7 +80,7 @@ bool write_row(DocumentWriter document, const std::string& json,
 
 void KeyspaceUpdate::write(Update& tx) {
   tx.leaves().make_no_edit_record();
-  tx.leaves().show_expired();  // A row has its document, whatever its deadline is.
+  tx.leaves().show_expired();         // A row has its document, whatever its deadline is.
   tx.leaves().allow_several_types();  // A stray write of a peer must not stop the copy.
   outcome_ = {.remainder = {}, .first = {tx.leaves().self(), tx.leaves().next_counter()}};
   read_records(tx);

@@ -211,8 +211,7 @@ void Oracle::check_early_use(Host& host) {
   if (!host.runs() || !host.is_instance()) return;
   const bool has_answered = host.call([](Replica& replica, Node& /*node*/) {
     Keyspace app = replica.keyspace("app");
-    return app.reg("early").value().has_value() ||
-           app.update([](Update& tx) { tx.erase("early"); });
+    return app.reg("early").value().has_value() || app.update([](Update& tx) { tx.erase("early"); });
   });
   if (has_answered && !host.is_ready())
     report("ready/answers-early", host.name() + " answers its app without its cluster's data");
