@@ -1,6 +1,6 @@
 // The calls of an Engine that only sync/ and store/ need.
 //
-// This header isn't installed, so they may change. Each function in sync/engine.h is promised for ever.
+// This header isn't installed, so they may change. Each function in sync/engine.h is part of the API.
 #pragma once
 
 #include "crdt/export.h"

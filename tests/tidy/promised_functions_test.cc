@@ -1,4 +1,4 @@
-// Pins the public functions of Engine and Session. Their headers are installed, so each is promised for ever.
+// Pins the public functions of Engine and Session. Their headers are installed, so each is part of the API.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
