@@ -41,7 +41,7 @@ struct GrantReport {
   bool serves_users() const { return state == State::alone || state == State::current; }
 };
 
-// Who may use a keyspace without a role, as one user sees it.
+// Says whether a given user, and whether others, may use a keyspace that has no roles.
 struct PolicyReach {
   bool user_writes = false;       // The policy says so, whatever the user's claims are.
   bool others_write = false;      // That includes devices, and all that tokens or the application may allow.
