@@ -70,6 +70,8 @@ struct SessionOptions {
   // Makes this an inner link: the peer is a front of this replica, and has this slot (sync/loan.h). The
   // slot's former link ends. The link serves only the keyspaces of lend(), and takes only their changes.
   std::optional<std::uint32_t> front{};
+  // The front gets loans and data, but keeps its changes for a later link. Set it while nothing can be saved.
+  bool front_only_reads = false;
   // Send frames of at most 8 KiB. Set it if the peer's transport shows only whole frames, as a browser's
   // WebSocket does. Otherwise a large frame on a slow link looks like silence.
   bool small_frames = false;

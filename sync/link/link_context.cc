@@ -36,7 +36,8 @@ LinkContext::LinkContext(EngineParts& parts, SessionOptions chosen, Time now)
       sessions_(parts.sessions),
       fronts_(parts.fronts),
       front_ticket_(is_inner() ? parts.fronts.enter(*options.front) : 0) {
-  if (is_inner()) peer.limit(AccessRules({{"*", Access::write}}, ActorPrefix()));
+  if (is_inner())
+    peer.limit(AccessRules({{"*", options.front_only_reads ? Access::read : Access::write}}, ActorPrefix()));
 }
 
 }  // namespace syncline
