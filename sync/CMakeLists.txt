@@ -263,6 +263,7 @@ syncline_library(sync
     pass/mending.h
     pass/merging.cc
     pass/merging.h
+    pass/named_leaves.h
     pass/outbound_pass.cc
     pass/outbound_pass.h
     pass/overlaid_leaves.cc
@@ -393,6 +394,8 @@ syncline_library(sync
     state/leaf_digests.h
     state/leaf_listener.h
     state/leaf_ranges.h
+    state/leaf_snapshot.cc
+    state/leaf_snapshot.h
     state/leaf_store.cc
     state/leaf_store.h
     state/leaf_table.cc

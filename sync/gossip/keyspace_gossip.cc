@@ -29,6 +29,7 @@ bool KeyspaceGossip::send_next(Time now) {
   meet_strangers();
   // The end of a transfer waits while it has deltas that the peer may not see yet. Nothing may overtake it.
   if (sender_.is_holding_end()) return sender_.send_held_end(now);
+  if (sender_.take_owes_status()) status_.request(StatusSender::Reason::tell);
   if (send_status(now)) return true;
   if (receiver_.send_want(now) || send_requested_status(now)) return true;
   if (send_push(now) || status_.send_question()) return true;

@@ -114,6 +114,9 @@ Result<void> PassSender::handle(const Sketch& sketch, Time now) {
 bool PassSender::send_chunk(Time now) {
   if (state() != State::sending || !gate_.is_open()) return false;
   if (!keyspace_.border.may_send_state()) return false;
+  // The peer takes the closing version for the sum in our newest statement, so it must not be older.
+  if (std::exchange(statement_, keyspace_.names.own_statement()) != keyspace_.names.own_statement())
+    pass_->drop_snapshot();
   auto read = pass_->next(link_.slow_start.next_bytes(link_.options.chunk_bytes));
   if (!read) {
     abandon(read.error());
@@ -190,6 +193,7 @@ bool PassSender::send_end(const Chunk& chunk, Time now) {
   gate_.send_prints(asked_, version_);
   ++link_.metrics.passes_out;
   peer_.note_sent(version_);
+  owes_status_ = pass_->has_snapshot();
   pass_.reset();
   link_.outbox.send(chunk);
   const std::uint64_t end = keyspace_.state.persisted_log_end();

@@ -15,6 +15,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "sync/gossip/linked_keyspace.h"
@@ -67,6 +68,9 @@ class PassSender {
   bool send_chunk(Time now);
   // Sends the end that is held, once the peer may see what the pass brings. Returns whether it did.
   bool send_held_end(Time now);
+  // Returns once whether a pass has ended at a snapshot. Its digests may be older than those of our last
+  // status, so the peer needs a new one.
+  bool take_owes_status() { return std::exchange(owes_status_, false); }
 
   // Drops a digest pass whose sketch doesn't come, because the peer gave it up.
   void handle_due(Time now);
@@ -102,6 +106,8 @@ class PassSender {
   std::chrono::milliseconds heard_{};   // When the peer last sent something for the pass.
   LocalVersion asked_;                  // The peer's version when it asked.
   LocalVersion version_;                // Our version in the last chunk that we sent.
+  std::uint32_t statement_ = 0;         // Our newest statement at the last chunk.
+  bool owes_status_ = false;
   bool needs_payloads_ = false;  // The peer lost data, or continues a pass that may have been a full one.
 };
 

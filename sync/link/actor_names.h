@@ -82,6 +82,8 @@ class ActorNames {
   bool peer_knows_all() const;
   // Returns whether a status has covered all actors yet.
   bool has_stated() const { return statement_.begun; }
+  // Returns the number of our newest statement.
+  std::uint32_t own_statement() const { return statement_.rest.statement; }
   // Returns whether a new sum is shorter than the names of all unnamed actors with newer changes.
   bool has_much_news() const;
   // Returns whether the peer still expects a sum, although later messages have named the last actors in it.

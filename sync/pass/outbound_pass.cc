@@ -64,11 +64,8 @@ Result<OutboundPass> OutboundPass::resume(const KeyspaceState& keyspace, LocalVe
   Arena leaves;
   auto names = pass.names_between(pass.base_, pass.start_, leaves);
   if (!names) return tl::unexpected(names.error());
-  pass.keep(std::move(*names));
-  const auto after =
-      std::upper_bound(pass.names_.begin(), pass.names_.end(), std::string_view(cursor),
-                       [](std::string_view leaf, const Name& name) { return leaf < name.first; });
-  pass.at_ = static_cast<std::size_t>(after - pass.names_.begin());
+  pass.named_ = NamedLeaves(std::move(*names));
+  pass.at_ = pass.named_.place_after(cursor);
   return pass;
 }
 
@@ -114,7 +111,7 @@ Result<void> OutboundPass::name_by_sketch(Chunk& chunk) {
   Names named;
   for (const std::string& leaf : *leaves) named.emplace_back(leaf, IndexedRange{});
   std::sort(named.begin(), named.end());
-  keep(std::move(named));
+  named_ = NamedLeaves(std::move(named));
   chunk.symbols.assign(names.begin(), names.end());  // Symbols that aren't ours belong to the receiver.
   std::sort(chunk.symbols.begin(), chunk.symbols.end());
   naming_->cells = {};
@@ -139,29 +136,6 @@ Result<OutboundPass::Names> OutboundPass::names_between(const LocalVersion& base
   return sorted_by_leaf(names);
 }
 
-// Copies the names of a round, each leaf once, so that they last until the round ends.
-void OutboundPass::keep(Names names) {
-  const auto is_new = [&names](std::size_t i) { return i == 0 || names[i].first != names[i - 1].first; };
-  std::size_t bytes = 0;
-  for (std::size_t i = 0; i < names.size(); ++i)
-    if (is_new(i)) bytes += names[i].first.size();
-  std::vector<char> keys;
-  keys.reserve(bytes);  // Reserved, so that views into it stay valid.
-  std::string_view kept;
-  names_.clear();
-  names_.reserve(names.size());
-  named_leaves_ = 0;
-  for (std::size_t i = 0; i < names.size(); ++i) {
-    if (is_new(i)) {
-      ++named_leaves_;
-      keys.insert(keys.end(), names[i].first.begin(), names[i].first.end());
-      kept = {keys.data() + keys.size() - names[i].first.size(), names[i].first.size()};
-    }
-    names_.emplace_back(kept, names[i].second);
-  }
-  keys_ = std::move(keys);
-}
-
 // Reads the named leaves from place `at` until the chunk has `bytes`.
 Result<void> OutboundPass::read_named(Chunk& chunk, const Names& names, std::size_t& at,
                                       std::size_t bytes) const {
@@ -169,7 +143,8 @@ Result<void> OutboundPass::read_named(Chunk& chunk, const Names& names, std::siz
   std::vector<IndexedRange> live;
   while (at < names.size() && (size < bytes || chunk.leaves.empty())) {
     const std::string_view leaf = names[at].first;
-    const auto found = keyspace_->leaves().find_persisted(leaf);
+    const auto found =
+        snapshot_ != nullptr ? snapshot_->find(leaf) : keyspace_->leaves().find_persisted(leaf);
     if (!found) return tl::unexpected(found.error());
     const std::string_view value = found->value_or(std::string_view());
     live.clear();
@@ -199,14 +174,15 @@ Result<bool> OutboundPass::read_all(Chunk& chunk, std::size_t bytes) {
   chunk.leaves.reserve(std::min(bytes / 64, keyspace_->leaves().count()));  // A guess.
   std::string from = cursor_;
   if (!from.empty()) from.push_back('\0');
+  const auto add = [&](std::string_view leaf, std::string_view value) {
+    more = size >= bytes;
+    if (more) return false;
+    size += leaf.size() + value.size();
+    chunk.leaves.emplace_back(chunk.bytes->copy(leaf), chunk.bytes->copy(value));
+    return true;
+  };
   const auto scanned =
-      keyspace_->leaves().scan_persisted(from, [&](std::string_view leaf, std::string_view value) {
-        more = size >= bytes;
-        if (more) return false;
-        size += leaf.size() + value.size();
-        chunk.leaves.emplace_back(chunk.bytes->copy(leaf), chunk.bytes->copy(value));
-        return true;
-      });
+      snapshot_ != nullptr ? snapshot_->scan(from, add) : keyspace_->leaves().scan_persisted(from, add);
   if (!scanned) return tl::unexpected(scanned.error());
   if (!chunk.leaves.empty()) cursor_ = chunk.leaves.back().first;
   return more;
@@ -235,6 +211,45 @@ Result<void> OutboundPass::try_to_close(Chunk& chunk, std::size_t bytes) {
   return {};
 }
 
+// Returns whether more was written during the round than it has sent. The log might then be cut before the
+// round ends.
+bool OutboundPass::is_outpaced(std::size_t chunk_bytes) {
+  if (race_.has_tried_snapshot) return false;
+  const RecentLog& log = keyspace_->log();
+  std::uint64_t& place = race_.log_counted;
+  for (place = std::max(place, log.begin()); place < keyspace_->persisted_log_end(); ++place)
+    race_.written_bytes += log[place].size();
+  return race_.written_bytes > race_.sent_bytes + chunk_bytes;
+}
+
+// Fixes the version at which the pass ends. From then on, it needs no log.
+void OutboundPass::take_snapshot() {
+  race_.has_tried_snapshot = true;
+  Arena leaves;
+  auto changed = names_between(start_, keyspace_->persisted_version(), leaves);
+  if (!changed) return;  // The end of the round reports that.
+  last_round_ = NamedLeaves(std::move(*changed));
+  snapshot_ = std::make_unique<LeafSnapshot>(*keyspace_, [this](std::string_view leaf) {
+    return (from_nothing_ ? leaf > cursor_ : named_.has(leaf, at_)) || last_round_.has(leaf);
+  });
+  if (snapshot_->is_lost()) drop_snapshot();
+}
+
+void OutboundPass::drop_snapshot() {
+  snapshot_.reset();
+  last_round_ = {};
+}
+
+// Frees what the snapshot kept for this chunk, and closes the pass if no leaf is left.
+void OutboundPass::finish_from_snapshot(Chunk& chunk) {
+  if (!chunk.leaves.empty()) snapshot_->release(chunk.leaves.front().first, chunk.leaves.back().first);
+  if (in_round_ || last_round_.leaves() > 0) return;
+  chunk.closing = true;
+  chunk.digests = snapshot_->digests();
+  chunk.frontier = snapshot_->frontier();
+  closed_ = true;
+}
+
 // A new replica may have a few changes already, such as its own and its seeds.
 bool OutboundPass::is_first_sync() const {
   constexpr std::uint64_t share_max = 16;
@@ -251,21 +266,25 @@ bool OutboundPass::is_first_sync() const {
 // may be far more than all that exist.
 bool OutboundPass::prefers_all() const {
   const std::size_t leaves = keyspace_->leaves().count();
-  if (!is_first_sync()) return avoids_erased_ && named_leaves_ > 4 * leaves + 1'024;
+  if (!is_first_sync()) return avoids_erased_ && named_.leaves() > 4 * leaves + 1'024;
   // Before a commit, the count isn't that of the disk. A pass with few names must still stay small.
-  return named_leaves_ > (keyspace_->has_unpersisted() ? leaves / 2 : leaves);
+  return named_.leaves() > (keyspace_->has_unpersisted() ? leaves / 2 : leaves);
 }
 
 Result<void> OutboundPass::begin_round(Chunk& chunk) {
   const bool by_sketch = first_ && naming_ != nullptr;
+  const std::uint64_t leaves_before = round_leaves();
   if (!first_) base_ = std::move(start_);
   // In a digest pass the round starts at the version of the digests, so later changes aren't missed.
   if (!by_sketch) start_ = chunk.version;
   chunk.new_round = true;
   from_nothing_ = first_ && full_;
-  names_.clear();
+  named_ = {};
   at_ = 0;
-  if (by_sketch) {
+  race_ = {keyspace_->persisted_log_end()};
+  if (snapshot_ != nullptr) {
+    std::swap(named_, last_round_);
+  } else if (by_sketch) {
     if (auto named = name_by_sketch(chunk); !named || chunk.more_cells > 0) return named;
   } else if (!from_nothing_) {
     Arena leaves;
@@ -274,12 +293,15 @@ Result<void> OutboundPass::begin_round(Chunk& chunk) {
     const std::size_t named = names->size();
     for (const std::string& leaf : besides_) names->emplace_back(leaf, IndexedRange{});
     if (names->size() != named) std::sort(names->begin(), names->end());
-    keep(std::move(*names));
+    named_ = NamedLeaves(std::move(*names));
     besides_.clear();
     if (first_ && prefers_all()) {
       from_nothing_ = full_ = true;
-      keep({});
+      named_ = {};
     }
+    // Further rounds must shrink by a quarter, and not bring the whole keyspace many times.
+    if (!first_ && (4 * round_leaves() > 3 * leaves_before || sent_leaves_ > keyspace_->leaves().count()))
+      take_snapshot();
   }
   first_ = false;
   in_round_ = true;
@@ -290,8 +312,10 @@ Result<OutboundPass::Chunk> OutboundPass::next(std::size_t bytes) {
   SYNCLINE_ASSERT(!closed_);
   if (keyspace_->repairs() != repairs_)
     return failure(Errc::invalid_argument, "a repair changed leaves that were already sent");
+  if (snapshot_ == nullptr && in_round_ && is_outpaced(bytes)) take_snapshot();
+  if (snapshot_ != nullptr && snapshot_->is_lost()) drop_snapshot();
   Chunk chunk;
-  chunk.version = keyspace_->persisted_version();
+  chunk.version = snapshot_ != nullptr ? snapshot_->version() : keyspace_->persisted_version();
   if (!in_round_) {
     if (const auto begun = begin_round(chunk); !begun) return tl::unexpected(begun.error());
     if (chunk.more_cells > 0) return chunk;
@@ -302,12 +326,16 @@ Result<OutboundPass::Chunk> OutboundPass::next(std::size_t bytes) {
     if (!read) return tl::unexpected(read.error());
     more = *read;
   } else {
-    const auto read = read_named(chunk, names_, at_, bytes);
+    const auto read = read_named(chunk, named_.names(), at_, bytes);
     if (!read) return tl::unexpected(read.error());
-    more = at_ < names_.size();
+    more = at_ < named_.names().size();
   }
-  if (!more) {
-    in_round_ = false;
+  in_round_ = more;
+  race_.sent_bytes += bytes_of(chunk);
+  sent_leaves_ += chunk.leaves.size();
+  if (snapshot_ != nullptr) {
+    finish_from_snapshot(chunk);
+  } else if (!more) {
     if (const auto closed = try_to_close(chunk, bytes); !closed) return tl::unexpected(closed.error());
   }
   std::sort(chunk.dead.begin(), chunk.dead.end());

@@ -2,6 +2,10 @@
 // last one. When the rest fits into one chunk, this chunk is read together with the final version, and the
 // pass is complete.
 //
+// If writers are about as fast as the link, or faster, the rounds would never end. The pass then takes a
+// snapshot, reads the rest from that, and ends at the snapshot's version. For the receiver, that is as if
+// the remaining chunks had been read at one moment. If the snapshot is lost, the rounds simply go on.
+//
 // Everything is computed from versions. So the sender keeps nothing for a pass that breaks off, and the
 // receiver can continue it from the chunks that it has.
 //
@@ -15,8 +19,10 @@
 #include <utility>
 #include <vector>
 
+#include "sync/pass/named_leaves.h"
 #include "sync/state/arena.h"
 #include "sync/state/keyspace_state.h"
+#include "sync/state/leaf_snapshot.h"
 #include "sync/state/local_version.h"
 
 namespace syncline {
@@ -65,20 +71,22 @@ class OutboundPass {
   Result<void> take_cells(const Sketch& sketch);
 
   // Returns the next chunk, of about `bytes`. An error ends the pass: the log was cut, a repair changed
-  // leaves that were sent, or reading failed.
+  // leaves that were sent, or reading failed. The pass must not move after the first call.
   Result<Chunk> next(std::size_t bytes);
   bool closed() const { return closed_; }
+  // Returns whether the last chunk was read from a snapshot, so that the keyspace may have newer changes.
+  bool has_snapshot() const { return snapshot_ != nullptr; }
+  // Lets the next chunks have the present state again.
+  void drop_snapshot();
   // Returns whether the first round sends all leaves.
   bool full() const { return full_; }
   // Returns about how many leaves the round of the last chunk has.
-  std::uint64_t round_leaves() const { return from_nothing_ ? keyspace_->leaves().count() : named_leaves_; }
+  std::uint64_t round_leaves() const { return from_nothing_ ? keyspace_->leaves().count() : named_.leaves(); }
   // Returns the version at which the round of the last chunk began.
   const LocalVersion& round_start() const { return start_; }
 
  private:
-  // A leaf, and dots that touched it. The counter is 0 if no dot is known.
-  using Name = std::pair<std::string_view, IndexedRange>;
-  using Names = std::vector<Name>;  // Sorted.
+  using Names = NamedLeaves::Names;
 
   // Finds the leaves of a digest pass.
   struct Naming {
@@ -94,10 +102,12 @@ class OutboundPass {
   Result<void> name_by_sketch(Chunk& chunk);
   // Returns the leaves that changed between two versions. Their bytes are in `leaves`.
   Result<Names> names_between(const LocalVersion& base, const LocalVersion& end, Arena& leaves) const;
-  void keep(Names names);
   Result<void> read_named(Chunk& chunk, const Names& names, std::size_t& at, std::size_t bytes) const;
   Result<bool> read_all(Chunk& chunk, std::size_t bytes);
   Result<void> try_to_close(Chunk& chunk, std::size_t bytes);
+  bool is_outpaced(std::size_t chunk_bytes);
+  void take_snapshot();
+  void finish_from_snapshot(Chunk& chunk);
 
   const KeyspaceState* keyspace_;
   std::shared_ptr<const void> log_pin_ = keyspace_->pin_log();
@@ -109,13 +119,23 @@ class OutboundPass {
   bool full_ = false;
   bool avoids_erased_ = false;
   bool in_round_ = false;
-  bool from_nothing_ = false;     // The current round sends all leaves.
-  std::string cursor_;            // In such a round, the last leaf that was read.
-  std::vector<char> keys_;        // In any other round, the bytes of `names_`.
-  Names names_;                   // Leaves of the round, as views into `keys_`.
-  std::size_t named_leaves_ = 0;  // How many of them differ.
-  std::size_t at_ = 0;
+  bool from_nothing_ = false;  // The current round sends all leaves.
+  std::string cursor_;         // In such a round, the last leaf that was read.
+  NamedLeaves named_;          // The leaves of any other round...
+  std::size_t at_ = 0;         // ...and the place of the next one.
   bool closed_ = false;
+
+  // How the current round keeps up with the writers.
+  struct Race {
+    std::uint64_t log_counted = 0;  // The place in the log up to which `written_bytes` counts.
+    std::uint64_t written_bytes = 0;
+    std::uint64_t sent_bytes = 0;
+    bool has_tried_snapshot = false;
+  };
+  Race race_{keyspace_->persisted_log_end()};
+  std::uint64_t sent_leaves_ = 0;           // In all rounds.
+  std::unique_ptr<LeafSnapshot> snapshot_;  // Null while the pass reads the present state.
+  NamedLeaves last_round_;  // What changed between the current round's start and the snapshot.
 };
 
 }  // namespace syncline

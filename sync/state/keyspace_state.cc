@@ -84,6 +84,7 @@ void KeyspaceState::raise_version(std::uint32_t actor, std::uint64_t counter) {
 
 void KeyspaceState::put_leaf(std::string_view leaf, const FoundLeaf& found, std::string_view value) {
   if (observer_ != nullptr) observer_->before_write(leaf, found.value);
+  if (!work_.snapshots.empty()) work_.snapshots.note_write(*this, leaf, found.value);
   leaf_digests_.follow_write(leaf, found.value, value);
   feed_.add_leaf(leaf, found.value);
   if (work_.listener != nullptr) work_.listener->note_leaf(name_, leaf, LeafListener::View::newest);

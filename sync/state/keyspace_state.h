@@ -62,6 +62,7 @@ class KeyspaceState : public ChangeOrder::Item {
   ChangeFeed& feed() { return feed_; }
   OpenIndexes& indexes() const { return work_.indexes; }
   PassRoom& pass_room() const { return work_.passes; }
+  OpenSnapshots& snapshots() const { return work_.snapshots; }
   ChangeReader& reader() const { return work_.reader; }
   void observe(WriteObserver* observer) { observer_ = observer; }
   void set_repairs(std::uint64_t repairs) { repairs_ = repairs; }

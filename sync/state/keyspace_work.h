@@ -12,6 +12,7 @@
 #include "sync/state/change_order.h"
 #include "sync/state/last_leaf.h"
 #include "sync/state/leaf_listener.h"
+#include "sync/state/leaf_snapshot.h"
 #include "sync/state/leaf_value.h"
 #include "sync/state/open_indexes.h"
 #include "sync/state/pass_room.h"
@@ -20,7 +21,6 @@
 namespace syncline {
 
 class KeyspaceState;
-class LeafStore;
 
 struct KeyspaceWork {
   // Ordered by the last change that sessions must look at: peers may have to hear something new, or a leaf
@@ -35,6 +35,7 @@ struct KeyspaceWork {
 
   OpenIndexes indexes;
   PassRoom passes;
+  OpenSnapshots snapshots;
   LastLeaf last_leaf;
 
   // Buffers for the keyspace that is working now. They are reused, so that rows need no allocation.

@@ -220,6 +220,7 @@ void KeyspaceState::close_staging() {
 }
 
 void KeyspaceState::show_merged(const std::vector<Digest>& ranges, std::int64_t count) {
+  work_.snapshots.note_all(*this);
   await_staging().show();
   if (work_.listener != nullptr) work_.listener->note_all(name_, LeafListener::View::newest);
   leaf_digests_.count_ranges(ranges);
