@@ -277,6 +277,7 @@ syncline_library(sync
     pass/pass_pause.h
     pass/pass_slot.cc
     pass/pass_slot.h
+    pass/pruning.cc
     pass/sliced_merge.cc
     pass/sliced_merge.h
     pass/staged_leaves.cc

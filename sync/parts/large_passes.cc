@@ -35,6 +35,9 @@ Result<void> Intake::stage_chunk(OpenKeyspace& keyspace, StagedPass& pass, Stage
   const bool spills = pass.is_spilled() || room.is_exceeded_by(bytes) ||
                       (is_closing && room.staging() != nullptr &&
                        count_removals(keyspace, pass, chunk) > room.memory_bytes() / removed_leaf_bytes);
+  // A spilled pass reads its chunks from the store. Any other drops replaced values there once that pays.
+  if (pass.is_pruned && (spills || (!is_closing && pass.pruned_bytes > pass.bytes / 2)))
+    keyspace.passes.store_anew(pass);
   if (spills) pass.spill();
   if ((spills ? pass.bytes : bytes) + pass.actors.memory_bytes() > options_.staged_bytes_max) {
     const Error why{Errc::limit,
@@ -44,14 +47,12 @@ Result<void> Intake::stage_chunk(OpenKeyspace& keyspace, StagedPass& pass, Stage
   }
   if (spills && is_closing) return begin_slices(keyspace, pass, std::move(chunk), now);
   if (!is_closing && !keyspace.in_memory()) {
-    if (pass.chunks.empty()) {
-      keyspace.passes.clear_stored();
-      keyspace.passes.store(pass.header_bytes());
-    }
+    if (pass.chunks.empty()) keyspace.passes.store_anew(pass);
     keyspace.passes.store(chunk.to_bytes(pass.actors));
   }
   pass.stage(std::move(chunk));
   if (spills) pass.spill();
+  if (!spills && !is_closing) pass.prune();
   return {};
 }
 

@@ -125,6 +125,15 @@ void IncomingPasses::clear_stored() {
     keyspace_.await_staging();
 }
 
+void IncomingPasses::store_anew(StagedPass& pass) {
+  pass.is_pruned = false;
+  pass.pruned_bytes = 0;
+  if (keyspace_.in_memory()) return;
+  clear_stored();
+  store(pass.header_bytes());
+  for (const StagedChunk& chunk : pass.chunks) store(chunk.to_bytes(pass.actors));
+}
+
 void IncomingPasses::handle_failed(const Error& error) {
   const bool is_staged = stored_rows_ > 0 || slot_.merge() != nullptr;
   const bool is_merged =

@@ -33,6 +33,8 @@ class IncomingPasses final : private WriteObserver {
   // ---- stored chunks ----
   void store(std::string chunk);
   void clear_stored();
+  // Replaces the stored chunks by those that the pass has in memory.
+  void store_anew(StagedPass& pass);
   // Stages StagedPass::switch_mark().
   void mark_switch(StagedPass& pass);
   // Returns whether chunks of the parked pass are neither in memory nor on disk yet, and a digest pass needs

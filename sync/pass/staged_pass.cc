@@ -211,7 +211,8 @@ void StagedPass::clear() {
   merge.reset();
   chunks.clear();
   spilled.clear();
-  bytes = 0;
+  bytes = pruned_bytes = 0;
+  is_pruned = false;
   counted = {};
   meter.clear();
   has_other_senders = false;

@@ -97,6 +97,8 @@ struct StagedPass {
   std::vector<StagedChunk> chunks;
   std::vector<SpilledChunk> spilled;
   std::size_t bytes = 0;  // The memory of both.
+  bool is_pruned = false;        // prune() has changed chunks, so they differ from those in the store.
+  std::size_t pruned_bytes = 0;  // How much it has freed since they were equal.
   CountedBytes counted;
   PassMeter meter;
   std::uint64_t wasted_leaves = 0;          // What earlier attempts brought that no peer continued.
@@ -127,6 +129,8 @@ struct StagedPass {
   void use_actors_of(ActorTable& keyspace);
   // Appends a chunk. If it begins a round, moves `base` and `start`.
   void stage(StagedChunk chunk);
+  // Removes the copies in earlier rounds that the last chunk replaces. The pass must not be spilled.
+  void prune();
   // Frees the leaves of all chunks, which the store must have. Call it again after each further stage().
   void spill();
   // Returns the sender's version in the newest chunk.
@@ -139,6 +143,9 @@ struct StagedPass {
   static Result<StagedPass> from_bytes(const std::vector<std::string>& staged, std::uint32_t known);
   // Appends the next stored chunk. Fails like from_bytes().
   Result<void> restore(std::string_view stored);
+
+ private:
+  void drop_old_names();
 };
 
 // Returns whether a stored keyspace is the rest of a first pass that wrote straight into its leaves, as early
