@@ -123,6 +123,8 @@ syncline_library(sync
     gossip/linked_keyspace.h
     gossip/own_work_gate.cc
     gossip/own_work_gate.h
+    gossip/pass_clearing.cc
+    gossip/pass_clearing.h
     gossip/pass_needs.cc
     gossip/pass_needs.h
     gossip/pass_receiver.cc
@@ -133,6 +135,8 @@ syncline_library(sync
     gossip/peer_knowledge.h
     gossip/pending_acks.cc
     gossip/pending_acks.h
+    gossip/push_control.cc
+    gossip/push_control.h
     gossip/pusher.cc
     gossip/pusher.h
     gossip/status_sender.cc
@@ -286,6 +290,7 @@ syncline_library(sync
     pass/staged_pass.h
     pass/stamps_ahead.cc
     pass/stamps_ahead.h
+    pass/suspension.h
     refused/aside_work.cc
     refused/aside_work.h
     refused/change_trail.cc

@@ -18,6 +18,7 @@ KeyspaceGossip::KeyspaceGossip(LinkedKeyspace& keyspace, EngineParts& parts, Byt
       status_(keyspace, peer_, *kept.varint()),
       gate_(keyspace, peer_, parts.own),
       pusher_(keyspace, peer_, status_, gate_, *kept.varint()),
+      control_(keyspace, peer_, pusher_),
       sender_(keyspace, peer_, gate_, parts.sent_rounds),
       receiver_(keyspace, peer_, status_, gate_, parts.intake, parts.ids),
       cuts_(keyspace, peer_, std::move(cuts), parts.members) {}
@@ -29,6 +30,7 @@ bool KeyspaceGossip::send_next(Time now) {
   meet_strangers();
   // The end of a transfer waits while it has deltas that the peer may not see yet. Nothing may overtake it.
   if (sender_.is_holding_end()) return sender_.send_held_end(now);
+  if (control_.send(now) || resume_pushes(now)) return true;
   if (sender_.take_owes_status()) status_.request(StatusSender::Reason::tell);
   if (send_status(now)) return true;
   if (receiver_.send_want(now) || send_requested_status(now)) return true;
@@ -46,7 +48,17 @@ bool KeyspaceGossip::send_push(Time now) {
   return pusher_.send(now) || send_requested_status(now);
 }
 
+bool KeyspaceGossip::resume_pushes(Time now) {
+  if (!control_.must_resume(now)) return false;
+  status_.request(StatusSender::Reason::tell);
+  send_status(now);
+  receiver_.await_pushes(now.monotonic + control_.resume(now));
+  intake_.note_push(now);
+  return true;
+}
+
 Result<void> KeyspaceGossip::handle(const Push& push, Time now) {
+  if (border_.trust().between_hubs && link_.peer.suspends_pushes()) intake_.note_push(now);
   OfferedChanges offered = gate_.take_offered();
   Result<Arrival> arrival = Arrival::routine;
   bool are_all_routine = true;
@@ -292,7 +304,7 @@ Result<void> KeyspaceGossip::merge_state(Time now) {
 // ---- time ----
 
 KeyspaceGossip::Millis KeyspaceGossip::due() const {
-  return std::min({status_.due(), receiver_.due(), cuts_.due()});
+  return std::min({status_.due(), control_.due(), receiver_.due(), cuts_.due()});
 }
 
 void KeyspaceGossip::handle_due(Time now) {
@@ -300,6 +312,7 @@ void KeyspaceGossip::handle_due(Time now) {
   merge_slice(now);  // First, because the last slice gives the others work.
   if (link_.is_outdated()) return;
   status_.handle_due(now);
+  control_.handle_due(now);
   cuts_.handle_due(now);
   receiver_.handle_due(now);
   sender_.handle_due(now);
@@ -374,6 +387,7 @@ bool KeyspaceGossip::pack(Kept& kept) {
   if (!peer_.has_version() || !is_at_rest() || due() != Agenda::never) return false;
   if (gate_.has_offered() || !state.own_work.all_sent()) return false;
   if (!status_.can_rest() || !receiver_.can_rest() || !pusher_.is_at_end()) return false;
+  if (!control_.can_rest()) return false;
   std::string bytes;
   put_varint(bytes, status_.passes_seen());
   put_varint(bytes, state.persisted_log_end());

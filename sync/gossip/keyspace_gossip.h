@@ -23,6 +23,8 @@
 //         peer_knowledge.h    Maintenance)
 //   4, 5  pass_receiver.h,    state transfer, which the code calls a *pass*
 //         pass_sender.h
+//   4, 5  push_control.h,     suspending the pushes of all links while a transfer brings the same data
+//         pass_clearing.h
 //   5     digest_passes.cc    finding what differs (Yang, Gilad, Alizadeh: Practical Rateless Set
 //                             Reconciliation)
 //
@@ -76,6 +78,7 @@
 #include "sync/gossip/pass_receiver.h"
 #include "sync/gossip/pass_sender.h"
 #include "sync/gossip/peer_knowledge.h"
+#include "sync/gossip/push_control.h"
 #include "sync/gossip/pusher.h"
 #include "sync/gossip/status_sender.h"
 
@@ -122,6 +125,10 @@ class KeyspaceGossip {
   Result<void> handle(const AskPrints& ask, Time now);
   Result<void> handle(const Prints& prints, Time now);
   Result<void> handle(const Cut& cut, Time now) { return cuts_.handle(cut, now); }
+  Result<void> handle(const SuspensionMessage& message, Time now) {
+    control_.handle(message, now);
+    return {};
+  }
   // Notes that the peer has exactly the same data on disk.
   void handle_equal_tick(Time now);
   // Plans to exchange version vectors. `answers_come` means that statuses of the peer are still arriving.
@@ -182,6 +189,7 @@ class KeyspaceGossip {
   void hear_digests(const Status& status);
   void compare_digests(Time now);
   bool send_status(Time now);
+  bool resume_pushes(Time now);
   bool send_requested_status(Time now) { return status_.is_requested() && send_status(now); }
   Result<void> receive_chunk(const Chunk& chunk, Time now);
   void merge_slice(Time now);
@@ -198,6 +206,7 @@ class KeyspaceGossip {
   StatusSender status_;
   OwnWorkGate gate_;
   Pusher pusher_;
+  PushControl control_;
   PassSender sender_;
   PassReceiver receiver_;
   CutTalk cuts_;

@@ -45,6 +45,10 @@ void PassReceiver::plan(Time now) {
   begin_if_due(now);
 }
 
+void PassReceiver::await_pushes(Millis until) {
+  if (needs_.is_behind()) needs_.wait_from(until);
+}
+
 // Plans a repair if this replica's leaves don't fit its own digest. They may even be withheld from readers.
 void PassReceiver::note_damage() {
   const OpenKeyspace& state = keyspace_.state;
@@ -63,12 +67,17 @@ void PassReceiver::note_lag(Time now) {
   const LocalVersion& version = keyspace_.state.version();
   if (peer_.version().is_within(version)) {
     cancel_catch_up();
+    has_been_level_ = has_been_level_ || peer_.has_version();
     if (peer_.has_version() && keyspace_.names.knows_peer() && is_idle() && !needs_.wants_repair())
       border_.note_nothing_lacking();
   } else if (!needs_.is_behind() || needs_.has_caught_up(version)) {
     // On first contact, ask at once. Later, pushes may still bring the newest deltas, so ask only for what
     // is missing after `pass_grace`.
-    const bool first_contact = !needs_.is_behind() && !peer_.was_equal();
+    has_been_level_ = has_been_level_ || needs_.is_behind() || peer_.was_equal();
+    // Under steady writes, both sides may never be found equal.
+    const bool is_pushed = has_been_level_ && clearing_.are_pushes_flowing(now.monotonic);
+    const bool first_contact = !needs_.is_behind() && !peer_.was_equal() && !is_pushed;
+    clearing_.cancel();
     needs_.set_behind(first_contact ? now.monotonic - link_.options.pass_grace : now.monotonic,
                       peer_.version());
   }
@@ -89,7 +98,11 @@ void PassReceiver::begin_if_due(Time now) {
     return;
   }
   if (is_idle()) keyspace_.state.passes.expire(now.monotonic);
-  if (slot().is_free() && !is_paused(now)) return begin(now);
+  if (slot().is_free() && !is_paused(now)) {
+    if (repair_due || mend_due || !clearing_.must_wait(has_been_level_, now.monotonic)) return begin(now);
+    return needs_.wait_from(now.monotonic - grace + clearing_.pause());
+  }
+  clearing_.cancel();
   // A keyspace takes in one pass at a time, and this one may bring what is missing. Look again later.
   if (pass_due) needs_.wait_from(now.monotonic);
   if (repair_due) needs_.postpone_repair(now.monotonic + grace);
@@ -178,6 +191,7 @@ void PassReceiver::begin_untrusted_copy(Time now) {
 
 void PassReceiver::borrow_slot(std::unique_ptr<StagedPass> wanted, Time now) {
   wanted->peer = link_.peer.node();
+  clearing_.handle_begun(wanted->kind, now.monotonic);
   ticket_ = slot().lend(std::move(wanted), link_.borrower, keyspace_.number, now.monotonic);
   keyspace_.state.passes.follow_writes();
   state_ = State::asking;
@@ -279,6 +293,7 @@ Result<void> PassReceiver::stage(const Chunk& chunk, Time now) {
   if (state_ == State::awaiting)
     if (auto begun = begin_chunks(chunk, now); !begun) return begun;
   ++chunks_;
+  clearing_.handle_chunk(now.monotonic);
   auto staged = reader_.read(chunk, pass().actors);
   if (!staged && staged.error().code == Errc::damaged) {
     needs_.note_miss();  // After the second miss, this side asks for a full pass.
@@ -392,6 +407,7 @@ Result<PassReceiver::Merge> PassReceiver::merge(Time now) {
   if (whole->full) ++link_.metrics.full_passes_in;
   if (whole->basis != nullptr) ++link_.metrics.digest_passes_in;
   needs_.set_merged();
+  clearing_.handle_merged(now.monotonic);
   slot().drop_parked();
   return Merge{Merge::Outcome::merged, whole->version(), whole->digests, statement_};
 }

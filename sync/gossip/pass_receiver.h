@@ -17,6 +17,7 @@
 #include "sync/gossip/chunk_reader.h"
 #include "sync/gossip/linked_keyspace.h"
 #include "sync/gossip/own_work_gate.h"
+#include "sync/gossip/pass_clearing.h"
 #include "sync/gossip/pass_needs.h"
 #include "sync/gossip/peer_knowledge.h"
 #include "sync/gossip/status_sender.h"
@@ -65,6 +66,7 @@ class PassReceiver {
         peer_(peer),
         status_(status),
         gate_(gate),
+        clearing_(keyspace, intake),
         reader_(keyspace) {}
 
   State state() const { return slot().is_lent_to(ticket_) ? state_ : State::idle; }
@@ -74,6 +76,8 @@ class PassReceiver {
   void plan(Time now);
   // Asks this peer for no lost leaves before that time.
   void postpone_mending(Millis until) { needs_.postpone_mending(until); }
+  // Lets the peer's pushes bring what is missing, and asks for no pass before `pass_grace` after that time.
+  void await_pushes(Millis until);
   // Note the result of a comparison. If the states differ, plans a repair.
   void handle_equal() { needs_.set_repaired(); }
   void handle_divergence(Time now);
@@ -123,7 +127,10 @@ class PassReceiver {
   bool has_asked_for(std::uint32_t id) const { return !is_idle() && state_ != State::asking && id == id_; }
 
   // Forgets that the peer is ahead: we have caught up, or won't ask it.
-  void cancel_catch_up() { needs_.set_level(); }
+  void cancel_catch_up() {
+    needs_.set_level();
+    clearing_.cancel();
+  }
   bool can_mend() const;
   bool can_name_lost() const;
   std::vector<std::string> bounds_to_ask_for(const StagedPass& wanted) const;
@@ -160,6 +167,7 @@ class PassReceiver {
   OwnWorkGate& gate_;
 
   PassNeeds needs_;
+  PassClearing clearing_;
   ChunkReader reader_;
   State state_ = State::idle;  // Counts only while the slot honours the ticket.
   PassSlot::Ticket ticket_ = PassSlot::Ticket::none;
@@ -168,6 +176,7 @@ class PassReceiver {
   std::uint64_t salt_ = 0;             // Key of the hashes in a digest pass.
   std::vector<Prints::Known> prints_;  // What the peer offered with the closing chunk.
   std::uint32_t statement_ = 0;        // The peer's statement then. It may make others during the slices.
+  bool has_been_level_ = false;        // This replica once had all that the peer had a moment before.
   Millis next_slice_{0};
   Millis checked_ = Millis::min();  // When handle_due() last looked for a stall.
 };

@@ -7,10 +7,18 @@ namespace syncline {
 
 // Only deltas on disk may leave. Otherwise, a crash could make this replica use their dots again.
 bool Pusher::send(Time now) {
+  if (is_suspended_) return false;
   const std::uint64_t end = border_.shown_end(keyspace_.state.persisted_log_end(), now);
   return_to_skipped();
   cursor_ = std::max(cursor_, keyspace_.state.log().begin());  // The log may have dropped its oldest deltas.
-  return cursor_ < end && push(end, now);
+  if (cursor_ < end && push(end, now)) return true;
+  log_pin_.reset();
+  return false;
+}
+
+void Pusher::suspend() {
+  is_suspended_ = true;
+  log_pin_ = keyspace_.state.pin_log();
 }
 
 bool Pusher::push(std::uint64_t end, Time now) {

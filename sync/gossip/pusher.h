@@ -8,6 +8,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 
 #include "absl/container/inlined_vector.h"
@@ -47,6 +48,10 @@ class Pusher {
   // Pushes all unacknowledged deltas from this place on again, whatever the feed. The gossip never does that
   // by itself. A border does if the peer takes no state from us, and so can't pull what was lost.
   void rewind(std::uint64_t place);
+  // Sends nothing until resume(). The log keeps the deltas meanwhile, unless it reaches its limit.
+  void suspend();
+  void resume() { is_suspended_ = false; }
+  bool is_suspended() const { return is_suspended_; }
 
  private:
   using Deltas = absl::InlinedVector<LogEntry, 1>;
@@ -75,6 +80,8 @@ class Pusher {
   std::uint64_t cursor_;           // The next place in the log to look at.
   std::uint64_t rewound_end_ = 0;  // The end of the log at the last rewind().
   std::optional<Skipped> skipped_;
+  bool is_suspended_ = false;
+  std::shared_ptr<const void> log_pin_;  // From suspend() until the cursor is at the end again.
 };
 
 }  // namespace syncline

@@ -34,6 +34,7 @@ class SessionPeer {
     guards_drops_ = hello.guards_drops;
     is_attached_ = hello.attached;
     is_ephemeral_ = hello.ephemeral;
+    suspends_pushes_ = hello.release >= Hello::Release{0, 9, 0};
   }
   const std::array<std::uint8_t, 16>& node() const { return node_; }
   const std::string& address() const { return address_; }
@@ -42,6 +43,8 @@ class SessionPeer {
   // Returns whether it is a device, and this replica is one of its hubs.
   bool is_attached() const { return is_attached_; }
   bool is_ephemeral() const { return is_ephemeral_; }
+  // Returns whether it knows FeatureMessage::suspension.
+  bool suspends_pushes() const { return suspends_pushes_; }
 
   // ---- what it serves; final once its first list of keyspaces is here ----
   void handle_features(FeatureList served) { served_ = served; }
@@ -115,6 +118,7 @@ class SessionPeer {
   FeatureList served_;
   bool is_attached_ = false;
   bool is_ephemeral_ = false;
+  bool suspends_pushes_ = false;
   std::uint8_t joining_ = 0;
   Feed::Kind wants_ = Feed::Kind::below;
   Feed::Kind gives_ = Feed::Kind::below;

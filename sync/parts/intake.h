@@ -34,6 +34,9 @@ class Intake {
   // difference; then nothing was merged. Fails like receive_change().
   Result<bool> merge_pass(OpenKeyspace& keyspace, StagedPass& pass, Time now);
   Result<void> drain(OpenKeyspace& keyspace);
+  // Notes that another hub has pushed, or is about to.
+  void note_push(Time now) { pushed_at_ = now.monotonic; }
+  std::chrono::milliseconds pushed_at() const { return pushed_at_; }
 
   // ---- lost leaves, without a pass (replacing_lost.cc) ----
   // Repairs them with a copy if that fits the digest. Returns whether it did. The notice names `source`.
@@ -74,6 +77,7 @@ class Intake {
   OwnActors& own_;
   const JudgedKeyspaces& edits_;
   rules::KnownRules& write_rules_;
+  std::chrono::milliseconds pushed_at_ = std::chrono::milliseconds::min();
 };
 
 }  // namespace syncline

@@ -60,6 +60,11 @@ void IncomingPasses::begin_pause(Error why, std::chrono::milliseconds now) {
   pause_->begin(std::move(why), now);
 }
 
+Suspension& IncomingPasses::suspension() {
+  if (suspension_ == nullptr) suspension_ = std::make_unique<Suspension>();
+  return *suspension_;
+}
+
 std::optional<PassProgress> IncomingPasses::progress(std::chrono::milliseconds now) const {
   using Stage = PassProgress::Stage;
   const StagedPass* const current = slot_.current();

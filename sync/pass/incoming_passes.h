@@ -3,6 +3,7 @@
 
 #include "sync/pass/pass_pause.h"
 #include "sync/pass/pass_slot.h"
+#include "sync/pass/suspension.h"
 #include "sync/pass_progress.h"
 #include "sync/state/keyspace_state.h"
 
@@ -46,6 +47,14 @@ class IncomingPasses final : private WriteObserver {
   void begin_pause(Error why, std::chrono::milliseconds now);
   void end_pause() { pause_.reset(); }
 
+  // ---- the pushes beside a pass ----
+  // Most keyspaces never need a Suspension, so the first call makes it.
+  Suspension& suspension();
+  bool has_suspension() const { return suspension_ != nullptr; }
+  bool is_suspended(std::chrono::milliseconds now) const {
+    return has_suspension() && suspension_->is_on(slot_, now);
+  }
+
  private:
   void before_write(std::string_view leaf, std::string_view before) override;
   Result<StagedPass> read_spilled();
@@ -53,6 +62,7 @@ class IncomingPasses final : private WriteObserver {
   KeyspaceState& keyspace_;
   PassSlot slot_;
   std::unique_ptr<PassPause> pause_;
+  std::unique_ptr<Suspension> suspension_;
   std::size_t stored_rows_ = 0;  // How many staged rows the store has, or is about to get.
 };
 

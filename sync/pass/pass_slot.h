@@ -41,6 +41,8 @@ class PassBorrower {
   bool has_drained(Millis until) const { return drained_ >= until; }
 
   Millis timeout() const { return timeout_; }
+  // Returns when the last bytes have arrived.
+  Millis heard() const { return heard_; }
   // Returns from when the timeout counts for a pass that last made progress at this time.
   Millis waits_since(Millis progress) const { return std::max(progress, late_chunk_); }
   // Returns when the ticket of such a pass expires. Until the link has drained, each byte extends it.

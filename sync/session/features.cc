@@ -107,6 +107,8 @@ Result<void> Session::Impl::receive_feature(const FeatureMessage& message, Time 
       return link.options.tells_health ? made_health().handle(message.body, now) : Result<void>();
     case FeatureMessage::spare_ids:
       return ids ? ids->handle(message.body, now) : Result<void>();
+    case FeatureMessage::suspension:
+      return receive_suspension(message.body, now);
     default:  // A feature of a later release.
       return {};
   }

@@ -51,6 +51,11 @@ Result<void> Session::Impl::receive(const Message& message, Time now) {
       message);
 }
 
+Result<void> Session::Impl::receive_suspension(std::string_view body, Time now) {
+  return SuspensionMessage::parse(body).and_then(
+      [&](const SuspensionMessage& message) { return route(message, now); });
+}
+
 Result<void> Session::Impl::on(KeyspaceSession& each, const Status& status, Time now) {
   if (!status.has_digests) return each.handle(status, now);
   shared.note_answer();

@@ -38,6 +38,10 @@ void Session::handle_arrival(Time now, std::size_t bytes) {
   impl_->link.outbox.note_arrival();
   impl_->pace.handle_bytes(now);
   impl_->link.borrower.note_bytes(bytes, now.monotonic);
+  // On a narrow link, a push takes seconds. Until it is whole, only its full packets show it.
+  constexpr std::size_t packet_bytes_min = 1'000;
+  if (bytes >= packet_bytes_min && impl_->link.peer.is_hub() && impl_->link.peer.suspends_pushes())
+    impl_->parts.intake.note_push(now);
 }
 
 void Session::handle_timeout(Time now) {

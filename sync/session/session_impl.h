@@ -82,6 +82,7 @@ struct Session::Impl final : KeyspaceUser {
   Result<void> on(const Presence& presence, Time now);
   Result<void> on(const Counted& count, Time now);
   Result<void> on(const Bye& bye, Time now);
+  Result<void> receive_suspension(std::string_view body, Time now);
   template <class AboutKeyspace>
   Result<void> route(const AboutKeyspace& message, Time now);
   Result<void> on(KeyspaceSession& each, const Status& status, Time now);

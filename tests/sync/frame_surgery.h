@@ -22,6 +22,7 @@ class FrameSurgeon {
     auto decoded = decoder_.decode(frame);
     SYNCLINE_ASSERT(decoded.has_value());
     if (!*decoded) return {};
+    if ((**decoded).feature) return encoder_.encode_feature(*(**decoded).feature);
     Message& message = (**decoded).message;
     return alter(message) ? encoder_.encode(message) : std::vector<std::string>();
   }
