@@ -370,6 +370,7 @@ syncline_library(store UMBRELLA
     grants/replica_grants.h
     health/currency.cc
     health/currency.h
+    health/data_age.h
     health/departure.cc
     health/departure.h
     health/diagnosis.cc

@@ -186,6 +186,11 @@ struct Finding {
     // split the keyspace, or don't replicate it here. Otherwise check the disks at both ends. See
     // docs/limits.md.
     pass_failed,
+    // Warning: This replica's data is over 30 s older than that of a connected hub, so reads here give old
+    // answers. The text names the cause, such as a link that carries less than is written.
+    // Remedy: Give the link more bandwidth, or write less. After an outage, wait until the replica has caught
+    // up. See docs/operate/health.md#old-data.
+    data_stale,
     // Warning: No connected hub holds a keyspace, so changes to it reach no hub. A hub inside an app also
     // reports this if it keeps none of its peers' keyspaces.
     // Remedy: Check the spelling of the name. Start a hub that holds it, or let two hubs hold a prefix of it.

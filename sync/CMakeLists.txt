@@ -168,6 +168,7 @@ syncline_library(sync
     link/id_message.h
     link/link_context.cc
     link/link_context.h
+    link/link_delay.h
     link/link_obstacles.h
     link/outbox.cc
     link/outbox.h

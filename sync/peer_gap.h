@@ -26,7 +26,7 @@ struct PeerGap {
   // Takes new values while work advances that doesn't show in `next`, such as a pass. 0 without such work.
   std::uint64_t step = 0;
   std::uint64_t dots = 0;   // How many are missing.
-  Version surplus{};        // With `ahead`: the peer's counters of the actors in `next`.
+  Version surplus{};        // With `unreceived` or `ahead`: the peer's counters of the actors in `next`.
   bool only_reads = false;  // With `ahead`: the peer needs the right to write before it can be adopted.
   std::uint64_t bytes = 0;  // With `behind`: the size of the changes at `next`, as far as the log has them.
 };

@@ -72,6 +72,7 @@ std::vector<Finding> Diagnosis::take_findings() {
   check_deliveries();
   check_refusals();
   check_passes();
+  check_staleness();
   check_groups();
   check_joining();
   check_doubts();

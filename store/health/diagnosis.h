@@ -101,6 +101,7 @@ class SYNCLINE_EXPORT Diagnosis {
   void check_deliveries();
   void check_refusals();
   void check_passes();
+  void check_staleness();
   void check_groups();
   // member_findings.cc
   void check_clocks();

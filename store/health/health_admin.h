@@ -64,6 +64,7 @@ struct HealthFacts {
       false;  // It may lack changes that it has acknowledged in an open keyspace (sync/doubts.h).
   std::optional<Surroundings> around{};  // Of the first transport.
   std::vector<LinkedHub> hubs{};
+  std::vector<Staleness> staleness{};
   std::vector<Notice> notices{};  // The last one of each kind, within an hour.
   bool was_refused = false;       // A hub has refused a change of this replica in this run.
   std::chrono::milliseconds drift_max{0};

@@ -57,6 +57,27 @@ Finding stall_finding(std::span<const Stall> stalls, const std::string& label) {
   return finding;
 }
 
+// Returns the cause and the remedy. `pass` may be null.
+std::pair<std::string, const char*> staleness_words(const Staleness& stale, const PassProgress* pass,
+                                                    bool cannot_store) {
+  constexpr const char* widen =
+      "Give the link more bandwidth, or write less. After an outage, wait until this replica has caught up.";
+  if (cannot_store) return {"this replica can't store what arrives", "Follow the other findings."};
+  if (pass != nullptr && pass->stage == PassProgress::Stage::merging)
+    return {"a large state transfer is still being merged", "Wait until it is, or use a faster disk."};
+  if (pass != nullptr && pass->stage == PassProgress::Stage::receiving && stale.is_advancing)
+    return {fmt::format("the link is too slow for what is written: a state transfer arrives at {} kB/s",
+                        pass->bytes_per_second / 1'000),
+            widen};
+  if (stale.link_delay > stale.age / 2)
+    return {fmt::format("the link is too slow for what is written: messages wait in it for {}",
+                        duration_text(stale.link_delay)),
+            widen};
+  if (stale.is_advancing) return {"changes arrive more slowly than they were written", widen};
+  return {"its changes don't arrive",
+          "Check the link, and the disks at both ends. The peer's own findings may say more."};
+}
+
 }  // namespace
 
 std::string stall_text(std::span<const Stall> stalls) {
@@ -241,6 +262,37 @@ void Diagnosis::check_passes() {
                       remedy, pass.keyspace, "", problem});
     return;
   }
+}
+
+// One finding stands for all hubs, because they usually have the same data.
+void Diagnosis::check_staleness() {
+  if (facts_.is_joining) return;
+  const Staleness* oldest = nullptr;
+  std::string label;
+  for (const Staleness& each : facts_.staleness) {
+    const auto hub = std::ranges::find(facts_.hubs, each.store, &HealthFacts::LinkedHub::store);
+    const auto is_reported = [&](const Stall& stall) {
+      return stall.store == each.store && stall.kind == PeerGap::Kind::unreceived;
+    };
+    if (hub == facts_.hubs.end() || (!each.keyspace.empty() && !shows(each.keyspace)) ||
+        std::ranges::any_of(stalls_, is_reported) || (oldest != nullptr && oldest->age >= each.age))
+      continue;
+    oldest = &each;
+    label = hub->label;
+  }
+  if (oldest == nullptr) return;
+  const bool cannot_store = has(Code::disk_full) || has(Code::disk_failed) || has(Code::pass_failed);
+  const auto pass = std::ranges::find(passes_, oldest->keyspace, &PassProgress::keyspace);
+  const auto [cause, remedy] =
+      staleness_words(*oldest, pass == passes_.end() ? nullptr : &*pass, cannot_store);
+  Finding& finding =
+      add(Code::data_stale, Level::warning, label,
+          fmt::format("The data {} is {} older than that of {}, because {}",
+                      oldest->keyspace.empty() ? "here" : fmt::format("of \"{}\"", oldest->keyspace),
+                      duration_text(oldest->age), label, cause),
+          remedy);
+  finding.keyspace = oldest->keyspace;
+  finding.store = oldest->store;
 }
 
 void Diagnosis::check_groups() {

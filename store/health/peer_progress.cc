@@ -7,6 +7,8 @@
 #include "store/links/links.h"
 #include "store/reading/members.h"
 #include "sync/delivery/delivery_tracker.h"
+#include "sync/names/names.h"
+#include "sync/session/health_exchange.h"
 
 namespace syncline {
 namespace {
@@ -51,6 +53,7 @@ std::size_t PeerProgress::look(Engine& engine, const Links& links, std::chrono::
   constexpr std::chrono::milliseconds elapsed_max = std::chrono::seconds(15);
   const std::chrono::milliseconds elapsed = std::min(now - std::exchange(looked_at_, now), elapsed_max);
   ++looks_;
+  staleness_.clear();
   std::set<Key> closed;
   for (const auto& link : links.all()) {
     if (!link->session || !link->session->established()) continue;
@@ -76,6 +79,9 @@ void PeerProgress::look_at(const Session& session, std::chrono::milliseconds ela
   std::erase_if(gaps, [&](const PeerGap& gap) { return is_explained(gap.keyspace); });
   LinkBacklog backlog;
   for (const PeerGap& gap : gaps) backlog = {backlog.dots + gap.dots, backlog.bytes + gap.bytes};
+  Staleness oldest;
+  // A link can seem to be in sync, by ticks that are as old as its data.
+  if (const HealthExchange* const hub = session.health()) oldest.age = oldest.link_delay = hub->link_delay();
   for (PeerGap& gap : gaps) {
     const auto [entry, is_new] =
         gaps_.try_emplace({session.peer_name(), session.peer_node(), gap.keyspace, gap.kind});
@@ -86,14 +92,24 @@ void PeerProgress::look_at(const Session& session, std::chrono::milliseconds ela
     // A device doesn't look while it is offline, so it learns only now how long that was.
     if (last_look + 1 != looks_) {
       linked = std::min<std::chrono::milliseconds>(linked, std::chrono::seconds(1));
-      if (gap.kind != PeerGap::Kind::ahead && looked_at_ >= watched.seen_at + relink_patience)
+      if (gap.kind != PeerGap::Kind::ahead && looked_at_ >= watched.seen_at + relink_patience) {
         watched.timer = {};
+        watched.age = {};
+      }
     }
     watched.timer.look(gap, linked, std::exchange(watched.frames, frames) != frames, backlog);
-    watched.surplus = std::move(gap.surplus);
+    if (gap.kind == PeerGap::Kind::unreceived && session.is_to_hub() && !has_votes(gap.keyspace)) {
+      watched.age.look(gap, oldest.link_delay, looked_at_);
+      if (const std::chrono::milliseconds age = watched.age.age(looked_at_); age > oldest.age)
+        oldest = {{}, gap.keyspace, age, oldest.link_delay, watched.timer.length() < Staleness::age_max / 2};
+    }
+    if (gap.kind == PeerGap::Kind::ahead) watched.surplus = std::move(gap.surplus);
     watched.only_reads = gap.only_reads;
     watched.seen_at = looked_at_;
   }
+  if (oldest.age <= Staleness::age_max) return;
+  oldest.store = member_id_of(session.peer_node());
+  staleness_.push_back(std::move(oldest));
 }
 
 // Adds the earlier gaps of the peer's store that this link has had the chance to show again, and hasn't.

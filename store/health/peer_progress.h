@@ -19,6 +19,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "crdt/export.h"
+#include "store/health/data_age.h"
 #include "sync/session.h"
 
 namespace syncline {
@@ -92,6 +93,8 @@ class PeerProgress {
   bool has_gaps() const { return !gaps_.empty(); }
   // Returns the result of the last look, sorted by peer.
   std::vector<Stall> stalls() const;
+  // Returns the hubs whose data was much newer at the last look, each with its oldest keyspace here.
+  const std::vector<Staleness>& staleness() const { return staleness_; }
   // Returns whether what the peer has, or its word on that, has stalled on the way to this replica.
   bool stalls_receiving(const Session& session) const;
   void forget_unlinked();
@@ -105,6 +108,7 @@ class PeerProgress {
   using Key = std::tuple<std::string, Node, std::string, PeerGap::Kind>;  // Begins with the peer's name.
   struct Watched {
     GapTimer timer;
+    DataAge age;
     Version surplus;
     bool only_reads = false;
     std::uint64_t frames = 0;  // That the peer had sent at the last look.
@@ -117,6 +121,7 @@ class PeerProgress {
   bool is_worth_keeping(Engine& engine, const Key& key, const Watched& watched) const;
 
   std::map<Key, Watched> gaps_;
+  std::vector<Staleness> staleness_;
   std::uint64_t looks_ = 0;
   std::chrono::milliseconds looked_at_{0};
 };

@@ -81,6 +81,7 @@ class ReplicaHealth final : public HealthViewer {
   FindingLog& finding_log() { return finding_log_; }
   IdCensus& id_census() { return id_census_; }
   std::vector<Stall> stalls() const { return progress_.stalls(); }
+  const std::vector<Staleness>& staleness() const { return progress_.staleness(); }
   // Forgets which devices had more when they left.
   void forget_unlinked() { progress_.forget_unlinked(); }
   // Returns the last notice of each kind, if it came within an hour.

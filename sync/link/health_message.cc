@@ -46,9 +46,9 @@ Result<std::optional<HealthMessage>> HealthMessage::parse(std::string_view body)
   ByteReader in(body);
   const auto number = in.varint();
   if (!number) return failure(Errc::malformed, "health: cut short");
-  if (*number == 0 || *number > static_cast<std::uint64_t>(Kind::doubts)) return std::nullopt;
+  if (*number == 0 || *number > static_cast<std::uint64_t>(Kind::last_stamp)) return std::nullopt;
   HealthMessage message{.kind = static_cast<Kind>(*number)};
-  if (message.kind <= Kind::clock) {
+  if (message.has_time()) {
     const auto time = in.varint();
     if (!time || std::cmp_greater(*time, wall_max.count()))
       return failure(Errc::malformed, "health: no time");
@@ -75,7 +75,7 @@ Result<std::optional<HealthMessage>> HealthMessage::parse(std::string_view body)
 std::string HealthMessage::body() const {
   std::string bytes;
   put_varint(bytes, static_cast<std::uint64_t>(kind));
-  if (kind <= Kind::clock) put_varint(bytes, static_cast<std::uint64_t>(wall.count()));
+  if (has_time()) put_varint(bytes, static_cast<std::uint64_t>(wall.count()));
   for (const std::string& name : names) put_health_text(bytes, name);
   if (kind == Kind::doubts) put_varint(bytes, doubts.minority);
   for (const MissedHub& hub : doubts.hubs) {

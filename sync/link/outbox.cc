@@ -16,7 +16,10 @@ void Outbox::send_feature(std::uint8_t type, std::string_view body) {
 
 void Outbox::queue(std::vector<std::string> frames) {
   if (frames.empty() && !mistake_) mistake_ = encoder_.error();
-  for (std::string& frame : frames) frames_.push_back(std::move(frame));
+  for (std::string& frame : frames) {
+    bytes_ += frame.size();
+    frames_.push_back(std::move(frame));
+  }
 }
 
 std::optional<std::string> Outbox::poll_frame() {

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <deque>
 #include <optional>
 #include <string>
@@ -40,6 +41,8 @@ class Outbox {
   // Returns whether more than acknowledgements and messages of the pace were sent since the last call.
   bool take_needs_answer() { return std::exchange(needs_answer_, false); }
   std::size_t frames() const { return frames_.size(); }
+  // Returns the size of all frames that were ever sent.
+  std::uint64_t bytes() const { return bytes_; }
   std::optional<std::string> poll_frame();
   // Takes back all frames after the first `count`. send_withheld() queues them again.
   std::vector<std::string> withhold_after(std::size_t count);
@@ -64,6 +67,7 @@ class Outbox {
   Encoder encoder_;
   std::optional<Error> mistake_;
   std::deque<std::string> frames_;
+  std::uint64_t bytes_ = 0;
   bool needs_answer_ = false;
   std::deque<SessionEvent> events_;
   Arrivals arrivals_;

@@ -54,7 +54,7 @@ void add_what_peer_has(const KeyspaceSession& each, std::vector<PeerGap>& gaps) 
                           (has_seed_mark(actor) && !ahead.only_reads);
     (may_come ? coming : ahead).next.push_back({actor, here + 1});
     if (may_come) coming.dots += counter - here;
-    if (!may_come) ahead.surplus.raise(actor, counter);
+    (may_come ? coming : ahead).surplus.raise(actor, counter);
   }
   add_if_open(std::move(coming), gaps);
   add_if_open(std::move(ahead), gaps);

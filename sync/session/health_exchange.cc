@@ -35,6 +35,10 @@ Result<void> HealthExchange::handle(std::string_view body, Time now) {
   } else if (message.kind == HealthMessage::Kind::doubts) {
     peer_doubts_ = std::move(message.doubts);
     has_new_doubts_ = true;
+  } else if (message.kind == HealthMessage::Kind::stamp) {
+    delay_.handle_busy(message.wall, now.monotonic);
+  } else if (message.kind == HealthMessage::Kind::last_stamp) {
+    delay_.handle_last();
   } else {
     is_peer_leaving_ = message.kind == HealthMessage::Kind::leaving;
   }
@@ -51,6 +55,17 @@ bool HealthExchange::must_compare_clocks(Time now) const {
          std::chrono::abs(now.wall - clock_told_->wall - elapsed) >= step_min;
 }
 
+// Silence is no delay. The peer may only be waiting for its next tick.
+HealthExchange::Millis HealthExchange::link_delay() const {
+  return delay_.delay(std::max(link_.borrower.heard(), link_.began));
+}
+
+// The last stamp would wake a device whose link has gone quiet.
+LinkDelay::Stamp HealthExchange::poll_stamp(Time now) {
+  if (link_.options.attached || !link_.peer.is_hub()) return LinkDelay::Stamp::none;
+  return delay_.poll_stamp(link_.outbox.bytes(), now.monotonic);
+}
+
 bool HealthExchange::send(Time now) {
   HealthMessage message;
   if (const bool asks = must_compare_clocks(now); asks || owes_clock_) {
@@ -62,6 +77,10 @@ bool HealthExchange::send(Time now) {
     message = {.kind = HealthMessage::Kind::missed, .names = missed_.names};
   } else if (!std::exchange(reached_.is_sent, true)) {
     message = {.kind = HealthMessage::Kind::reached, .names = reached_.names};
+  } else if (const LinkDelay::Stamp stamp = poll_stamp(now); stamp != LinkDelay::Stamp::none) {
+    message.kind =
+        stamp == LinkDelay::Stamp::busy ? HealthMessage::Kind::stamp : HealthMessage::Kind::last_stamp;
+    message.wall = std::clamp(now.monotonic, Millis(0), HealthMessage::wall_max);
   } else {
     return false;
   }

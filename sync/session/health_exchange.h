@@ -13,6 +13,7 @@
 #include "crdt/error.h"
 #include "crdt/export.h"
 #include "sync/link/hub_doubts.h"
+#include "sync/link/link_delay.h"
 #include "sync/time.h"
 
 namespace syncline {
@@ -38,6 +39,9 @@ class SYNCLINE_EXPORT HealthExchange {
   std::optional<Millis> clock_at(Millis monotonic) const {
     return clock_lead_ ? std::optional(clock_origin_ + monotonic) : std::nullopt;
   }
+
+  // Returns about how long the messages of the peer, another hub, wait in the link's queues.
+  Millis link_delay() const;
 
   // Tells the peer this hub's doubts, which must be within a message's limits. Returns whether they are new.
   bool set_doubts(const HubDoubts& doubts);
@@ -67,12 +71,14 @@ class SYNCLINE_EXPORT HealthExchange {
   };
 
   bool must_compare_clocks(Time now) const;
+  LinkDelay::Stamp poll_stamp(Time now);
 
   LinkContext& link_;
   std::optional<Time> clock_told_;
   bool owes_clock_ = false;
   std::optional<Millis> clock_lead_;
   Millis clock_origin_{0};
+  LinkDelay delay_;
   Told missed_;
   Told reached_;
   Names missed_by_peer_;

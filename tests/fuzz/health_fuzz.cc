@@ -21,8 +21,8 @@ bool read_health_message(std::string_view input) {
 }
 
 std::string some_health_message(sim::Rng& rng) {
-  HealthMessage message{.kind = static_cast<HealthMessage::Kind>(rng.between(1, 7))};
-  if (message.kind <= HealthMessage::Kind::clock) {
+  HealthMessage message{.kind = static_cast<HealthMessage::Kind>(rng.between(1, 9))};
+  if (message.has_time()) {
     message.wall = std::chrono::milliseconds(rng.next() >> 20);
   } else if (message.kind == HealthMessage::Kind::doubts) {
     message.doubts.minority = static_cast<std::uint32_t>(rng.below(3));

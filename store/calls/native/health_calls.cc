@@ -391,6 +391,7 @@ HealthFacts HealthAdmin::facts() const {
   facts.agreed = engine.keyspace_names_under(agreed_prefix);
   facts.withheld = turn->file.withheld(turn.open_access().engine());
   facts.crowded = health.crowded_keyspaces();
+  facts.staleness = health.staleness();
   add_linked_hubs(turn->links, turn->node, facts);
   const std::vector<std::weak_ptr<FindingSource>> sources = health.sources();
   const bool has_exchange = turn->files.exchange() != nullptr;

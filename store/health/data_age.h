@@ -1,0 +1,59 @@
+// Measures by how much this replica's copy of a keyspace is older than a peer's.
+//
+// It notes from time to time what the peer has. The age is that of the oldest note which this replica hasn't
+// reached. So a transfer that advances but applies nothing doesn't lower it, and no two clocks are compared.
+//
+// Internal to store/ and service/.
+#pragma once
+
+#include <algorithm>
+#include <chrono>
+#include <string>
+#include <vector>
+
+#include "sync/peer_gap.h"
+
+namespace syncline {
+
+// A linked hub whose data is much newer than this replica's.
+struct Staleness {
+  static constexpr std::chrono::seconds age_max{30};
+
+  std::string store;     // As Replica::member_id() returns it there.
+  std::string keyspace;  // Empty if only the link's queue shows it.
+  std::chrono::milliseconds age{0};
+  std::chrono::milliseconds link_delay{0};  // How long the peer's messages wait in the link's queues.
+  bool is_advancing = false;                // Something of the keyspace has just arrived.
+};
+
+class DataAge {
+ public:
+  using Millis = std::chrono::milliseconds;
+
+  // Takes a gap of the kind `unreceived`, as the peer's messages showed it `link_delay` ago.
+  void look(const PeerGap& gap, Millis link_delay, Millis now) {
+    const auto is_reached = [&gap](const Note& note) {
+      return std::ranges::none_of(gap.next, [&](const Dot& dot) { return note.had.contains(dot); });
+    };
+    std::erase_if(notes_, is_reached);
+    const Millis at = now - link_delay;
+    if (!notes_.empty() && (at < notes_.back().at + interval || notes_.back().had == gap.surplus)) return;
+    // Without this note, the age is too low for a while, but it stays above the limit.
+    if (notes_.size() == notes_max) notes_.erase(notes_.begin() + 1);
+    notes_.push_back({at, gap.surplus});
+  }
+  Millis age(Millis now) const { return notes_.empty() ? Millis{0} : now - notes_.front().at; }
+
+ private:
+  static constexpr Millis interval{2'000};
+  static constexpr std::size_t notes_max = 20;
+
+  struct Note {
+    Millis at;
+    Version had;  // The peer's counters, as far as they were above ours.
+  };
+
+  std::vector<Note> notes_;  // The oldest first.
+};
+
+}  // namespace syncline
