@@ -10,12 +10,15 @@ syncline_library(kafka UMBRELLA
     client.h
     consumer.cc
     consumer.h
+    imported_keys.cc
+    imported_keys.h
     kafka_export.cc
     kafka_import.cc
     placement.cc
     placement.h
     producer.cc
     producer.h
+    read_progress.h
     secrets.cc
     secrets.h
     size_limit.h

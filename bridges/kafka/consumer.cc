@@ -28,16 +28,31 @@ Result<OffsetRange> Consumer::range(std::int32_t partition) const {
   return OffsetRange{*first, *end};
 }
 
-Result<void> Consumer::reach(const std::vector<std::int32_t>& partitions) const {
-  return client_->insist("asking for the offsets of topic " + topic_, [&](int limit) {
+Result<std::map<std::int32_t, std::int64_t>> Consumer::ends(
+    const std::vector<std::int32_t>& partitions) const {
+  std::map<std::int32_t, std::int64_t> found;
+  const auto asked = client_->insist("asking for the offsets of topic " + topic_, [&](int limit) {
     const std::unique_ptr<rd_kafka_topic_partition_list_t, FreeList> list(
         rd_kafka_topic_partition_list_new(static_cast<int>(partitions.size())));
     for (const std::int32_t partition : partitions)
       rd_kafka_topic_partition_list_add(list.get(), topic_.c_str(), partition)->offset = RD_KAFKA_OFFSET_END;
     rd_kafka_resp_err_t code = rd_kafka_offsets_for_times(client_->get(), list.get(), limit);
-    for (int i = 0; i < list->cnt && code == 0; ++i) code = list->elems[i].err;
+    for (int i = 0; i < list->cnt && code == 0; ++i) {
+      code = list->elems[i].err;
+      found[list->elems[i].partition] = list->elems[i].offset;
+    }
     return error_from(code);
   });
+  if (!asked) return tl::unexpected(asked.error());
+  return found;
+}
+
+std::string Consumer::cluster() const {
+  char* const id = rd_kafka_clusterid(client_->get(), 0);
+  if (id == nullptr) return {};
+  std::string text = id;
+  rd_kafka_mem_free(client_->get(), id);
+  return text;
 }
 
 Result<void> Consumer::read_from(const std::map<std::int32_t, std::int64_t>& offsets) {

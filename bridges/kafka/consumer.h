@@ -36,8 +36,10 @@ class Consumer {
   // Returns the topic's partitions. Fails if it doesn't exist.
   Result<std::vector<std::int32_t>> partitions() const { return client_->partitions(topic_); }
   Result<OffsetRange> range(std::int32_t partition) const;
-  // Fails unless the leader of each of these partitions answers.
-  Result<void> reach(const std::vector<std::int32_t>& partitions) const;
+  // Returns the end of each of these partitions. Fails unless all their leaders answer.
+  Result<std::map<std::int32_t, std::int64_t>> ends(const std::vector<std::int32_t>& partitions) const;
+  // Returns the id of the cluster, or an empty text if it has none. Call it after the brokers have answered.
+  std::string cluster() const;
   // Makes next() also read these partitions, from these offsets on.
   Result<void> read_from(const std::map<std::int32_t, std::int64_t>& offsets);
   // Returns the next message, or null if none came in time. At the end of a partition, returns one with the

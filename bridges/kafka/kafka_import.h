@@ -45,9 +45,13 @@ struct KafkaImportOptions {
   // The word that an error has named because the topic was recreated. It lets the import start again with the
   // first message of each partition. Another such word lets it replace earlier keys; see `key_of`.
   std::string confirm{};
-  // Returns the key that `apply` replaces or erases for a message. With it, an import that is new to its
-  // keyspace first reads the topic, and reports `wrong_cluster` if it would replace keys that were there
-  // before. It runs on the import's thread, and must not throw.
+  // Returns the key that `apply` replaces or erases for a message, or an empty text if there is none. It runs
+  // on the import's thread, also inside updates, so it must not call the replica. It must not throw. With it:
+  // - An import that is new to its keyspace first reads the topic. It reports `wrong_cluster` if it would
+  //   replace keys that were there before.
+  // - The import records the keys that it writes. If Kafka has discarded the unread removal of such a key,
+  // both
+  //   functions get a message with the offset -1 and without a value instead.
   std::function<std::string(const KafkaMessage&)> key_of{};
 };
 

@@ -75,21 +75,25 @@ void run_guarded(Update& tx, Fn&& fn) noexcept {
 
 }  // namespace
 
-TopicReader::TopicReader(Keyspace target, std::unique_ptr<Consumer> consumer,
+TopicReader::TopicReader(Replica& replica, std::unique_ptr<Consumer> consumer,
                          const KafkaImportOptions& options, KafkaImport::Apply apply, Hooks hooks)
-    : target_(std::move(target)),
+    : replica_(replica),
+      target_(replica.keyspace(options.keyspace)),
       consumer_(std::move(consumer)),
       apply_(std::move(apply)),
       hooks_(std::move(hooks)),
       options_(options),
-      binding_(target_, "kafka/" + options.topic) {}
+      binding_(target_, "kafka/" + options.topic),
+      ends_(target_, "kafka/" + options.topic + ":ends"),
+      keys_(target_, options),
+      progress_(std::max(options.timeout, pause_min)) {}
 
 Result<std::unique_ptr<TopicReader>> TopicReader::open(Replica& replica, const KafkaImportOptions& options,
                                                        KafkaImport::Apply apply, Hooks hooks) {
   auto consumer = Consumer::open(import_settings(options), options.topic, {options.timeout, hooks.stopping});
   if (!consumer) return tl::unexpected(consumer.error());
-  std::unique_ptr<TopicReader> reader(new TopicReader(
-      replica.keyspace(options.keyspace), std::move(*consumer), options, std::move(apply), std::move(hooks)));
+  std::unique_ptr<TopicReader> reader(
+      new TopicReader(replica, std::move(*consumer), options, std::move(apply), std::move(hooks)));
   if (const auto harmless = reader->check_first_contact(); !harmless) return tl::unexpected(harmless.error());
   const auto added = options.partitions.empty() ? reader->add_all() : reader->add(options.partitions);
   if (!added) return tl::unexpected(added.error());
@@ -148,6 +152,9 @@ Result<void> TopicReader::add(const std::vector<std::int32_t>& partitions) {
   if (added.empty()) return {};
   const auto starts = starts_of(added);
   if (!starts) return tl::unexpected(starts.error());
+  for (const auto& [partition, start] : *starts)
+    progress_.begin(partition, start, false, replica_.now().monotonic);
+  if (auto resumed = options_.key_of ? resume_keys(*starts) : Result<void>(); !resumed) return resumed;
   if (auto reads = consumer_->read_from(*starts); !reads) return reads;
   for (const auto& start : *starts) {
     partitions_.insert(start.first);
@@ -158,10 +165,14 @@ Result<void> TopicReader::add(const std::vector<std::int32_t>& partitions) {
 
 Result<void> TopicReader::check() {
   if (auto added = options_.partitions.empty() ? add_all() : Result<void>(); !added) return added;
-  return consumer_->reach({partitions_.begin(), partitions_.end()});
+  const auto asked_at = replica_.now().monotonic;
+  const auto ends = consumer_->ends({partitions_.begin(), partitions_.end()});
+  if (!ends) return tl::unexpected(ends.error());
+  for (const auto& [partition, end] : *ends) progress_.handle_check(partition, end, asked_at);
+  return {};
 }
 
-Result<TopicReader::Offsets> TopicReader::starts_of(const std::vector<std::int32_t>& partitions) {
+Result<Offsets> TopicReader::starts_of(const std::vector<std::int32_t>& partitions) {
   Offsets firsts, starts, places;
   std::string shortness;
   std::uint64_t expired = 0;
@@ -262,10 +273,12 @@ Result<bool> TopicReader::apply_next() {
   if (!message) return tl::unexpected(message.error());
   if (!*message) return false;
   if ((*message)->err == RD_KAFKA_RESP_ERR__PARTITION_EOF) {
-    unfinished_.erase((*message)->partition);
+    if (const auto ended = handle_end((*message)->partition, (*message)->offset); !ended)
+      return tl::unexpected(ended.error());
     return false;
   }
   if (const auto applied = apply(**message); !applied) return tl::unexpected(applied.error());
+  progress_.handle_message((*message)->partition, (*message)->offset, replica_.now().monotonic);
   return true;
 }
 
@@ -281,6 +294,7 @@ Result<void> TopicReader::apply(const rd_kafka_message_t& raw) {
     is_new = next.value().value_or(0) <= message.offset;
     if (!is_new) return;
     run_guarded(tx, [&] { apply_(tx, message); });
+    if (options_.key_of) keys_.note(tx, message);
     next.set(message.offset + 1);
     binding_.write(tx, std::to_string(message.partition), record);
   });
@@ -289,6 +303,89 @@ Result<void> TopicReader::apply(const rd_kafka_message_t& raw) {
   const std::string place = std::string(message.topic) + "/" + std::to_string(message.partition) + "/" +
                             std::to_string(message.offset);
   return failure(written.error().code, "applying message " + place + ": " + written.error().detail);
+}
+
+// ---- removals that Kafka has discarded ----
+
+Result<void> TopicReader::resume_keys(const Offsets& starts) {
+  const std::string cluster = Binding::tag(consumer_->cluster());
+  std::set<std::int32_t> unrelated, truncated;
+  Offsets changed;
+  bool must_compare = false;
+  for (const auto& [partition, start] : starts) {
+    const auto place = target_.at<Offset>(KafkaImport::place_key(options_.topic, partition)).value();
+    if (!place) return tl::unexpected(place.error());
+    const auto stored = ends_.find(std::to_string(partition));
+    if (!stored) return tl::unexpected(stored.error());
+    const BindingRecord end = stored->value_or(BindingRecord());
+    // A topic that is read anew, or in another cluster, says nothing about the earlier keys.
+    const bool goes_on = place->has_value() && end.source == cluster;
+    const std::int64_t next =
+        goes_on ? std::max(place->value_or(0), static_cast<std::int64_t>(end.number)) : start;
+    if (!goes_on) unrelated.insert(partition);
+    if (next < start) truncated.insert(partition);
+    if (next < start || (!goes_on && end != BindingRecord{static_cast<std::uint64_t>(start), cluster}))
+      changed[partition] = start;
+    must_compare = must_compare || next < start || (place->has_value() && !goes_on);
+    progress_.begin(partition, std::max(next, start), goes_on, replica_.now().monotonic);
+  }
+  if (auto forgotten = keys_.forget(unrelated); !forgotten) return forgotten;
+  // The next message would move the place, and hide the loss from a later reader.
+  if (auto compared = must_compare ? compare_keys(truncated) : Result<void>(); !compared) return compared;
+  return store_ends(changed);
+}
+
+Result<void> TopicReader::handle_end(std::int32_t partition, std::int64_t end) {
+  unfinished_.erase(partition);
+  const bool has_gap = progress_.handle_end(partition, end, replica_.now().monotonic);
+  if (!options_.key_of) return {};
+  if (auto stored = has_gap ? store_ends({{partition, end}}) : Result<void>(); !stored) return stored;
+  if (!progress_.is_comparison_due()) return {};
+  const auto began = replica_.now().monotonic;
+  auto compared = compare_keys({});
+  if (compared) progress_.handle_compared(replica_.now().monotonic - began);
+  return compared;
+}
+
+Result<void> TopicReader::compare_keys(const std::set<std::int32_t>& truncated) {
+  const Offsets nexts = progress_.nexts();
+  const auto scan = [&](absl::FunctionRef<void(const KafkaMessage&)> see) -> Result<Offsets> {
+    Offsets firsts;
+    for (const auto& each : nexts) firsts[each.first] = RD_KAFKA_OFFSET_BEGINNING;
+    const auto scanned = Consumer::scan(import_settings(options_), options_.topic,
+                                        {options_.timeout, hooks_.stopping}, firsts, [&](const auto& raw) {
+                                          see(message_of(raw));
+                                          return true;
+                                        });
+    if (!scanned) return tl::unexpected(scanned.error());
+    // Asks only now, because retention goes on during the scan.
+    for (auto& [partition, first] : firsts) {
+      const auto range = consumer_->range(partition);
+      if (!range) return tl::unexpected(range.error());
+      first = truncated.contains(partition) ? 0 : range->first;
+    }
+    return firsts;
+  };
+  std::uint64_t erased = 0;
+  auto compared = keys_.compare(nexts, scan, [&](Update& tx, const KafkaMessage& removal) {
+    run_guarded(tx, [&] { apply_(tx, removal); });
+    if (!tx.failed()) ++erased;
+  });
+  if (erased > 0)
+    replica_.log(LogLevel::info, "a Kafka import erased keys that its topic no longer has",
+                 {{"topic", options_.topic}, {"keys", std::to_string(erased)}});
+  return compared;
+}
+
+Result<void> TopicReader::store_ends(const Offsets& ends) {
+  const std::string cluster = Binding::tag(consumer_->cluster());
+  const auto written = target_.update([&](Update& tx) {
+    tx.leaves().show_expired();
+    tx.leaves().allow_several_types();  // A message may have this key.
+    for (const auto& [partition, end] : ends)
+      ends_.write(tx, std::to_string(partition), {static_cast<std::uint64_t>(end), cluster});
+  });
+  return written ? Result<void>() : tl::unexpected(written.error());
 }
 
 }  // namespace syncline::kafka

@@ -5,7 +5,6 @@
 
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <memory>
 #include <set>
 #include <string>
@@ -13,7 +12,9 @@
 
 #include "bridges/binding.h"
 #include "bridges/kafka/consumer.h"
+#include "bridges/kafka/imported_keys.h"
 #include "bridges/kafka/kafka_import.h"
+#include "bridges/kafka/read_progress.h"
 #include "store/keyspace.h"
 
 namespace syncline::kafka {
@@ -25,7 +26,7 @@ class TopicReader {
     std::function<void(std::uint64_t KafkaImportMetrics::*, std::uint64_t)> count;  // Raises a metric.
   };
 
-  // Finds the place of each partition, and starts there.
+  // Finds the place of each partition, and starts there. `replica` must outlive the reader.
   static Result<std::unique_ptr<TopicReader>> open(Replica& replica, const KafkaImportOptions& options,
                                                    KafkaImport::Apply apply, Hooks hooks);
 
@@ -39,9 +40,7 @@ class TopicReader {
   bool has_caught_up() const { return unfinished_.empty(); }
 
  private:
-  using Offsets = std::map<std::int32_t, std::int64_t>;  // By partition.
-
-  TopicReader(Keyspace target, std::unique_ptr<Consumer> consumer, const KafkaImportOptions& options,
+  TopicReader(Replica& replica, std::unique_ptr<Consumer> consumer, const KafkaImportOptions& options,
               KafkaImport::Apply apply, Hooks hooks);
   // Fails if the first import of the topic would replace keys of the keyspace, unless the options confirm it.
   Result<void> check_first_contact() const;
@@ -57,13 +56,27 @@ class TopicReader {
   // Erases the places, if the options confirm that. Otherwise fails with this code.
   Result<void> start_over(Errc code, const std::string& reason);
   Result<void> apply(const rd_kafka_message_t& raw);
+  // Prepares the recorded keys for these new partitions, and erases those that expired messages may have
+  // removed.
+  Result<void> resume_keys(const Offsets& starts);
+  Result<void> handle_end(std::int32_t partition, std::int64_t end);
+  // Erases the recorded keys that the topic lacks. Spares those whose message has only expired, unless their
+  // partition is among the `truncated`, which have lost unread messages.
+  Result<void> compare_keys(const std::set<std::int32_t>& truncated);
+  Result<void> store_ends(const Offsets& ends);
 
+  const Replica& replica_;
   Keyspace target_;
   std::unique_ptr<Consumer> consumer_;
   KafkaImport::Apply apply_;
   Hooks hooks_;
   KafkaImportOptions options_;
   bridges::Binding binding_;  // Has the last message of each partition.
+  // Has the cluster of each partition's recorded keys, and an offset up to which nothing is unread. That
+  // offset lies behind the place if a transaction has ended there.
+  bridges::Binding ends_;
+  ImportedKeys keys_;  // Unused without the option `key_of`, like `ends_`.
+  ReadProgress progress_;
   std::set<std::int32_t> partitions_;
   std::set<std::int32_t> unfinished_;  // Those whose end the reader hasn't seen yet.
 };

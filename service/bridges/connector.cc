@@ -134,7 +134,7 @@ Result<std::unique_ptr<Flow>> start_import(Replica& replica, const BridgeSetting
                        {"skipped", keys->skipped()}}};
   };
   auto options = options_for<KafkaImportOptions>(bridge, credentials);
-  options.key_of = [keys](const KafkaMessage& message) { return keys->key_of(message); };
+  options.key_of = [keys](const KafkaMessage& message) { return keys->written_key(message); };
   return flow_of(Import::start(replica, std::move(options),
                                [keys](Update& tx, const KafkaMessage& message) { keys->apply(tx, message); }),
                  look);

@@ -66,6 +66,12 @@ void TopicKeys::apply(Update& tx, const KafkaMessage& message) {
   }
 }
 
+std::string TopicKeys::written_key(const KafkaMessage& message) {
+  std::string key = key_of(message);
+  if (skips_ && !try_out(key, message)) key.clear();
+  return key;
+}
+
 std::optional<Error> TopicKeys::obstacle() const {
   const std::lock_guard lock(mutex_);
   return obstacle_;

@@ -22,13 +22,16 @@ class TopicKeys {
   // Writes the message. If it can't be stored, skips it or fails the update, as the settings say. Call it on
   // one thread.
   void apply(Update& tx, const KafkaMessage& message);
+  // Returns the key that apply() writes, or an empty text if it skips the message. Call it on the same
+  // thread.
+  std::string written_key(const KafkaMessage& message);
 
   // Returns what is wrong with the message at which the import stands, or nothing. Any thread may call these.
   std::optional<Error> obstacle() const;
   std::uint64_t skipped() const;
-  std::string key_of(const KafkaMessage& message) const;
 
  private:
+  std::string key_of(const KafkaMessage& message) const;
   void write(Update& tx, const std::string& key, const KafkaMessage& message) const;
   Result<void> try_out(const std::string& key, const KafkaMessage& message);
 

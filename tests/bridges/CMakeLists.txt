@@ -4,7 +4,7 @@ syncline_join_tests(mirror_tests mirrored_keyspace_test etcd_test consul_test zo
 if(kafka IN_LIST SYNCLINE_BRIDGES)
   syncline_test(kafka_test
     SOURCES binding_checks.h kafka_binding_test.cc kafka_example_test.cc kafka_fixture.h kafka_mock.h
-      kafka_stops_test.cc kafka_test.cc kafka_trouble_test.cc log_lines.h
+      kafka_removals_test.cc kafka_stops_test.cc kafka_test.cc kafka_trouble_test.cc log_lines.h
     LINKS syncline::kafka syncline_dep::rdkafka)
   syncline_test(kafka_broker_test SOURCES kafka_broker.h kafka_broker_test.cc kafka_fixture.h
     LINKS syncline::kafka syncline_dep::rdkafka LABELS full MAY_SKIP)

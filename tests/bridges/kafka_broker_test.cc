@@ -156,6 +156,30 @@ TEST_F(SlowKafkaBroker, BothDirectionsNoticeARecreatedTopic) {
   EXPECT_EQ(importer.metrics().applied, 0U);
 }
 
+TEST_F(KafkaBroker, AnImportErasesAKeyWhoseRemovalWasCompactedAway) {
+  ask({"set", topic, "cleanup.policy", "compact"});
+  ask({"set", topic, "segment.ms", "100"});
+  KafkaExportOptions to = export_options();
+  to.keyspace = "source";
+  Keyspace source = replica.keyspace("source");
+  const KafkaExport exporter = KafkaExport::start(replica, to).value();
+  const auto change = [&](const auto& how) { must(exporter.wait_for(must(source.update(how)), in_time)); };
+  change([](Update& tx) { tx.write_json(R"({"kept": 1, "removed": 1})"); });
+  {
+    const KafkaImport importer = start_copying();
+    ASSERT_TRUE(becomes_true([&] { return has_copy("kept") && has_copy("removed"); }));
+  }
+  must(shop.update([](Update& tx) { tx.reg("copy/mine").set(1); }));
+  change([](Update& tx) { tx.erase("removed"); });
+  ASSERT_TRUE(becomes_true([&] {
+    change([](Update& tx) { tx.counter("n").add(1); });  // The broker never compacts the last segment.
+    return testing::Value(ask({"read", topic}), Each(Not(HasSubstr("removed"))));
+  }));
+  const KafkaImport importer = start_copying();
+  ASSERT_TRUE(logs("erased keys that its topic no longer has"));
+  EXPECT_THAT(copies(), ElementsAre("kept", "mine", "n"));
+}
+
 TEST_F(KafkaBroker, AnExportUsesTheTransactionalIdOfItsSettings) {
   write("a", 1);
   export_all(export_options({{"transactional.id", "assigned"}}));

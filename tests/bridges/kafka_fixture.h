@@ -11,6 +11,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "bridges/kafka/kafka.h"
 #include "bridges/kafka/topic_table.h"
@@ -68,6 +69,27 @@ class KafkaFixture : public ::testing::Test {
   bool counts(std::int64_t messages) const {
     const auto enough = [messages](Reader& reader) { return reader.counter("count").total() == messages; };
     return shop.wait_until(enough, in_time).has_value();
+  }
+
+  // Keeps the key of each message under "copy/", without its value.
+  static void copy(Update& tx, const KafkaMessage& message) {
+    const std::string key = "copy/" + std::string(message.key);
+    message.value ? static_cast<void>(tx.reg(key).set(true)) : static_cast<void>(tx.erase(key));
+  }
+  KafkaImportOptions copying_options() const {
+    KafkaImportOptions options = import_options();
+    options.key_of = [](const KafkaMessage& message) { return "copy/" + std::string(message.key); };
+    return options;
+  }
+  KafkaImport start_copying() { return KafkaImport::start(replica, copying_options(), copy).value(); }
+  bool has_copy(const std::string& key) const { return must(shop.reg("copy/" + key).value()).has_value(); }
+  std::vector<std::string> copies() const {
+    std::vector<std::string> keys;
+    must(shop.for_each_key("copy/", [&keys](std::string_view key, Type) {
+      keys.emplace_back(key.substr(key.find('/') + 1));
+      return true;
+    }));
+    return keys;
   }
 
   // Asks whenever a line is logged, and now and then.

@@ -116,6 +116,7 @@ TEST(TopicKeys, AMessageBeyondTheLimitsIsSkippedOrStopsTheImport) {
     const auto written = replica->keyspace("shop").update(
         [&](Update& tx) { keys.apply(tx, {.topic = "shop", .offset = 7, .key = "k", .value = large}); });
     EXPECT_EQ(written.has_value(), skips);
+    EXPECT_EQ(keys.written_key({.key = "k", .value = large}), skips ? "" : "k");
     EXPECT_EQ(keys.skipped(), skips ? 1U : 0U);
     EXPECT_EQ(keys.obstacle().has_value(), !skips);
   }
