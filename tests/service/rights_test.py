@@ -3,13 +3,14 @@
 import contextlib
 import itertools
 import json
+import os
 import re
 import shutil
 import subprocess
 import unittest
 from pathlib import Path
 
-from harness import Case, Daemon, LocalConnection, eventually, needs, syncline
+from harness import ROOT, Case, Daemon, LocalConnection, eventually, needs, syncline
 from origin_test import machine
 
 POLICY = "till * write\nadmin syncline.members carry\n"
@@ -179,6 +180,16 @@ class AgreedKeyspaces(Secured):
         self.assertNotIn("policy.txt", str(self.ask("till", "GET", "/v1/status").body))
         self.add_to_policy("")
         self.assertNotIn("reload", syncline("--data", "a", "doctor").stdout)
+
+    def test_the_reload_of_systemd_fails_if_the_daemon_keeps_its_old_files(self):
+        command = re.search(r"(?m)^ExecReload=(.*)", (ROOT / "packaging/syncline.service").read_text())[1]
+        command = command.replace("/usr/bin/", "")
+        variables = os.environ | {"MAINPID": str(self.daemon.process.pid), "SYNCLINE_DATA": "a"}
+        for policy, status in ("till shop wirte\n", 2), ("till shop read\n", 0):
+            Path("policy.txt").write_text(policy)
+            done = subprocess.run(command, shell=True, env=variables, capture_output=True)
+            self.assertEqual(done.returncode, status, done.stderr)
+        self.assertEqual(self.write(), 403)
 
     def test_a_revoked_caller_cannot_keep_its_lease_through_another_keyspace(self):
         held = self.ask("till", "POST", "/v1/hold", keyspace="agreed/pay", key="lock", ttl="1h")
