@@ -52,6 +52,20 @@ bool is_file_name(std::string_view name) {
          name.find_first_not_of("0123456789abcdef/") == std::string_view::npos;
 }
 
+// Returns the query for the page after this one. The parameters are sorted, because older libcurls sign them
+// in the given order.
+std::string listing_query(const std::string& prefix, const bridges::S3Page& page) {
+  const std::string query = "list-type=2&prefix=" + query_value(prefix);
+  if (page.next.empty()) return "?" + query;
+  // libcurl 8.14 to 8.18 sign a plus wrongly. Objects of others may have one too, so those are listed again.
+  const auto last = std::find_if(page.objects.rbegin(), page.objects.rend(), [](const auto& object) {
+    return bridges::escaped_path(object.first) == object.first;
+  });
+  if (page.next.find('+') != std::string::npos && last != page.objects.rend())
+    return absl::StrCat("?", query, "&start-after=", query_value(last->first));
+  return absl::StrCat("?continuation-token=", query_value(page.next), "&", query);
+}
+
 // Some servers answer a range with the status 200, so only the headers and the length tell what has come.
 bool has_asked_range(const S3Client::Reply& reply, std::uint64_t offset, std::size_t size) {
   const std::uint64_t end = offset + reply.body.size();
@@ -107,22 +121,17 @@ class S3Storage final : public FileStorage {
 
   Result<void> list(const Visit& visit) override {
     if (auto owned = claim_prefix(); !owned) return owned;
-    for (std::string token;;) {
-      // The parameters are sorted, because older libcurls sign them in the given order.
-      const std::string from =
-          token.empty() ? "" : absl::StrCat("continuation-token=", query_value(token), "&");
-      const auto reply =
-          succeed({.target = absl::StrCat("?", from, "list-type=2&prefix=", query_value(prefix_)),
-                   .answer_bytes_max = page_bytes_max});
+    for (std::string query = listing_query(prefix_, {});;) {
+      const auto reply = succeed({.target = query, .answer_bytes_max = page_bytes_max});
       if (!reply) return tl::unexpected(reply.error());
       const auto page = bridges::S3Page::parse(reply->body);
-      if (!page || (!token.empty() && page->next == token))
+      if (!page || (!page->next.empty() && listing_query(prefix_, *page) == query))
         return client_.trouble("doesn't list its objects as S3 does: check that its URL names a bucket");
       for (const auto& [key, size] : page->objects)
         if (key.starts_with(prefix_) && is_file_name(key.substr(prefix_.size())))
           visit(key.substr(prefix_.size()), size);
       if (page->next.empty()) return {};
-      token = page->next;
+      query = listing_query(prefix_, *page);
     }
   }
 

@@ -150,13 +150,16 @@ class Faulty(http.server.BaseHTTPRequestHandler):
         is_retained = self.server.has_object_lock and self.command == "PUT"
         if self.headers["x-amz-checksum-sha256"] != (checksum if is_retained else None):
             return 400, b"<Message>Content-MD5 OR x-amz-checksum- HTTP header is required</Message>"
-        if "/" in query or query.split("&") != sorted(query.split("&")):
+        # Some libcurls sign a plus wrongly.
+        if "/" in query or "%2B" in query or query.split("&") != sorted(query.split("&")):
             return 403, b""
         if query:
-            after = dict(urllib.parse.parse_qsl(query)).get("continuation-token", "")
+            asked = dict(urllib.parse.parse_qsl(query))
+            after = asked.get("continuation-token", asked.get("start-after", ""))
             page = "".join(
                 f"<Contents><Key>{each}</Key><Size>{len(objects[each])}</Size></Contents>"
-                f"<IsTruncated>true</IsTruncated><NextContinuationToken>{each}</NextContinuationToken>"
+                "<IsTruncated>true</IsTruncated>"
+                f"<NextContinuationToken>{each}{self.server.token_end}</NextContinuationToken>"
                 for each in [name for name in sorted(objects) if name > after][:1]
             )
             return 200, f"<ListBucketResult>{page}</ListBucketResult>".encode()
@@ -185,6 +188,7 @@ class FaultyServer(BucketCase):
         super().setUp()
         self.server = self.enterContext(http.server.ThreadingHTTPServer(("127.0.0.1", self.port), Faulty))
         self.server.objects, self.server.faults, self.server.has_object_lock = {}, {}, False
+        self.server.token_end = ""
         threading.Thread(target=self.server.serve_forever).start()
         self.addCleanup(self.server.shutdown)
 
@@ -254,6 +258,10 @@ class FaultyServer(BucketCase):
         hub.start()
         for content in b"a", b"b", b"c":
             self.assertEqual(get(hub, reference_of(content), timeout="50s").body, content)
+
+    def test_a_listing_goes_on_without_a_token_that_has_a_plus(self) -> None:
+        self.server.token_end = "+"
+        self.test_a_hub_without_its_side_database_reads_all_pages()
 
 
 class Options(BucketCase):
