@@ -47,7 +47,7 @@ class Libraries(ScratchCase):
                                    "-DSYNCLINE_ZOOKEEPER=OFF", "-DSYNCLINE_BENCH=OFF")
         self.assertEqual(output.count("CMake Error"), 1, output)
         for line in (
-            "missing: capnpc, curl (7.77 or later), uv (1.40 or later)",
+            "missing: capnpc, curl (7.87 or later), uv (1.40 or later)",
             "too old: sqlite 3.36.0, but Syncline needs 3.37",
             "apt-get install capnproto libcurl4-openssl-dev libsqlite3-dev libuv1-dev",
             "dnf install capnproto libcurl-devel sqlite-devel libuv-devel",
