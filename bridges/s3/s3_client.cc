@@ -48,6 +48,8 @@ bool demands_checksum(const S3Client::Reply& reply) {
 const char* remedy_for(const S3Client::Reply& reply) {
   if (reply.code == "NoSuchBucket") return "create the bucket, or correct its URL";
   if (reply.code == "RequestTimeTooSkewed") return "set the clock of this machine";
+  if (reply.code == "InvalidObjectState")
+    return "restore the object, and let no rule archive the hub's files";
   if (reply.status == 401 || reply.status == 403 || reply.code == "ExpiredToken")
     return "check the credentials, their rights and the region";
   return reply.status >= 500 || is_passing(reply) ? "check its server" : "check the URL and the region";

@@ -217,6 +217,12 @@ class FaultyServer(BucketCase):
         faults["PUT"] = [(403, f"<Message>{SECRET} is wrong</Message>".encode())]
         self.assertIn("(hidden) is wrong", post(hub, b"tea").body["detail"])
 
+    def test_an_archived_object_is_not_blamed_on_the_credentials(self) -> None:
+        hub = self.hub("a")
+        file = keep(hub, b"tea")
+        self.server.faults["GET"] = [(403, b"<Code>InvalidObjectState</Code>")]
+        self.assertIn(b"restore the object", get(hub, file).body)
+
     def test_a_bucket_with_object_lock_gets_checksums(self) -> None:
         self.server.has_object_lock = True
         hub = self.hub("a")
