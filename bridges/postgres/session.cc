@@ -74,7 +74,7 @@ bool BridgeSession::run_round() {
   claims_.verify();
   Judged judged = locked_since_ ? Judged() : judge_waiting_edits();
   if (!begin_snapshot()) return false;
-  stream_.catch_up(writer_);
+  stream_.catch_up(writer_, reader_);
   plan_sweeps();
   RowSource source(reader_, catalog_, layout_, marks_);
   source.read_marked(marks_.take(sweep_.page_rows()),
@@ -250,7 +250,7 @@ bool BridgeSession::begin_snapshot() {
   // The stream goes on meanwhile, so that PostgreSQL keeps no WAL for it.
   reader_.ask({"ROLLBACK"});
   take_snapshot(reader_.ask({snapshot_sql}));
-  stream_.catch_up(writer_);
+  stream_.catch_up(writer_, reader_);
   locked_since_ = locked_since_.value_or(Clock::now());
   if (Clock::now() > *locked_since_ + std::chrono::seconds(1))
     show_obstacle("another transaction has locked a table");

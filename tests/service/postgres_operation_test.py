@@ -240,6 +240,22 @@ class WithOtherFeatures(PostgresCase):
         self.assertEqual(self.quantity(), 5)
 
     @unittest.skipIf(IS_SMALL, "the scale is small")
+    def test_a_silent_stream_restarts_nothing(self):
+        """The sender of WAL is as silent while it decodes a large transaction of other tables."""
+        hub = self.running_hub(more='timeout = "1s"')
+        senders = "SELECT active_pid FROM pg_replication_slots WHERE database = current_database()"
+        [(sender,)] = self.sql(senders)
+        failures = hub.bridge()["counts"]["failures"]
+        os.kill(sender, signal.SIGSTOP)
+        try:
+            hub.edit({"invoice/1": {"note": "meanwhile"}})
+            readers = "SELECT FROM pg_stat_activity WHERE usename = %s AND now() - xact_start > '2 s'"
+            eventually(lambda: self.sql(readers, self.user))
+        finally:
+            os.kill(sender, signal.SIGCONT)
+        self.pass_a_round(hub)
+        self.assertEqual((self.sql(senders), hub.bridge()["counts"]["failures"]), ([(sender,)], failures))
+
     def test_a_frozen_hub_loses_its_slot_even_if_the_database_sets_no_timeout(self):
         self.sql(f"ALTER DATABASE {self.database} SET wal_sender_timeout = 0")
         hub = self.running_hub()

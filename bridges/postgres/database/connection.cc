@@ -299,6 +299,8 @@ void Connection::fail_silent() const {
 }
 
 // The server reports a slow statement itself, so it gets more time than the statement has.
+Clock::time_point Connection::idling_ends() const { return Clock::now() + options_->timeout / 4; }
+
 Clock::time_point Connection::silence_ends() const {
   return Clock::now() + 2 * options_->timeout + std::chrono::seconds(5);
 }

@@ -95,6 +95,9 @@ class Connection {
   // Gives up with a message for operators.
   [[noreturn]] void fail(const SqlError& error) const;
 
+  // Returns when a transaction that idles from now on needs a statement, so that the server doesn't end it.
+  Clock::time_point idling_ends() const;
+
   // ---- for Kind::stream ----
   // Runs a command of the replication protocol, however long it takes.
   void command(const std::string& text);

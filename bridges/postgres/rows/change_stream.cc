@@ -44,7 +44,7 @@ void ChangeStream::match(TableId id, Relation& relation) const {
         static_cast<std::size_t>(std::ranges::find(relation.columns, name) - relation.columns.begin()));
 }
 
-void ChangeStream::catch_up(Connection& writer) {
+void ChangeStream::catch_up(Connection& writer, Connection& reader) {
   const bool was_behind = is_behind();
   awaited_marker_ = fmt::format("{} {}", slot_, ++markers_);
   // The stream has only what is on the server's disk. A standby needn't have the marker.
@@ -52,14 +52,22 @@ void ChangeStream::catch_up(Connection& writer) {
       {{"SELECT set_config('synchronous_commit', 'local', true), pg_logical_emit_message(true, 'syncline', "
         "$1::text)",
         {awaited_marker_}}}};
+  Clock::time_point reader_due = reader.idling_ends();
   writer.run(marker);
-  while (!awaited_marker_.empty()) {
-    if (read_next()) continue;
-    if ((was_behind && marks_.has_ready()) || marks_.is_full()) break;
-    // While the server decodes a large transaction of other tables, it sends only a keepalive every 30 s.
-    if (!alarm_.wait(connection_.socket(), Alarm::Need::input,
-                     connection_.silence_ends() + std::chrono::seconds(40)))
+  // While the server decodes a large transaction of other tables, it sends only a keepalive every 30 s.
+  const auto silence_ends = [this] { return connection_.silence_ends() + std::chrono::seconds(40); };
+  for (Clock::time_point stream_due = silence_ends(); !awaited_marker_.empty();) {
+    if (Clock::now() >= reader_due) {
+      reader.ask({"SELECT"});
+      reader_due = reader.idling_ends();
+    }
+    const bool has_read = read_next();
+    if (!has_read && ((was_behind && marks_.has_ready()) || marks_.is_full())) break;
+    if (has_read || alarm_.wait(connection_.socket(), Alarm::Need::input, std::min(reader_due, stream_due))) {
+      stream_due = silence_ends();
+    } else if (Clock::now() >= stream_due) {
       connection_.fail_silent();
+    }
   }
   if (Clock::now() > released_at_ + std::chrono::seconds(1)) release_wal(writer);
 }

@@ -23,11 +23,12 @@ class ChangeStream {
 
   // Call it before the first read, and after each change of the catalog. `catalog` must stay valid till then.
   void use(const Catalog& catalog);
-  // Reads all that was committed before this call. `writer` commits a marker for that.
+  // Reads all that was committed before this call. `writer` commits a marker for that. Keeps the
+  // transaction of `reader` alive meanwhile.
   //
   // A backlog beyond Marks::keys_max can't show whole anyway. Then this reads only what has arrived, so that
   // the server decodes the rest while the bridge writes.
-  void catch_up(Connection& writer);
+  void catch_up(Connection& writer, Connection& reader);
   // Returns whether the last catch_up() has left a part of a backlog unread.
   bool is_behind() const { return !awaited_marker_.empty(); }
   // Reads until a row of the bridge has changed, the alarm rings, or `until` has come.
