@@ -151,6 +151,17 @@ class Rows(PostgresCase):
             rows = dict(self.sql("SELECT 'visit/' || id, to_json(visit) FROM visit"))
             self.assertBecomes(hub.documents, rows)
 
+    def test_an_unlogged_partition_stops_the_bridge_until_it_is_logged(self):
+        self.sql("""CREATE TABLE visit (id int PRIMARY KEY, customer_id int) PARTITION BY RANGE (id);
+            CREATE TABLE visit1 PARTITION OF visit DEFAULT PARTITION BY RANGE (id)""")
+        hub = self.running_hub(table("visit", BY_CUSTOMER) + table("product", "catalog"))
+        self.sql("""CREATE UNLOGGED TABLE loaded PARTITION OF visit1 DEFAULT; INSERT INTO visit VALUES (1, 1);
+            UPDATE product SET name = name""")
+        self.assertIn("has the unlogged partition loaded", hub.reaches("failing")["error"])
+        self.assertIn("ALTER TABLE loaded SET LOGGED", self.check())
+        self.sql("ALTER TABLE loaded SET LOGGED")
+        self.assertBecomes(hub.documents, {"visit/1": {"id": 1, "customer_id": 1}})
+
     def test_a_table_that_is_locked_or_rewritten_never_reads_as_empty(self):
         hub = self.running_hub()
         removed = []

@@ -17,7 +17,9 @@ namespace {
 constexpr const char* find_table_sql = R"(
   SELECT c.oid, format('%I.%I', n.nspname, c.relname), c.relkind IN ('r', 'p') AND c.relpersistence = 'p',
     c.relkind = 'r' AND EXISTS (SELECT FROM pg_inherits WHERE inhparent = c.oid), greatest(c.reltuples, 0)::int8,
-    has_table_privilege(c.oid, 'SELECT')
+    has_table_privilege(c.oid, 'SELECT'),
+    (SELECT min(relid::text) FROM pg_partition_tree(c.oid) JOIN pg_class p ON p.oid = relid
+      WHERE isleaf AND p.relpersistence <> 'p')
   FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
   WHERE (c.relname = $1::text AND pg_table_is_visible(c.oid)) OR n.nspname || '.' || c.relname = $1::text
   ORDER BY c.relname = $1::text LIMIT 1)";
@@ -112,6 +114,10 @@ class TableSurvey {
       return complain("isn't an ordinary table", "PostgreSQL streams no views and no unlogged tables.");
     if (found.flag(0, 3))
       return complain("has tables that inherit from it", "Use partitions, or bridge only the children.");
+    if (!found.is_null(0, 6))
+      return complain(
+          fmt::format("has the unlogged partition {}", found.text(0, 6)),
+          fmt::format("PostgreSQL doesn't stream it. Run: ALTER TABLE {} SET LOGGED", found.text(0, 6)));
     table_.id = static_cast<TableId>(found.number(0, 0));
     table_.sql = found.text(0, 1);
     table_.rows_expected = static_cast<std::uint64_t>(found.number(0, 4));
