@@ -53,6 +53,8 @@ Result<std::unique_ptr<Session>> Session::open(const ZooKeeperOptions& options,
   if (session->handle_ == nullptr)
     return syncline::failure(Errc::network,
                              "ZooKeeper at " + session->servers_ + ": " + std::strerror(errno));
+  // Otherwise the client resolves the names for each request, and stands still while that fails.
+  zoo_set_servers_resolution_delay(session->handle_, -1);
   const auto connected =
       session->wait(patience, [](const News& news) { return news.state == State::connected; });
   if (!connected) return tl::unexpected(connected.error());

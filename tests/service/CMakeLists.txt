@@ -56,7 +56,7 @@ program_test(service_dev_test dev_test.py)
 program_test(service_grants_test grants_test.py slow)
 program_test(service_sharing_test sharing_test.py)
 # Tests preload these into shells, too, which lack the runtime of a sanitizer.
-foreach(library IN ITEMS full_disk wrong_clock other_machine)
+foreach(library IN ITEMS counted_lookups full_disk wrong_clock other_machine)
   add_library(${library} MODULE ${library}.cc)
   target_link_libraries(${library} PRIVATE ${CMAKE_DL_LIBS})
   syncline_private_flags(${library})

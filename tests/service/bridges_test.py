@@ -2,15 +2,17 @@
 
 import http.server
 import json
+import os
 import re
 import shutil
 import subprocess
 import threading
 import unittest
 from pathlib import Path
+from unittest import mock
 
 from bridge_servers import ZOOKEEPER_JAR, Consul, Etcd, MockKafka, ZooKeeper, own_ports
-from harness import ROOT, Case, Daemon, eventually, needs, read_line, syncline
+from harness import BUILD, ROOT, Case, Daemon, eventually, needs, read_line, syncline
 
 SECRET = "hunter2-a1b2c3"
 ELECTION = "agreed/syncline.bridges"
@@ -365,6 +367,20 @@ class Systems(BridgeCase):
         Path("hub.toml").write_text(table("zookeeper-mirror", "config", "127.0.0.1:1"))
         self.check("hub.toml")
         self.mirror_and_order(ZooKeeper(self).start(), "zookeeper", 'path = "/currency"', "/currency")
+
+    @needs("java")
+    @unittest.skipUnless(ZOOKEEPER_JAR.exists(), "ZooKeeper isn't installed")
+    def test_a_session_with_zookeeper_resolves_no_name_again(self):
+        server = ZooKeeper(self)
+        mirror = table("zookeeper-mirror", "config", server.address.replace("127.0.0.1", "localhost"))
+        with mock.patch.dict(os.environ, LD_PRELOAD=str(BUILD / "tests/service/libcounted_lookups.so")):
+            hub = Hub(self, "a", mirror)
+        server.start()
+        eventually(lambda: hub.value("/ready", keyspace="config"))
+        lookups = Path("lookups").read_text()
+        server.put("currency", "EUR")
+        eventually(lambda: hub.value("/currency", keyspace="config"))
+        self.assertEqual(Path("lookups").read_text(), lookups)
 
     @needs("java")
     @unittest.skipUnless(ZOOKEEPER_JAR.exists(), "ZooKeeper isn't installed")
