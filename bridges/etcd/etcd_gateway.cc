@@ -254,6 +254,10 @@ Gateway::Reply Gateway::refusal(const std::string& what, long status, std::strin
   // Before etcd 3.4.17, the gateway takes only 4 MiB from its own server. Smaller reads get through.
   if (has(reason, "received message larger than max") && has(reason, "vs. 4194304"))
     return {failure(Errc::limit, detail + ": upgrade to etcd 3.4.17 or later"), true};
+  // etcd 3.4 leaves its gateway off if it starts from a configuration file.
+  if (status == 404)
+    return {failure(Errc::no_peer,
+                    detail + ": check the address, and that etcd has enable-grpc-gateway set to true")};
   if (bridges::is_wrong_address(status)) return {failure(Errc::no_peer, detail + ": check the address")};
   return {failure(Errc::network, detail), true};
 }

@@ -283,6 +283,15 @@ class Systems(BridgeCase):
         eventually(lambda: other.bridge("agreed/names")["counts"].get("trimmed"))
 
     @needs("etcd")
+    def test_the_missing_gateway_of_etcd_is_named(self):
+        etcd = Etcd(self)
+        tables = table("etcd-mirror", "config", etcd.address)
+        hub = Hub(self, "a", tables + table("etcd-order", "agreed/names", etcd.address))
+        self.spawn(*etcd.command(), "--enable-grpc-gateway=false", stderr=subprocess.DEVNULL)
+        for name in "config", "agreed/names":
+            eventually(lambda: "enable-grpc-gateway" in hub.reaches(name, "failing")["error"])
+
+    @needs("etcd")
     def test_a_corrected_password_is_taken_up_and_never_shown(self):
         etcd = Etcd(self).start()
         etcd.demand_login(SECRET)
