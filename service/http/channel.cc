@@ -115,6 +115,11 @@ void Channel::start_idling() {
   is_idle_ = true;
 }
 
+bool Channel::enter() {
+  return take(Room::Use::connection, 1) ||
+         seat_.take(Room::Use::spare_connection, 1, Timer::clock_type::now());
+}
+
 bool Channel::take(Room::Use use, std::size_t amount) {
   if (seat_.take(use, amount, Timer::clock_type::now())) return true;
   ++server_.metrics.overloads;
@@ -123,7 +128,7 @@ bool Channel::take(Room::Use use, std::size_t amount) {
 
 void Channel::give_way(Room::Use use) {
   ++server_.metrics.overloads;
-  use == Room::Use::connection ? close() : end_slow_caller();
+  use == Room::Use::connection || use == Room::Use::spare_connection ? close() : end_slow_caller();
 }
 
 void Channel::end_slow_caller() {

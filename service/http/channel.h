@@ -77,6 +77,9 @@ class Channel : public std::enable_shared_from_this<Channel> {
   void begin_receiving() { receiving_ = Receiving::yes; }
   bool end_receiving() { return std::exchange(receiving_, Receiving::no) == Receiving::too_slowly; }
 
+  // Takes a connection of the room, or else a spare one. Returns false if it has neither.
+  [[nodiscard]] bool enter();
+  bool is_spare() const { return seat_.holds(Room::Use::spare_connection); }
   // Like Room::Seat::take(), and counts a refusal as an overload.
   [[nodiscard]] bool take(Room::Use use, std::size_t amount);
   void release(Room::Use use) { seat_.hold(use, 0); }

@@ -200,6 +200,10 @@ class Connection : public std::enable_shared_from_this<Connection> {
     if (!request.set_target({header.target().data(), header.target().size()}))
       return refuse(400, "invalid_argument",
                     "the URL has a parameter twice, a % without two digits, or a bad host");
+    // A full server must still show that it lives, or its supervisor would kill it.
+    if (channel_->is_spare() && request.path != "/livez")
+      return refuse(503, "limit",
+                    "this daemon has no room for another connection: try again, or use another one");
     auto verdict = server_.handler(request);
     if (auto* const response = std::get_if<Response>(&verdict)) return respond(std::move(*response));
     if (auto* const handler = std::get_if<PartHandler>(&verdict)) {
@@ -275,7 +279,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
       return serve_websocket(channel_, headers(), std::move(response));
     const bool is_http_11 = now_->parser.get().version() >= 11;
     const bool stays_open = is_http_11 && now_->parser.is_done() && now_->parser.keep_alive() &&
-                            !response.stream && !server_.is_stopping;
+                            !response.stream && !server_.is_stopping && !channel_->is_spare();
     std::string bytes = header_lines(response, stays_open).erase(0, now_->has_sent_first_byte ? 1 : 0);
     const bool streams = response.stream && !is_head();
     if (response.length || (!streams && response.status != 304))

@@ -9,6 +9,7 @@
 namespace syncline::service {
 namespace {
 
+constexpr std::size_t spare_connections_max = 256;
 constexpr std::size_t headers_bytes_max = std::size_t{64} << 20U;
 constexpr std::size_t responses_bytes_max = std::size_t{256} << 20U;
 constexpr std::size_t medium_body_bytes = std::size_t{1} << 20U;
@@ -24,7 +25,8 @@ Room::Seat::Seat(Room& room, std::function<void(Use)> give_way)
     : room_(room), entry_(room.seats_.insert(room.seats_.end(), this)), give_way_(std::move(give_way)) {}
 
 Room::Seat::~Seat() {
-  for (const Use use : {Use::connection, Use::header, Use::body, Use::response}) hold(use, 0);
+  for (const Use use : {Use::connection, Use::spare_connection, Use::header, Use::body, Use::response})
+    hold(use, 0);
   room_.seats_.erase(entry_);
 }
 
@@ -53,6 +55,7 @@ void Room::Seat::handle_bytes(std::size_t bytes, Time now) {
 
 std::size_t Room::limit_for(Use use, std::size_t amount) const {
   if (use == Use::connection) return connections_max_;
+  if (use == Use::spare_connection) return std::min(connections_max_, spare_connections_max);
   if (use == Use::header) return headers_bytes_max;
   // One response may go beyond the limit, so that none is too large for ever.
   if (use == Use::response) return responses_bytes_max - 1 + amount;

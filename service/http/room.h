@@ -15,9 +15,10 @@ class Room {
  public:
   using Time = std::chrono::steady_clock::time_point;
 
-  // What a caller can hold. All but the connection count in bytes.
-  enum class Use : std::uint8_t { connection, header, body, response };
-  static constexpr std::size_t uses = 4;
+  // What a caller can hold. All but the connections count in bytes. A spare connection lies beyond the limit
+  // of the others.
+  enum class Use : std::uint8_t { connection, spare_connection, header, body, response };
+  static constexpr std::size_t uses = 5;
 
   // A caller that is this far behind the minimum rate gives way to a large body or response.
   static constexpr std::chrono::seconds stalled_after{1};
@@ -39,6 +40,7 @@ class Room {
     [[nodiscard]] bool take(Use use, std::size_t amount, Time now);
     // Sets how much the seat holds, without a check.
     void hold(Use use, std::size_t amount);
+    bool holds(Use use) const { return held_.at(static_cast<std::size_t>(use)) > 0; }
 
     // Notes that the server waits for the caller from now on.
     void begin_waiting(Time now) { behind_since_ = now; }

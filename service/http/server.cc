@@ -131,8 +131,7 @@ struct HttpServer::Impl {
         state.options.checks_accounts && !entrance.is_local && comes_from_own_account(socket.native_handle());
     auto channel = std::make_shared<Channel>(state, entrance.room, std::move(socket),
                                              entrance.is_local ? nullptr : tls.get());
-    if (channel->take(Room::Use::connection, 1))
-      serve_requests(std::move(channel), entrance.is_local, is_own_account);
+    if (channel->enter()) serve_requests(std::move(channel), entrance.is_local, is_own_account);
   }
 };
 

@@ -97,6 +97,37 @@ TEST(HttpServer, HangsUpOnSilentCallersAndOnTooMany) {
   EXPECT_EQ(overloads_after_silence({.connections_max = 0, .timeout = 24h}), 1U);
 }
 
+TEST(HttpServer, AnswersOnlyTheProbeOfLifeWhileAllConnectionsAreBusy) {
+  const auto server = must(HttpServer::open({.host = "127.0.0.1", .connections_max = 1}));
+  std::promise<Reply> held;
+  server->start([&held](const Request&) {
+    return BodyHandler([&held](const Request& request, const Reply& reply) {
+      request.path == "/wait" ? held.set_value(reply) : reply({});
+    });
+  });
+  std::vector<int> callers;
+  const auto call = [&](const std::string& path) {
+    callers.push_back(::socket(AF_INET, SOCK_STREAM, 0));
+    const sockaddr_in address{AF_INET, htons(server->port()), {htonl(INADDR_LOOPBACK)}};
+    EXPECT_EQ(::connect(callers.back(), reinterpret_cast<const sockaddr*>(&address), sizeof address), 0);
+    const std::string request = "GET " + path + " HTTP/1.1\r\n\r\n";
+    ::send(callers.back(), request.data(), request.size(), MSG_NOSIGNAL);
+  };
+  const auto answer = [&callers] {
+    std::string text;
+    for (char byte = 0; ::read(callers.back(), &byte, 1) == 1;) text += byte;
+    return text.substr(0, text.find('\r'));
+  };
+  call("/wait");
+  const Reply reply = held.get_future().get();
+  call("/v1/events");
+  EXPECT_EQ(answer(), "HTTP/1.1 503 Service Unavailable");
+  call("/livez");  // The refused caller hasn't hung up, and gives way.
+  EXPECT_EQ(answer(), "HTTP/1.1 200 OK");
+  server->stop(0ms);
+  for (const int caller : callers) ::close(caller);
+}
+
 // Sends `start`, and then `more` whenever 10 ms pass without an answer. Returns the answer's first line.
 std::string answer_to_slow_caller(const std::string& start, const std::string& more) {
   const auto server = must(HttpServer::open({.host = "127.0.0.1", .timeout = 500ms}));
