@@ -174,6 +174,7 @@ int run_serve(const CommandLine& line) {
   if (options.dev) print_how_to_connect(service->url(), options.node.cluster);
   std::fflush(stdout);
   notify_systemd("READY=1");
+  notify_systemd("STATUS=");  // Removes the progress of a check.
 
   for (int got = 0; ::sigwait(&signals, &got) == 0 && got == SIGHUP;) {
     const Result<void> reloaded = service->reload();

@@ -213,6 +213,7 @@ class Surroundings(Case):
         variables = {"NOTIFY_SOCKET": "notify", "SYNCLINE_HTTP": "localhost:0", "SYNCLINE_LISTEN": "localhost:0"}
         self.spawn("syncline", "serve", env=os.environ | variables)
         self.assertEqual(systemd.recv(100), b"READY=1")
+        self.assertEqual(systemd.recv(100), b"STATUS=")
         self.assertEqual(syncline("doctor").returncode, 0)
 
     @needs("groff")
