@@ -317,6 +317,19 @@ class Dashboard(Case):
         event = self.browser.execute_async_script(reader + first, tokens["ada"])["value"]
         self.assertEqual((event["event"], event["data"]["keys"]["cart/42"]["value"]), ("snapshot", 7))
 
+    def test_the_event_source_of_the_manual_outlasts_an_error_status(self):
+        daemon = Daemon(self, "a")
+        daemon.cli("put", "shop", "cart/42", "7")
+        self.browser.get(daemon.url)
+        example = re.search(r"```js\n(let cart.*?)```", (ROOT / "docs/http.md").read_text(), re.S)[1]
+        fail_once = """let calls = 0;
+            class EventSource extends window.EventSource {
+              constructor(url) { super(calls++ ? url : '/nothing'); }
+            }"""
+        self.browser.execute_script(fail_once + example + "window.readCart = () => cart;")
+        cart = eventually(lambda: self.browser.execute_script("return readCart()"))
+        self.assertEqual(cart["cart/42"]["value"], 7)
+
     def test_many_keys_come_in_pages(self):
         daemon = Daemon(self, "a")
         daemon.update(*({"reg": f"k{i:02}", "set": i} for i in range(60)))
