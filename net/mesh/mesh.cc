@@ -373,6 +373,7 @@ void Mesh::handle_watch_timer() {
   follow_files();
   links_.check();
   reporter_.sum_up_refusals();
+  if (listener_) reporter_.check_descriptors();
   reporter_.check_expiry(identity());
   keep_addresses();
   if (!topology_.is_device()) follow_first_sync();

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "net/names/web_address.h"
+#include "net/system/system.h"
 
 namespace syncline {
 namespace {
@@ -182,6 +183,18 @@ void Reporter::check_expiry(const Identity& identity) {
 void Reporter::sum_up_refusals() {
   if (const std::size_t more = refusals_.take_unlogged(); more > 0)
     log(LogLevel::warning, fmt::format("{} more strangers refused", more));
+}
+
+void Reporter::check_descriptors() {
+  const auto now = replica_.now().monotonic;
+  if (now < descriptors_due_) return;
+  const auto opened = os::read_until_end("/dev/null", 0);
+  if (opened || (opened.error() != std::errc::too_many_files_open &&
+                 opened.error() != std::errc::too_many_files_open_in_system))
+    return;
+  descriptors_due_ = now + std::chrono::minutes(1);
+  log(LogLevel::warning,
+      "no file descriptor is left, so new peers are turned away: raise the limit on open files");
 }
 
 void Reporter::close() {

@@ -4,6 +4,7 @@
 // Use this class on the loop's thread only.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -54,6 +55,9 @@ class Reporter {
   LoginNeed& login() { return login_; }
   // Logs how many refusals had no line of their own since the last call.
   void sum_up_refusals();
+  // Warns, at most once a minute, if the process can open no file. libuv then closes new links without a
+  // word.
+  void check_descriptors();
   // Lets the replica log its new findings, if that is due.
   void tend_health() const { health_.tend(); }
   const HealthAdmin& health() const { return health_; }
@@ -83,6 +87,7 @@ class Reporter {
   std::multiset<std::string> urls_;  // Of the admitted links. A URL has two while the device switches.
   Refusals refusals_;
   ExpiryWatch expiry_;
+  std::chrono::milliseconds descriptors_due_{0};  // On the monotonic clock.
   LoginNeed login_;
   bool needs_login_ = false;       // What the replica was told last.
   std::vector<PeerState> events_;  // Waiting for on_peer.

@@ -4,6 +4,7 @@ import datetime
 import json
 import os
 import re
+import resource
 import signal
 import socket
 import subprocess
@@ -254,6 +255,14 @@ class Configuration(Served):
         self.assertIn(
             "warning: the configuration has changed, and takes effect only after a", self.stop(process)
         )
+
+    def test_a_daemon_without_free_descriptors_says_that_it_turns_peers_away(self):
+        Path("hub.toml").write_text(PORTS)
+        process, _ = self.serve("--config", "hub.toml")
+        if b"__ubsan_handle_dynamic_type" in Path(f"/proc/{process.pid}/exe").read_bytes():
+            self.skipTest("the sanitizer needs free descriptors to check the type of an object")
+        resource.prlimit(process.pid, resource.RLIMIT_NOFILE, (3, 3))
+        eventually(lambda: "warning: no file descriptor is left" in Path("log").read_text())
 
     def test_the_files_of_the_package_and_the_manual_are_valid(self):
         packaged = (ROOT / "packaging/syncline.toml").read_text()
