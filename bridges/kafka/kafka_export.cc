@@ -62,6 +62,7 @@ Error KafkaExport::Impl::write_until_failure(std::unique_ptr<kafka::TopicTable>&
   for (;;) {
     if (std::chrono::steady_clock::now() >= next_check) {
       if (const auto reached = table->check(); !reached) return reached.error();
+      count(&KafkaExportMetrics::checks);
       next_check = std::chrono::steady_clock::now() + period;
     }
     auto written = table->write_changes();

@@ -46,6 +46,7 @@ struct KafkaExportMetrics {
   std::uint64_t rounds = 0;     // How often all changes so far reached the topic.
   std::uint64_t full_rounds = 0;  // Rounds that compared all keys with the topic, as the first one does.
   std::uint64_t failures = 0;
+  std::uint64_t checks = 0;  // How often the brokers have answered the check that comes once per `timeout`.
 };
 
 // Keeps a topic equal to a keyspace while this object lives.

@@ -60,6 +60,8 @@ struct KafkaImportMetrics {
   std::uint64_t applied = 0;  // Messages.
   std::uint64_t expired = 0;  // Offsets that Kafka deleted before the import came to them.
   std::uint64_t failures = 0;
+  std::uint64_t compared = 0;  // Messages that it has read to compare keys; see `key_of`.
+  std::uint64_t checks = 0;    // How often the brokers have confirmed that no message is unread.
 };
 
 // Calls a function for each message, once in effect, while this object lives.

@@ -119,6 +119,7 @@ Result<void> TopicReader::check_first_contact() const {
   Result<void> read;
   const auto note = [&](const rd_kafka_message_t& raw) {
     const KafkaMessage message = message_of(raw);
+    hooks_.count(&KafkaImportMetrics::compared, 1);
     const std::string key = options_.key_of(message);
     const auto found = first_key_in(target_, key);
     if (!found) read = tl::unexpected(found.error());
@@ -168,7 +169,10 @@ Result<void> TopicReader::check() {
   const auto asked_at = replica_.now().monotonic;
   const auto ends = consumer_->ends({partitions_.begin(), partitions_.end()});
   if (!ends) return tl::unexpected(ends.error());
-  for (const auto& [partition, end] : *ends) progress_.handle_check(partition, end, asked_at);
+  bool is_current = true;
+  for (const auto& [partition, end] : *ends)
+    is_current = progress_.handle_check(partition, end, asked_at) && is_current;
+  if (is_current) hooks_.count(&KafkaImportMetrics::checks, 1);
   return {};
 }
 
@@ -355,6 +359,7 @@ Result<void> TopicReader::compare_keys(const std::set<std::int32_t>& truncated) 
     const auto scanned = Consumer::scan(import_settings(options_), options_.topic,
                                         {options_.timeout, hooks_.stopping}, firsts, [&](const auto& raw) {
                                           see(message_of(raw));
+                                          hooks_.count(&KafkaImportMetrics::compared, 1);
                                           return true;
                                         });
     if (!scanned) return tl::unexpected(scanned.error());

@@ -109,10 +109,12 @@ Result<std::unique_ptr<Flow>> start_export(Replica& replica, const BridgeSetting
     // If the topic has everything already, the export finds that out without a round.
     const bool is_current =
         !began.empty() && running.wait_for(began, std::chrono::milliseconds(0)).has_value();
-    return FlowHealth{
-        metrics.rounds > 0 || is_current,
-        running.error(),
-        {{"failures", metrics.failures}, {"messages", metrics.messages}, {"too_large", metrics.too_large}}};
+    return FlowHealth{.has_worked = metrics.rounds > 0 || is_current,
+                      .error = running.error(),
+                      .counts = {{"failures", metrics.failures},
+                                 {"messages", metrics.messages},
+                                 {"too_large", metrics.too_large}},
+                      .pulse = metrics.rounds + metrics.checks};
   };
   return flow_of(Export::start(replica, options_for<KafkaExportOptions>(bridge, credentials)), look);
 }
@@ -126,12 +128,13 @@ Result<std::unique_ptr<Flow>> start_import(Replica& replica, const BridgeSetting
   const auto look = [keys](const Import& running) {
     const KafkaImportMetrics metrics = running.metrics();
     const std::optional<Error> obstacle = keys->obstacle();
-    return FlowHealth{true,
-                      obstacle ? obstacle : running.error(),
-                      {{"failures", metrics.failures},
-                       {"messages", metrics.applied},
-                       {"expired", metrics.expired},
-                       {"skipped", keys->skipped()}}};
+    return FlowHealth{.has_worked = true,
+                      .error = obstacle ? obstacle : running.error(),
+                      .counts = {{"failures", metrics.failures},
+                                 {"messages", metrics.applied},
+                                 {"expired", metrics.expired},
+                                 {"skipped", keys->skipped()}},
+                      .pulse = metrics.compared + metrics.checks};
   };
   auto options = options_for<KafkaImportOptions>(bridge, credentials);
   options.key_of = [keys](const KafkaMessage& message) { return keys->written_key(message); };

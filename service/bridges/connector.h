@@ -25,6 +25,7 @@ struct FlowHealth {
   BridgeCounts levels{};                         // Unlike counts, these may fall.
   std::string activity{};                        // What it does at present, such as its first copy.
   std::vector<Remark> remarks{};
+  std::uint64_t pulse = 0;  // See BridgeReport.
 };
 
 // A mirror, an export or an import, which works until it is destroyed.

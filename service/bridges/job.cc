@@ -146,7 +146,9 @@ void Job::show(Duty duty, std::optional<Error> error, bool lacks_data) {
   health.counts = sum_of_counts(earlier_counts_, health.counts);
   if (duty == Duty::failing && error && shown_.get().duty != Duty::failing)
     replica_.log(LogLevel::warning, "a bridge fails", {{"bridge", bridge_.name}, {"reason", error->detail}});
-  shown_.change([&](Shown& shown) { shown = {duty, std::move(error), lacks_data, std::move(health)}; });
+  shown_.change([&](Shown& shown) {
+    shown = {duty, std::move(error), lacks_data, std::move(health), std::chrono::steady_clock::now()};
+  });
   election_.set_duty(key_, duty);
 }
 
@@ -170,7 +172,11 @@ BridgeReport Job::report() const {
                       .counts = shown.health.counts,
                       .remarks = shown.health.remarks,
                       .levels = shown.health.levels,
-                      .activity = shown.health.activity};
+                      .activity = shown.health.activity,
+                      .pulse = shown.health.pulse};
+  // The job's thread may hang itself, as when it ends a bridge that hangs.
+  if (report.age)
+    *report.age += std::chrono::floor<std::chrono::seconds>(std::chrono::steady_clock::now() - shown.at);
   if (bridge_.kind.role == BridgeRole::mirror && !report.age)
     report.age = age_of_copy(replica_, bridge_.keyspace);
   remark_on_takeover(view, report);

@@ -36,6 +36,7 @@ class Job {
     std::optional<Error> error;                      // Of the bridge, or why the lease can't be taken.
     bool lacks_data = false;                         // It has waited long for what other hubs have.
     FlowHealth health{.counts = {{"failures", 0}}};  // With the counts of earlier flows.
+    Instant at{};                                    // When `health` was read.
   };
 
   void run();

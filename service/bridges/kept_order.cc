@@ -105,6 +105,7 @@ void KeptOrder::run() {
       using State = BridgeReport::State;
       report.state = !followed ? State::failing : is_founded ? State::running : State::unfounded;
       report.error = error;
+      ++report.pulse;
       if (followed) return;
       report.advice = advice_about(bridge_, followed.error());
       ++report.counts["failures"];

@@ -95,7 +95,8 @@ FlowHealth health_of_postgres(const std::string& name, const PostgresStatus& sta
                      {"open_rejections", status.rejections},
                      {"skipped_rows", status.rows_skipped}},
           .activity = postgres_activity(status),
-          .remarks = postgres_remarks(name, status)};
+          .remarks = postgres_remarks(name, status),
+          .pulse = status.copying ? status.copying->rows : 0};
 }
 
 }  // namespace syncline::service

@@ -39,6 +39,19 @@ std::string BridgeReport::text() const {
   return phrase + fmt::format("; {} {} by", standby, standby == 1 ? "hub stands" : "hubs stand");
 }
 
+// An idle bridge shows its progress once in each period. No bridge has a longer default than these.
+std::chrono::milliseconds BridgeReport::patience() const {
+  using namespace std::chrono_literals;
+  std::chrono::milliseconds timeout = bridge->timeout.value_or(10s);
+  std::chrono::milliseconds period = bridge->check_period.value_or(30s);
+  if (bridge->kind.system == BridgeSystem::kafka) period = timeout = bridge->timeout.value_or(30s);
+  if (bridge->kind.system == BridgeSystem::postgres) {
+    timeout = bridge->postgres.timeout;
+    period = 3s + 2 * timeout;  // A round takes several statements.
+  }
+  return period * 3 / 2 + 2 * timeout + 5s;
+}
+
 void BridgeReport::diagnose(std::vector<Remark>& findings) const {
   const std::string subject = fmt::format("The bridge \"{}\" ", bridge->name);
   if (state == State::failing) {

@@ -30,10 +30,14 @@ struct BridgeReport {
   std::vector<Remark> remarks;                    // Troubles that don't show in the state.
   std::map<std::string, std::uint64_t> levels{};  // Unlike counts, these may fall.
   std::string activity{};                         // What it does here at present.
+  // Changes whenever the bridge gets on in a way that neither its counts nor its age show.
+  std::uint64_t pulse = 0;
 
   const char* state_name() const;
   // Returns a phrase such as "runs on hub-2; 2 hubs stand by".
   std::string text() const;
+  // Returns how long the bridge may show no progress before it counts as standing still.
+  std::chrono::milliseconds patience() const;
   // Appends what is wrong.
   void diagnose(std::vector<Remark>& findings) const;
   // Removes the texts that name servers, files and other keyspaces.

@@ -27,12 +27,14 @@ class Evidence {
     const std::lock_guard lock(mutex_);
     entries_[subject].verified_at = time;
   }
-  // Notes that work goes on, if `state` differs from that of the last call.
-  void note_state(const std::string& subject, std::string state, Millis time) {
+  // Notes that work goes on, if `state` differs from that of the last call. Returns whether it does.
+  bool note_state(const std::string& subject, std::string state, Millis time) {
     const std::lock_guard lock(mutex_);
     Entry& entry = entries_[subject];
-    if (entry.state != state) entry.changed_at = time;
+    if (entry.state == state) return false;
+    entry.changed_at = time;
     entry.state = std::move(state);
+    return true;
   }
   Ages ages_of(const std::string& subject, Millis now) const {
     const std::lock_guard lock(mutex_);

@@ -18,12 +18,12 @@ std::chrono::milliseconds Prober::now() const { return daemon_.replica.now().mon
 
 void Prober::tick() {
   probe_peers();
+  probe_bridges();
   const auto probe_others = [this] {
     probe_store();
     review_deletions(daemon_);
     probe_files();
     probe_grants();
-    probe_bridges();
   };
   if (now() >= others_due_ && worker_.run(probe_others)) others_due_ = now() + 10s;
 }
@@ -73,16 +73,19 @@ void Prober::probe_grants() {
 void Prober::probe_bridges() {
   for (const BridgeReport& report : daemon_.bridges.reports()) {
     const std::string subject = "bridge " + report.bridge->name;
+    const bool runs = report.state == BridgeReport::State::running;
+    std::string work = std::to_string(report.pulse);
+    for (const auto& [name, count] : report.counts)
+      if (name != "failures") work += fmt::format(" {}", count);
+    // The other states have findings of their own, and their time must not count afterwards.
+    if (!runs && report.state != BridgeReport::State::starting) work = std::to_string(now().count());
+    const bool has_advanced = evidence_.note_state(subject, std::move(work), now());
     // Another hub's bridge is that hub's to prove.
     if (!report.is_here && !report.hub.empty()) {
       evidence_.note_verified(subject, now());
-    } else if (report.state == BridgeReport::State::running) {
+    } else if (runs && (report.age || has_advanced)) {
       evidence_.note_verified(subject, now() - report.age.value_or(0ms));
     }
-    std::string work = report.age ? "" : report.activity;
-    for (const auto& [name, count] : report.counts)
-      if (name != "failures") work += fmt::format(" {}", count);
-    evidence_.note_state(subject, std::move(work), now());
   }
 }
 

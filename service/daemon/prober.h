@@ -27,11 +27,11 @@ class Prober {
  private:
   std::chrono::milliseconds now() const;
   void probe_peers();
+  void probe_bridges();
   // These run on the worker.
   void probe_store();
   void probe_files();
   void probe_grants();
-  void probe_bridges();
 
   Daemon& daemon_;
   Evidence evidence_;

@@ -281,8 +281,7 @@ void Health::check_bridges() {
     report.diagnose(found);
     const std::string& name = report.bridge->name;
     for (Remark& each : found) each.subject = name;
-    // An idle Consul may take ten minutes to say that nothing has changed.
-    add({"bridge " + name, fmt::format("the bridge \"{}\" advances", name), 15min,
+    add({"bridge " + name, fmt::format("the bridge \"{}\" advances", name), report.patience(),
          "Check its servers, and read the log of this daemon."},
         std::move(found), own_codes::bridge);
   }

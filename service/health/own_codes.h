@@ -28,8 +28,8 @@ constexpr std::string_view rules = "rules";
 // docs/users/security.md#security-files.
 constexpr std::string_view configuration = "configuration";
 // Warning: One of the daemon's checks has had no evidence for too long, although it has found no fault. The
-// subject names the check. `store` and `peers` need evidence within 1 minute, `voters` within 7, and a bridge
-// within 15. `files` has an hour, and `data` two days.
+// subject names the check. `store` and `peers` need evidence within 1 minute, and `voters` within 7. A bridge
+// has one to two minutes by default, `files` an hour, and `data` two days.
 // Remedy: For `store` and `peers`, check the disk and the machine's load, and restart the daemon. For `data`,
 // run `syncline scrub`. For a bridge, check its servers. For `voters` and `files`, run `syncline doctor` on
 // the other hubs.

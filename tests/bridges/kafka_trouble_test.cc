@@ -71,6 +71,18 @@ TEST_F(KafkaTrouble, AnIdleExportSaysThatTheBrokersAreGoneAndKeepsItsProducer) {
   EXPECT_TRUE(exporter.wait_for(write("a", 2), in_time));
 }
 
+TEST_F(KafkaTrouble, IdleBridgesCountTheChecksThatShowThemToBeCurrent) {
+  write("a", 1);
+  KafkaExportOptions options = export_options();
+  options.timeout = std::chrono::seconds(1);
+  const KafkaExport exporter = KafkaExport::start(replica, options).value();
+  ASSERT_TRUE(exporter.wait_for(shop.version(), in_time));
+  KafkaImportOptions from = import_options();
+  from.keyspace = "copy";
+  const KafkaImport importer = KafkaImport::start(replica, from, count).value();
+  EXPECT_TRUE(becomes_true([&] { return exporter.metrics().checks > 0 && importer.metrics().checks > 1; }));
+}
+
 TEST_F(KafkaTrouble, AnImportThatFailsAtOneMessageRestsLongerEachTime) {
   mock.send("key", "1");
   KafkaImportOptions options = import_options();

@@ -240,7 +240,7 @@ class WithOtherFeatures(PostgresCase):
         self.assertEqual(self.quantity(), 5)
 
     @unittest.skipIf(IS_SMALL, "the scale is small")
-    def test_a_silent_stream_restarts_nothing(self):
+    def test_a_silent_stream_shows_in_the_doctor_and_restarts_nothing(self):
         """The sender of WAL is as silent while it decodes a large transaction of other tables."""
         hub = self.running_hub(more='timeout = "1s"')
         senders = "SELECT active_pid FROM pg_replication_slots WHERE database = current_database()"
@@ -251,10 +251,12 @@ class WithOtherFeatures(PostgresCase):
             hub.edit({"invoice/1": {"note": "meanwhile"}})
             readers = "SELECT FROM pg_stat_activity WHERE usename = %s AND now() - xact_start > '2 s'"
             eventually(lambda: self.sql(readers, self.user))
+            eventually(lambda: 'nothing has shown that the bridge "shop"' in " ".join(hub.doctor().split()))
         finally:
             os.kill(sender, signal.SIGCONT)
         self.pass_a_round(hub)
         self.assertEqual((self.sql(senders), hub.bridge()["counts"]["failures"]), ([(sender,)], failures))
+        eventually(lambda: "unproven" not in hub.everything_said())
 
     def test_a_frozen_hub_loses_its_slot_even_if_the_database_sets_no_timeout(self):
         self.sql(f"ALTER DATABASE {self.database} SET wal_sender_timeout = 0")
