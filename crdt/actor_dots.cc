@@ -10,12 +10,14 @@ bool has_lower_counter(const Entry& a, const Entry& b) { return a.counter < b.co
 
 }  // namespace
 
-ActorDots::ActorDots(const ActorId& actor, const IntervalSet& seen, std::vector<Entry> live)
-    : newest_(seen.intervals().back()) {
+ActorDots::ActorDots(const ActorId& actor, const IntervalSet& seen, std::vector<Entry> live) {
+  std::vector<IntervalSet::Interval> older = seen.intervals();
+  newest_ = older.back();
+  older.pop_back();
   Rest rest;
   // Takes the live dots out of the older intervals in one walk.
   auto next = live.begin();
-  for (auto [first, last] : std::span(seen.intervals()).first(seen.intervals().size() - 1)) {
+  for (auto [first, last] : older) {
     for (; next != live.end() && next->counter <= last; ++next)
       rest.gone.insert(std::exchange(first, next->counter + 1), next->counter - 1);
     rest.gone.insert(first, last);
@@ -28,7 +30,7 @@ ActorDots::ActorDots(const ActorId& actor, const IntervalSet& seen, std::vector<
   rest.has_only_floors = rest.gone.empty() && (share_counter_ == 0 || covers(share_counter_)) &&
                          std::none_of(live.begin(), live.end(), is_share);
   rest.live = std::move(live);
-  if (seen.intervals().size() > 1 || !rest.live.empty()) rest_ = std::make_shared<Rest>(std::move(rest));
+  if (!older.empty() || !rest.live.empty()) rest_ = std::make_shared<Rest>(std::move(rest));
 }
 
 IntervalSet ActorDots::seen() const {

@@ -1,6 +1,7 @@
 #include "crdt/causal_context.h"
 
 #include <algorithm>
+#include <iterator>
 
 #include "crdt/bytes.h"
 
@@ -49,74 +50,109 @@ bool IntervalSet::contains(std::uint64_t counter) const { return contains(counte
 
 bool IntervalSet::contains(std::uint64_t first, std::uint64_t last) const {
   if (first > last) return true;
-  const auto it = first_reaching(intervals_, first);
-  return it != intervals_.end() && it->first <= first && last <= it->last;
+  const Block& intervals = block(block_reaching(first));
+  const auto it = first_reaching(intervals, first);
+  return it != intervals.end() && it->first <= first && last <= it->last;
 }
 
 void IntervalSet::insert(std::uint64_t first, std::uint64_t last) {
   if (first > last) return;
-  const Interval added{first, last};
-  if (intervals_.empty() || !joins(intervals_.back().last, added)) {
-    intervals_.push_back(added);
-    return;
-  }
-  if (Interval& back = intervals_.back(); first >= back.first) {
+  Interval joined{first, last};
+  if (tail_.empty() || !joins(tail_.back().last, joined)) return tail_.push_back(joined);
+  if (Interval& back = tail_.back(); first >= back.first) {
     back.last = std::max(back.last, last);
     return;
   }
   // Replaces all intervals that the new one overlaps or touches by one.
-  auto begin = first_reaching(intervals_, first == 0 ? 0 : first - 1);
-  auto end = begin;
-  Interval joined = added;
-  while (end != intervals_.end() && joins(joined.last, *end)) {
-    joined.first = std::min(joined.first, end->first);
-    joined.last = std::max(joined.last, end->last);
-    ++end;
+  const auto absorb = [&joined](Block& intervals, Block::iterator from) {
+    auto end = from;
+    for (; end != intervals.end() && joins(joined.last, *end); ++end)
+      joined = {std::min(joined.first, end->first), std::max(joined.last, end->last)};
+    return intervals.erase(from, end);
+  };
+  const std::uint64_t below = first == 0 ? 0 : first - 1;
+  const std::size_t at = block_reaching(below);
+  while (at < blocks_.size() && joins(joined.last, block(at + 1).front())) {
+    absorb(block(at + 1), block(at + 1).begin());
+    drop_if_empty(at + 1);
   }
-  if (begin == end) {
-    intervals_.insert(begin, joined);
-  } else {
-    *begin = joined;
-    intervals_.erase(begin + 1, end);
-  }
+  Block& intervals = block(at);
+  const auto gap = absorb(intervals, first_reaching(intervals, below));
+  intervals.insert(gap, joined);
+  split_if_long(at);
 }
 
 void IntervalSet::erase(std::uint64_t first, std::uint64_t last) {
   if (first > last) return;
-  auto begin = first_reaching(intervals_, first);
-  if (begin == intervals_.end() || begin->first > last) return;
-  if (begin->first < first) {
-    if (last < begin->last) {  // Leaves a hole in the middle.
-      const Interval after{last + 1, begin->last};
+  for (;;) {
+    const std::size_t at = block_reaching(first);
+    Block& intervals = block(at);
+    auto begin = first_reaching(intervals, first);
+    if (begin == intervals.end() || begin->first > last) return;
+    if (begin->first < first) {
+      if (last < begin->last) {  // Leaves a hole in the middle.
+        const Interval after{last + 1, begin->last};
+        begin->last = first - 1;
+        intervals.insert(begin + 1, after);
+        return split_if_long(at);
+      }
       begin->last = first - 1;
-      intervals_.insert(begin + 1, after);
-      return;
+      ++begin;
     }
-    begin->last = first - 1;
-    ++begin;
+    auto end = begin;
+    while (end != intervals.end() && end->last <= last) ++end;
+    if (end != intervals.end() && end->first <= last) end->first = last + 1;
+    intervals.erase(begin, end);
+    drop_if_empty(at);
   }
-  auto end = begin;
-  while (end != intervals_.end() && end->last <= last) ++end;
-  if (end != intervals_.end() && end->first <= last) end->first = last + 1;
-  intervals_.erase(begin, end);
 }
 
 void IntervalSet::merge(const IntervalSet& other) {
-  // Inserts a few intervals one by one, because most merges bring few, and at the end.
-  constexpr std::size_t few = 4;
-  if (this == &other) return;
-  if (other.intervals_.size() <= few) {
-    for (const Interval& interval : other.intervals_) insert(interval.first, interval.last);
-    return;
-  }
-  std::vector<Interval> sorted;
-  sorted.reserve(intervals_.size() + other.intervals_.size());
-  std::merge(intervals_.begin(), intervals_.end(), other.intervals_.begin(), other.intervals_.end(),
-             std::back_inserter(sorted),
-             [](const Interval& a, const Interval& b) { return a.first < b.first; });
-  IntervalSet merged;
-  for (const Interval& interval : sorted) merged.insert(interval.first, interval.last);
-  *this = std::move(merged);
+  if (this != &other) other.for_each([this](const Interval& each) { insert(each.first, each.last); });
+}
+
+std::vector<Interval> IntervalSet::intervals() const {
+  std::vector<Interval> all;
+  all.reserve(interval_count());
+  for_each([&all](const Interval& each) { all.push_back(each); });
+  return all;
+}
+
+std::size_t IntervalSet::interval_count() const {
+  std::size_t count = tail_.size();
+  for (const Block& each : blocks_) count += each.size();
+  return count;
+}
+
+std::size_t IntervalSet::capacity() const {
+  std::size_t count = tail_.capacity();
+  for (const Block& each : blocks_) count += each.capacity();
+  return count;
+}
+
+std::size_t IntervalSet::block_reaching(std::uint64_t counter) const {
+  const auto ends_below = [counter](const Block& each) { return each.back().last < counter; };
+  return static_cast<std::size_t>(std::partition_point(blocks_.begin(), blocks_.end(), ends_below) -
+                                  blocks_.begin());
+}
+
+void IntervalSet::drop_if_empty(std::size_t at) {
+  if (blocks_.empty() || !block(at).empty()) return;
+  if (at == blocks_.size()) tail_ = std::move(blocks_[--at]);
+  blocks_.erase(blocks_.begin() + static_cast<std::ptrdiff_t>(at));
+}
+
+// A tail that has only grown at its end may be of any length.
+void IntervalSet::split_if_long(std::size_t at) {
+  constexpr std::ptrdiff_t part = 128;
+  Block& whole = block(at);
+  if (std::ssize(whole) <= 2 * part) return;
+  std::vector<Block> parts;
+  auto rest = whole.begin();
+  for (; whole.end() - rest >= 2 * part; rest += part) parts.emplace_back(rest, rest + part);
+  whole = Block(rest, whole.end());
+  blocks_.insert(blocks_.begin() + static_cast<std::ptrdiff_t>(at), std::make_move_iterator(parts.begin()),
+                 std::make_move_iterator(parts.end()));
 }
 
 bool CausalContext::contains(const Dot& dot) const {
@@ -161,13 +197,13 @@ void CausalContext::append_bytes(std::string& out) const {
   put_varint(out, actors_.size());
   for (const auto& [actor, counters] : actors_) {
     out.append(actor.view());
-    put_varint(out, counters.intervals().size());
+    put_varint(out, counters.interval_count());
     std::uint64_t least = 1;
-    for (const Interval& interval : counters.intervals()) {
+    counters.for_each([&](const Interval& interval) {
       put_varint(out, interval.first - least);
       put_varint(out, interval.last - interval.first);
       least = interval.last + 2;
-    }
+    });
   }
 }
 

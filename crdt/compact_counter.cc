@@ -382,10 +382,10 @@ LeafMap CompactCounter::to_leaves(Type type) const {
   std::size_t leaves = 0;
   std::size_t size_max = 2 * varint_bytes_max;
   std::vector<PlacedFloor> floors;
-  std::vector<IntervalSet> seen;  // Only of the dots that aren't plain.
+  std::vector<std::vector<Interval>> seen;  // Only of the dots that aren't plain.
   for_each([&](const ActorId& actor, const ActorDots& dots) {
     size_max +=
-        detail::actor_bytes_max(dots.is_plain() ? 1 : seen.emplace_back(dots.seen()).intervals().size());
+        detail::actor_bytes_max(dots.is_plain() ? 1 : seen.emplace_back(dots.seen().intervals()).size());
     size_max += (1 + dots.others().size()) * entry_bytes_max;
     for (const Entry& entry : dots.others())
       if (entry.owner != actor) floors.push_back({actors, &entry});
@@ -400,7 +400,7 @@ LeafMap CompactCounter::to_leaves(Type type) const {
   auto next_seen = seen.begin();
   for_each([&](const ActorId& actor, const ActorDots& dots) {
     const Interval newest = dots.newest_seen();
-    detail::write_actor(to, actor, dots.is_plain() ? std::span(&newest, 1) : (next_seen++)->intervals());
+    detail::write_actor(to, actor, dots.is_plain() ? std::span(&newest, 1) : *next_seen++);
   });
   to.varint(leaves);
   if (!floors.empty()) write_floors(to, type, floors);

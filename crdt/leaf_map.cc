@@ -160,12 +160,13 @@ bool LeafMap::covers(const Dot& dot) const {
 // Returns the keys of the leaves that `other` lacks, although it has seen one of their live dots.
 std::set<std::string_view> LeafMap::removed_in(const LeafMap& other) const {
   std::set<std::string_view> keys;
-  for (const auto& [actor, counters] : other.context_.actors()) {
-    for (const auto& [first, last] : counters.intervals()) {
-      for_each_place({actor, first}, last, [&](const Dot&, const Chained& leaf) {
-        if (other.leaves_.find(leaf.key()) == nullptr) keys.insert(leaf.key());
-      });
-    }
+  const auto note_if_absent = [&](const Dot&, const Chained& leaf) {
+    if (other.leaves_.find(leaf.key()) == nullptr) keys.insert(leaf.key());
+  };
+  for (const auto& each : other.context_.actors()) {
+    each.second.for_each([&](const IntervalSet::Interval& seen) {
+      for_each_place({each.first, seen.first}, seen.last, note_if_absent);
+    });
   }
   return keys;
 }

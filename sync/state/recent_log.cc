@@ -77,7 +77,7 @@ bool RecentLog::join_older() {
   }
   for (std::uint32_t actor = 0; actor < actors_.size(); ++actor) {
     const PerActor* const older = actors_[actor] != nullptr ? older_->find_of(actor) : nullptr;
-    if (older != nullptr && actors_[actor]->logged.intervals().front().first <= older->logged.last())
+    if (older != nullptr && actors_[actor]->logged.first() <= older->logged.last())
       return false;
   }
   RecentLog all = std::move(*older_);
@@ -215,7 +215,7 @@ void RecentLog::drop_first_block() {
   ++first_block_;
   actor->blocks.pop_front();
   if (actor->blocks.empty()) spare_ = std::move(actor);
-  if (spare_ && spare_->logged.intervals().capacity() > 1) spare_.reset();  // It would waste memory.
+  if (spare_ && spare_->logged.capacity() > 1) spare_.reset();  // It would waste memory.
 }
 
 // Removes whole blocks, and appends the entries again that should stay.

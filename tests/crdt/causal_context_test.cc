@@ -101,6 +101,41 @@ TEST(IntervalSet, IsASetOfNumbers) {
   }
 }
 
+// So many gaps fill several blocks, and the long ranges span some of them.
+TEST(IntervalSet, IsASetOfNumbersWithThousandsOfGaps) {
+  constexpr std::uint64_t end = 12'000;
+  Random random(3);
+  for (int run = 0; run < 6; ++run) {
+    IntervalSet set;
+    std::vector<bool> model(2 * end);
+    for (int step = 1; step <= 9'000; ++step) {
+      const std::uint64_t first = 1 + random.below(end);
+      const std::uint64_t last = first + (step % 1'500 == 0 ? random.below(end / 2) : 0);
+      const bool inserts = random.below(3) > 0;
+      inserts ? set.insert(first, last) : set.erase(first, last);
+      for (std::uint64_t c = first; c <= last; ++c) model[c] = inserts;
+      if (step % 750 != 0) continue;
+      IntervalSet in_order;
+      for (std::uint64_t c = 1; c < model.size(); ++c) {
+        ASSERT_EQ(set.contains(c), model[c]) << c;
+        if (model[c]) in_order.append(c, c);
+      }
+      ASSERT_EQ(set, in_order);
+      ASSERT_EQ(set.first(), in_order.first());
+      ASSERT_EQ(set.last(), in_order.last());
+    }
+    set.erase(0, 2 * end);
+    EXPECT_TRUE(set.empty());
+  }
+}
+
+// In one vector, these inserts would move 5 * 10^11 intervals, so the test would time out.
+TEST(IntervalSet, TakesAMillionGapsInReverseOrder) {
+  IntervalSet set;
+  for (std::uint64_t c = 2'000'000; c > 0; c -= 2) set.insert(c, c);
+  EXPECT_EQ(set.interval_count(), 1'000'000U);
+}
+
 CausalContext some_context() {
   CausalContext context;
   for (const std::uint64_t counter : {1U, 2U, 3U, 7U, 300U}) context.insert(Dot{actor(1), counter});
