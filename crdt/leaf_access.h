@@ -62,7 +62,7 @@ concept LeafReader = requires(R& reader, std::string_view leaf, void (*see)(cons
 //                             no row and returns false.
 //   fail(error)               Makes the whole change fail. The first error counts.
 //
-// Don't write during a scan: collect the leaves first.
+// The visitor of a scan may write, which ends the views of its live dots. The scan goes on behind its leaf.
 template <class A>
 concept LeafAccess = LeafReader<A> &&
     requires(A& access, std::string_view leaf, void (*see)(const LiveDotView&), std::string_view bytes,

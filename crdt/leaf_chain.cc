@@ -66,6 +66,7 @@ void LeafChain::clear() {
   while (first_ != nullptr) first_ = ChainedLeaf::destroy(first_);
   delete std::exchange(directory_, nullptr);
   size_ = 0;
+  ++losses_;
 }
 
 ChainedLeaf* LeafChain::before(std::string_view key) const {
@@ -112,6 +113,7 @@ void LeafChain::erase(ChainedLeaf& leaf) {
   }
   link_behind(last) = ChainedLeaf::destroy(&leaf);
   --size_;
+  ++losses_;
 }
 
 ChainedLeaf& LeafChain::insert_behind(ChainedLeaf* last, std::string_view key) {

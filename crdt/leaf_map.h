@@ -88,6 +88,8 @@ class SYNCLINE_EXPORT LeafChain {
 
   std::size_t size() const { return size_; }
   ChainedLeaf* first() const { return first_; }
+  // Returns a number that changes whenever this chain loses leaves.
+  std::size_t losses() const { return losses_; }
   ChainedLeaf* lower_bound(std::string_view key) const;
   ChainedLeaf* find(std::string_view key) const;
   // Returns the leaf with this key. If there is none, adds an empty one.
@@ -105,6 +107,8 @@ class SYNCLINE_EXPORT LeafChain {
     std::swap(first_, other.first_);
     std::swap(size_, other.size_);
     std::swap(directory_, other.directory_);
+    ++losses_;
+    ++other.losses_;
   }
   // Returns the last leaf below the key. In the functions that take this leaf, null stands for the start.
   ChainedLeaf* before(std::string_view key) const;
@@ -113,6 +117,7 @@ class SYNCLINE_EXPORT LeafChain {
 
   ChainedLeaf* first_ = nullptr;
   std::size_t size_ = 0;
+  std::size_t losses_ = 0;
   LeafDirectory* directory_ = nullptr;  // Owned. Null until there are more than a few leaves.
 };
 
@@ -172,7 +177,7 @@ class SYNCLINE_EXPORT LeafMap {
   const CausalContext& context() const& { return context_; }
   CausalContext context() && { return std::move(context_); }
 
-  // These functions work as LeafReader requires.
+  // These functions work as LeafReader requires. The visitor of a scan may change the map.
   template <class See>
   void for_each_live(std::string_view leaf, See&& see) const {
     for (const LiveDot& live : dots_at(leaf)) see(view(live));
@@ -184,11 +189,15 @@ class SYNCLINE_EXPORT LeafMap {
   template <class Visit>
   void scan_from(std::string_view prefix, std::string_view from, Visit&& visit) const {
     std::vector<LiveDotView> live;
-    for (const Chained* leaf = leaves_.lower_bound(from); leaf != nullptr && leaf->key().starts_with(prefix);
-         leaf = leaf->next()) {
+    std::string key;  // Outlives a leaf that the visitor erases.
+    for (const Chained* leaf = leaves_.lower_bound(from);
+         leaf != nullptr && leaf->key().starts_with(prefix);) {
+      key = leaf->key();
       live.clear();
       for (const LiveDot& dot : leaf->dots()) live.push_back(view(dot));
-      if (!visit(leaf->key(), std::span<const LiveDotView>(live))) return;
+      const std::size_t losses = leaves_.losses();
+      if (!visit(std::string_view(key), std::span<const LiveDotView>(live))) return;
+      leaf = leaves_.losses() == losses ? leaf->next() : leaves_.lower_bound(key += '\0');
     }
   }
 

@@ -101,7 +101,8 @@ class BasicFieldsView {
     });
   }
   // Calls visit(std::string_view field, const T& value) for each field, in byte order, until it returns
-  // false. Starts at the field `from`.
+  // false. Starts at the field `from`. In an update, and in a map that is used alone, `visit` may write. The
+  // loop then goes on with the fields that lie ahead by then.
   template <class Visit>
   typename Home::template Answer<void> for_each(std::string_view from, Visit&& visit) const {
     return home_.look([&](auto& reader, Place place) {
@@ -244,7 +245,8 @@ class LwwMap : public Standalone<LwwMap<T>> {
   bool empty() const { return size() == 0; }
 
   // Calls visit(std::string_view field, const T& value) for each field, in byte order, until it returns
-  // false. Starts at the field `from`.
+  // false. Starts at the field `from`. `visit` may change the map. The loop then goes on with the fields that
+  // lie ahead by then.
   template <class Visit>
   void for_each(std::string_view from, Visit&& visit) const {
     View<AloneHome>(this->home()).for_each(from, std::forward<Visit>(visit));

@@ -105,7 +105,7 @@ class SYNCLINE_EXPORT Transaction {
   void keep_sum(std::string_view object) const;
 
   // Calls `visit` for each leaf whose key starts with `prefix`, in key order, until it returns false.
-  // Includes this transaction's writes. `visit` must not write.
+  // Includes this transaction's writes, also those that `visit` makes ahead of its leaf.
   void scan(std::string_view prefix,
             absl::FunctionRef<bool(std::string_view leaf, std::span<const LiveDotView> live)> visit) const {
     scan_from(prefix, prefix, visit);
@@ -167,6 +167,9 @@ class SYNCLINE_EXPORT Transaction {
   void end();
   void screen_write(std::string_view leaf);
   void finish_screen();
+  void scan_as_it_is(
+      std::string_view prefix, std::string_view from,
+      absl::FunctionRef<bool(std::string_view leaf, std::span<const LiveDotView> live)> visit) const;
   void scan_shown(
       std::string_view prefix, std::string_view from,
       absl::FunctionRef<bool(std::string_view leaf, std::span<const LiveDotView> live)> visit) const;

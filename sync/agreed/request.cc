@@ -106,7 +106,11 @@ bool are_ordered(const std::vector<WantedRow>& rows) {
 
 void ReadSet::add(std::string_view leaf) { hashes_.push_back(hash_of(leaf)); }
 
-void ReadSet::add_range(std::string_view begin, std::string_view end) { ranges_.emplace_back(begin, end); }
+// A loop that writes scans the rest of its range after each write.
+void ReadSet::add_range(std::string_view begin, std::string_view end) {
+  const bool is_known = !ranges_.empty() && ranges_.back().second == end && ranges_.back().first <= begin;
+  if (!is_known) ranges_.emplace_back(begin, end);
+}
 
 bool ReadSet::contains(std::string_view leaf) const {
   return std::find(hashes_.begin(), hashes_.end(), hash_of(leaf)) != hashes_.end() ||

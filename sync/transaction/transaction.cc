@@ -284,6 +284,7 @@ void Transaction::scan_shown(
 // ---- writing ----
 
 [[gnu::flatten]] Transaction::Slot Transaction::open(std::string_view leaf) {
+  ++scratch_->writes;
   if (scratch_->screen) screen_write(leaf);
   const auto& ops = scratch_->ops;
   if (scratch_->vacant.contains(leaf)) return {open_vacant(*scratch_, leaf)};
@@ -330,6 +331,7 @@ Transaction::Slot Transaction::add_op(std::string_view leaf) {
 }
 
 void Transaction::put(Slot slot, std::uint64_t stamp, std::string_view bytes) {
+  ++scratch_->writes;
   Op& op = scratch_->ops[slot.index];
   if (op.write == Write::edit)
     return fail({Errc::invalid_argument, "put() can't follow append() at one leaf"});
@@ -363,6 +365,7 @@ void Transaction::put_beside(Slot slot, std::uint64_t stamp, std::string_view by
 }
 
 bool Transaction::remove(Slot slot) {
+  ++scratch_->writes;
   scratch_->has_looked = true;
   Op& op = scratch_->ops[slot.index];
   keyspace_->indexes().forget_page(*keyspace_, op.leaf);
@@ -430,6 +433,7 @@ void Transaction::regardless_of_state(absl::FunctionRef<void()> work) {
 
 // Returns false, and fails the transaction, if the leaf can't be edited.
 inline bool Transaction::begin_edit(Slot slot, bool is_valid) {
+  ++scratch_->writes;
   Op& op = scratch_->ops[slot.index];
   if (scratch_->reads || !is_valid || op.write == Write::put) return refuse_edit();
   if (op.write == Write::edit) return true;
@@ -538,15 +542,30 @@ void Transaction::each_live(std::string_view leaf, absl::FunctionRef<void(const 
   }
 }
 
+// A write outdates what the scan knows of the open leaves. So it begins again behind the visitor's leaf.
 void Transaction::scan_from(
     std::string_view prefix, std::string_view from,
     absl::FunctionRef<bool(std::string_view, std::span<const LiveDotView>)> visit) const {
-  if (scratch_->screen) return scan_shown(prefix, std::max(from, prefix), visit);
+  std::optional<std::string> next;
+  const auto visit_until_write = [&](std::string_view leaf, std::span<const LiveDotView> live) {
+    const std::uint64_t writes = scratch_->writes;
+    if (!visit(leaf, live)) return false;
+    if (scratch_->writes != writes) next.emplace(leaf) += '\0';
+    return !next;
+  };
+  scan_as_it_is(prefix, std::max(from, prefix), visit_until_write);
+  while (next) scan_as_it_is(prefix, *std::exchange(next, std::nullopt), visit_until_write);
+}
+
+void Transaction::scan_as_it_is(
+    std::string_view prefix, std::string_view from,
+    absl::FunctionRef<bool(std::string_view, std::span<const LiveDotView>)> visit) const {
+  if (scratch_->screen) return scan_shown(prefix, from, visit);
   const auto stored = [&](std::string_view leaf, std::string_view value) {
     return with_views(value, keyspace_->actors(),
                       [&](std::span<const LiveDotView> views) { return visit(leaf, views); });
   };
-  scan_values(prefix, std::max(from, prefix), stored, visit);
+  scan_values(prefix, from, stored, visit);
 }
 
 // Calls `pending` for leaves that put() wrote, and `stored` for all others.

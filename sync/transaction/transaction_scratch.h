@@ -78,6 +78,7 @@ struct TransactionScratch {
   std::chrono::milliseconds drift_max{0};   // The engine sets it once.
   LeafLimits leaf_limits;                   // The engine sets them once.
   const JudgedKeyspaces* judged = nullptr;  // The engine sets it once.
+  std::uint64_t writes = 0;                 // Grows with each call that opens or writes a leaf.
   std::uint64_t growth = 0;                 // The sum of Transaction::note_growth().
   std::uint32_t record_begin = 0;           // The first of `ops` that writes the edit record, or 0.
   bool is_unrecorded = false;               // Set by Transaction::make_no_edit_record().

@@ -60,6 +60,33 @@ class KeyLoops : public FileTest, public ::testing::WithParamInterface<Medium> {
 INSTANTIATE_TEST_SUITE_P(Media, KeyLoops,
                          ::testing::Values(Medium::memory, Medium::file, Medium::journal, Medium::own_store));
 
+TEST_P(KeyLoops, OverTheFieldsOfAMapMayWrite) {
+  const auto fill = [&](int first, int end) {
+    must(shop.update([&](Update& tx) {
+      for (int number = first; number < end; ++number) tx.map("jobs").set(job_key(number), number);
+    }));
+  };
+  fill(0, 400);
+  must(shop.flush());
+  fill(400, 600);
+  std::vector<std::int64_t> seen;
+  must(shop.update([&](Update& tx) {
+    auto jobs = tx.map("jobs");
+    jobs.for_each("", [&](std::string_view field, const Value& value) {
+      const int number = static_cast<int>(seen.emplace_back(*value.integer()));
+      jobs.erase(job_key(number + 1));
+      jobs.erase(field);
+      jobs.set("done/" + std::string(field), value);
+      if (number == 598) jobs.set(job_key(600), 600);
+      return true;
+    });
+  }));
+  ASSERT_EQ(seen.size(), 301U);
+  for (std::size_t i = 0; i < seen.size(); ++i) ASSERT_EQ(seen[i], static_cast<std::int64_t>(2 * i));
+  EXPECT_EQ(must(shop.map("jobs").size()), 301U);
+  EXPECT_EQ(must(shop.map("jobs").find("done/" + job_key(200))), Value(200));
+}
+
 TEST_P(KeyLoops, AgreeWithASetUnderRandomWrites) {
   std::mt19937 random(7);
   const auto draw_key = [&](unsigned size_max) {
