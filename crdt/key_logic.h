@@ -12,7 +12,7 @@
 
 namespace syncline {
 
-// What an erasure has to do at and below a place. One scan of all leaves there collects it.
+// What an erasure has to do at and below a place. A scan of the leaves there collects it.
 class Erasure {
  public:
   // Adds a leaf. Returns false if this program can't remove it. refused() then says why.
@@ -20,12 +20,13 @@ class Erasure {
   // Returns the reason, without the operation.
   const std::optional<Error>& refused() const { return refused_; }
 
-  // Writes the rows. Returns whether readers saw anything there.
+  // Writes the rows for the leaves that were added since the last call. Returns whether readers saw anything.
   template <LeafAccess A>
   bool write(A& access) {
-    for (const auto& [place, type] : counters_)
+    for (const auto& [place, type] : std::exchange(counters_, {}))
       shown_ = counter_reset(access, type, Place::at(place)) || shown_;
-    for (const std::string& leaf : leaves_) access.remove(access.open(std::string_view(leaf)));
+    for (const std::string& leaf : std::exchange(leaves_, {}))
+      access.remove(access.open(std::string_view(leaf)));
     return shown_;
   }
 
@@ -41,22 +42,24 @@ class Erasure {
 template <LeafAccess A>
 bool erase_leaves(A& access, Place place, std::string_view prefix) {
   Erasure erasure;
-  access.scan(prefix, [&](std::string_view leaf, std::span<const LiveDotView> live) {
-    return erasure.see(leaf, live);
-  });
+  bool was_shown = false;
+  scan_and_write(
+      access, prefix,
+      [&](std::string_view leaf, std::span<const LiveDotView> live) { return erasure.see(leaf, live); },
+      [&] { was_shown = erasure.write(access); });
   if (erasure.refused()) {
     const auto& [code, why] = *erasure.refused();
     access.fail(Error{code, "erase " + place_text(place) + ": " + why});
     return false;
   }
-  return erasure.write(access);
+  return was_shown;
 }
 
 // Removes everything at a place and below it, of every type and at every depth. Concurrent writes there
-// survive. Returns whether readers saw anything there. O(leaves there) in time and memory.
+// survive. Returns whether readers saw anything there. O(leaves there).
 //
 // Fails with `wrong_type` if there is a bounded counter. Fails with `unknown_type` if only newer code knows
-// the type or shape of a leaf, because that code may have to leave something behind. Writes nothing then.
+// the type or shape of a leaf, because that code may have to leave something behind.
 template <LeafAccess A>
 bool erase_place(A& access, Place place) {
   return erase_leaves(access, place, place.path());

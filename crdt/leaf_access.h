@@ -10,6 +10,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "dot.h"
@@ -134,18 +135,47 @@ inline bool flat_element(std::string_view leaf, std::size_t prefix_size, std::st
   return true;
 }
 
+// Scans like access.scan(), and calls write() for what `collect` has collected: at the end, and after each
+// few megabytes of keys. Stops once the change has failed, so that a change that is too large takes little
+// memory. If `collect` returns false, stops without a further write().
+template <LeafAccess A, class Collect, class Write>
+void scan_and_write(A& access, std::string_view prefix, const Collect& collect, const Write& write) {
+  constexpr std::size_t part_bytes = std::size_t{8} << 20;
+  std::string rest;
+  for (std::string_view from = prefix;; from = rest) {
+    std::size_t bytes = 0;
+    std::string next;
+    bool is_stopped = false;
+    access.scan_from(prefix, from, [&](std::string_view leaf, std::span<const LiveDotView> live) -> bool {
+      if (bytes > part_bytes) return next = leaf, false;
+      bytes += sizeof(std::string) + leaf.size();
+      is_stopped = !collect(leaf, live);
+      return !is_stopped;
+    });
+    if (is_stopped) return;
+    write();
+    if (next.empty()) return;
+    if constexpr (requires { access.failed(); })
+      if (access.failed()) return;
+    rest = std::move(next);
+  }
+}
+
 // Removes all leaves of an object. Returns whether there were any. Only for types whose removals leave
 // nothing behind. O(leaves).
 template <LeafAccess A>
 bool remove_leaves(A& access, Place place, Type type) {
-  const std::string prefix = leaf_prefix(place, type);
   std::vector<std::string> seen;
-  access.scan(std::string_view(prefix), [&seen](std::string_view leaf, std::span<const LiveDotView>) -> bool {
+  bool had_any = false;
+  const auto collect = [&](std::string_view leaf, std::span<const LiveDotView>) {
     seen.emplace_back(leaf);
-    return true;
+    return had_any = true;
+  };
+  scan_and_write(access, leaf_prefix(place, type), collect, [&] {
+    for (const std::string& leaf : std::exchange(seen, {}))
+      access.remove(access.open(std::string_view(leaf)));
   });
-  for (const std::string& leaf : seen) access.remove(access.open(std::string_view(leaf)));
-  return !seen.empty();
+  return had_any;
 }
 
 // Compares two writes to a register by (stamp, actor, counter). The greatest is shown.

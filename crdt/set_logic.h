@@ -92,13 +92,21 @@ void set_for_each(R& reader, Type type, Place place, Fn&& fn) {
 template <LeafAccess A>
 bool set_clear(A& access, Type type, Place place) {
   if (type != Type::rw_set) return remove_leaves(access, place, type);
+  const std::string prefix = leaf_prefix(place, type);
   std::vector<std::string> seen;
-  set_for_each(access, type, place, [&seen](std::string_view element) {
-    seen.emplace_back(element);
+  std::string buffer;
+  bool had_any = false;
+  const auto collect = [&](std::string_view leaf, std::span<const LiveDotView> live) {
+    std::string_view element;
+    if (flat_element(leaf, prefix.size(), buffer, element) && set_shows(type, live))
+      seen.emplace_back(element);
     return true;
+  };
+  scan_and_write(access, prefix, collect, [&] {
+    had_any = had_any || !seen.empty();
+    for (const std::string& element : std::exchange(seen, {})) set_erase(access, type, place, element);
   });
-  for (const std::string& element : seen) set_erase(access, type, place, element);
-  return !seen.empty();
+  return had_any;
 }
 
 // Returns whether all dots of an RwSet's element can be removed. One of them must be the marker for a

@@ -447,6 +447,8 @@ syncline_library(sync
     state/step_back.h
     state/vacant_range.h
     state/version_digest.h
+    transaction/change_limits.cc
+    transaction/change_limits.h
     transaction/edit_recorder.cc
     transaction/edit_recorder.h
     transaction/empty_ranges.h

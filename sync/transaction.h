@@ -6,6 +6,9 @@
 // All data types write through it, as it implements LeafAccess (crdt/leaf_access.h). Apps use it through
 // Update (store/update.h).
 //
+// Soon after it has outgrown a change, it fails with `too_large`. From then on it ignores writes, and its
+// scans find nothing, so that it takes no more memory.
+//
 // Not thread-safe. It lives from Engine::begin() to Engine::commit().
 #pragma once
 
@@ -124,9 +127,6 @@ class SYNCLINE_EXPORT Transaction {
   bool depends_on_state() const;
   // Calls `work`, whose reads and removals don't count for depends_on_state().
   void regardless_of_state(absl::FunctionRef<void()> work);
-  // Takes the size of a write that a small input can cause many of. Fails the transaction with `too_large`
-  // soon after it has outgrown a change, so that its writer can stop.
-  void note_growth(std::size_t bytes);
   // Makes the commit fail with `denied` if a row is forbidden for the caller whom this replica serves.
   // `write_check` must outlive the transaction.
   void submit_to(const rules::WriteCheck& write_check);
@@ -165,6 +165,10 @@ class SYNCLINE_EXPORT Transaction {
   class LiftedScreen;
 
   void end();
+  // Turns the limits of a change off, for writes that were decided elsewhere.
+  void lift_limits();
+  void add_growth(std::size_t bytes);
+  void check_growth();
   void screen_write(std::string_view leaf);
   void finish_screen();
   void scan_as_it_is(

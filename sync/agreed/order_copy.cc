@@ -93,6 +93,7 @@ Result<void> Council::found_copy(std::string_view name, const Decision& copy, st
   (*keyspace)->end_merge(skipped, {}, false);
   for (auto row = copy.rows.begin();;) {
     Transaction open = engine_.begin_as(**keyspace, order, clock_.next_present(now.wall));
+    open.lift_limits();
     for (std::size_t rows = 0, bytes = 0;
          row != copy.rows.end() && rows < change_rows_max && bytes < change_bytes_max; ++row, ++rows) {
       open.put(open.open(with_owner(row->leaf, copy.maker, order)), row->stamp, row->payload);

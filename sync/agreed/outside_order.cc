@@ -68,6 +68,7 @@ Result<void> Council::apply_outside(std::string_view name, std::string_view byte
                                                 before ? before->decided + 1 : 0, name));
   clock_.observe(decision->hlc, now.wall);
   Transaction open = engine_.begin_as(*engine_.find_keyspace(name), before->order, decision->hlc);
+  open.lift_limits();
   write_rows(open, *decision);
   open.put(open.open(decided_leaf()), 0, count_bytes(before->decided + 1));
   if (open.failed()) return tl::unexpected(*open.scratch_->error);

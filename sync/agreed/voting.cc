@@ -215,6 +215,7 @@ void Council::write_rows(Transaction& open, const Decision& decision) {
 bool Council::apply(const Order& order, const Decision& decision, const ActorId& self, Time now) {
   clock_.observe(decision.hlc, now.wall);
   Transaction open = engine_.begin_as(*order.keyspace, order.keyspace->actors()[order.common], decision.hlc);
+  open.lift_limits();
   write_rows(open, decision);
   std::map<ActorId, Settled> settled;
   for (const RequestId& id : decision.requests)

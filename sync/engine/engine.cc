@@ -10,6 +10,7 @@
 #include "sync/names/names.h"
 #include "sync/pass/sliced_merge.h"
 #include "sync/state/live_views.h"
+#include "sync/transaction/change_limits.h"
 
 namespace syncline {
 
@@ -21,6 +22,8 @@ Engine::Impl::Impl(const EngineOptions& chosen, LeafSource* source_) : EnginePar
   work.passes = {source != nullptr ? source->staging() : nullptr,
                  std::min(wanted, options.staged_bytes_max / 2)};
   work.indexes.keep_older(options.index_memory_bytes);
+  scratch.options = &options;
+  scratch.growth_unchecked = growth_within_limits(options);
   scratch.leaf_limits = {options.key_bytes_max, options.value_bytes_max, options.path_depth_max,
                          options.change_bytes_max};
 }

@@ -11,6 +11,7 @@
 #include "sync/rules/own_change.h"
 #include "sync/seed.h"
 #include "sync/state/key_head.h"
+#include "sync/transaction/change_limits.h"
 #include "sync/transaction/edit_recorder.h"
 
 namespace syncline {
@@ -31,31 +32,11 @@ namespace {
 
 using Op = TransactionScratch::Op;
 
-tl::unexpected<Error> too_large(const Op& op, std::string_view why) {
-  return tl::unexpected<Error>(
-      refused_write(Errc::too_large, op.leaf, op.write == TransactionScratch::Write::put, op.payload, why));
-}
-
 // Returns the error for a transaction that isn't the engine's open one.
 [[gnu::noinline, gnu::cold]] Result<Version> refuse_stray(const TransactionScratch* scratch) {
   if (scratch != nullptr && scratch->error) return tl::unexpected(*scratch->error);
   return failure(Errc::invalid_argument,
                  "the transaction has ended, or belongs to another engine: begin a new one");
-}
-
-Result<void> check_leaf(const Op& op, std::size_t payload_bytes, const EngineOptions& options) {
-  if (op.leaf.size() > options.key_bytes_max)
-    return too_large(op, fmt::format("a key of {} bytes; at most {}", op.leaf.size(), options.key_bytes_max));
-  if (payload_bytes > options.value_bytes_max)
-    return too_large(op,
-                     fmt::format("a value of {} bytes; at most {}", payload_bytes, options.value_bytes_max));
-  if (options.path_depth_max < leaf_depth_max - 1) {
-    const auto object = object_leaf(op.leaf);
-    if (object && object->depth > options.path_depth_max + 1)
-      return too_large(
-          op, fmt::format("a path of {} maps; at most {}", object->depth - 1, options.path_depth_max));
-  }
-  return {};
 }
 
 // Puts the operations that replace or remove a whole leaf into `scratch.order`, sorted by their leaves.
@@ -222,27 +203,8 @@ bool is_small(const RowView& row, const EngineOptions& options) {
 }  // namespace
 
 Result<void> Engine::check_limits(bool is_writer) const {
-  const TransactionScratch& scratch = impl_->scratch;
-  const EngineOptions& options = impl_->options;
-  if (scratch.error) return tl::unexpected(*scratch.error);
-  const std::size_t row_bytes = is_writer ? 16 : 0;
-  std::size_t rows = 0;
-  std::size_t bytes = 0;
-  for (const Op& op : scratch.ops) {
-    if (op.write == TransactionScratch::Write::none) continue;
-    const std::size_t payload = op.write == TransactionScratch::Write::put ? op.payload.size() : 0;
-    const RunEdits::Cost cost = op.write == TransactionScratch::Write::edit
-                                    ? scratch.edits.cost(op.edit)
-                                    : RunEdits::Cost{1, payload, payload};
-    if (auto checked = check_leaf(op, cost.largest_payload, options); !checked) return checked;
-    bytes += cost.rows * (row_bytes + op.leaf.size()) + cost.bytes;
-    rows += cost.rows;
-    if (rows > options.change_rows_max)
-      return too_large(op, fmt::format("a change of more than {} rows", options.change_rows_max));
-    if (bytes > options.change_bytes_max)
-      return too_large(op, fmt::format("a change of more than {} bytes", options.change_bytes_max));
-  }
-  return {};
+  if (impl_->scratch.error) return tl::unexpected(*impl_->scratch.error);
+  return check_change_limits(impl_->scratch, is_writer);
 }
 
 [[gnu::noinline]] bool Engine::Impl::obeys_rules(const OpenKeyspace& keyspace, const Transaction& open,

@@ -19,6 +19,13 @@ class Arena {
     at_ = copy_bytes(at_, text);
     return {at_ - text.size(), text.size()};
   }
+  // Like copy(), but leaves room for the text to grow to `capacity`.
+  std::string_view copy(std::string_view text, std::size_t capacity) {
+    if (capacity > static_cast<std::size_t>(end_ - at_)) add_block(capacity);
+    const std::string_view copied = copy(text);
+    at_ += capacity - text.size();
+    return copied;
+  }
   // Frees everything but keeps the first block for later.
   void clear() {
     if (!further_.empty()) further_.clear();

@@ -16,6 +16,7 @@
 #include "sync/state/live_views.h"
 #include "sync/state/open_indexes.h"
 #include "sync/state/step_back.h"
+#include "sync/transaction/change_limits.h"
 #include "sync/transaction/removals.h"
 #include "sync/transaction/transaction_scratch.h"
 
@@ -24,6 +25,10 @@ namespace {
 
 using Op = TransactionScratch::Op;
 using Write = TransactionScratch::Write;
+
+bool is_exceeded(const TransactionScratch& scratch) {
+  return scratch.size == TransactionScratch::Size::exceeded;
+}
 
 // Up to this many leaves, comparing each is faster than hashing.
 constexpr std::size_t unindexed_max = 8;
@@ -281,12 +286,39 @@ void Transaction::scan_shown(
   }
 }
 
+// ---- the limits ----
+
+void Transaction::lift_limits() { scratch_->size = TransactionScratch::Size::unlimited; }
+
+// It may add to `ops`, so call it last.
+inline void Transaction::add_growth(std::size_t bytes) {
+  if ((scratch_->growth += bytes) > scratch_->growth_unchecked) check_growth();
+}
+
+[[gnu::noinline]] void Transaction::check_growth() {
+  constexpr std::uint64_t checks_per_change = 8;
+  TransactionScratch& scratch = *scratch_;
+  const std::uint64_t step =
+      std::max<std::uint64_t>(scratch.growth_unchecked / checks_per_change, scratch.ops.size());
+  if (scratch.size != TransactionScratch::Size::limited || scratch.growth - scratch.growth_checked < step)
+    return;
+  scratch.growth_checked = scratch.growth;
+  const bool is_writer = scratch.reads || keyspace_->deliveries.access() < Access::carry;
+  const Result<void> checked = check_growing_change(scratch, is_writer);
+  if (checked) return;
+  fail(checked.error());
+  scratch.size = TransactionScratch::Size::exceeded;
+  scratch.ops.emplace_back(std::string_view());
+}
+
 // ---- writing ----
 
 [[gnu::flatten]] Transaction::Slot Transaction::open(std::string_view leaf) {
   ++scratch_->writes;
-  if (scratch_->screen) screen_write(leaf);
+  if (scratch_->screen && !is_exceeded(*scratch_)) screen_write(leaf);
   const auto& ops = scratch_->ops;
+  if (!ops.empty()) add_growth(leaf.size());
+  if (is_exceeded(*scratch_)) return {static_cast<std::uint32_t>(ops.size() - 1)};
   if (scratch_->vacant.contains(leaf)) return {open_vacant(*scratch_, leaf)};
   if (ops.empty()) return add_op(scratch_->arena.copy(leaf));
   return equal_bytes(ops.back().leaf, leaf) ? Slot{static_cast<std::uint32_t>(ops.size() - 1)}
@@ -331,6 +363,7 @@ Transaction::Slot Transaction::add_op(std::string_view leaf) {
 }
 
 void Transaction::put(Slot slot, std::uint64_t stamp, std::string_view bytes) {
+  if (is_exceeded(*scratch_)) return;
   ++scratch_->writes;
   Op& op = scratch_->ops[slot.index];
   if (op.write == Write::edit)
@@ -338,23 +371,35 @@ void Transaction::put(Slot slot, std::uint64_t stamp, std::string_view bytes) {
   if (!scratch_->empty_ranges.empty()) scratch_->empty_ranges.remove(op.leaf);
   op.write = Write::put;
   op.keeps = false;
+  op.was_written = true;
   op.stamp = stamp;
   if (bytes.size() <= op.payload_capacity) {
     // It points into our arena.
     char* const at = const_cast<char*>(op.payload.data());
     if (!bytes.empty()) std::memmove(at, bytes.data(), bytes.size());
     op.payload = {at, bytes.size()};
+  } else if (bytes.size() > scratch_->leaf_limits.change_bytes_max &&
+             scratch_->size == TransactionScratch::Size::limited) {
+    op.payload = bytes;  // Only for the check, which refuses it without a copy.
+    scratch_->growth_checked = 0;
+    add_growth(bytes.size() + scratch_->ops.size());
+    scratch_->ops[slot.index].payload = {};
+    return;
   } else {
-    op.payload = scratch_->arena.copy(bytes);
-    op.payload_capacity = static_cast<std::uint32_t>(bytes.size());
+    // A payload that keeps growing would otherwise leave a copy of each size in the arena.
+    const std::size_t capacity = std::max(bytes.size(), 2 * std::size_t{op.payload_capacity});
+    op.payload = scratch_->arena.copy(bytes, capacity);
+    op.payload_capacity = static_cast<std::uint32_t>(capacity);
   }
+  add_growth(row_bytes_of_writer + bytes.size());
 }
 
 void Transaction::put_beside(Slot slot, std::uint64_t stamp, std::string_view bytes,
                              std::span<const Dot> kept) {
   put(slot, stamp, bytes);
   Op& op = scratch_->ops[slot.index];
-  if (op.write != Write::put || scratch_->reads) return;  // An agreed row replaces all.
+  if (op.write != Write::put || scratch_->reads || is_exceeded(*scratch_))
+    return;  // An agreed row replaces all.
   op.keeps = true;
   op.edit = static_cast<std::uint32_t>(scratch_->kept.size());
   std::vector<IndexedLive>& stay = scratch_->kept.emplace_back();
@@ -365,6 +410,7 @@ void Transaction::put_beside(Slot slot, std::uint64_t stamp, std::string_view by
 }
 
 bool Transaction::remove(Slot slot) {
+  if (is_exceeded(*scratch_)) return false;
   ++scratch_->writes;
   scratch_->has_looked = true;
   Op& op = scratch_->ops[slot.index];
@@ -372,33 +418,13 @@ bool Transaction::remove(Slot slot) {
   if (op.write == Write::edit) {
     const std::string value = scratch_->edits.value(op.edit, op.known.value);
     remove_runs(slot, value);
+    add_growth(row_bytes_of_writer);
     return !value.empty();
   }
   const bool was_there = op.write == Write::put || (op.write == Write::none && !op.known.value.empty());
   op.write = op.known.value.empty() ? Write::none : Write::remove;
+  if (was_there) op.was_written = true, add_growth(row_bytes_of_writer);
   return was_there;
-}
-
-// Writes that later ones undid are no part of the change, but their leaves and payloads still take memory.
-void Transaction::note_growth(std::size_t bytes) {
-  constexpr std::uint64_t checks_per_change = 8, changes_in_memory = 8;
-  const std::uint64_t limit = scratch_->leaf_limits.change_bytes_max, step = limit / checks_per_change + 1;
-  const std::uint64_t before = std::exchange(scratch_->growth, scratch_->growth + bytes);
-  if (scratch_->growth <= limit || before / step == scratch_->growth / step || failed()) return;
-  std::uint64_t size = 0, memory = 0;
-  for (const Op& op : scratch_->ops) {
-    const RunEdits::Cost cost = op.write == Write::edit ? scratch_->edits.cost(op.edit)
-                                : op.write == Write::put
-                                    ? RunEdits::Cost{1, op.payload.size()}
-                                    : RunEdits::Cost{op.write == Write::remove ? 1U : 0U};
-    size += cost.rows * op.leaf.size() + cost.bytes;
-    memory += sizeof op + op.leaf.size() + op.payload_capacity;
-  }
-  const bool is_wasteful =
-      memory / changes_in_memory > std::max<std::uint64_t>(limit, EngineOptions().change_bytes_max);
-  if (size > limit || is_wasteful)
-    fail(refused_write(Errc::too_large, scratch_->ops.back().leaf, true, {},
-                       "a change of more than " + std::to_string(limit) + " bytes"));
 }
 
 void Transaction::remove_only_of(const ActorPrefix& writers) { scratch_->removes_of = writers; }
@@ -431,13 +457,15 @@ void Transaction::regardless_of_state(absl::FunctionRef<void()> work) {
   return false;
 }
 
-// Returns false, and fails the transaction, if the leaf can't be edited.
+// Returns false if the leaf can't be edited. The transaction has failed then.
 inline bool Transaction::begin_edit(Slot slot, bool is_valid) {
+  if (is_exceeded(*scratch_)) return false;
   ++scratch_->writes;
   Op& op = scratch_->ops[slot.index];
   if (scratch_->reads || !is_valid || op.write == Write::put) return refuse_edit();
   if (op.write == Write::edit) return true;
   op.edit = scratch_->edits.begin(slot.index);
+  op.was_written = true;
   if (std::exchange(op.write, Write::edit) == Write::remove) remove_runs(slot, op.known.value);
   return true;
 }
@@ -449,10 +477,12 @@ inline bool Transaction::begin_edit(Slot slot, bool is_valid) {
 }
 
 [[gnu::flatten]] void Transaction::append(Slot slot, const PayloadView& payloads, std::uint64_t count) {
+  if (is_exceeded(*scratch_)) next_counter_ += count;  // The caller's index has these dots.
   if (!begin_edit(slot, is_run(payloads, count))) return;
   if (!scratch_->empty_ranges.empty()) scratch_->empty_ranges.remove(scratch_->ops[slot.index].leaf);
   scratch_->edits.append(scratch_->ops[slot.index].edit, {keyspace_->self(), next_counter_}, payloads, count);
   next_counter_ += count;
+  add_growth(row_bytes_of_writer + payloads.bytes.size());
 }
 
 void Transaction::remove(Slot slot, const Dot& first, std::uint64_t count) {
@@ -462,6 +492,7 @@ void Transaction::remove(Slot slot, const Dot& first, std::uint64_t count) {
   const std::uint64_t end = is_own ? next_counter() : keyspace_->version()[range.actor] + 1;
   if (!begin_edit(slot, are_counters(first.counter, count) && range.end() <= end)) return;
   scratch_->edits.remove(scratch_->ops[slot.index].edit, range);
+  add_growth(row_bytes_of_writer);
 }
 
 sequence::Index& Transaction::index(std::string_view object) {
@@ -560,6 +591,7 @@ void Transaction::scan_from(
 void Transaction::scan_as_it_is(
     std::string_view prefix, std::string_view from,
     absl::FunctionRef<bool(std::string_view, std::span<const LiveDotView>)> visit) const {
+  if (is_exceeded(*scratch_)) return;
   if (scratch_->screen) return scan_shown(prefix, from, visit);
   const auto stored = [&](std::string_view leaf, std::string_view value) {
     return with_views(value, keyspace_->actors(),

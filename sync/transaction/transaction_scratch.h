@@ -26,6 +26,7 @@
 namespace syncline {
 
 class JudgedKeyspaces;
+struct EngineOptions;
 
 // An operation of a transaction that writes. Operations are sorted by their leaves.
 struct OrderedOp {
@@ -37,6 +38,12 @@ struct OrderedOp {
 
 struct TransactionScratch {
   enum class Write : std::uint8_t { none, put, remove, edit };
+
+  enum class Size : std::uint8_t {
+    limited,
+    unlimited,  // See Transaction::lift_limits().
+    exceeded,   // The transaction has failed as `too_large`. The last of `ops` stands for each further leaf.
+  };
 
   // An open leaf, and what it held when it was opened.
   struct Op {
@@ -50,6 +57,7 @@ struct TransactionScratch {
     std::uint32_t edit = 0;  // With Write::edit, its number in `edits`.
     Write write = Write::none;
     bool keeps = false;  // With Write::put, the dots in `kept[edit]` stay.
+    bool was_written = false;
   };
 
   // An object that may not have existed before the transaction.
@@ -79,7 +87,11 @@ struct TransactionScratch {
   LeafLimits leaf_limits;                   // The engine sets them once.
   const JudgedKeyspaces* judged = nullptr;  // The engine sets it once.
   std::uint64_t writes = 0;                 // Grows with each call that opens or writes a leaf.
-  std::uint64_t growth = 0;                 // The sum of Transaction::note_growth().
+  const EngineOptions* options = nullptr;   // The engine sets it once.
+  std::uint64_t growth_unchecked = 0;       // The engine sets it once, to growth_within_limits().
+  std::uint64_t growth = 0;                 // The size of all writes, also of those that later ones replaced.
+  std::uint64_t growth_checked = 0;         // Its value at the last check of the limits.
+  Size size = Size::limited;
   std::uint32_t record_begin = 0;           // The first of `ops` that writes the edit record, or 0.
   bool is_unrecorded = false;               // Set by Transaction::make_no_edit_record().
   // Set by Transaction::allow_several_types(). The paths of the keys are in the arena.
@@ -115,7 +127,8 @@ struct TransactionScratch {
     removes_of.reset();
     write_check = nullptr;
     screen.reset();
-    growth = 0;
+    growth = growth_checked = 0;
+    size = Size::limited;
     record_begin = 0;
     mixed_keys.clear();
     open = has_looked = is_unrecorded = mixes_all_keys = false;

@@ -10,6 +10,7 @@ syncline_test(continuation_test SOURCES continuation_test.cc LINKS syncline::sto
 syncline_test(keyspace_test
   SOURCES
     catalogue_test.cc
+    growing_change_test.cc
     guide_test.cc
     harness.h
     json_test.cc
