@@ -197,6 +197,13 @@ struct Finding {
     // In an app, open the keyspaces, or set the option `hold`. See
     // docs/operate/groups.md#keyspaces-without-a-hub.
     keyspace_unheld,
+    // Error: This replica has reached its limit of keyspaces, so it lacks some that its peers offer and that
+    // it
+    // should hold. A new replica doesn't become ready.
+    // Remedy: Drop keyspaces that are no longer needed, or split them among groups of hubs. In an app, you
+    // can
+    // also raise the option `hold_max`. See docs/limits.md.
+    keyspaces_declined,
     // ---- voters and grants ----
     // Warning or error: Voters of an agreed keyspace are away. If no majority is left, this is an error, and
     // no change can be decided.

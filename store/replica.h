@@ -122,7 +122,8 @@ struct ReplicaOptions {
   // keyspaces under them, and for the others that it has open. See docs/operate/groups.md.
   std::vector<std::string> hold{};
   // When the replica has so many keyspaces, it opens no more for `hold`, so that a peer can't fill it with
-  // invented names. EngineMetrics::offers_declined counts those left out. Links aren't in sync then.
+  // invented names. Those that only the app has opened, and hasn't written, don't count. Beyond the limit,
+  // links aren't in sync, a new replica isn't ready, and there is the finding `keyspaces_declined`.
   std::size_t hold_max = 131'072;
   // How many leaves per second to check for data that can be garbage-collected (Keyspace::collect()). This
   // happens while there is a link. With zero, only your own calls collect.

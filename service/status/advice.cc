@@ -392,6 +392,8 @@ std::string advice_with_placeholders(const Finding& finding, bool is_device) {
                  : "Start a hub of the group that replicates these names, or add a prefix of them to "
                    "--keyspaces on two hubs. A browser gets only the keyspaces of the hub whose URL it "
                    "opens.";
+    case keyspaces_declined:
+      return "Drop keyspaces that are no longer needed, or split them among groups of hubs with --keyspaces.";
     case voters_missing:
     case voters_silent:
       return advice_for_missing_voters(finding, is_device);

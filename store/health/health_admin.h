@@ -9,6 +9,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -76,6 +77,7 @@ struct HealthFacts {
   std::vector<std::shared_ptr<FindingSource>> sources{};
   std::map<std::string, std::size_t> crowded{};  // See ReplicaHealth::crowded_keyspaces().
   std::vector<std::string> withheld{};           // See ScrubbedFile::withheld().
+  std::set<std::string> declined{};              // See SessionInternals::declined().
 };
 
 // What a backup or an export of a replica is worth.

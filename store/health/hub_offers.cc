@@ -66,6 +66,8 @@ std::optional<Offer> HubOffers::load_from(Hub& hub) {
   const PointTerms terms{.counts = std::not_fn(has_votes), .only_receives = true};
   hub.has_arrived = hub.has_arrived || !hub.shortfall(terms);
   if (hub.has_arrived) return std::nullopt;
+  // Another hub may lack what this replica has no room for, so this one must not be passed over.
+  if (SessionInternals::has_declined(hub.session())) return Offer::coming;
   return progress_.stalls_receiving(hub.session()) ? Offer::stalled : Offer::coming;
 }
 

@@ -23,7 +23,7 @@ enum class Offer : std::uint8_t {
   foreign,   // It belongs to another group. The keyspaces that both have opened have arrived.
   fellow,    // It is new itself.
   stalled,   // Its data doesn't arrive.
-  coming,    // Its data is on its way.
+  coming,    // Its data is on its way, or this replica has no room for some of its keyspaces.
   unproven,  // It runs 0.5 and is empty. Such a hub doesn't say whether it is new.
   opened,    // It has only the keyspaces that its app has opened, and this hub holds prefixes.
   part,      // It lacks a prefix that this replica holds, or a keyspace that it has opened.

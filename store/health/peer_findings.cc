@@ -14,6 +14,10 @@
 namespace syncline {
 namespace {
 
+constexpr const char* room_for_keyspaces =
+    "Drop keyspaces that are no longer needed, or split them among groups of hubs. An app can also raise "
+    "that limit.";
+
 constexpr std::size_t unheld_named_max = 10;
 
 std::string remedy_for_obstacle(std::string_view keyspace, Obstacle obstacle) {
@@ -135,6 +139,9 @@ void Diagnosis::check_joining() {
              : "Give this hub keys that the other nodes accept.") +
             way_out)
         .cause = link.fault;
+  } else if (facts_.is_joining && !facts_.declined.empty()) {
+    add(Code::joining, Level::warning, {}, lack + ", because it has reached its limit of keyspaces",
+        room_for_keyspaces);
   } else if (facts_.joining == awaits_operator) {
     add(Code::joining, Level::warning, {}, lack + ", and never begins a cluster by itself", wait + way_out);
   } else if (facts_.joining == loading && !facts_.hubs.empty()) {
@@ -305,6 +312,16 @@ void Diagnosis::check_groups() {
           fmt::format("This hub has no copy of any keyspace of its peers, such as \"{}\"", *first),
           "Open the keyspaces that it shall keep, or open the replica with the option hold.")
           .keyspace = *first;
+  }
+  if (!facts_.declined.empty()) {
+    const auto shown =
+        std::ranges::find_if(facts_.declined, [this](const auto& name) { return shows(name); });
+    const std::string first = shown == facts_.declined.end() ? "" : *shown;
+    add(Code::keyspaces_declined, Level::error, {},
+        fmt::format("This replica has reached its limit of keyspaces, so it lacks {} that its peers have{}",
+                    facts_.declined.size(), first.empty() ? "" : fmt::format(", such as \"{}\"", first)),
+        room_for_keyspaces)
+        .keyspace = first;
   }
   if (unheld_.empty()) return;
   const std::span named = std::span(unheld_).first(std::min(unheld_.size(), unheld_named_max));

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "sync/names/names.h"
+
 namespace syncline {
 
 OpenKeyspace::OpenKeyspace(std::string its_name, const EngineOptions& options, LeafSource* source,
@@ -11,6 +13,16 @@ OpenKeyspace::OpenKeyspace(std::string its_name, const EngineOptions& options, L
       deliveries(*this, writers, options.has_one_hub),
       changes(*this, writers, prints.kept(), deliveries, delivery, held, options.early_bytes_max,
               work.changes_waiting) {}
+
+bool OpenKeyspace::is_unused() const {
+  return !was_used_ && LocalVersion().includes(version()) && !name().starts_with("syncline.") &&
+         !has_votes(name()) && !is_agreed(name());
+}
+
+void OpenKeyspace::note_use() {
+  if (is_unused()) note_change();
+  was_used_ = true;
+}
 
 void OpenKeyspace::end_sessions() {
   own_work.close_all_links();

@@ -23,6 +23,10 @@ struct OpenKeyspace final : KeyspaceState {
   // Returns what an own change depends on if it is made now.
   std::vector<IndexedDot> dependencies() const { return dependencies_of(self()); }
   void end_sessions();
+  // Returns whether only the app has opened the keyspace, and has at most read it. It is no data then.
+  bool is_unused() const;
+  // Ends is_unused() without a change, because peers must share the keyspace.
+  void note_use();
 
   // Continues from what a store has, and takes the log out of `head`. Fails as `damaged` if this can't be the
   // sum of an engine's records.
@@ -59,6 +63,7 @@ struct OpenKeyspace final : KeyspaceState {
   // What the rules of this revision demand here.
   mutable std::shared_ptr<const rules::WriteCheck> write_check_;
   mutable std::uint64_t rules_revision_ = 0;
+  bool was_used_ = false;
 };
 
 }  // namespace syncline

@@ -1,25 +1,36 @@
 #include "sync/parts/admission.h"
 
+#include <algorithm>
+#include <utility>
+
 namespace syncline {
 
-bool Admission::takes_offer(std::string_view name, const AccessRules& peer, Time now, bool& lacks_room) {
-  if (name == members_keyspace || name == hubs_keyspace) return true;
-  if (is_local_keyspace(name)) return false;
-  if (!holding_.covers(name)) return false;
-  if (!holding_.has_room(keyspaces_.size())) {
+// Reads of unknown names must not keep real keyspaces out.
+bool Admission::has_room() {
+  const std::size_t all = keyspaces_.size();
+  if (all >= options_.keyspaces_max) return false;
+  const auto fits = [&] { return holding_.has_room(all - std::min(all, unused_)); };
+  if (fits() || std::exchange(counted_of_, all) == all) return fits();
+  unused_ = static_cast<std::size_t>(
+      std::ranges::count_if(keyspaces_.all(), [](const auto& each) { return each->is_unused(); }));
+  return fits();
+}
+
+Admission::Offer Admission::judge_offer(std::string_view name, const AccessRules& peer, Time now) {
+  if (name == members_keyspace || name == hubs_keyspace) return Offer::taken;
+  if (is_local_keyspace(name) || !holding_.covers(name)) return Offer::unheld;
+  if (!has_room()) {
     ++reports_.metrics().offers_declined;
-    lacks_room = true;
-    return false;
+    return Offer::declined;
   }
-  if (!peer.is_limited()) return true;
+  if (!peer.is_limited()) return Offer::taken;
   const auto answer = quotas_.add_keyspace(peer.writer(), options_.begun_by_name, now.monotonic);
-  if (answer == NameQuotas::Answer::allowed) return true;
+  if (answer == NameQuotas::Answer::allowed) return Offer::taken;
   ++reports_.metrics().keyspaces_delayed;
-  lacks_room = true;
   if (answer == NameQuotas::Answer::refused)
     reports_.events().add(
         Notice{Notice::Kind::name_limited, std::string(name), "it created too many keyspaces"});
-  return false;
+  return Offer::delayed;
 }
 
 bool Admission::may_begin(const OpenKeyspace& keyspace, const ActorId& actor, Time now) {

@@ -12,6 +12,13 @@ namespace syncline {
 
 class Admission {
  public:
+  enum class Offer : std::uint8_t {
+    taken,
+    unheld,
+    declined,  // The replica has too many keyspaces.
+    delayed,   // The peer's name has created too many.
+  };
+
   Admission(const EngineOptions& options, const KeyspaceTable& keyspaces, EngineReports& reports)
       : options_(options), keyspaces_(keyspaces), reports_(reports) {}
 
@@ -28,9 +35,10 @@ class Admission {
                                Time now) {
     return quotas_.add_actor(name, keyspace, count, options_.begun_by_name, now.monotonic);
   }
-  // Returns whether to open a keyspace that a peer with these rules lists and this replica doesn't have. Sets
-  // `lacks_room` if only a limit forbids it.
-  bool takes_offer(std::string_view name, const AccessRules& peer, Time now, bool& lacks_room);
+  // Says whether to open a keyspace that a peer with these rules lists and this replica doesn't have.
+  Offer judge_offer(std::string_view name, const AccessRules& peer, Time now);
+  // Returns whether the replica may open another keyspace for an offer.
+  bool has_room();
   // Returns whether to drop the changes that peers send, and to ask them for none.
   bool takes_nothing(const OpenKeyspace& keyspace) const {
     return is_read_only_ || holding_.is_leaving(keyspace.name()) || holding_.is_paused(keyspace.name());
@@ -47,6 +55,8 @@ class Admission {
   HeldKeyspaces holding_;
   NameQuotas quotas_;
   std::set<ActorId> abandoned_;
+  std::size_t unused_ = 0;      // How many keyspaces were unused...
+  std::size_t counted_of_ = 0;  // ...when there were so many in all.
   bool is_read_only_ = false;
 };
 

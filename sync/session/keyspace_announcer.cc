@@ -235,9 +235,13 @@ bool KeyspaceAnnouncer::take_offer(const std::string& name, Time now) {
   if (known_grants_.refusal(engine_, name)) return true;
   // Any user can give a role, so that alone must not make a device download anything.
   if (const auto grant = known_grants_.entry(name); grant && grant->is_shared) return false;
-  if (!link_.admission.takes_offer(name, link_.peer.rules(), now, lacks_offer_)) return false;
+  const Admission::Offer offer = link_.admission.judge_offer(name, link_.peer.rules(), now);
+  has_declined_ = has_declined_ || offer == Admission::Offer::declined;
+  has_delayed_ = has_delayed_ || offer == Admission::Offer::delayed;
+  if (offer != Admission::Offer::taken) return false;
   const auto opened = engine_.open_keyspace(name);
   if (!opened) return false;
+  link_.keyspaces.of(**opened).note_use();
   if (link_.peer.rules().is_limited()) (*opened)->actors().intern(creator_mark(link_.peer.rules().writer()));
   link_.reports.note_news();
   return true;
@@ -268,7 +272,35 @@ void KeyspaceAnnouncer::explain(const std::string& name, Time now) {
   }
 }
 
+bool KeyspaceAnnouncer::is_declined(const std::string& offer) const {
+  if (link_.keyspaces.find(offer) != nullptr || is_local_keyspace(offer) ||
+      !link_.admission.holding().covers(offer))
+    return false;
+  const auto grant = known_grants_.entry(offer);
+  return link_.peer.rules().of(offer) >= Access::write && !known_grants_.refusal(engine_, offer) &&
+         !(grant && grant->is_shared);
+}
+
+std::set<std::string> KeyspaceAnnouncer::declined() const {
+  std::set<std::string> names;
+  for (const auto& [name, offer] : shared_.lists().offers())
+    if (is_declined(name)) names.insert(names.end(), name);
+  return names;
+}
+
+// A drop may have made room, or the peer may have withdrawn its offers.
+void KeyspaceAnnouncer::review_declined(Time now) {
+  if (!link_.admission.has_room()) {
+    has_declined_ = std::ranges::any_of(shared_.lists().offers(),
+                                        [this](const auto& each) { return is_declined(each.first); });
+    return;
+  }
+  has_declined_ = false;
+  for (const std::string& name : declined()) take_offer(name, now);
+}
+
 void KeyspaceAnnouncer::handle_timeout(Time now) {
+  if (has_declined_) review_declined(now);
   while (!unopened_.empty() && unopened_.begin()->first <= now.monotonic) {
     const std::string name = std::move(unopened_.begin()->second);
     unopened_.erase(unopened_.begin());

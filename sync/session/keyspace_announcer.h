@@ -67,7 +67,7 @@ class KeyspaceAnnouncer {
   // ---- the peer's list ----
   // Fails if the list is too long, has an impossible or a repeated name, or lacks one that is withdrawn.
   Result<void> handle(const Keyspaces& keyspaces, Time now);
-  // Looks again at the keyspaces of a device that this replica didn't open.
+  // Looks again at the offers that this replica didn't open.
   void handle_timeout(Time now);
   std::chrono::milliseconds due() const {
     return unopened_.empty() ? Agenda::never : unopened_.begin()->first;
@@ -75,7 +75,10 @@ class KeyspaceAnnouncer {
   // Returns how many of these messages have arrived.
   std::uint64_t lists_heard() const { return lists_heard_; }
   // Returns whether there was no room for a keyspace from the peer's list that should be held.
-  bool lacks_offer() const { return lacks_offer_; }
+  bool lacks_offer() const { return has_delayed_ || has_declined_; }
+  // See SessionInternals.
+  bool has_declined() const { return has_declined_; }
+  std::set<std::string> declined() const;
   // See Session::offered().
   std::vector<std::string> offered() const;
 
@@ -92,6 +95,8 @@ class KeyspaceAnnouncer {
   void add_name(const OpenKeyspace& keyspace, Keyspaces& message) const;
   Result<void> handle_drop(const Keyspaces::Withdrawn& withdrawn);
   Result<void> handle_answer(const Keyspaces& answer);
+  bool is_declined(const std::string& offer) const;
+  void review_declined(Time now);
   bool take_offer(const std::string& name, Time now);
   void explain(const std::string& name, Time now);
 
@@ -112,7 +117,8 @@ class KeyspaceAnnouncer {
   std::vector<std::string> access_questions_;
   std::uint64_t lists_heard_ = 0;
   bool has_sent_list_ = false;
-  bool lacks_offer_ = false;
+  bool has_delayed_ = false;
+  bool has_declined_ = false;
 };
 
 }  // namespace syncline

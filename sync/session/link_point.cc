@@ -136,6 +136,14 @@ bool SessionInternals::hears_of(const Session& session, const std::string& keysp
          (!session.impl_->announcer.scope().chooses() || !session.impl_->link.options.keyspaces.empty());
 }
 
+std::set<std::string> SessionInternals::declined(const Session& session) {
+  return has_declined(session) ? session.impl_->announcer.declined() : std::set<std::string>();
+}
+
+bool SessionInternals::has_declined(const Session& session) {
+  return session.established() && session.impl_->announcer.has_declined();
+}
+
 bool SessionInternals::knows_roles(const Session& session) { return !session.impl_->grants.is_hub_behind(); }
 
 std::uint8_t Session::peer_joining() const { return impl_->link.peer.joining(); }

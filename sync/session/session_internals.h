@@ -3,6 +3,7 @@
 // This header isn't installed, so they may change. Each function in sync/session.h is part of the API.
 #pragma once
 
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -22,6 +23,10 @@ class SYNCLINE_EXPORT SessionInternals {
   static bool syncs(const Session& session, const std::string& keyspace);
   // Like syncs(), and the peer lists such a keyspace even if this replica lacks it.
   static bool hears_of(const Session& session, const std::string& keyspace);
+  // Returns the peer's keyspaces that this replica should hold, but has no room for. O(offers).
+  static std::set<std::string> declined(const Session& session);
+  // Returns whether declined() had any at the last tick, or has got one since.
+  static bool has_declined(const Session& session);
   // Returns false if the peer, a hub, has said that it can't tell the roles of this device's user yet.
   static bool knows_roles(const Session& session);
   // Returns what the peer may do; see limit_peer().

@@ -55,6 +55,20 @@ TEST(Profile, ATimeoutNamesTheSilentHubAndTheCause) {
   EXPECT_THAT(text_of(wait_async(instance.node, 1ms).get()), says_all);
 }
 
+TEST(Profile, AnInstanceWithoutRoomForAllKeyspacesIsNotReadyAndSaysWhy) {
+  ServiceInstance first = start_instance(joining({})).value();
+  ASSERT_TRUE(first.node.bootstrap().value());
+  for (int i = 0; i < 9; ++i)
+    ASSERT_TRUE(
+        first.replica.keyspace(std::to_string(i)).update([](Update& tx) { tx.counter("use").add(1); }));
+  ProfileOptions options = instance_options(joining({first.node.address()}));
+  options.replica.hold_max = 6;
+  ServiceInstance small = start_instance_with(std::move(options)).value();
+  const auto says_why = AllOf(StartsWith("timeout"), HasSubstr("has reached its limit of keyspaces"));
+  EXPECT_TRUE(
+      eventually([&] { return testing::Value(text_of(small.node.wait_until_ready(0ms)), says_why); }));
+}
+
 TEST(Profile, AStopEndsTheWaitAndTheNodesThreadCannotBlock) {
   ServiceInstance instance = start_instance(joining({})).value();
   std::promise<Result<void>> on_loop;

@@ -252,7 +252,7 @@ TEST_F(Refused, BeyondTheQuotaOfWriters) {
 
 TEST_F(Refused, UntilTheHubHasRoomForAnotherKeyspace) {
   start_hub({.hold = {""}, .hold_max = 1});
-  hub->keyspace("old");
+  must(hub->keyspace("old").update([](Update& tx) { tx.counter("n").add(1); }));
   put(*device, "sold");
   connect();
   EXPECT_EQ(device_says(), "refused 1 quota");

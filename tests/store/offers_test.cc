@@ -138,6 +138,28 @@ TEST_F(Offers, AreHeldUpToALimit_R_RES_1) {
   EXPECT_EQ(bob.metrics().offers_declined, 1U);
 }
 
+TEST_F(Offers, BeyondTheLimitAreAFindingUntilThereIsRoom) {
+  Replica bob = open_replica(clock, 2, {.hold = {""}, .hold_max = 2});
+  Wire wire(clock, ada, bob);
+  EXPECT_FALSE(wire.sync(3s));
+  const std::vector<Finding> findings = bob.findings();
+  ASSERT_EQ(findings.size(), 1U);
+  EXPECT_EQ(findings.front().code, Finding::Code::keyspaces_declined);
+  EXPECT_EQ(findings.front().keyspace, "note");
+
+  ASSERT_TRUE(bob.drop_keyspace("doc/1"));
+  ASSERT_TRUE(wire.sync());
+  EXPECT_THAT(bob.keyspaces(), ElementsAre("doc/2", "note"));
+  EXPECT_THAT(bob.findings(), IsEmpty());
+}
+
+TEST_F(Offers, AreNotKeptOutByKeyspacesThatWereOnlyRead) {
+  Replica bob = open_replica(clock, 2, {.hold = {""}, .hold_max = 3});
+  for (const char* name : {"typo/1", "typo/2", "typo/3"}) must(bob.keyspace(name).to_json());
+  ASSERT_TRUE(Wire(clock, ada, bob).sync());
+  EXPECT_THAT(bob.offered(), IsEmpty());
+}
+
 // The limit on all keyspaces of a replica may be reached first.
 TEST_F(Offers, AreHeldUpToTheLimitOnAllKeyspaces_R_RES_1) {
   Replica bob = open_replica(clock, 2, {.engine = {.keyspaces_max = 2}, .hold = {""}});

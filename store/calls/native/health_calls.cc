@@ -19,6 +19,7 @@
 #include "sync/names/names.h"
 #include "sync/names/seed_id.h"
 #include "sync/session/health_exchange.h"
+#include "sync/session/session_internals.h"
 
 namespace syncline {
 namespace {
@@ -393,6 +394,8 @@ HealthFacts HealthAdmin::facts() const {
   facts.crowded = health.crowded_keyspaces();
   facts.staleness = health.staleness();
   add_linked_hubs(turn->links, turn->node, facts);
+  for (const auto& link : turn->links.all())
+    if (link->session) facts.declined.merge(SessionInternals::declined(*link->session));
   const std::vector<std::weak_ptr<FindingSource>> sources = health.sources();
   const bool has_exchange = turn->files.exchange() != nullptr;
   // With a FileHost, the host keeps the files.
