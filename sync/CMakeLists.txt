@@ -251,6 +251,8 @@ syncline_library(sync
     parts/own_actors.h
     parts/refused_changes.cc
     parts/refused_changes.h
+    parts/removed_keys.cc
+    parts/removed_keys.h
     parts/spare_ids.cc
     parts/spare_ids.h
     pass/actor_ids.h

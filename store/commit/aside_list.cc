@@ -2,13 +2,19 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 
 #include "fmt/core.h"
 #include "store/commit/aside_heads.h"
+#include "store/json/json.h"
 #include "store/reader.h"
+#include "store/reading/leaf_group.h"
 #include "store/update.h"
+#include "sync/delivery/delivery_tracker.h"
+#include "sync/edits/edit_record.h"
+#include "sync/engine/engine_internals.h"
 
 namespace syncline {
 namespace {
@@ -162,6 +168,20 @@ Result<void> erase_ticket(Engine& engine, std::uint64_t id) {
   return change_aside_list(engine, [id](Update& tx) { tx.map(std::to_string(id)).erase(role_field); });
 }
 
+// Returns the keys that an app can read, as a JSON object.
+std::string values_of_removed(const RemovedKeys& removed, bool is_judged) {
+  Engine scratch{EngineOptions()};
+  KeyspaceState& copy = **scratch.open_keyspace("removed");
+  removed.load_into(copy);
+  Reader reader(scratch, copy);
+  std::set<std::string> keys;
+  for_each_group(reader, {}, [&](const LeafGroup& group) {
+    if (!is_judged || !is_reserved_for_edits(group.key)) keys.emplace(group.key);
+    return true;
+  });
+  return keys_to_json(reader, keys);
+}
+
 }  // namespace
 
 Result<std::vector<AsideHead>> read_aside_heads(Engine& engine) {
@@ -285,6 +305,21 @@ Result<std::uint64_t> AsideList::add(Engine& engine, Entry entry, OnFailure on_f
   if (on_failure == OnFailure::repeated) unsaved_.push_back(std::move(entry));
   note_commit(engine);  // A replica in memory makes none.
   return index->last_id + 1;
+}
+
+void AsideList::add_removed_keys(const WriteAccess& access) {
+  Engine& engine = access.engine();
+  std::erase_if(EngineInternals::removed_keys(engine), [&](const RemovedKeys& each) {
+    if (!has_delivery(each.keyspace())) return true;
+    if (full_at_ == revision_) return false;
+    SetAside item{0, each.keyspace(), access.now().wall, Obstacle::hub_lost_data,
+                  values_of_removed(each, engine.records_edits(each.keyspace()))};
+    if (item.values == "{}") return true;
+    const auto added = add(engine, {std::move(item)}, OnFailure::repeated);
+    if (!added && added.error().code == Errc::limit) full_at_ = revision_;
+    has_news_ = has_news_ || added.has_value();
+    return added.has_value();
+  });
 }
 
 Result<void> AsideList::remove(Engine& engine, std::uint64_t id) {

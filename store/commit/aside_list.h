@@ -6,11 +6,13 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include "store/access/replica_gate.h"
 #include "store/delivery.h"
 #include "sync/engine.h"
 #include "sync/refused/returning_work.h"
@@ -38,6 +40,11 @@ class AsideList {
   // Adds an item, and returns its id. Fails with `limit` if the list has other items, and would exceed
   // EngineOptions::log_unsent_bytes_max.
   Result<std::uint64_t> add(Engine& engine, Entry entry, OnFailure on_failure);
+  // Adds an item for each of the engine's RemovedKeys. Call it before each commit, so that the record of a
+  // repair also has its item. If the list is full, a later call tries again.
+  void add_removed_keys(const WriteAccess& access);
+  // Returns whether add_removed_keys() has added an item since the last call.
+  bool take_news() { return std::exchange(has_news_, false); }
   Result<void> replace(Engine& engine, const Entry& entry);
   // Fails with `invalid_argument` if there is no such item.
   Result<void> remove(Engine& engine, std::uint64_t id);
@@ -70,7 +77,9 @@ class AsideList {
   std::vector<std::pair<std::string, Version>> awaited_;
   std::vector<std::uint64_t> voided_;  // The items whose tickets may still be on disk.
   std::uint64_t revision_ = 0;
+  std::optional<std::uint64_t> full_at_;  // The revision at which removed keys found no room.
   bool is_undone_ = false;
+  bool has_news_ = false;
 };
 
 }  // namespace syncline

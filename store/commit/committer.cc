@@ -327,6 +327,7 @@ Result<void> Committer::begin_commit(ReplicaLock& lock) {
   const bool gathered = schedule_.begin_commit();
   const bool is_awaited = callers_.begin_commit();
   Engine& engine = lock.open_access().engine();
+  aside_.add_removed_keys(lock.open_access());
   Result<void> done = aside_.redo(engine);
   if (done) done = writer_.begin_commit(engine, fair_lock_of(lock), gathered || is_awaited);
   if (!writer_.flight()) end_commit(lock.open_access(), done, gathered || is_awaited);

@@ -78,6 +78,8 @@ std::optional<std::uint64_t> find_uploaded_item(Engine& engine, AsideList& list,
 void WorkMover::tend(ReplicaLock& lock) {
   constexpr std::chrono::seconds pause(30);  // Each try reads the whole keyspace.
   if (!lock.is_open()) return;
+  if (!committer_.has_store()) list_.add_removed_keys(lock.open_access());
+  if (list_.take_news()) notifier_.deliveries().notify_aside();
   for (std::string& keyspace : list_.take_arrivals(lock.open_access().engine())) {
     log_.add(Notice{Notice::Kind::work_arrived, std::move(keyspace), "a restore skips them"});
     notifier_.deliveries().notify_aside();

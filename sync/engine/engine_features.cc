@@ -11,6 +11,10 @@ namespace syncline {
 EngineParts& EngineParts::of(Engine& engine) { return *engine.impl_; }
 SpareIds& EngineInternals::spare_ids(Engine& engine) { return EngineParts::of(engine).spares; }
 
+std::vector<RemovedKeys>& EngineInternals::removed_keys(Engine& engine) {
+  return EngineParts::of(engine).intake.removed_keys();
+}
+
 Result<bool> EngineInternals::take_remains(Engine& engine, KeyspaceState& keyspace, LeafValues remains) {
   LostCopies copy(keyspace.leaves().lost().list(), keyspace.version());
   copy.version = keyspace.version();

@@ -5,6 +5,7 @@
 
 #include "crdt/export.h"
 #include "sync/engine.h"
+#include "sync/parts/removed_keys.h"
 #include "sync/state/replayed_leaves.h"
 
 namespace syncline {
@@ -13,6 +14,8 @@ class SYNCLINE_EXPORT EngineInternals {
  public:
   // Returns the writers' ids that this replica may take over, or hand on.
   static SpareIds& spare_ids(Engine& engine);
+  // See Intake::removed_keys().
+  static std::vector<RemovedKeys>& removed_keys(Engine& engine);
   // Repairs all lost leaves of a keyspace with what its store still has of them, if that fits the digest.
   // Returns whether it did. Fails like a scan.
   static Result<bool> take_remains(Engine& engine, KeyspaceState& keyspace, LeafValues remains);

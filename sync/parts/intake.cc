@@ -191,7 +191,10 @@ Result<void> Intake::receive_from_front(OpenKeyspace& keyspace, const ChangeView
 // Only its owner can write a share of a counter, so such a share stays removed. So does a part of a text or
 // list, because its place depends on its dot. Of several values at one leaf, the newest returns.
 Result<void> Intake::write_again(OpenKeyspace& keyspace, std::vector<OnlyHere> dots, Time now) {
-  if (keyspace.deliveries.access() < Access::write) return {};
+  LeafValues removed;
+  for (OnlyHere& each : dots)
+    if (!each.before.empty()) removed.emplace(each.leaf, std::move(each.before));
+  if (keyspace.deliveries.access() < Access::write) dots.clear();
   std::sort(dots.begin(), dots.end(), [](const auto& a, const auto& b) {
     return a.leaf != b.leaf ? a.leaf < b.leaf : a.stamp > b.stamp;
   });
@@ -201,7 +204,12 @@ Result<void> Intake::write_again(OpenKeyspace& keyspace, std::vector<OnlyHere> d
         (rows.empty() || rows.back().leaf != each.leaf))
       rows.push_back({each.leaf, {}, true, each.stamp, each.payload});
   skip_marks_of_hubs(keyspace, rows);
-  return write_own(keyspace, rows, now);
+  rules::skip_forbidden_keys(write_rules_.check_for(keyspace), rows);
+  for (const RowView& row : rows) removed.erase(std::string(row.leaf));
+  if (auto written = write_own(keyspace, rows, now); !written || removed.empty()) return written;
+  return RemovedKeys::copy(keyspace, std::move(removed)).map([this](RemovedKeys keys) {
+    removed_keys_.push_back(std::move(keys));
+  });
 }
 
 Result<void> Intake::write_own(OpenKeyspace& keyspace, std::vector<RowView>& rows, Time now,

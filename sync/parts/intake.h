@@ -4,6 +4,7 @@
 #include "sync/parts/admission.h"
 #include "sync/parts/known_rules.h"
 #include "sync/parts/own_actors.h"
+#include "sync/parts/removed_keys.h"
 #include "sync/pass/merging.h"
 
 namespace syncline {
@@ -37,6 +38,8 @@ class Intake {
   // Notes that another hub has pushed, or is about to.
   void note_push(Time now) { pushed_at_ = now.monotonic; }
   std::chrono::milliseconds pushed_at() const { return pushed_at_; }
+  // Has what repairs have removed for good. The store takes each element once it has set it aside.
+  std::vector<RemovedKeys>& removed_keys() { return removed_keys_; }
 
   // ---- lost leaves, without a pass (replacing_lost.cc) ----
   // Repairs them with a copy if that fits the digest. Returns whether it did. The notice names `source`.
@@ -62,7 +65,8 @@ class Intake {
   Result<void> begin_slices(OpenKeyspace& keyspace, StagedPass& pass, StagedChunk closing, Time now);
   Result<void> remove_again(OpenKeyspace& keyspace, std::vector<std::pair<std::string, IndexedDot>> dots,
                             Time now);
-  // Writes changes of this replica again that hubs lack although their versions cover them.
+  // Writes changes of this replica again that hubs lack although their versions cover them. Adds the others
+  // to removed_keys().
   Result<void> write_again(OpenKeyspace& keyspace, std::vector<OnlyHere> dots, Time now);
   Result<void> mark_loss(OpenKeyspace& keyspace, std::string_view loss, Time now);
   // `known` is empty, or has the leaf of the only row.
@@ -78,6 +82,7 @@ class Intake {
   const JudgedKeyspaces& edits_;
   rules::KnownRules& write_rules_;
   std::chrono::milliseconds pushed_at_ = std::chrono::milliseconds::min();
+  std::vector<RemovedKeys> removed_keys_;
 };
 
 }  // namespace syncline

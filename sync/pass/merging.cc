@@ -183,8 +183,9 @@ std::string_view PassMerge::merge_values(std::string_view leaf, std::string_view
     if (repair && deliveries_.access() < Access::carry) {
       const auto live = std::find_if(runs_.mine.begin(), runs_.mine.end(),
                                      [&](const IndexedLive& each) { return each.dot == dot; });
-      outcome_.only_here.push_back(
-          {std::string(leaf), live->payload.stamp, std::string(live->payload.bytes)});
+      const bool is_first = outcome_.only_here.empty() || outcome_.only_here.back().leaf != leaf;
+      outcome_.only_here.push_back({std::string(leaf), live->payload.stamp, std::string(live->payload.bytes),
+                                    std::string(is_first ? mine : std::string_view())});
       return true;
     }
     if (repair && !reused) ++outcome_.kept;

@@ -35,6 +35,7 @@ struct OnlyHere {
   std::string leaf;
   std::uint64_t stamp = 0;
   std::string payload;
+  std::string before;  // The leaf's stored value before the merge. Only the first dot of a leaf has it.
 };
 
 struct MergeOutcome {

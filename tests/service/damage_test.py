@@ -371,5 +371,40 @@ class TwoHubs(DamageRound):
         self.assertRegex(self.hub.cli("keyspaces"), r"\s81\s")
 
 
+class GivenUpWithDevices(Case):
+    def test_devices_set_aside_what_they_cannot_send_back(self) -> None:
+        hub, _ = self.secured_daemon("phone shop write\nclerk shop read\n", ["phone", "clerk"])
+        hub.keep_ports()
+        hub.cli("put", "shop", "note", '"Ring twice"', "--type", "text")
+        hub.cli("put", "shop", "status", '"Knock loudly"')
+        hub.cli("put", "shop", "total", "7")
+        proof = "--attach", hub.address, "--authority", "authority.pem", "--token-file"
+        devices = [Daemon(self, name, *proof, f"{name}.token") for name in ("phone", "clerk")]
+        for device in devices:
+            eventually(lambda: device.value("total") == 7)
+            device.stop()
+        hub.cli("purge")
+        hub.stop()
+        store = Path("a/replica.db")
+        for found in re.finditer(b"Ring twice|Knock loudly", store.read_bytes()):
+            overwrite(store, found.start(), b"XXXX")
+        hub.start()
+        hub.cli("scrub", status=1)
+        hub.cli("give-up", "shop", "--really", "shop")
+
+        def set_aside(device: Daemon) -> list[object]:
+            return [item["values"] for item in json.loads(device.cli("set-aside", "--json"))["items"]]
+
+        phone, clerk = devices
+        clerk.start()
+        eventually(lambda: set_aside(clerk))
+        clerk.kill()
+        clerk.start()
+        self.assertEqual(set_aside(clerk), [{"note": "Ring twice", "status": "Knock loudly"}])
+        phone.start()
+        eventually(lambda: '"Knock loudly"' in hub.cli("export", "shop"))
+        self.assertEqual(set_aside(phone), [{"note": "Ring twice"}])
+
+
 if __name__ == "__main__":
     unittest.main()
