@@ -281,7 +281,8 @@ struct NodeOptions {
   // The default is `never` for a hub with a file and with `security` or `insecure_plaintext`, unless it is
   // ephemeral. Any other hub begins as soon as each address in `join` has answered that it is new, too.
   //
-  // On an ephemeral hub with this option, reads and updates fail with `no_peer` until it is ready.
+  // With this option, also by default, reads and updates fail with `no_peer` until the hub is ready. A store
+  // that took writes before its node started is exempt.
   std::optional<std::chrono::milliseconds> bootstrap_after{};
   static constexpr std::chrono::milliseconds never = std::chrono::milliseconds::max();
   // Limits each lookup of a name. The default outlasts the C library's two rounds over three name servers.

@@ -190,7 +190,10 @@ Node::~Node() = default;
 
 Result<Node> Node::start(Replica& replica, NodeOptions options) {
   if (const auto bind = check_rules_bind(options); !bind) return tl::unexpected(bind.error());
-  return Entrance::start_node(replica, std::move(options));
+  const SharedReplica shared(replica);
+  Result<Node> node = Entrance::start_node(replica, std::move(options));
+  if (node) HealthAdmin(*shared).await_first_sync();  // A daemon lets such requests wait instead.
+  return node;
 }
 
 Result<Node> Entrance::start_node(Replica& replica, NodeOptions options) {

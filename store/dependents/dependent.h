@@ -59,7 +59,7 @@ class SYNCLINE_EXPORT Dependent : public std::enable_shared_from_this<Dependent>
   const SharedReplica& replica() const { return replica_; }
   // Fails inside an update or a read, where a wait for another thread would be in vain.
   Result<void> check_outside() const;
-  // Fails with `no_peer` while the replica is an instance that awaits its first sync.
+  // Fails with `no_peer` while the replica is a hub that awaits its first sync.
   Result<void> check_loaded() const;
   // Calls shut_down(), and then mute(). Under the replica's lock, shut_down() follows when the lock is free.
   void stop();

@@ -152,7 +152,10 @@ class SYNCLINE_EXPORT HealthAdmin {
   std::vector<StrandedRights> stranded_rights() const;
 
   // ---- ready? ----
-  // Fails with `no_peer` while an instance awaits its first sync. Takes no lock.
+  // Lets reads and updates fail until the first sync, if this is a hub with `bootstrap_after` that has
+  // written nothing. An ephemeral hub needs no such call.
+  void await_first_sync() const;
+  // Fails with `no_peer` while reads do so for that reason. Takes no lock.
   Result<void> check_loaded() const;
   // Like Node::wait_until_ready() and its form with a completion.
   Result<void> wait_until_ready(const NodeName& node, std::chrono::milliseconds timeout) const;

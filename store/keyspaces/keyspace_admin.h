@@ -68,7 +68,7 @@ class SYNCLINE_EXPORT KeyspaceAdmin {
   // Returns a handle on a keyspace that need not exist. A watch on it gets the first change of create(), but
   // may miss changes if a peer brings the keyspace. Takes some memory for good.
   Keyspace handle(std::string_view name) const;
-  // Like Keyspace::read(), but also on an instance that awaits its first sync.
+  // Like Keyspace::read(), but also on a hub that awaits its first sync.
   static Result<void> inspect(const Keyspace& keyspace, absl::FunctionRef<void(Reader&)> look);
   // Fails if the keyspace has an invalid name, was dropped or is closed.
   static Result<void> check_open(const Keyspace& keyspace) {

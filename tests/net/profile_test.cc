@@ -96,6 +96,24 @@ TEST(Profile, AnInstanceTakesOnlySeedsBeforeItsFirstSync) {
   EXPECT_EQ(edge.to_json().value(), R"({"theme":"dark","visits":1})");
 }
 
+TEST(FirstSync, ALastingHubThatWaitsForBootstrapUsesNoData) {
+  const Folder folder;
+  NodeOptions options = quick();
+  options.insecure_plaintext = true;
+  Peer hub(folder / "hub.db");
+  hub.start(options);
+  EXPECT_EQ(hub.shop.counter("visits").total().error().code, Errc::no_peer);
+  EXPECT_EQ(visit(hub.replica).error().code, Errc::no_peer);
+  EXPECT_EQ(hub.replica.backup(folder / "empty.db").error().code, Errc::no_peer);
+  ASSERT_TRUE(hub.node->bootstrap().value());
+  EXPECT_TRUE(visit(hub.replica));
+
+  Peer till(folder / "till.db");
+  ASSERT_TRUE(visit(till.replica));
+  till.start(options);
+  EXPECT_TRUE(visit(till.replica)) << "it has the only copy of its earlier write";
+}
+
 TEST(Profile, AStoppedInstanceTakesNoWritesUntilItHasANewNode) {
   const Folder folder;
   ServiceInstance instance = start_instance(joining({})).value();

@@ -115,6 +115,7 @@ void LinkedPair::link(const std::vector<std::string>& keyspaces) {
 
   observe_link();
   watched("sync for the first time", [this] { worked(node_->wait_until_synced(unlimited)); });
+  watched("begin the cluster", [this] { worked(hub_node_->wait_until_ready(unlimited)); });
 }
 
 // Asks only the hub, which still answers if the replica hangs. The hub sends ticks even then. So frames from

@@ -206,6 +206,15 @@ Result<bool> HealthAdmin::bootstrap() const {
   return turn.finish(Result<bool>(turn->health->bootstrap(turn->keeper.now())));
 }
 
+// An app that wrote before it started its node may have the only copy of that data, and must keep working.
+void HealthAdmin::await_first_sync() const {
+  if (held_data() != HeldData::none) return;
+  const auto lock = state_->gate.lock();
+  const auto is_guarded = [](const auto& each) { return each.second.bootstrap_after.has_value(); };
+  if (lock.is_open() && std::ranges::any_of(state_->health->transports(), is_guarded))
+    state_->committer.app_gate().handle_start(state_->health->joining().is_awaited());
+}
+
 Result<void> HealthAdmin::check_loaded() const {
   if (auto refused = state_->committer.app_gate().read_refusal()) return tl::unexpected(*std::move(refused));
   return {};

@@ -7,6 +7,7 @@
 #include <stdexcept>
 #include <utility>
 
+#include "net/admission/entrance.h"
 #include "sync/names/keyspace_prefixes.h"
 
 namespace syncline::lives {
@@ -79,7 +80,8 @@ Result<void> Host::open(Plan plan) {
   store_ = app_->replica->member_id();
   for (const std::string& name : plan.keyspaces) app_->replica->keyspace(name);
   if (!plan.expiry_rules.empty()) app_->expiry = Expiry::start(*app_->replica, plan.expiry_rules).value();
-  auto node = Node::start(*app_->replica, std::move(plan.node));
+  // A lasting hub then takes writes before its first sync, as one does that wrote before its node started.
+  auto node = Entrance::start_node(*app_->replica, std::move(plan.node));
   if (!node) return tl::unexpected(node.error());
   app_->node = std::move(*node);
   return {};

@@ -85,6 +85,7 @@ TEST_F(VirtualWorld, AKilledProcessRefusesConnectionsAndALostMachineIsSilent) {
 
 TEST_F(VirtualWorld, AKillLeavesTheStoreAsACrashDoes) {
   Peer& killed = start(first_, {}, folder_ / "app.db");
+  ASSERT_TRUE(world_.as(killed.process, [&] { return killed.node->bootstrap().value(); }));
   ASSERT_TRUE(killed.replica->keyspace("app").update([](Update& tx) { tx.counter("n").add(7); }));
   world_.kill(killed.process, folder_ / ".");
   ASSERT_TRUE(std::filesystem::exists(folder_ / "app.db-wal"));
