@@ -311,6 +311,7 @@ Result<Subscription> Tables::watch(const Query& query, std::function<void(const 
     const Result<QueryView> view = tables.view_of(query);
     if (!view) return tl::unexpected(view.error());
     if (!notify) return failure(Errc::invalid_argument, "a live query needs a function to call");
+    if (auto loaded = tables.check_loaded(); !loaded) return tl::unexpected(loaded.error());
     Query resolved = query;
     resolved.sql = view->sql;
     return tables.watch(std::move(resolved), std::move(notify));

@@ -134,6 +134,8 @@ Result<Subscription> Keyspace::resume(std::string_view prefix, const Version& si
   if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
   const auto watcher = make_watcher(state_, prefix, std::move(notify), {});
   CallTurn turn(state_);
+  if (const auto refused = turn->committer.app_gate().read_refusal(slot_->name); refused && turn.is_open())
+    return turn.fail(*refused);
   turn->committer.load_logs(turn.lock());
   auto access = slot_->enter(turn.lock());
   if (!access) return turn.fail(access.error());
@@ -158,6 +160,8 @@ Result<Subscription> Keyspace::read_and_watch(std::string_view prefix,
   if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
   const auto watcher = make_watcher(state_, prefix, std::move(notify), std::move(options));
   CallTurn turn(state_);
+  if (const auto refused = turn->committer.app_gate().read_refusal(slot_->name); refused && turn.is_open())
+    return turn.fail(*refused);
   const auto prepared = prepare_open(turn.lock(), turn->notifier, *slot_, *watcher);
   if (!prepared) return turn.fail(prepared.error());
   if (const auto error = read_start(*prepared, turn->committer, slot_->keyspace(*prepared), look_at))

@@ -89,6 +89,9 @@ TEST(Profile, AnInstanceTakesOnlySeedsBeforeItsFirstSync) {
   EXPECT_EQ(edge.counter("visits").total().error().code, Errc::no_peer);
   EXPECT_EQ(edge.to_json().error().code, Errc::no_peer);
   EXPECT_EQ(edge.read([](Reader&) {}).error().code, Errc::no_peer);
+  const auto ignore = [](auto&) {};
+  EXPECT_EQ(edge.read_and_watch({}, ignore, ignore).error().code, Errc::no_peer);
+  EXPECT_EQ(edge.watch_or_snapshot({}, Version(), ignore).error().code, Errc::no_peer);
   EXPECT_EQ(visit(instance.replica).error().code, Errc::no_peer);
   EXPECT_TRUE(edge.seed([](Update& tx) { tx.reg("theme").set("dark"); }));
   ASSERT_TRUE(instance.node.bootstrap().value());

@@ -78,6 +78,9 @@ class Health(Case):
         tenant = old.keyspace("tenant/42")
         self.assertRaises(syncline.NoPeerError, tenant.get, "name")
         self.assertRaises(syncline.NoPeerError, tenant.counter("visits").add, 1)
+        self.assertRaises(syncline.NoPeerError, tenant.watch)
+        tables = old.tables("all", {"keyspaces": "tenant/*", "tables": {"names": {"columns": ["name"]}}})
+        self.assertRaises(syncline.NoPeerError, tables.watch, "SELECT key FROM names")
         seed.bootstrap()
         old.keyspace("tenant/42")["name"] = "Tea shop"
         new, node = syncline.start_instance("edge", peers=seed.address, listen="127.0.0.1:0")
