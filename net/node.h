@@ -330,8 +330,8 @@ class SYNCLINE_EXPORT Node {
   // In a callback on the node's thread, and inside an update, the node does this after that function has
   // returned. If another thread stops a node on the caller's loop, the loop does it in its next round.
   //
-  // A hub that is in memory or ephemeral logs an error if its linked hubs lack some of its data. Without
-  // ReplicaOptions::log, it prints that error to stderr. A hub without a link to another one stops quietly.
+  // A replica that is in memory or ephemeral logs an error if its linked hubs lack some of its data. Without
+  // ReplicaOptions::log, it prints that error to stderr. A replica without a link to a hub stops quietly.
   void stop();
   // Like stop(), but returns that error instead of logging it. The node has stopped even then, and the
   // replica still has its data for a backup or a new node.
@@ -342,7 +342,7 @@ class SYNCLINE_EXPORT Node {
   // with a second and LeaveOptions::force.
   void leave();
   // Like stop(), but waits up to `timeout`, also for a link. Succeeds if a hub has this replica's writes. A
-  // hub in memory also fails if its linked hubs lack other data that it has. An ephemeral node needs the
+  // replica in memory also fails if its linked hubs lack other data that it has. An ephemeral node needs the
   // proof of leave_within().
   //
   // Meanwhile, the node dials without its usual pauses. The last ephemeral hub waits for a successor if it

@@ -149,7 +149,7 @@ inline void add_node_calls(CallTable& table) {
   table.answer(
       {"node_stop",
        "Stops the node. Fails unless a hub has this replica's writes in time. With `briefly`, waits a "
-       "second, and fails only if the linked hubs lack data of a hub in memory.",
+       "second, and fails only if the linked hubs lack data of a replica in memory.",
        {node, patience, {"briefly", Takes::flag, "false"}}},
       [](const Call& call) {
         return call.flag("briefly") ? call.node().checked_stop()

@@ -276,7 +276,7 @@ Departure::Terms Node::Impl::plan_departure(bool leaves, std::chrono::millisecon
           .keyspaces = keyspaces,
           .awaits_links = awaits_links,
           .can_wait = can_wait,
-          .ends_copy = !goes && !is_device && HealthAdmin(*replica()).is_in_memory()};
+          .ends_copy = !goes && HealthAdmin(*replica()).is_in_memory()};
 }
 
 Departure::Terms Node::Impl::plan_brief_departure() const {
@@ -321,8 +321,7 @@ void Node::Impl::warn_of_leaving(const Result<void>& allowed) const {
                    {{"detail", allowed.error().detail}});
 }
 
-// Fails only if a hub's data ends with its process although another hub is linked. Programs stop a lone hub
-// on purpose.
+// Fails only if data ends with its process although a hub is linked. Programs stop a lone replica on purpose.
 Result<void> Node::Impl::hand_over_briefly(Departure& departure) {
   const bool is_forced = host.leaves() && !is_ephemeral;
   if (is_forced) warn_of_leaving(check_majorities());
@@ -330,7 +329,7 @@ Result<void> Node::Impl::hand_over_briefly(Departure& departure) {
   if (is_forced) warn_of_leaving(sent);
   if (is_forced || sent || sent.error().code == Errc::closed) return {};
   const bool is_fleeting = is_ephemeral || HealthAdmin(*replica()).is_in_memory();
-  if (is_fleeting && !is_device && departure.has_hubs()) return sent;
+  if (is_fleeting && departure.has_hubs()) return sent;
   const bool has_waited_in_vain =
       sent.error().code == Errc::timeout && host.has_own_thread() && !host.is_loop_thread();
   if (is_ephemeral || (has_waited_in_vain && is_fleeting))

@@ -160,6 +160,9 @@ void Departure::judge(const Parts& parts, const std::string& keyspace, Goal& goa
       if (peer.probes() == 0) peer.probe();
       may_be_alone = may_be_alone || (peer.awaits_probe() && !peer.is_silent);
     }
+    // A device that has lost its access keeps no data for the hubs.
+    if (found == Heir::refuses && !proof_ && !engine.is_hub() && engine.pending(*state) == 0)
+      found = Heir::heir;
     if (found == Heir::refuses)
       goal.refusal = LinkPoint::refusal_of_hub(hub, keyspace).value_or(Obstacle::no_access);
     if (found <= goal.best) continue;

@@ -43,7 +43,8 @@ class SYNCLINE_EXPORT Departure {
     bool awaits_links = true;              // It is worth waiting for a hub that has no link now.
     bool can_wait = true;                  // Otherwise, what the hubs said last must do.
     bool awaits_successor = false;         // It is worth waiting for a hub that doesn't exist yet.
-    // For `stop` of a hub in memory: while hubs are linked, they must also have the data of other writers.
+    // For `stop` of a replica in memory: while hubs are linked, they must also have the data of other
+    // writers.
     bool ends_copy = false;
   };
   struct Parts {

@@ -157,6 +157,19 @@ TEST(Stop, OfAHubInMemoryFailsIfTheLinkedHubLacksWhatAnotherWrote) {
   EXPECT_EQ(text_of(old.node->checked_stop()), "ok");
 }
 
+TEST(Stop, OfADeviceInMemoryFailsIfItsHubLacksAKeyspace) {
+  Peer hub(quick());
+  Peer device(attached({hub.address()}));
+  ASSERT_TRUE(visit(device.replica));
+  ASSERT_TRUE(device.node->wait_until_synced_with(patience, {.strict = false}));
+  EXPECT_THAT(text_of(device.node->checked_stop()), HasSubstr("\"edge\""));
+
+  hub.replica.keyspace("edge");
+  device.start(attached({hub.address()}));
+  ASSERT_TRUE(device.node->wait_until_synced(patience));
+  EXPECT_EQ(text_of(device.node->checked_stop()), "ok");
+}
+
 TEST(Stop, WithoutALogPrintsTheLoss) {
   Replica old = Replica::open().value();
   ASSERT_TRUE(visit(old));

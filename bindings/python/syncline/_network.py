@@ -94,7 +94,7 @@ class Node:
         return int(call(self._handle, "node_erase_by", name=name, keyspace=keyspace))
 
     def stop(self, timeout: float | None = None) -> None:
-        """Stops the node. A hub in memory raises afterwards if its linked hubs lack some of its data.
+        """Stops the node. A replica in memory raises afterwards if its linked hubs lack some of its data.
 
         With a timeout, any node raises afterwards unless a hub has this replica's writes.
         """

@@ -62,7 +62,7 @@ class Delivery(Case):
             self.assertEqual(self.shop["n"], number)
         self.db.keyspace("payroll")["raise"] = 1
         self.assertRaises(syncline.DeniedError, self.db.catch_up_all, PATIENCE)
-        node.stop()
+        self.assertRaisesRegex(syncline.DeniedError, "payroll", node.stop)  # The device is in memory.
         summary = self.db.summary()
         self.assertEqual((summary.safe, summary.current), (False, False))
         self.assertEqual([(p.keyspace, p.cause) for p in summary.problems], [("payroll", "no_access")])
@@ -74,7 +74,7 @@ class Delivery(Case):
         self.shop["price"] = 0
         node = self.attach()
         self.assert_refused("forbidden")
-        node.stop()
+        self.assertRaises(syncline.DeniedError, node.stop)
         self.assertIn("price may not be written", self.shop.delivery.reason)
         self.assertEqual([self.shop.may_write(key) for key in ("order", "menu")], [True, False])
         self.assertTrue(self.shop.may_remove("menu"))
