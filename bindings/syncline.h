@@ -123,7 +123,8 @@ sl_code sl_member(sl_replica* replica, sl_text id, sl_text label, int listed);
 sl_code sl_keyspace_open(sl_replica* replica, sl_text name, sl_keyspace** keyspace);
 void sl_keyspace_free(sl_keyspace* keyspace);
 // Removes a keyspace from this replica. Other replicas keep it. Links go on.
-// A device sets its waiting work aside, like sl_start_over().
+// A device sets its waiting work aside, like sl_start_over(). A hub fails with sl_no_peer unless another hub
+// keeps the keyspace. The call `drop` can give the last copy up.
 sl_code sl_keyspace_drop(sl_replica* replica, sl_text name);
 
 // ---- writing ----

@@ -60,6 +60,11 @@ struct BackupOptions {
   bool force = false;  // Also copies a new replica that has neither its cluster's data nor own writes.
 };
 
+// For Replica::drop_keyspace().
+struct DropOptions {
+  bool last_copy = false;  // Also drops the keyspace of a hub if no other hub is known to keep it.
+};
+
 // The result of Replica::purge().
 struct Purged {
   // Own changes that stay whole, with all their values, because no hub is known to have them.
@@ -190,7 +195,11 @@ class SYNCLINE_EXPORT Replica {
   // A device puts the work that waits there into set_aside(), with the same commit. It also adds what its
   // hubs are known to have lost, and all values if it doubts its hubs (docs/operate/deletion.md).
   // Fails with `limit` if that list is full, and nothing changes then.
+  //
+  // A hub fails with `no_peer` unless a linked hub has said that it keeps all changes and attached files. A
+  // replica counts as a hub while its node runs, and while its store knows the address of another hub.
   Result<void> drop_keyspace(std::string_view name);
+  Result<void> drop_keyspace_with(std::string_view name, DropOptions options);
   // Returns what this device has in a keyspace and its active hub lacks, as a JSON object. It has the whole
   // value of each key that differs so, or null if the key was removed here. Removals are found only as far as
   // the recent log reaches back.

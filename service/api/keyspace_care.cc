@@ -130,7 +130,7 @@ void give_up(const Call& call, const std::string& name) {
   // The votes go first, so that the replica never votes without the data.
   if (is_agreed(name) && replica.find_keyspace(votes_about(name)))
     dropped = replica.drop_keyspace(votes_about(name));
-  if (dropped) dropped = replica.drop_keyspace(name);
+  if (dropped) dropped = replica.drop_keyspace_with(name, {.last_copy = true});
   if (!dropped) throw stopped_halfway(dropped.error(), name);
   report_drop(call, name);
 }

@@ -13,20 +13,56 @@
 #include "store/calls/replica_state.h"
 #include "store/delivery/only_here.h"
 #include "store/dropping/copy_proof.h"
+#include "store/health/replica_health.h"
 #include "store/links/hub_doubts.h"
+#include "store/system/thread.h"
+#include "sync/delivery/delivery_tracker.h"
 #include "sync/names/names.h"
 
 namespace syncline {
+namespace {
 
-Result<void> Replica::drop_keyspace(std::string_view name) {
+// Goes by what the hubs said last, so it needn't wait.
+bool is_kept_by_hub(const WriteAccess& access, const detail::ReplicaHandle& state, const std::string& name) {
+  const Version version = access.engine().version(*access.engine().find_keyspace(name));
+  CopyProof proof(access, state->links, state->files, state->log, CopyProof::Asks::nothing);
+  return std::ranges::any_of(state->links.all(), [&](const auto& link) {
+    return link->session && link->session->is_to_hub() &&
+           proof.judge(access, link, name, version) == CopyProof::State::heir;
+  });
+}
+
+// A device sets its work aside instead, and a replica outside of a cluster expects no other copy.
+bool needs_heir(const WriteAccess& access, const detail::ReplicaHandle& state, const std::string& name) {
+  Engine& engine = access.engine();
+  const KeyspaceState* const keyspace = engine.find_keyspace(name);
+  if (keyspace == nullptr || !has_delivery(name) || SettingAside::is_on_device(engine, *keyspace))
+    return false;
+  const bool has_node = engine.is_hub() && !state->health->transports().empty();
+  return (has_node || !state->committer.cluster().addresses.empty()) &&
+         (!engine.version(*keyspace).empty() || state->files.has_files(name));
+}
+
+}  // namespace
+
+Result<void> Replica::drop_keyspace(std::string_view name) { return drop_keyspace_with(name, {}); }
+
+Result<void> Replica::drop_keyspace_with(std::string_view name, DropOptions options) {
   if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
   if (name == members_keyspace) return tl::unexpected(system_error());
   write_gathered(state_);
   CallTurn turn(state_);
   auto access = turn->committer.await_idle(turn.lock());
   if (!access) return turn.fail(access.error());
+  const std::string keyspace(name);
+  // A browser is never a hub.
+  if (os::has_threads && !options.last_copy && needs_heir(*access, state_, keyspace) &&
+      !is_kept_by_hub(*access, state_, keyspace))
+    return turn.fail(
+        {Errc::no_peer, "no connected hub is known to keep all of \"" + keyspace +
+                            "\": wait until one has synced it, or give the data up with last_copy"});
   Bequest bequest = turn->drops.bequest();
-  bequest.add_unchecked(*access, std::string(name));
+  bequest.add_unchecked(*access, keyspace);
   Result<void> dropped = turn->setting_aside.drop(std::move(*access), name);
   if (dropped) bequest.try_commit(turn.lock());
   return turn.finish(std::move(dropped));
@@ -103,12 +139,7 @@ Result<std::string> Replica::rejoin(std::string_view name) {
   auto given_up = read_to_rejoin(*access, turn->agreements, turn->links, name);
   if (!given_up) return turn.fail(given_up.error());
   const std::string keyspace(name);
-  const Version version = access->engine().version(*access->engine().find_keyspace(name));
-  CopyProof proof(*access, turn->links, turn->files, turn->log, CopyProof::Asks::nothing);
-  const bool has_heir = std::ranges::any_of(turn->links.all(), [&](const auto& link) {
-    return link->session && link->session->is_to_hub() &&
-           proof.judge(*access, link, keyspace, version) == CopyProof::State::heir;
-  });
+  const bool has_heir = is_kept_by_hub(*access, state_, keyspace);
   const Result<void> left = turn->order_changes().give_up(
       std::move(*access), keyspace, has_heir ? "{}" : *given_up, turn->links.has_rival_order(name));
   if (!left) return turn.fail(left.error());

@@ -13,15 +13,18 @@
 
 namespace syncline {
 
+bool SettingAside::is_on_device(Engine& engine, const KeyspaceState& keyspace) {
+  const DeliveryTracker& tracker = engine.delivery_desk();
+  return tracker.is_device(keyspace) || engine.options().has_one_hub ||
+         (tracker.expects_hubs() && !engine.is_borrowed(keyspace));
+}
+
 Result<void> SettingAside::drop(WriteAccess access, std::string_view name) {
   if (is_local_keyspace(name)) return tl::unexpected(aside_error());
   const KeyspaceState* const keyspace = access.engine().find_keyspace(name);
   const DeliveryTracker& tracker = access.engine().delivery_desk();
   if (keyspace == nullptr) return drops_.drop(std::move(access), std::array{std::string(name)}).stored;
-  // Work also waits in a keyspace about which no hub has answered yet.
-  const bool is_device = tracker.is_device(*keyspace) || access.engine().options().has_one_hub ||
-                         (tracker.expects_hubs() && !access.engine().is_borrowed(*keyspace));
-  const bool has_work = is_device && has_delivery(name) &&
+  const bool has_work = is_on_device(access.engine(), *keyspace) && has_delivery(name) &&
                         (is_agreed(name) ? tracker.knows_loss(*keyspace)
                                          : may_have_last_copy(access.engine(), links_, name, access.now()) ||
                                                version_of_failing_hub(access.engine(), links_, name));

@@ -17,6 +17,8 @@ class SettingAside {
   SettingAside(AsideList& aside, Drops& drops, Committer& committer, Notifier& notifier, const Links& links)
       : aside_(aside), drops_(drops), committer_(committer), notifier_(notifier), links_(links) {}
 
+  // Returns whether this replica has the keyspace as a device, even if no hub has answered about it yet.
+  static bool is_on_device(Engine& engine, const KeyspaceState& keyspace);
   // Like Drops::drop() for one keyspace. On a device, the same record sets aside what only it has.
   Result<void> drop(WriteAccess access, std::string_view name);
   // Like drop(), but sets these values aside, unless they are an empty object. Without a `cause`, the state

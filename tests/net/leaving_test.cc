@@ -406,7 +406,7 @@ TEST(Ephemeral, ManyLivesAreAFindingUntilTheKeyspaceIsReplaced) {
     ASSERT_TRUE(instance.node->stop_within(patience));
   }
   EXPECT_THAT(codes_at(hub), HasSubstr("writers_many"));
-  ASSERT_TRUE(hub.replica.drop_keyspace("shop"));
+  ASSERT_TRUE(hub.replica.drop_keyspace_with("shop", {.last_copy = true}));
   EXPECT_THAT(codes_at(hub), testing::Not(HasSubstr("writers_many")));
 }
 

@@ -181,6 +181,19 @@ TEST(Stop, WithoutALogPrintsTheLoss) {
   EXPECT_THAT(testing::internal::GetCapturedStderr(), StartsWith("syncline: data ends with this process"));
 }
 
+TEST(Drop, OnAHubNeedsAnotherHubThatKeepsTheKeyspace) {
+  Peer hub(quick());
+  Peer heir(quick({hub.address()}));
+  ASSERT_TRUE(visit(hub.replica));
+  hub.put("tea", "green");
+  ASSERT_TRUE(hub.node->wait_until_synced_with(patience, {.strict = false}));
+  EXPECT_THAT(text_of(hub.replica.drop_keyspace("edge")),
+              AllOf(StartsWith("no_peer"), HasSubstr("last_copy")));
+  EXPECT_EQ(hub.replica.keyspace("edge").counter("visits").total(), 1);
+  EXPECT_EQ(text_of(hub.replica.drop_keyspace("shop")), "ok");
+  EXPECT_EQ(text_of(hub.replica.drop_keyspace_with("edge", {.last_copy = true})), "ok");
+}
+
 TEST(Readiness, EndsForANewReplicaWhoseNodeHasFailedToStart) {
   const Peer seed(quick());
   Peer late;

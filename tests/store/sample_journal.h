@@ -46,7 +46,7 @@ inline std::vector<std::string> sample_journal() {
   save(replica.bind_cluster("default"));
   save(replica.keep_addresses({{"hub.example:7946", "0123456789abcdef", true}}));
   save(replica.keyspace("gone").update([](Update& update) { update.counter("visits").add(1); }));
-  save(replica.drop_keyspace("gone"));
+  save(replica.drop_keyspace_with("gone", {.last_copy = true}));
   save(replica.connect({.front = 1}, [] {})->lend("shop"));
   save(shop.update("once", [](Update& update) { update.counter("stock").add(5); }));
   save(shop.update([](Update& update) { update.map("prices").erase("tea"); }));

@@ -72,9 +72,15 @@ class Replica:
         """Returns a keyspace, and creates it if it is new."""
         return Keyspace(_native.sl_keyspace_open(self._handle, name), name)
 
-    def drop_keyspace(self, name: str) -> None:
-        """Removes a keyspace from this replica. Other replicas keep it. Waiting work is set aside."""
-        _native.sl_keyspace_drop(self._handle, name)
+    def drop_keyspace(self, name: str, *, last_copy: bool = False) -> None:
+        """Removes a keyspace from this replica. Other replicas keep it. Waiting work is set aside.
+
+        Without `last_copy`, a hub raises NoPeerError unless another hub keeps the keyspace.
+        """
+        if last_copy:
+            call(self._handle, "drop", keyspace=name, last_copy=flag(True))
+        else:
+            _native.sl_keyspace_drop(self._handle, name)
 
     def _status(self) -> dict[str, Any]:
         """Keeps the notices for status(), because the library reports each only once."""

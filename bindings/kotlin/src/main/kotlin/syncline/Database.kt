@@ -72,6 +72,10 @@ class Database internal constructor(
     /** Removes a keyspace from this device, and sets its waiting work aside. Other replicas keep it. */
     suspend fun drop(keyspace: String) = replica.direct { Native.sl_keyspace_drop(it, keyspace.utf8()) }
 
+    /** Like [drop], which fails on a hub unless another hub keeps the keyspace. [lastCopy] gives the data up. */
+    suspend fun drop(keyspace: String, lastCopy: Boolean): Unit =
+        replica.call("drop", "keyspace" to keyspace, "last_copy" to lastCopy)
+
     /** Opens the SQL tables of a JSON declaration; see docs/apps/queries.md. docs/c.md lists the [limits]. */
     @JvmOverloads
     suspend fun tables(name: String, declaration: String, limits: Map<String, Any> = emptyMap()): Tables =
