@@ -129,7 +129,7 @@ void CheckedWrite::apply(Update& update) {
   if (judge_) update.leaves().submit_to(*judge_);
   // A seed must be the same on all replicas, so it can't depend on a clock.
   const Expiry* const expiry = is_seed_ ? nullptr : call_.daemon.expiry_of(update.leaves().keyspace_name());
-  has_lost_ = !operations_.apply(update, puts_, expiry);
+  has_lost_ = !operations_.apply(update, expiry);
   if (!update.failed()) differing_ = operations_.differing_keys(update);
 }
 
@@ -177,7 +177,6 @@ Result<Version> CheckedWrite::run() {
   const bool needs_data = written ? is_repeated_ && quorum_ : written.error().code == Errc::no_peer;
   if (!may_fetch_ || !needs_data) return written;
   fetch();
-  puts_ = Operations::PlainPuts::assume_register;
   is_repeated_ = true;
   return attempt();
 }

@@ -46,7 +46,6 @@ class CheckedWrite {
   bool is_seed_;
   std::optional<Keyspace> keyspace_;  // Empty until a write has created it.
   bool may_fetch_;
-  Operations::PlainPuts puts_ = Operations::PlainPuts::need_data;
   bool is_repeated_ = true;
   std::optional<Dot> first_dot_;  // The dot with which the change begins, unless it is empty.
   Json differing_;

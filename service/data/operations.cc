@@ -168,8 +168,6 @@ void Operations::write_value(std::string_view key, const Json& form, JsonWrite m
   steps_.push_back({std::string(key), std::move(write)});
   untyped_.erase(std::string(key));
   const std::string text = json_text(form["value"]);
-  const bool is_single = !text.starts_with('[') && !text.starts_with('{');
-  steps_.back().is_plain_put = is_single && form.value("type", "lww_register") == "lww_register";
   if (mode != JsonWrite::replace || form.contains("type")) return;
   if (text.find_first_of("[{") == std::string::npos) return;
   if (Json given = Json::parse(text, nullptr, false); reads_differently(given))
@@ -209,16 +207,12 @@ bool Operations::Step::run(Update& update) const {
   return operations::save(update.leaves(), *operation);
 }
 
-bool Operations::Step::apply(Update& update, PlainPuts puts, const Expiry* expiry) const {
+bool Operations::Step::apply(Update& update, const Expiry* expiry) const {
   if (ttl && expiry == nullptr)
     throw invalid(
         "ttl needs a rule for this keyspace, and doesn't work in a seed: see --rules in docs/apps/expiry.md");
   bool is_saved = true;
-  const auto edit = [&] {
-    const bool is_blind = puts == PlainPuts::assume_register && is_plain_put;
-    const auto save = [&] { is_saved = run(update); };
-    is_blind ? update.leaves().regardless_of_state(save) : save();
-  };
+  const auto edit = [&] { is_saved = run(update); };
   if (!ttl || !key) {
     edit();
   } else if (renews()) {
@@ -229,7 +223,7 @@ bool Operations::Step::apply(Update& update, PlainPuts puts, const Expiry* expir
   return is_saved;
 }
 
-bool Operations::apply(Update& update, PlainPuts puts, const Expiry* expiry) const {
+bool Operations::apply(Update& update, const Expiry* expiry) const {
   for (const auto& [key, tags, must_match] : conditions_) {
     const std::string tag = key_tag(update, key);
     if (must_match ? tags.matches(tag) : tag.empty() || !tags.matches(tag)) continue;
@@ -241,7 +235,7 @@ bool Operations::apply(Update& update, PlainPuts puts, const Expiry* expiry) con
   }
   bool is_saved = true;
   for (std::size_t i = 0; i < steps_.size() && !update.failed(); ++i)
-    is_saved = steps_[i].apply(update, puts, expiry) && is_saved;
+    is_saved = steps_[i].apply(update, expiry) && is_saved;
   return is_saved;
 }
 

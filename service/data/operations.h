@@ -17,10 +17,6 @@ namespace syncline::service {
 
 class Operations {
  public:
-  // What a put of a single value does in a keyspace that waits for its data (Replica::hand_over()). It would
-  // replace a register at its key, but no other type.
-  enum class PlainPuts { need_data, assume_register };
-
   // Parses the body of POST /v1/update; docs/openapi.yaml lists the operations. Throws a Refusal.
   static Operations parse(const Json& list);
 
@@ -38,7 +34,7 @@ class Operations {
   // Runs the operations. Fails the update with `aborted` if a condition doesn't hold. Throws a Refusal
   // if a key with a ttl is absent, or if there is no `expiry` for it. Returns false if a put with a base has
   // lost to an erasure.
-  bool apply(Update& update, PlainPuts puts = PlainPuts::need_data, const Expiry* expiry = nullptr) const;
+  bool apply(Update& update, const Expiry* expiry = nullptr) const;
   // Returns each key that was put without a type and that reads differently from what was given, with its
   // value. In a set or a map, an array is a sorted set, and empty containers vanish. Call it after apply().
   Json differing_keys(Update& update) const;
@@ -54,11 +50,10 @@ class Operations {
     std::optional<std::string> key;  // Empty for an erasure, which no deadline restricts.
     std::function<void(Update&)> write;
     std::optional<std::chrono::milliseconds> ttl{};
-    bool is_plain_put = false;
     std::optional<operations::Operation> operation{};  // If set, it stands for `write`.
 
     bool renews() const;
-    bool apply(Update& update, PlainPuts puts, const Expiry* expiry) const;
+    bool apply(Update& update, const Expiry* expiry) const;
     bool run(Update& update) const;
   };
 

@@ -101,12 +101,12 @@ class AfterAHandOver(Case):
         self.old.kill()
         self.old.start()
         self.assertIn("handed over", self.old.ask("DELETE", "/v1/data", key="d").body["detail"])
-        patch = {"patch": "d", "value": {"a": 5}}
+        patch, put = {"patch": "d", "value": {"a": 5}}, {"put": "paid", "value": 3}
         for _ in range(2):  # The second round finds the keyspace open.
-            for operation in ({"erase": "d"}, {"expect": "d", "tag": None}, patch):
+            for operation in ({"erase": "d"}, {"expect": "d", "tag": None}, patch, put):
                 self.assertRefused(self.old.ask("POST", "/v1/update", [PAY, operation]), 503, "no_peer")
             self.assertTrue(self.old.update(PAY, once="7")["repeated"])
-            self.old.update(PAY, {"put": "plain", "value": 1})
+            self.old.update(PAY, {"reg": "plain", "set": 1})
         self.assertRefused(self.old.ask("DELETE", "/v1/data", key="d"), 503, "no_peer")
         self.new.options = ("--keyspaces", "shop", "--join", self.old.address)
         self.new.start()
