@@ -98,6 +98,7 @@ syncline_library(store UMBRELLA
     attachments/native/read_ahead.h
     attachments/reference_search.cc
     attachments/reference_search.h
+    attachments/restore_pause.h
     callbacks/callback_queue.cc
     callbacks/callback_queue.h
     callbacks/watch_queue.cc

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "store/attachments/reference_search.h"
+#include "store/attachments/restore_pause.h"
 #include "store/links/hub_doubts.h"
 #include "store/quorum/deletion_holds.h"
 #include "store/quorum/member_watch.h"
@@ -234,7 +235,7 @@ Result<bool> FileConnector::collect(const WriteAccess& access, const std::string
 }
 
 bool FileConnector::may_lack_references(const WriteAccess& access, std::string_view keyspace) const {
-  if (awaits_references_) return true;
+  if (awaits_references_ || is_in_restore_pause(access, keyspace)) return true;
   Engine& engine = access.engine();
   if (!check_holds_of_others(engine, links_, store_)) return true;
   // Only a member ever ends its doubts.

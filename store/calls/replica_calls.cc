@@ -8,7 +8,9 @@
 #include "store/agreed/voter_admin.h"
 #include "store/agreed/voter_facts.h"
 #include "store/attachments/native/file_workers.h"
+#include "store/attachments/restore_pause.h"
 #include "store/calls/replica_state.h"
+#include "store/commit/told_store.h"
 #include "store/file/denied_files.h"
 #include "store/file/restore_mark.h"
 #include "store/file/sqlite_store.h"
@@ -62,6 +64,17 @@ void report_origin(const StoreOrigin& origin, ReplicaLog& log) {
   log.add(LogLevel::info, std::string(describe(origin)),
           {{"origin", std::string(to_string(origin.verdict))},
            {"evidence", std::string(to_string(origin.evidence))}});
+}
+
+// After a failed commit, the pause lasts only until the replica closes.
+void pause_if_restored(WriteAccess access, ReplicaState& state) {
+  const FileExchange* const files = state.files.exchange();
+  if (!state.file.health().origin.begins_restore() || !state.committer.cluster().name || files == nullptr ||
+      files->stored().empty())
+    return;
+  begin_restore_pause(access);
+  if (!state.committer.refusal(access) && save_told(access.engine()))
+    static_cast<void>(state.committer.commit(std::move(access), Need::durable));
 }
 
 // Fails with `unsupported` if the folder of attached files is from a newer release.
@@ -170,6 +183,7 @@ Result<Replica> Replica::open(ReplicaOptions options) {
     // later, and Grants::mine() then evicts.
     CallTurn turn(state);
     turn->evictions.tend(turn.lock());
+    if (turn.is_open()) pause_if_restored(turn.open_access(), *state);
     turn.finish();
   }
 #endif

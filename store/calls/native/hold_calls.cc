@@ -3,7 +3,9 @@
 #include <string>
 #include <utility>
 
+#include "store/attachments/restore_pause.h"
 #include "store/calls/replica_state.h"
+#include "store/commit/told_store.h"
 #include "store/keyspaces/keyspace_admin.h"
 #include "store/quorum/deletion_holds.h"
 
@@ -32,6 +34,9 @@ Result<void> edit_deletion_holds(ReplicaLock& lock, Committer& committer, Links&
 Result<void> KeyspaceAdmin::hold_deletions(std::string reason) const {
   CallTurn turn(state_);
   turn->files.await_references(!reason.empty());
+  if (auto access = turn.access(); access && end_restore_pause(access->engine()))
+    if (!turn->committer.refusal(*access) && save_told(access->engine()))  // Otherwise the next run ends it.
+      static_cast<void>(turn->committer.commit(std::move(*access), Need::durable));
   turn->deletion_hold = std::move(reason);
   const auto edit = [&](DeletionHolds& holds) {
     holds.erase(member_id_of(turn->node));

@@ -378,6 +378,20 @@ TEST_F(StoredFiles, AMemberInDoubtDeletesNothing) {
   EXPECT_EQ(replica->purge().value().files_kept, 1U);
 }
 
+TEST_F(StoredFiles, ARestoredHubKeepsFilesWithoutAReferenceForAMonth) {
+  ASSERT_TRUE(replica->bind_cluster("shop"));
+  attach("tea");  // Only a device has its reference.
+  replica.reset();
+  ASSERT_TRUE(Replica::declare_restored(folder / "shop.db"));
+  for (int run = 0; run < 2; ++run) {
+    reopen();
+    now += 14 * 24h;
+    EXPECT_EQ(replica->purge().value().files_kept, 1U);
+  }
+  now += 3 * 24h;
+  EXPECT_EQ(replica->purge().value().files_deleted, 1U);
+}
+
 TEST_F(StoredFiles, AFailedSearchDeletesNothing) {
   const auto disk = std::make_shared<sim::Disk>();
   replica = Replica::open({.store = disk,
