@@ -291,6 +291,8 @@ syncline_library(store UMBRELLA
     file/file_room.h
     file/foreign_merge.cc
     file/foreign_merge.h
+    file/former_holders.cc
+    file/former_holders.h
     file/gathered_writes.h
     file/head_sum.h
     file/known_writes.h

@@ -27,31 +27,6 @@ bool is_own_list(const Part& keyspace) {
   return keyspace.self && keyspace.name == members_keyspace;
 }
 
-// A store that may own rights keeps a seal like a voter, so that it can prove them after a reboot.
-bool may_bring_rights(const KeyspaceRecord& part) {
-  static constexpr char type_mark[] = {'\1', static_cast<char>(Type::bounded_counter)};
-  return part.self && std::ranges::any_of(part.leaves, [](const auto& each) {
-           const std::string& leaf = each.first;
-           if (leaf.find(type_mark, 0, sizeof type_mark) == std::string::npos) return false;
-           const auto object = object_leaf(leaf);
-           return object && object->type == Type::bounded_counter;
-         });
-}
-
-Result<bool> has_rights_row(SqliteDatabase& database) {
-  auto row = database.connection().prepare("SELECT 1 FROM meta WHERE name = 'rights'");
-  return row ? row->step() : tl::unexpected(row.error());
-}
-
-// Returns nothing if the writer's id can't be read.
-std::optional<ActorId> writer_of(SqliteDatabase& database, std::int64_t keyspace) {
-  auto row = database.connection().prepare(
-      "SELECT actors.id FROM keyspaces, actors "
-      "WHERE keyspaces.id = ? AND keyspace = keyspaces.id AND number = writer");
-  if (!row || !row->bind(keyspace).step().value_or(false)) return std::nullopt;
-  return ActorId::from(row->bytes(0));
-}
-
 // Stores Head::restored_writers, and removes those that have written on or were dropped. The rows are named
 // like the repairs of no keyspace, because release 0.6 takes an unknown name for damage.
 Result<void> note_restored_writers(SqliteDatabase& database) {
@@ -181,12 +156,10 @@ Result<void> SqliteStore::load_head(Head& head) {
 Result<void> SqliteStore::take_up_writers(Head& head, std::vector<WrittenHead> written, bool was_opened) {
   const auto sealed = seal_.load(*database_);
   if (!sealed) return tl::unexpected(sealed.error());
-  const Result<bool> has_rights = has_rights_row(*database_);
-  if (!has_rights) return tl::unexpected(has_rights.error());
-  has_rights_ = *has_rights;
+  if (auto loaded = holders_.load(); !loaded) return loaded;
   const auto is_voter = [](const WrittenHead& each) { return each.has_votes; };
   const bool needs_seal =
-      seal_.is_used() || has_rights_ || std::any_of(written.begin(), written.end(), is_voter) ||
+      seal_.is_used() || holders_.has_rights() || std::any_of(written.begin(), written.end(), is_voter) ||
       std::any_of(head.keyspaces.begin(), head.keyspaces.end(), is_own_list<KeyspaceHead>);
   head.notices_copies = true;
   origin_facts_.seal_holds = *sealed;
@@ -215,8 +188,7 @@ Result<void> SqliteStore::take_up_writers(Head& head, std::vector<WrittenHead> w
                                    : is_of_device && !origin_.may_be_old() && proven_.is_proven_by_files()) {
         kept.insert(numbers_.find(keyspace.name)->id);
       } else {
-        if (keeps_votes && has_rights_ && keyspace.self)
-          if (const auto id = writer_of(*database_, numbers_.find(keyspace.name)->id)) continued_.insert(*id);
+        if (keeps_votes && keyspace.self) holders_.note_continued(numbers_.find(keyspace.name)->id);
         keyspace.self.reset();
       }
     }
@@ -337,22 +309,9 @@ Result<bool> SqliteStore::was_voter(const ActorId& id) {
   return row->bind(id.view()).step();
 }
 
-std::vector<ActorId> SqliteStore::former_holders() {
-  if (!has_rights_) return {};
-  std::set<ActorId> former = continued_;
-  if (auto rows = database_->connection().prepare("SELECT value FROM meta WHERE name GLOB 'holder *'")) {
-    static_cast<void>(rows->each([&]() -> Result<void> {
-      if (const auto id = ActorId::from(rows->bytes(0))) former.insert(*id);
-      return {};
-    }));
-  }
-  return {former.begin(), former.end()};
-}
-
 void SqliteStore::forget_former_holders() {
   if (state_ == State::stopped || !unforgotten_.empty() || !await_disk()) return;
-  static_cast<void>(transact(
-      [this] { return database_->connection().execute("DELETE FROM meta WHERE name GLOB 'holder *'"); }));
+  static_cast<void>(transact([this] { return holders_.forget(); }));
 }
 
 Result<void> SqliteStore::forget_writers(const std::vector<WrittenHead>& written) {
@@ -364,16 +323,11 @@ Result<void> SqliteStore::forget_writers(const std::vector<WrittenHead>& written
       "INSERT OR IGNORE INTO meta SELECT 'voter ' || hex(actors.id), 1 FROM keyspaces, actors "
       "WHERE keyspaces.id = ? AND keyspace = keyspaces.id AND number = writer");
   if (!keep_voter) return tl::unexpected(keep_voter.error());
-  auto keep_holder = database_->connection().prepare(
-      "INSERT OR IGNORE INTO meta SELECT 'holder ' || hex(actors.id), actors.id FROM keyspaces, actors "
-      "WHERE keyspaces.id = ? AND keyspace = keyspaces.id AND number = writer");
-  if (!keep_holder) return tl::unexpected(keep_holder.error());
   return transact([&]() -> Result<void> {
     if (origin_.may_be_old() || origin_facts_.is_new)  // A store that is new and has writers is a backup.
       if (auto noted = note_restored_writers(*database_); !noted) return noted;
     for (const auto& [id, hash, votes] : written) {
-      if (votes || has_rights_)
-        if (auto kept = (votes ? keep_voter : keep_holder)->bind(id).run(); !kept) return kept;
+      if (auto kept = votes ? keep_voter->bind(id).run() : holders_.keep_writer_of(id); !kept) return kept;
       if (auto forgotten = forget->bind(shortened(hash), id).run(); !forgotten) return forgotten;
       proven_.set_head(id, hash);
     }
@@ -516,11 +470,9 @@ Result<void> SqliteStore::finish(const Record& record, Result<void> synced) {
 
 Result<void> SqliteStore::put_record(const Record& record, Sync sync) {
   if (state_ == State::stopped || !check_files_for_commit()) return tl::unexpected(failure_);
-  const bool brings_rights = !has_rights_ && std::ranges::any_of(record.keyspaces, may_bring_rights);
+  const bool brings_rights = holders_.brings_first_rights(record);
   const auto write = [&] {
-    const Result<void> noted =
-        brings_rights ? database_->connection().execute("INSERT OR REPLACE INTO meta VALUES ('rights', 1)")
-                      : Result<void>();
+    const Result<void> noted = brings_rights ? holders_.write_rights() : Result<void>();
     return noted ? write_within_room(record) : noted;
   };
   const bool votes =
@@ -546,7 +498,7 @@ Result<void> SqliteStore::put_record(const Record& record, Sync sync) {
   if (state_ == State::stopped) return tl::unexpected(failure_);
   if (done) {
     has_voted_ = votes;
-    has_rights_ = has_rights_ || brings_rights;
+    if (brings_rights) holders_.handle_rights_written();
     if (!expects_removal_ && record.sequence != 0) state_ = State::writing;
   } else if (done.error().code == Errc::disk_full) {
     state_ = State::full;

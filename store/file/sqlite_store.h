@@ -21,6 +21,7 @@
 
 #include "store/file/damage/copy_check.h"
 #include "store/file/disk_reserve.h"
+#include "store/file/former_holders.h"
 #include "store/file/leaves/stored_leaves.h"
 #include "store/file/origin_check.h"
 #include "store/file/page_scrub.h"
@@ -60,13 +61,9 @@ class SqliteStore final : public RecordStore {
   Result<void> forget_identity();
   // Returns whether this store voted under `id` before it lost its proof.
   Result<bool> was_voter(const ActorId& id);
-  // Returns the ids that this store has given up while it had bounded counters, as far as it can read them.
-  std::vector<ActorId> former_holders();
+  const FormerHolders& former_holders() const { return holders_; }
   // Call it if none of those has rights. Ignores a failure, because the next opening can try again.
   void forget_former_holders();
-  // Returns whether this opening has given the id up, although it has proven that no copy continues the
-  // store.
-  bool continues(const ActorId& id) const { return continued_.contains(id); }
   Result<std::optional<std::string_view>> find(std::string_view keyspace, std::string_view leaf) override;
   Result<void> scan(std::string_view keyspace, std::string_view from,
                     absl::FunctionRef<bool(std::string_view leaf, std::string_view value)> visit) override;
@@ -282,8 +279,7 @@ class SqliteStore final : public RecordStore {
   OriginFacts origin_facts_;
   StoreOrigin origin_;
   std::vector<WrittenHead> unforgotten_;  // Heads whose writers must leave the file before the next record.
-  std::set<ActorId> continued_;
-  bool has_rights_ = false;  // The file says that the store has written where bounded counters are.
+  FormerHolders holders_{*database_};
   State state_ = State::writing;
   Error failure_{Errc::storage, {}};  // Why the store stopped.
   std::int64_t tries_ = 0;            // How often ready() has tried to write to a full disk.

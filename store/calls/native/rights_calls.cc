@@ -84,12 +84,14 @@ bool HealthAdmin::hand_on_rights(std::chrono::milliseconds timeout) const {
 void HealthAdmin::find_former_rights() const {
   CallTurn turn(state_);
   SqliteStore* const store = turn.is_open() ? turn->file.store().get() : nullptr;
-  const std::vector<ActorId> former = store != nullptr ? store->former_holders() : std::vector<ActorId>();
+  const std::vector<ActorId> former =
+      store != nullptr ? store->former_holders().all() : std::vector<ActorId>();
   if (former.empty()) return turn.finish();
   std::vector<RightsPlace> rights = find_rights_of(turn.open_access().engine(), former);
   if (rights.empty()) store->forget_former_holders();
   for (const RightsPlace& each : rights) turn->heirs.doubt(each, {});
-  std::erase_if(rights, [&](const RightsPlace& each) { return !store->continues(each.holder); });
+  std::erase_if(rights,
+                [&](const RightsPlace& each) { return !store->former_holders().continues(each.holder); });
   turn->heirs.inherit(std::move(rights));
   turn.finish();
   take_up_rights(false);
