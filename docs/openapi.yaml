@@ -2877,6 +2877,13 @@ components:
           description: >-
             An array for `?`, or an object for `:name`. An array of single values is bound as JSON
             text.
+        texts:
+          anyOf:
+            - {type: array}
+            - {$ref: '#/components/schemas/JsonObject'}
+          description: >-
+            Like `parameters`, with a string for each parameter that may also be meant as that text.
+            After `=` or `<>`, and in a list of `IN`, the parameter then stands for both values.
     Rows:
       type: object
       required: [columns, rows]

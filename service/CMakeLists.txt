@@ -107,6 +107,7 @@ add_library(syncline_service STATIC
   queries/catalog.cc queries/catalog.h
   queries/result_streams.cc queries/result_streams.h
   queries/spooled_rows.cc queries/spooled_rows.h
+  queries/text_matches.cc queries/text_matches.h
   queries/turns.cc queries/turns.h
   reports/listings.cc
   reports/metrics.cc

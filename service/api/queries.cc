@@ -5,6 +5,7 @@
 #include "service/api/call.h"
 #include "service/queries/result_streams.h"
 #include "service/queries/spooled_rows.h"
+#include "service/queries/text_matches.h"
 
 namespace syncline::service {
 namespace {
@@ -21,15 +22,19 @@ std::string text_member(const Json& body, const char* member) {
   return body[member];
 }
 
-Query query_in(const Request& request) {
+Json query_body_of(const Request& request) {
   if (request.body.size() > query_body_bytes_max)
     throw Refusal(Errc::too_large, "a query with its parameters may have 4 MiB: send fewer values");
   const std::size_t first = request.body.find_first_not_of(" \t\r\n\xef\xbb\xbf");
   if (first == std::string::npos || request.body[first] != '{')
     throw invalid(fmt::format("the body must be a JSON object like {}", query_example));
-  const Json body = parse_json(request.body, query_body_values_max);
+  return parse_json(request.body, query_body_values_max);
+}
+
+Query query_in(const Json& body) {
   for (const auto& member : body.items()) {
-    if (member.key() != "sql" && member.key() != "name" && member.key() != "parameters")
+    if (member.key() != "sql" && member.key() != "name" && member.key() != "parameters" &&
+        member.key() != "texts")
       throw invalid(
           fmt::format("there is no member \"{}\"; a query has sql or name, and parameters", member.key()));
   }
@@ -37,7 +42,19 @@ Query query_in(const Request& request) {
   if (query.sql.empty() == query.name.empty())
     throw invalid(fmt::format("a query needs either sql or name, like {}", query_example));
   if (body.contains("parameters")) or_refuse(query_json::set_parameters(body["parameters"], query));
+  if (body.contains("texts") && !body["texts"].is_structured())
+    throw invalid("\"texts\" must be an array or an object, like the parameters");
   return query;
+}
+
+// Call it after the checks of access, because a named query loses its name.
+void match_texts(const Tables& tables, const Json& texts, Query& query) {
+  const auto& named = tables.declaration().queries();
+  if (const auto found = named.find(query.name); found != named.end()) {
+    query.sql = found->second;
+    query.name.clear();
+  }
+  query.sql = with_text_matches(query.sql, query, texts);
 }
 
 void check_may_read(const Caller& caller, const std::string& keyspace) {
@@ -163,13 +180,15 @@ Response post_query(Call& call) {
   if (call.has("live") && call.has("explain")) throw invalid("a query takes either live or explain");
   if (call.has("lines") && (call.has("live") || call.has("explain")))
     throw invalid("lines doesn't go with live or explain");
-  Query query = query_in(call.request);
+  const Json body = query_body_of(call.request);
+  Query query = query_in(body);
   if (!query.sql.empty()) check_may_send_sql(call);
   const TableCatalog::Handle handle = tables_for(call, query);
   Tables& tables = handle->value();
   for (const std::string& each : tables.declaration().keyspaces()) call.caller.keyspaces.push_back(each);
   if (query.keyspace) call.caller.keyspaces.push_back(*query.keyspace);
   call.caller.only_reads = true;
+  if (body.contains("texts")) match_texts(tables, body["texts"], query);
   if (call.has("explain"))
     return json_response({{"plan", or_refuse_query(call, tables, tables.explain(query))}});
   const ResultReader reader{call.daemon.query_allowances, call.caller.proof.name,

@@ -24,17 +24,23 @@ Json parameter_of(const std::string& word) {
   return tree && !tree->root().is_object() ? parse_exact(word) : value_to_json(word);
 }
 
-Json parameters_of(const CommandLine& line, std::size_t first_value) {
+// Returns the word if it may be meant as text although it is read as another value, like `10115` or `true`.
+Json text_of_parameter(const std::string& word) {
+  const auto tree = document::JsonTree::parse(word);
+  return tree && word.find_first_of("\"[{") == std::string::npos ? Json(word) : Json();
+}
+
+Json parameters_of(const CommandLine& line, std::size_t first_value, Json (*read)(const std::string&)) {
   Json parameters;
   for (std::size_t i = first_value; i < line.arguments().size(); ++i)
-    parameters.push_back(parameter_of(line.argument(i)));
+    parameters.push_back(read(line.argument(i)));
   if (parameters.is_array() && line.has("parameter"))
     throw invalid("give the parameters either as arguments or with --parameter");
   for (const std::string& pair : line.values("parameter")) {
     const std::size_t equals = pair.find('=');
     if (equals == 0 || equals == std::string::npos)
       throw invalid(fmt::format("--parameter takes NAME=VALUE, like status=open, not \"{}\"", pair));
-    parameters[pair.substr(0, equals)] = parameter_of(pair.substr(equals + 1));
+    parameters[pair.substr(0, equals)] = read(pair.substr(equals + 1));
   }
   return parameters;
 }
@@ -49,7 +55,10 @@ Client::Ask query_request(const CommandLine& line) {
     throw invalid(
         "a keyspace or the name of tables must come before the SQL: syncline query shop 'SELECT ...'");
   const bool has_argument = !line.has("name") && !line.has("file") && line.arguments().size() > 1;
-  Json body = {{"parameters", parameters_of(line, has_argument ? 2 : 1)}};
+  Json body = {{"parameters", parameters_of(line, has_argument ? 2 : 1, parameter_of)}};
+  if (Json texts = parameters_of(line, has_argument ? 2 : 1, text_of_parameter);
+      std::any_of(texts.begin(), texts.end(), [](const Json& each) { return each.is_string(); }))
+    body["texts"] = std::move(texts);
   if (line.has("name")) {
     body["name"] = line.option("name");
   } else {

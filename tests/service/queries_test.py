@@ -317,6 +317,30 @@ class CommandLine(Queries):
         self.assertIn("before the SQL", syncline("query", "select 1").stderr)
         self.daemon.cli("query", "slaes", "SELECT 1", status=1)
 
+    def test_an_argument_like_a_number_also_equals_its_text(self):
+        queries = {"titled": "SELECT key FROM orders WHERE keyspace = :keyspace AND title = ?"}
+        Path("sales.json").write_text(json.dumps(SALES | {"queries": queries}))
+        self.start()
+        for key, title in {"a": "10115", "b": 10115, "c": "010115", "d": "3.10", "e": "true"}.items():
+            self.put(f"order/{key}", {"title": title, "status": "mixed"})
+
+        def found(*words):
+            rows = json.loads(self.daemon.cli("query", "sales", *words, "--json"))["rows"]
+            return "".join(sorted(key[-1] for [key] in rows))
+
+        for test, words, keys in [
+            ("title = ?", ["10115"], "ab"),
+            ("title=?", ['"10115"'], "a"),
+            ("title = ? + 0", ["10115"], "b"),
+            ("title <> ? -- = ?", ["10115"], "cde"),
+            ("title IN (?, ?) AND key != '= ?'", ["3.10", "true"], "de"),
+            ("title = ?2 LIMIT ?1", ["5", "3.10"], "d"),
+            ("title < ?", ["20000"], "b"),
+            ("title == :t", ["--parameter", "t=10115"], "ab"),
+        ]:
+            self.assertEqual(found(f"SELECT key FROM orders WHERE status = 'mixed' AND {test}", *words), keys)
+        self.assertEqual(found("--name", "titled", "--keyspace", "shop", "10115"), "ab")
+
     def test_csv_keeps_formulas_as_text_and_numbers_as_numbers(self):
         self.start()
         formulas = ["=1+1", "+1", "-5", "@a", "\t=1", "\r=1", " =1"]
