@@ -79,7 +79,7 @@ class Reference(unittest.TestCase):
         api, internal = map(headers_in, (ROOT / "docs/headers.md").read_text().split("## Internal"))
         installed = set(Path(os.environ["SYNCLINE_BUILD"], "public_headers.txt").read_text().split())
         self.assertEqual(installed - api - internal, set(), "list it as API in docs/headers.md, or hide it")
-        self.assertEqual(len(internal), 97, "install no further internal header")
+        self.assertEqual(len(internal), 95, "install no further internal header")
         self.assertEqual({path for path in api | internal if not (ROOT / path).is_file()}, set())
         # A build may leave the optional libraries out.
         core = {path for path in api | internal if path.startswith(("crdt/", "wire/", "sync/", "store/"))}
