@@ -48,7 +48,7 @@ Result<NamePattern> NamePattern::parse(std::string_view text) {
     pattern.holes_.push_back({word_of(word), take_plain_text(text)});
   }
   if (text.starts_with('}')) return wrong("a } has no {");
-  if (text.size() > 1) return wrong("a * may stand only at the end: in the middle, write a word like {user}");
+  if (text.size() > 1) return wrong("a * may stand only at the end: in the middle, write {any} or {user}");
   pattern.has_star_ = !text.empty();
   return pattern;
 }

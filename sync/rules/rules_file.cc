@@ -140,6 +140,31 @@ Result<void> check_role_names(std::span<const RulesSection> sections) {
   return {};
 }
 
+// Returns the first placeholder of a key's pattern that has no meaning, or an empty text.
+std::string_view unknown_placeholder_in(std::string_view pattern) {
+  constexpr std::string_view known[] = {"{user}", "{sub}", "{/sub}", "{time}", "{any}"};
+  for (std::size_t open = pattern.find('{'); open != pattern.npos; open = pattern.find('{', open + 1)) {
+    const std::string_view word = pattern.substr(open, pattern.find('}', open) - open + 1);
+    if (std::ranges::count(known, word) == 0) return word;
+  }
+  return {};
+}
+
+// A word such as {user_id} seems to narrow a right, but would match any text.
+Result<void> check_key_placeholders(std::span<const RulesSection> sections) {
+  for (const RulesSection& section : sections) {
+    for (const KeyRule& rule : section.keys) {
+      const std::string_view word = unknown_placeholder_in(rule.keys.text());
+      if (word.empty() || (rule.writers.empty() && rule.removers.empty())) continue;
+      return failure(Errc::invalid_argument,
+                     fmt::format(R"("{}": "{}": {} would match the keys of all users: write {{user}} for )"
+                                 "the writer's id, or {{any}} for any text",
+                                 section.keyspaces.text(), rule.keys.text(), word));
+    }
+  }
+  return {};
+}
+
 }  // namespace
 
 bool may_have_rules(std::string_view keyspace) {
@@ -185,8 +210,8 @@ Result<std::shared_ptr<const RulesFile>> RulesFile::parse(std::string_view json)
     if (const auto read = read_roles_and_expiry(each, *section++); !read)
       return wrong_rule(each, read.error().detail);
   }
-  if (const auto checked = check_role_names((*file)->sections_); !checked)
-    return tl::unexpected(checked.error());
+  for (const auto check : {check_role_names, check_key_placeholders})
+    if (const auto checked = check((*file)->sections_); !checked) return tl::unexpected(checked.error());
   return std::shared_ptr<const RulesFile>(*file);
 }
 

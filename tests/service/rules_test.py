@@ -98,6 +98,27 @@ class Callers(Case):
         self.assertIn("still expire as before", findings(self.hub))
 
 
+class Placeholders(Case):
+    def checked(self, keys: dict[str, Any]) -> Any:
+        save(keys)
+        Path("hub.toml").write_text('dev = true\nrules = "app.json"')
+        return syncline("config", "check", "hub.toml")
+
+    def test_a_right_for_keys_with_an_unknown_word_is_refused(self) -> None:
+        for pattern, right in ("note/{user_id}/*", "write"), ("{user}/{User}", "remove"):
+            done = self.checked({pattern: {right: ["*"]}})
+            self.assertEqual(done.returncode, 2, done)
+            self.assertIn("would match the keys of all users", done.stderr)
+        self.assertEqual(self.checked({"note/{id}": {"schema": ISSUE}}).returncode, 0)
+
+    def test_any_matches_each_text_up_to_a_slash(self) -> None:
+        save({"vote/{any}/{user}": {"write": ["*"]}})
+        hub = Daemon(self, "hub", "--dev", "--rules", "app.json")
+        bob = hub.ask("GET", "/v1/dev/token", user="bob").body["token"]
+        for key, status in ("vote/7/bob", 200), ("vote/7/ada", 403):
+            self.assertEqual(hub.ask("PUT", "/v1/data", {"value": 1}, key=key, token=bob).status, status)
+
+
 class WithoutNames(Case):
     def test_a_policy_or_write_rules_keep_the_daemon_from_starting(self) -> None:
         save(KEYS)
