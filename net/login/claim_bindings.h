@@ -1,6 +1,8 @@
 // Gives a word such as {org_id} in the rules the meaning that it has in the policy.
 #pragma once
 
+#include <fmt/core.h>
+
 #include <string>
 #include <string_view>
 #include <utility>
@@ -23,19 +25,41 @@ inline NamePattern with_user_for_claim(std::string_view pattern, std::string_vie
   return NamePattern::parse(text.append(pattern)).value();
 }
 
-// Returns a binding for each claim of the policy that stands beside {owner} in a pattern of the rules.
-inline std::vector<ClaimBinding> claim_bindings(const RulesFile& rules, const Policy& policy,
-                                                std::string_view user, const Policy::Claims& claims) {
+// Returns the words beside {owner} in a pattern of keyspaces that must be claims.
+inline std::vector<std::string_view> claims_beside_owner(const NamePattern& keyspaces) {
+  std::vector<std::string_view> words;
+  if (!keyspaces.has_owner()) return words;
+  for (auto each = first_placeholder(keyspaces.text()); each; each = first_placeholder(each->after))
+    if (!each->is_user() && each->name != "owner" && each->name != "time" && each->name != "any")
+      words.push_back(each->name);
+  return words;
+}
+
+// Fails if the policy lacks such a claim. The word may then mean a tenant as well as any text, and a wrong
+// guess would let users into other tenants, or lock all creators out.
+inline Result<void> check_claims_beside_owner(const RulesFile& rules, const Policy& policy) {
+  for (const RulesSection& section : rules.sections())
+    for (const std::string_view claim : claims_beside_owner(section.keyspaces))
+      if (!policy.has_claim(claim))
+        return failure(
+            Errc::invalid_argument,
+            fmt::format("\"{0}\": users could create keyspaces under any {{{1}}}, because the policy "
+                        "doesn't use that claim: add a line such as user:* menu/{{{1}}} read, or "
+                        "write {{any}} for any text",
+                        section.keyspaces.text(), claim));
+  return {};
+}
+
+// Returns a binding for each claim that stands beside {owner} in a pattern of the rules.
+inline std::vector<ClaimBinding> claim_bindings(const RulesFile& rules, std::string_view user,
+                                                const Policy::Claims& claims) {
   std::vector<ClaimBinding> all;
   for (const RulesSection& section : rules.sections()) {
-    if (!section.keyspaces.has_owner()) continue;
-    const std::string& pattern = section.keyspaces.text();
-    for (auto each = first_placeholder(pattern); each; each = first_placeholder(each->after)) {
-      if (each->is_user() || each->name == "owner" || each->name == "time" || !policy.has_claim(each->name))
-        continue;
-      std::vector<std::string> values = claims(each->name);
+    for (const std::string_view claim : claims_beside_owner(section.keyspaces)) {
+      std::vector<std::string> values = claims(claim);
       for (std::string& value : values) value = spelled_id(value);
-      all.push_back({with_user_for_claim(pattern, each->name), spelled_id(user), std::move(values)});
+      all.push_back(
+          {with_user_for_claim(section.keyspaces.text(), claim), spelled_id(user), std::move(values)});
     }
   }
   return all;

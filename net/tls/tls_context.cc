@@ -271,7 +271,10 @@ Result<void> TlsContext::use_rules(const Security& security) {
     if (!parsed) return tl::unexpected(parsed.error());
     rules_ = *std::move(parsed);
   }
-  return use_policy(security);
+  if (auto used = use_policy(security); !used) return used;
+  if (!logins_ || !has_any_roles(rules_.get())) return {};
+  const Result<void> bound = check_claims_beside_owner(*rules_, policy_);
+  return bound ? bound : unusable(security.rules + ": " + bound.error().detail);
 }
 
 Result<void> TlsContext::use_policy(const Security& security) {
@@ -364,8 +367,8 @@ void TlsContext::set_rules(Proof& proof) const {
   const std::string_view name = proof.name;
   proof.rules.write_terms() =
       WriteTerms(rules_, name.starts_with(user_prefix) ? name.substr(user_prefix.size()) : "");
-  if (rules_ && name.starts_with(user_prefix))
-    proof.rules.bind_roles(claim_bindings(*rules_, policy_, name.substr(user_prefix.size()), values_of));
+  if (has_any_roles(rules_.get()) && name.starts_with(user_prefix))
+    proof.rules.bind_roles(claim_bindings(*rules_, name.substr(user_prefix.size()), values_of));
   for (const std::string& former : proof.former) proof.rules.add_former_name(actors_of(cluster_, former));
 }
 

@@ -111,6 +111,20 @@ class Placeholders(Case):
             self.assertIn("would match the keys of all users", done.stderr)
         self.assertEqual(self.checked({"note/{id}": {"schema": ISSUE}}).returncode, 0)
 
+    def test_a_word_beside_the_owner_must_be_a_claim_of_the_policy(self) -> None:
+        Path("policy.txt").write_text("user:* menu/{org_id} read")
+        for pattern, policy, status in (
+            ("org/{org_id}/{owner}/*", "", 2),
+            ("org/{owner}/{org}", 'policy = "policy.txt"', 2),
+            ("org/{org_id}/{owner}/*", 'policy = "policy.txt"', 0),
+            ("org/{any}/{owner}/*", "", 0),
+        ):
+            Path("app.json").write_text(json.dumps({pattern: {"roles": {"owner": "manage"}}}))
+            Path("hub.toml").write_text(f'dev = true\nrules = "app.json"\n{policy}')
+            done = syncline("config", "check", "hub.toml")
+            self.assertEqual(done.returncode, status, done)
+            self.assertEqual("doesn't use that claim" in done.stderr, status == 2)
+
     def test_any_matches_each_text_up_to_a_slash(self) -> None:
         save({"vote/{any}/{user}": {"write": ["*"]}})
         hub = Daemon(self, "hub", "--dev", "--rules", "app.json")
