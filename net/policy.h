@@ -43,6 +43,9 @@ class SYNCLINE_EXPORT Policy {
   // Returns a sentence about each line that probably grants nothing, such as one with quotes. Each begins
   // with "line N: ". The lines count as they are written.
   std::vector<std::string> warnings() const;
+  // Fails with `invalid_argument` if a line may be meant for hubs, but its name can match none. Those hubs
+  // could do everything. Call it where hubs have names, which only certificates give them.
+  Result<void> check_names_of_hubs() const;
 
   // Returns what a node of this name may do. `writer` begins the ids of its actors.
   AccessRules rules_for(std::string_view name, bool is_hub, const ActorPrefix& writer) const;

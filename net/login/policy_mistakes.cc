@@ -1,6 +1,7 @@
 // Finds the lines of a policy that were probably meant otherwise. Those that can give more access than was
 // meant are errors. The others are warnings, because refusing them would only cause an outage.
-#include <fmt/core.h>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <map>
@@ -134,6 +135,19 @@ std::vector<std::string> Policy::warnings() const {
     }
   }
   return found.texts();
+}
+
+Result<void> Policy::check_names_of_hubs() const {
+  LineWarnings found;
+  for (const Line& line : lines_) {
+    if (looks_like_comment(line.names) || line.names.find(user_prefix) != std::string::npos) continue;
+    if (const auto doubt = doubt_about_names(line.names))
+      found.add(line.number, fmt::format("the name {} {}", line.names, *doubt));
+  }
+  const std::vector<std::string> texts = found.texts();
+  if (texts.empty()) return {};
+  return failure(Errc::invalid_argument,
+                 fmt::format("{}. A hub that no line matches may do everything", fmt::join(texts, "; ")));
 }
 
 std::vector<std::string> Policy::errors() const {

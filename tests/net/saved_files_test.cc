@@ -266,9 +266,9 @@ TEST_F(SavedFiles, ThatWouldBindNobodyKeepANodeFromStarting) {
 
 TEST_F(SavedFiles, WarningsAreLoggedAndFollowTheFilesInUse) {
   Security security = good;
-  security.policy = file("policy", "\"ada\" * read\n");
+  security.policy = file("policy", "ada \"shop\" read\n");
   test::Peer hub(secured(security));
-  const std::string warning = security.policy + ", line 1: the name \"ada\" has quotes";
+  const std::string warning = security.policy + ", line 1: the keyspace \"shop\" has quotes";
   EXPECT_TRUE(test::eventually([&] { return hub.log.count(LogLevel::warning, warning) == 1; }));
 
   file("policy", "ada * none\n");

@@ -227,9 +227,16 @@ class Files(Secured):
                 token = "\ufeff \t" + Path("till.token").read_text()
                 self.assertEqual(syncline(*remote, "get", "shop", "k", SYNCLINE_TOKEN=token).stdout, "1\n")
 
+    def test_a_line_that_would_leave_hubs_unlimited_is_refused(self):
+        for names in ("hub-1,hub-2", '"hub-1"', "hub-?", "eu/"):
+            Path("policy.txt").write_text(f"{POLICY}{names} shop read\n")
+            refusal = self.daemon.cli("reload", "--json", status=2)
+            self.assertRegex(refusal, "line 3: the name .* may do everything")
+        self.add_to_policy("user:ada,user:bob shop read\n")
+
     def test_a_suspicious_line_is_named_to_operators_only(self):
-        self.add_to_policy('"till" * read\n')
-        warning = 'policy.txt, line 3: the name "till" has quotes'
+        self.add_to_policy('admin "shop" read\n')
+        warning = 'policy.txt, line 3: the keyspace "shop" has quotes'
         self.assertIn(warning, self.daemon.cli("doctor", status=1))
         self.assertIn(warning, run("syncline-keys", "check", "policy.txt", "till", "shop").stderr)
         self.assertNotIn("policy.txt", str(self.ask("till", "GET", "/v1/status").body))
