@@ -2272,7 +2272,8 @@ components:
       in: query
       description: >-
         Makes the write safe to repeat at the same daemon, even after a restart. Give each write its
-        own value, of up to 128 bytes. Agreed keyspaces don't take it.
+        own value, of up to 128 bytes: another write with a used value gets 400. Agreed keyspaces
+        don't take it.
       schema: {type: string, minLength: 1, maxLength: 128}
     idempotencyKey:
       name: Idempotency-Key

@@ -217,6 +217,7 @@ syncline_library(sync
     own/offline_prints.h
     own/own_work.cc
     own/own_work.h
+    own/printed_token.h
     own/relayed_requests.h
     own/sent_rounds.h
     own/writers.cc

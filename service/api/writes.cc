@@ -2,14 +2,17 @@
 #include "service/api/writes.h"
 
 #include <absl/cleanup/cleanup.h>
+#include <xxhash.h>
 
 #include "calls/call.h"
+#include "crdt/document/json_tree.h"
 #include "net/admission/entrance.h"
 #include "service/api/reads.h"
 #include "service/api/seeding.h"
 #include "service/data/document_puts.h"
 #include "service/data/exact_json.h"
 #include "store/keyspaces/keyspace_admin.h"
+#include "sync/own/printed_token.h"
 
 namespace syncline::service {
 namespace {
@@ -24,6 +27,18 @@ std::optional<Keyspace> keyspace_to_write(const Call& call, const Operations& op
   return call.daemon.replica.find_keyspace(name);
 }
 
+// Returns a hash of what the request writes. A retry may wait differently, and lay its JSON out differently.
+// Stores keep these prints, so a change here would refuse the retries that span an upgrade.
+std::string print_of_write(const Request& request) {
+  std::string text = fmt::format("{} {}", request.method, request.path);
+  for (const auto& [name, value] : request.query)
+    if (name != "once" && name != "confirm" && name != "timeout")
+      text += fmt::format(" {}={}:{}", name, value.size(), value);
+  const auto json = document::JsonTree::parse(request.body);
+  text.append("\n").append(json ? json->root().text() : std::string_view(request.body));
+  return fmt::format("{:016x}", XXH3_64bits(text.data(), text.size()));
+}
+
 // Returns the token for Keyspace::update(). It has the caller's name, so that no caller can suppress the
 // write of another.
 std::optional<std::string> token_of(const Call& call) {
@@ -34,7 +49,7 @@ std::optional<std::string> token_of(const Call& call) {
     throw invalid(fmt::format("once must have 1 to {} bytes", once_bytes_max));
   if (is_agreed(call.required("keyspace")))
     throw invalid("agreed keyspaces take no once: use If-Match or expect, which makes a repeated write fail");
-  return call.caller.proof.name + " " + once;
+  return PrintedToken{call.caller.proof.name + " " + once, print_of_write(call.request)}.text();
 }
 
 Quorum hubs_in(std::string_view count) {

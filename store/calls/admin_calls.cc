@@ -7,6 +7,7 @@
 #include "store/keyspaces/keyspace_admin.h"
 #include "sync/delivery/delivery_tracker.h"
 #include "sync/names/names.h"
+#include "sync/own/printed_token.h"
 
 namespace syncline {
 namespace {
@@ -22,7 +23,8 @@ bool is_listed_by_hub(const Links& links, std::string_view name) {
 std::optional<Result<Version>> KeyspaceAdmin::create(std::string_view name, const FirstChange& change) const {
   if (name == members_keyspace || name == hubs_keyspace || is_agreed(name) || has_votes(name))
     return failure(Errc::invalid_argument, "only an ordinary keyspace begins with a write");
-  if (change.token && (change.token->empty() || change.token->size() > Keyspace::token_bytes_max))
+  if (change.token &&
+      (change.token->empty() || PrintedToken::of(*change.token).name.size() > Keyspace::token_bytes_max))
     return failure(Errc::invalid_argument, "a token has 1 to 256 bytes");
   CallTurn turn(state_);
   turn->keyspaces.finish_drop(turn.lock(), name);

@@ -92,7 +92,7 @@ class OpenUpdate::Writing {
   std::optional<LongWrite> long_write_;
   std::optional<Transaction> transaction_;  // Exists while the update is open.
   std::size_t bytes_before_ = 0;
-  std::optional<Version> repeated_;  // The answer, if the token is known.
+  std::optional<Result<Version>> repeated_;  // The answer, if the token is known.
   bool lacks_data_ = false;          // See begin_without_former_data().
 };
 

@@ -1,6 +1,19 @@
 #include "store/commit/update_tokens.h"
 
+#include "sync/own/printed_token.h"
+
 namespace syncline {
+
+std::optional<std::string> UpdateTokens::print_of(Life life, std::string_view name) const {
+  Tokens::value_type first{life, name};
+  if (all_.contains(first)) return std::string();
+  first.second.append(PrintedToken::mark);
+  for (auto at = all_.lower_bound(first);
+       at != all_.end() && at->first == life && at->second.starts_with(first.second); ++at)
+    if (const PrintedToken known = PrintedToken::of(at->second); known.name == name)
+      return std::string(known.print);
+  return std::nullopt;
+}
 
 void UpdateTokens::remember(Life life, std::string_view token) {
   const auto [at, fresh] = all_.emplace(life, token);

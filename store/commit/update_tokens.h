@@ -9,6 +9,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -27,7 +28,8 @@ class UpdateTokens {
   using Life = std::uint64_t;
 
   Life begin_life() { return ++lives_; }
-  bool knows(Life life, std::string_view token) const { return all_.contains({life, std::string(token)}); }
+  // Returns the print that a token of this name had, which may be empty; see PrintedToken.
+  std::optional<std::string> print_of(Life life, std::string_view name) const;
   // Remembers a token. May forget the oldest one.
   void remember(Life life, std::string_view token);
   // Makes the next record store a token that is remembered.

@@ -10,6 +10,7 @@
 #include "sync/names/holding.h"
 #include "sync/names/names.h"
 #include "sync/names/seed_id.h"
+#include "sync/own/printed_token.h"
 #include "sync/parts/spare_ids.h"
 
 namespace syncline {
@@ -177,15 +178,25 @@ Result<Version> commit_without_former_data(Engine& engine, std::string_view name
   return tl::unexpected(std::move(error));
 }
 
-std::optional<Version> repeated_since_drop(const WriteAccess& access, const Links& links,
-                                           std::string_view name, std::string_view token) {
-  if (!DropNotes(access.engine()).has_token(name, token)) return std::nullopt;
+Result<Version> answer_to_repetition(std::string_view token, std::string_view earlier_print,
+                                     Version version) {
+  const std::string_view print = PrintedToken::of(token).print;
+  if (print.empty() || earlier_print.empty() || print == earlier_print) return version;
+  return failure(Errc::invalid_argument,
+                 "another write has succeeded with this token, so this one wasn't made: give each write its "
+                 "own token, and repeat a write unchanged");
+}
+
+std::optional<Result<Version>> repeated_since_drop(const WriteAccess& access, const Links& links,
+                                                   std::string_view name, std::string_view token) {
+  const auto print = DropNotes(access.engine()).print_of_token(name, PrintedToken::of(token).name);
+  if (!print) return std::nullopt;
   const FormerData data(access, links, name);
   if (!data.exists()) return std::nullopt;
   Version version = data.note()->version;
   if (const KeyspaceState* const keyspace = access.engine().find_keyspace(name))
     version.merge(access.engine().version(*keyspace));
-  return version;
+  return answer_to_repetition(token, *print, std::move(version));
 }
 
 }  // namespace syncline

@@ -58,8 +58,10 @@ Error former_data_error(std::string_view name);
 // Commits an update of a keyspace that waits for its data, unless the update depends on that data.
 Result<Version> commit_without_former_data(Engine& engine, std::string_view name, Transaction transaction);
 
-// Returns a version for the caller if an update with this token was made before a drop, and still counts.
-std::optional<Version> repeated_since_drop(const WriteAccess& access, const Links& links,
-                                           std::string_view name, std::string_view token);
+// Returns the version for an update whose token is known, or fails if the earlier update had another print.
+Result<Version> answer_to_repetition(std::string_view token, std::string_view earlier_print, Version version);
+// Returns that answer if an update with this token was made before a drop, and still counts.
+std::optional<Result<Version>> repeated_since_drop(const WriteAccess& access, const Links& links,
+                                                   std::string_view name, std::string_view token);
 
 }  // namespace syncline

@@ -6,11 +6,13 @@
 #include <utility>
 
 #include "sync/names/names.h"
+#include "sync/own/printed_token.h"
 
 namespace syncline {
 
 std::optional<Error> why_no_update(const KeyspaceSlot& slot, const std::string_view* token) {
-  if (token != nullptr && (token->empty() || token->size() > Keyspace::token_bytes_max))
+  if (token != nullptr &&
+      (token->empty() || PrintedToken::of(*token).name.size() > Keyspace::token_bytes_max))
     return Error{Errc::invalid_argument, "a token has 1 to 256 bytes"};
   if (slot.name == members_keyspace) return system_error();
   if (is_local_keyspace(slot.name)) return aside_error();
@@ -78,9 +80,10 @@ Result<Version> Updater::write_in_batch(ReplicaLock& lock, const BatchedUpdate& 
   return write_to(*access, slot, token, update.write);
 }
 
-std::optional<Version> Updater::repeated(const WriteAccess& access, const KeyspaceSlot& slot,
-                                         std::string_view token) const {
-  if (keyspaces_.tokens().knows(slot.life(), token)) return access.engine().version(slot.keyspace(access));
+std::optional<Result<Version>> Updater::repeated(const WriteAccess& access, const KeyspaceSlot& slot,
+                                                 std::string_view token) const {
+  if (const auto print = keyspaces_.tokens().print_of(slot.life(), PrintedToken::of(token).name))
+    return answer_to_repetition(token, *print, access.engine().version(slot.keyspace(access)));
   return repeated_since_drop(access, links_, slot.name, token);
 }
 

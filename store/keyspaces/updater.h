@@ -48,9 +48,9 @@ class Updater {
   Result<Version> write_in_batch(ReplicaLock& lock, const BatchedUpdate& update);
 
   // ---- the steps; the slot's keyspace must exist ----
-  // Returns a version for the caller if an update with this token was made before, and still counts.
-  std::optional<Version> repeated(const WriteAccess& access, const KeyspaceSlot& slot,
-                                  std::string_view token) const;
+  // Returns answer_to_repetition() if an update with this token was made before, and still counts.
+  std::optional<Result<Version>> repeated(const WriteAccess& access, const KeyspaceSlot& slot,
+                                          std::string_view token) const;
   // Returns whether the keyspace waits for data from before a drop.
   bool lacks_data(const WriteAccess& access, KeyspaceSlot& slot) const {
     return !slot.is_whole && begin_without_former_data(access, links_, committer_, slot);

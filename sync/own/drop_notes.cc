@@ -9,6 +9,7 @@
 
 #include "crdt/bytes.h"
 #include "crdt/leaf_key.h"
+#include "sync/own/printed_token.h"
 
 namespace syncline {
 namespace {
@@ -61,8 +62,8 @@ std::optional<DropNote> DropNotes::find(std::string_view keyspace) const {
   return bytes ? DropNote::from_bytes(*bytes) : std::nullopt;
 }
 
-bool DropNotes::has_token(std::string_view keyspace, std::string_view token) const {
-  return !empty() && read(noted_leaf(noted_tokens, keyspace, noted_hash(token)));
+std::optional<std::string> DropNotes::print_of_token(std::string_view keyspace, std::string_view name) const {
+  return empty() ? std::nullopt : read(noted_leaf(noted_tokens, keyspace, noted_hash(name)));
 }
 
 bool DropNotes::is_handed_over(std::string_view keyspace) const {
@@ -83,11 +84,12 @@ Result<void> DropNotes::add_prefix(std::string_view prefix, Time now) {
 }
 
 Result<void> DropNotes::add_tokens(std::string_view keyspace, std::span<const std::string> tokens, Time now) {
-  std::vector<std::string> leaves;
-  leaves.reserve(tokens.size());
-  for (const std::string& token : tokens)
-    leaves.push_back(noted_leaf(noted_tokens, keyspace, noted_hash(token)));
-  return write(leaves, "", now);
+  for (const std::string& token : tokens) {
+    const PrintedToken parts = PrintedToken::of(token);
+    const std::array leaf = {noted_leaf(noted_tokens, keyspace, noted_hash(parts.name))};
+    if (auto written = write(leaf, parts.print, now); !written) return written;
+  }
+  return {};
 }
 
 Result<void> DropNotes::remove_tokens(std::string_view keyspace, Time now) {

@@ -40,7 +40,8 @@ class SYNCLINE_EXPORT DropNotes {
 
   bool empty() const { return engine_.find_keyspace(dropped_keyspace) == nullptr; }
   std::optional<DropNote> find(std::string_view keyspace) const;
-  bool has_token(std::string_view keyspace, std::string_view token) const;
+  // Returns the print that a token of this name had, which may be empty; see PrintedToken.
+  std::optional<std::string> print_of_token(std::string_view keyspace, std::string_view name) const;
   // Returns whether a prefix of this name was handed over. O(such prefixes).
   bool is_handed_over(std::string_view keyspace) const;
 

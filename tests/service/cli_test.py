@@ -31,8 +31,9 @@ class OneDaemon(Case):
         self.assertEqual(json.loads(self.cli("get", "shop", "cart/42", "--json", status=1))["error"], "not_found")
 
     def test_add_and_update(self):
-        self.cli("add", "shop", "stock", "3", "--type=bounded_counter", "--once", "delivery")
-        self.assertEqual(self.cli("add", "shop", "stock", "3", "--once", "delivery"), "This write was made before.\n")
+        delivery = "add", "shop", "stock", "3", "--type=bounded_counter", "--once", "delivery"
+        self.cli(*delivery)
+        self.assertEqual(self.cli(*delivery), "This write was made before.\n")
         self.cli("update", "shop", stdin='[{"counter":"stock","add":-2}]')
         self.cli("add", "shop", "stock", "-2", status=1)
         self.assertEqual(syncline("get", "shop", "stock", SYNCLINE_URL=self.daemon.url).stdout, "1\n")

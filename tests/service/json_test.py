@@ -1,6 +1,8 @@
 """What callers read and write: the forms of all types, conditions, and atomic updates."""
 
+import contextlib
 import json
+import sqlite3
 import subprocess
 import unittest
 
@@ -126,6 +128,24 @@ class Data(Case):
             self.daemon.update({"counter": "n", "add": 1}, headers={"Idempotency-Key": "order-7"})["repeated"]
         )
         self.assertEqual(self.daemon.value("n"), 1)
+
+    def test_a_token_that_another_write_has_used_is_refused(self):
+        def put(body, key="k", **more):
+            return self.daemon.ask("PUT", "/v1/documents", body, keyspace="shop", key=key, once="7", **more)
+
+        self.assertEqual(put('{"a":1,"b":2}').body, {"repeated": False})
+        for _ in range(2):
+            self.assertEqual(put('{ "b": 2, "a": 1 }', timeout="9s").body, {"repeated": True})
+            for answer in put('{"a":2}'), put('{"a":1,"b":2}', "other"), put('{"a":1,"b":2}', pointer="/a"):
+                self.assertRefused(answer, 400, "invalid_argument")
+            self.assertEqual(self.daemon.ask("DELETE", "/v1/data", key="k", once="7").status, 400)
+            self.daemon.kill()
+            self.daemon.start()
+        self.assertEqual((self.daemon.value("k"), self.daemon.value("other")), ({"a": 1, "b": 2}, None))
+        self.daemon.stop()
+        with contextlib.closing(sqlite3.connect(f"{self.daemon.folder}/replica.db")) as store:
+            # Later releases must find the same print, or they would refuse a retry.
+            self.assertEqual(store.execute("SELECT token FROM tokens").fetchall(), [(b" 7\x1fprint:db2c8b6852cd6391",)])
 
     def test_pages_bring_each_key_once_whatever_bytes_it_has(self):
         for i, key in enumerate([b"", b"$a", b"a", b"a\0", b"a &=;+", b"a/../b", b"a//b", b"\x80", b"\xff" * 16_000]):

@@ -56,12 +56,14 @@ class Drops(Case):
 
     def test_writes_after_a_drop_have_their_effect_once(self) -> None:
         a, b = self.pair()
-        a.update(PAY, {"reg": "session", "set": 1}, once="7")
+        first = PAY, {"reg": "session", "set": 1}
+        a.update(*first, once="7")
         await_copies(a, "shop", [1])
         a.cli("drop", "shop", "--really", "shop")
-        self.assertTrue(a.update(PAY, once="7")["repeated"])
+        self.assertTrue(a.update(*first, once="7")["repeated"])
+        self.assertRefused(a.ask("POST", "/v1/update", [PAY], once="7"), 400, "invalid_argument")
         a.update({"erase": "session"})
-        self.assertTrue(a.update(PAY, once="7")["repeated"])
+        self.assertTrue(a.update(*first, once="7")["repeated"])
         eventually(lambda: b.value("session") is None)
         self.assertEqual(b.value("paid"), 10)
 
@@ -71,7 +73,8 @@ class AfterAHandOver(Case):
         super().setUp()
         self.old = Daemon(self, "old", "--keyspaces", "a/")
         self.new = Daemon(self, "new", "--keyspaces", "shop", "--join", self.old.address)
-        self.old.update(PAY, {"document": "d", "put": {"a": 1, "b": 2}}, once="7")
+        self.first = PAY, {"document": "d", "put": {"a": 1, "b": 2}}
+        self.old.update(*self.first, once="7")
         self.hand_over()
 
     def hand_over(self) -> None:
@@ -105,7 +108,7 @@ class AfterAHandOver(Case):
         for _ in range(2):  # The second round finds the keyspace open.
             for operation in ({"erase": "d"}, {"expect": "d", "tag": None}, patch, put):
                 self.assertRefused(self.old.ask("POST", "/v1/update", [PAY, operation]), 503, "no_peer")
-            self.assertTrue(self.old.update(PAY, once="7")["repeated"])
+            self.assertTrue(self.old.update(*self.first, once="7")["repeated"])
             self.old.update(PAY, {"reg": "plain", "set": 1})
         self.assertRefused(self.old.ask("DELETE", "/v1/data", key="d"), 503, "no_peer")
         self.new.options = ("--keyspaces", "shop", "--join", self.old.address)

@@ -173,8 +173,8 @@ TEST(DropNotes, ForgetTheOldestTokensBeyondTheLimit) {
   DropNotes notes(engine);
   must(notes.add_tokens("shop", tokens, {}));
   must(notes.trim_tokens({}));
-  EXPECT_FALSE(notes.has_token("shop", "0"));
-  EXPECT_TRUE(notes.has_token("shop", "1"));
+  EXPECT_FALSE(notes.print_of_token("shop", "0"));
+  EXPECT_TRUE(notes.print_of_token("shop", "1"));
 }
 
 }  // namespace

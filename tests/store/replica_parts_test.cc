@@ -104,7 +104,7 @@ TEST(RecordWriter, RefusesAfterAFailureUntilTheStoreIsReady) {
   EXPECT_EQ(code_of(writer.begin_commit(*engine, lock, false)), "storage");
   writer.refuse({Errc::storage, "no space left"});
   EXPECT_EQ(writer.state(), RecordWriter::State::refusing);
-  EXPECT_FALSE(writer.tokens().knows(life, "order-1")) << "its update was undone";
+  EXPECT_FALSE(writer.tokens().print_of(life, "order-1")) << "its update was undone";
 
   EXPECT_TRUE(writer.ask_again(0ms));
   EXPECT_FALSE(writer.ask_again(999ms)) << "only once a second";

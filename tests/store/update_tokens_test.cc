@@ -14,16 +14,16 @@ TEST(UpdateTokens, BelongToOneLifeOfAKeyspace) {
   const auto first = tokens.begin_life();
   const auto second = tokens.begin_life();
   tokens.remember(first, "order-1");
-  EXPECT_TRUE(tokens.knows(first, "order-1"));
-  EXPECT_FALSE(tokens.knows(second, "order-1"));
+  EXPECT_TRUE(tokens.print_of(first, "order-1"));
+  EXPECT_FALSE(tokens.print_of(second, "order-1"));
 }
 
 TEST(UpdateTokens, TheOldestIsForgottenFirst) {
   UpdateTokens tokens;
   const auto life = tokens.begin_life();
   for (std::size_t i = 0; i <= Record::tokens_max; ++i) tokens.remember(life, std::to_string(i));
-  EXPECT_FALSE(tokens.knows(life, "0"));
-  EXPECT_TRUE(tokens.knows(life, "1"));
+  EXPECT_FALSE(tokens.print_of(life, "0"));
+  EXPECT_TRUE(tokens.print_of(life, "1"));
 }
 
 TEST(UpdateTokens, TheNextRecordTakesThoseThatArentStored) {
@@ -36,7 +36,7 @@ TEST(UpdateTokens, TheNextRecordTakesThoseThatArentStored) {
   tokens.note_saved();
   EXPECT_THAT(tokens.unsaved(), IsEmpty());
   tokens.undo_unsaved();
-  EXPECT_TRUE(tokens.knows(life, "new")) << "its update is on disk";
+  EXPECT_TRUE(tokens.print_of(life, "new")) << "its update is on disk";
 }
 
 TEST(UpdateTokens, OfUndoneUpdatesCanBeUsedAgain) {
@@ -45,7 +45,7 @@ TEST(UpdateTokens, OfUndoneUpdatesCanBeUsedAgain) {
   for (const char* token : {"kept", "undone"}) tokens.remember(life, token);
   tokens.store_later(life, "shop", "undone");
   tokens.undo_unsaved();
-  EXPECT_FALSE(tokens.knows(life, "undone"));
+  EXPECT_FALSE(tokens.print_of(life, "undone"));
   EXPECT_THAT(tokens.unsaved(), IsEmpty());
   std::vector<std::string> left;
   tokens.for_each([&](UpdateTokens::Life, const std::string& token) { left.push_back(token); });
