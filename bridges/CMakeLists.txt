@@ -20,6 +20,7 @@ function(syncline_http_bridge name)
       ../http_address.h
       ../http_environment.h
       ../order_client.h
+      ../plaintext.h
     LINKS
       syncline::mirror
     PRIVATE_LINKS

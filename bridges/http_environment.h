@@ -14,6 +14,7 @@
 #include <system_error>
 #include <utility>
 
+#include "bridges/plaintext.h"
 #include "store/system/authority_bundle.h"
 
 namespace syncline::bridges {
@@ -25,16 +26,11 @@ inline bool is_plain_loopback(const std::string& url) {
   const auto part = [&](CURLUPart which) {
     char* found = nullptr;
     curl_url_get(parsed.get(), which, &found, 0);
-    std::string text = found == nullptr ? "" : found;
+    const std::string text = found == nullptr ? "" : found;
     curl_free(found);
-    for (char& c : text) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-    return text;
+    return in_lower_case(text);
   };
-  if (part(CURLUPART_SCHEME) != "http") return false;
-  const std::string host = part(CURLUPART_HOST);
-  if (host.find_first_not_of("0123456789.") == std::string::npos)
-    return host.starts_with("127.") || host == "0.0.0.0";
-  return host == "localhost" || host.ends_with(".localhost") || host == "[::1]" || host == "[::]";
+  return part(CURLUPART_SCHEME) == "http" && is_loopback_host(part(CURLUPART_HOST));
 }
 
 // Returns whether a request to this URL would cross a network unencrypted.

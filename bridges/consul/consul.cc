@@ -7,6 +7,7 @@
 
 #include "bridges/consul/consul_client.h"
 #include "bridges/mirror/mirror_runner.h"
+#include "bridges/plaintext.h"
 
 namespace syncline {
 namespace {
@@ -123,6 +124,10 @@ Result<ConsulMirror> ConsulMirror::start(Replica& replica, ConsulOptions options
   if (options.server.empty()) return failure(Errc::invalid_argument, "a mirror of Consul needs a `server`");
   if (const auto cleaned = consul::clean_token(options.token); !cleaned)
     return tl::unexpected(cleaned.error());
+  if (const auto safe =
+          bridges::check_encrypted_urls("Consul", {&options.server, 1}, options.insecure_plaintext);
+      !safe)
+    return tl::unexpected(safe.error());
   auto impl = Dependent::launch<Impl>(SharedReplica(replica), std::move(options));
   if (!impl) return tl::unexpected(impl.error());
   return ConsulMirror(std::move(*impl));

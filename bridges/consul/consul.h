@@ -39,6 +39,8 @@ struct ConsulOptions {
 
   // The word that the error `wrong_cluster` has named. It lets the mirror erase what that error counts.
   std::string confirm{};
+  // Allows "http://" beyond loopback, which otherwise fails with `invalid_argument`.
+  bool insecure_plaintext = false;
 };
 
 // Keeps a keyspace equal to the keys of Consul under a prefix while this object lives.

@@ -20,6 +20,8 @@ struct ConsulOrderOptions {
   std::string authority{};
   std::string certificate{};
   std::string key{};
+  // Allows "http://" beyond loopback, which otherwise fails with `invalid_argument`.
+  bool insecure_plaintext = false;
 };
 
 // Returns an order for Replica::found() and Replica::use_order(). Doesn't contact Consul. Fails with

@@ -5,6 +5,7 @@
 
 #include "bridges/etcd/etcd_client.h"
 #include "bridges/mirror/mirror_runner.h"
+#include "bridges/plaintext.h"
 
 namespace syncline {
 namespace {
@@ -137,6 +138,9 @@ struct EtcdMirror::Impl final : bridges::MirrorRunner {
 Result<EtcdMirror> EtcdMirror::start(Replica& replica, EtcdOptions options) {
   if (options.servers.empty()) return failure(Errc::invalid_argument, "a mirror of etcd needs `servers`");
   if (const auto checked = etcd::check_login(options); !checked) return tl::unexpected(checked.error());
+  if (const auto safe = bridges::check_encrypted_urls("etcd", options.servers, options.insecure_plaintext);
+      !safe)
+    return tl::unexpected(safe.error());
   auto impl = Dependent::launch<Impl>(SharedReplica(replica), std::move(options));
   if (!impl) return tl::unexpected(impl.error());
   return EtcdMirror(std::move(*impl));

@@ -19,7 +19,7 @@
 namespace syncline {
 
 struct EtcdOptions {
-  // Addresses of the cluster's members, such as "http://10.0.0.1:2379". If one doesn't answer, the next is
+  // Addresses of the cluster's members, such as "https://10.0.0.1:2379". If one doesn't answer, the next is
   // asked.
   std::vector<std::string> servers{};
   std::string prefix{};    // Which keys to copy; empty for all.
@@ -42,6 +42,8 @@ struct EtcdOptions {
 
   // The word that the error `wrong_cluster` has named. It lets the mirror erase what that error counts.
   std::string confirm{};
+  // Allows "http://" beyond loopback, which otherwise fails with `invalid_argument`.
+  bool insecure_plaintext = false;
 };
 
 // Keeps a keyspace equal to the keys of etcd under a prefix while this object lives.

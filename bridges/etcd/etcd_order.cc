@@ -4,11 +4,15 @@
 
 #include "bridges/etcd/etcd_client.h"
 #include "bridges/order_client.h"
+#include "bridges/plaintext.h"
 
 namespace syncline {
 
 Result<std::shared_ptr<Order>> order_in_etcd(EtcdOrderOptions options) {
   if (options.servers.empty()) return failure(Errc::invalid_argument, "an order in etcd needs `servers`");
+  if (const auto safe = bridges::check_encrypted_urls("etcd", options.servers, options.insecure_plaintext);
+      !safe)
+    return tl::unexpected(safe.error());
   const EtcdOptions connection{.servers = std::move(options.servers),
                                .authority = std::move(options.authority),
                                .certificate = std::move(options.certificate),

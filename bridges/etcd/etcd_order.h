@@ -24,6 +24,8 @@ struct EtcdOrderOptions {
   // The login, if etcd has authentication. The user must be allowed to read and write under `prefix`.
   std::string user{};
   std::string password{};
+  // Allows "http://" beyond loopback, which otherwise fails with `invalid_argument`.
+  bool insecure_plaintext = false;
 };
 
 // Returns an order for Replica::found() and Replica::use_order(). Doesn't contact etcd. Fails with

@@ -5,6 +5,7 @@
 
 #include "bridges/awaited_progress.h"
 #include "bridges/kafka/topic_table.h"
+#include "bridges/plaintext.h"
 #include "bridges/retries.h"
 #include "bridges/running_bridge.h"
 #include "bridges/shared_value.h"
@@ -84,6 +85,10 @@ Result<KafkaExport> KafkaExport::start(Replica& replica, KafkaExportOptions opti
   if (options.keyspace == options.places)
     return failure(Errc::invalid_argument, "a Kafka export can't keep its place in the keyspace " +
                                                options.keyspace + " that it exports: set another `places`");
+  if (const auto safe =
+          bridges::check_encrypted_kafka(options.servers, options.settings, options.insecure_plaintext);
+      !safe)
+    return tl::unexpected(safe.error());
   auto impl = Dependent::launch<Impl>(SharedReplica(replica), std::move(options));
   if (!impl) return tl::unexpected(impl.error());
   return KafkaExport(std::move(*impl));

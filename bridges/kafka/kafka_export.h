@@ -36,6 +36,8 @@ struct KafkaExportOptions {
   std::chrono::milliseconds retry_max = std::chrono::seconds(30);
   // The word that the error `wrong_cluster` has named. It lets the export erase what that error counts.
   std::string confirm{};
+  // Allows `servers` beyond loopback without TLS, which otherwise fail with `invalid_argument`.
+  bool insecure_plaintext = false;
 };
 
 // Counts since the export started.

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "bridges/kafka/topic_reader.h"
+#include "bridges/plaintext.h"
 #include "bridges/retries.h"
 #include "bridges/running_bridge.h"
 #include "bridges/shared_value.h"
@@ -74,6 +75,10 @@ Error KafkaImport::Impl::read_until_failure(std::unique_ptr<kafka::TopicReader>&
 Result<KafkaImport> KafkaImport::start(Replica& replica, KafkaImportOptions options, Apply apply) {
   if (options.servers.empty() || options.topic.empty())
     return failure(Errc::invalid_argument, "a Kafka import needs `servers` and a `topic`");
+  if (const auto safe =
+          bridges::check_encrypted_kafka(options.servers, options.settings, options.insecure_plaintext);
+      !safe)
+    return tl::unexpected(safe.error());
   auto impl = Dependent::launch<Impl>(SharedReplica(replica), std::move(options), std::move(apply));
   if (!impl) return tl::unexpected(impl.error());
   return KafkaImport(std::move(*impl));

@@ -53,6 +53,8 @@ struct KafkaImportOptions {
   // both
   //   functions get a message with the offset -1 and without a value instead.
   std::function<std::string(const KafkaMessage&)> key_of{};
+  // Allows `servers` beyond loopback without TLS, which otherwise fail with `invalid_argument`.
+  bool insecure_plaintext = false;
 };
 
 // Counts since the import started.

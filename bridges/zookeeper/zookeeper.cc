@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "bridges/mirror/mirror_runner.h"
+#include "bridges/plaintext.h"
 #include "bridges/secrets.h"
 #include "bridges/zookeeper/session.h"
 
@@ -213,6 +214,9 @@ Result<ZooKeeperMirror> ZooKeeperMirror::start(Replica& replica, ZooKeeperOption
     return failure(Errc::invalid_argument,
                    "a path of ZooKeeper starts with / and doesn't end with it, unlike " + options.path);
   if (const auto checked = zookeeper::check_login(options); !checked) return tl::unexpected(checked.error());
+  if (const auto safe = bridges::check_encrypted_zookeeper(options.servers, options.insecure_plaintext);
+      !safe)
+    return tl::unexpected(safe.error());
   auto impl = Dependent::launch<Impl>(SharedReplica(replica), std::move(options));
   if (!impl) return tl::unexpected(impl.error());
   return ZooKeeperMirror(std::move(*impl));

@@ -36,6 +36,8 @@ struct ZooKeeperOptions {
 
   // The word that the error `wrong_cluster` has named. It lets the mirror erase what that error counts.
   std::string confirm{};
+  // Allows servers beyond loopback, although this bridge has no TLS. They then get `password` unencrypted.
+  bool insecure_plaintext = false;
 };
 
 // Keeps a keyspace equal to the nodes of ZooKeeper under a path while this object lives.

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "bridges/order_client.h"
+#include "bridges/plaintext.h"
 #include "bridges/zookeeper/session.h"
 
 namespace syncline {
@@ -69,6 +70,9 @@ Result<std::shared_ptr<Order>> order_in_zookeeper(ZooKeeperOrderOptions options)
   if (!options.path.starts_with('/') || options.path.ends_with('/'))
     return failure(Errc::invalid_argument,
                    "the path of an order starts with / and doesn't end with it, unlike " + options.path);
+  if (const auto safe = bridges::check_encrypted_zookeeper(options.servers, options.insecure_plaintext);
+      !safe)
+    return tl::unexpected(safe.error());
   ZooKeeperOptions connection{.servers = std::move(options.servers),
                               .session_timeout = options.session_timeout,
                               .user = std::move(options.user),

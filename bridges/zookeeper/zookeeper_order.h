@@ -26,6 +26,8 @@ struct ZooKeeperOrderOptions {
   // `user`. Without entries, a node gets the ACL of the node above it. If that ACL lets everyone write and
   // there is a `user`, only this user gets rights.
   std::vector<std::string> acl{};
+  // Allows servers beyond loopback, although this bridge has no TLS. They then get `password` unencrypted.
+  bool insecure_plaintext = false;
 };
 
 // Returns an order for Replica::found() and Replica::use_order(). Doesn't contact ZooKeeper. Fails with

@@ -8,6 +8,7 @@
 #include "bridges/etcd/etcd.h"
 #include "bridges/kafka/kafka.h"
 #include "bridges/kafka/property_check.h"
+#include "bridges/plaintext.h"
 #include "bridges/zookeeper/zookeeper.h"
 #include "service/bridges/postgres_health.h"
 #include "service/bridges/topic_keys.h"
@@ -27,6 +28,7 @@ constexpr bool with_postgres = SYNCLINE_WITH_POSTGRES != 0;
 template <class Options>
 Options options_for(const BridgeSettings& bridge, const Credentials& credentials) {
   Options to;
+  to.insecure_plaintext = bridge.allows_plaintext;
   if constexpr (requires { to.keyspace; }) to.keyspace = bridge.keyspace;
   if constexpr (requires { to.server; }) {
     to.server = bridge.servers.front();
@@ -220,6 +222,24 @@ Result<std::shared_ptr<Order>> open_order(const BridgeSettings& bridge,
       return order_in_consul(options_for<ConsulOrderOptions>(bridge, credentials));
   }
   return not_built(bridge);
+}
+
+Result<void> check_encryption(const BridgeSettings& bridge, const Credentials& credentials) {
+  switch (bridge.kind.system) {
+    case BridgeSystem::kafka: {
+      const auto options = options_for<KafkaExportOptions>(bridge, credentials);
+      return bridges::check_encrypted_kafka(options.servers, options.settings, bridge.allows_plaintext);
+    }
+    case BridgeSystem::etcd:
+      return bridges::check_encrypted_urls("etcd", bridge.servers, bridge.allows_plaintext);
+    case BridgeSystem::consul:
+      return bridges::check_encrypted_urls("Consul", bridge.servers, bridge.allows_plaintext);
+    case BridgeSystem::zookeeper:
+      return bridges::check_encrypted_zookeeper(absl::StrJoin(bridge.servers, ","), bridge.allows_plaintext);
+    case BridgeSystem::postgres:
+      break;  // Only a connection shows whether the server has TLS.
+  }
+  return {};
 }
 
 Result<std::vector<std::string>> judged_prefixes_of([[maybe_unused]] const PostgresOptions& options) {

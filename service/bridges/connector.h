@@ -39,6 +39,8 @@ class Flow {
 Result<std::unique_ptr<Flow>> start_flow(Replica& replica, const BridgeSettings& bridge,
                                          const Credentials& credentials);
 Result<std::shared_ptr<Order>> open_order(const BridgeSettings& bridge, const Credentials& credentials);
+// Fails as those would if the bridge needs `insecure-plaintext`. Connects to nothing.
+Result<void> check_encryption(const BridgeSettings& bridge, const Credentials& credentials);
 
 // Like the functions of PostgresBridge. They fail with `unsupported` if it wasn't built.
 Result<std::vector<std::string>> judged_prefixes_of(const PostgresOptions& options);

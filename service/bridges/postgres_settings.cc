@@ -60,7 +60,7 @@ void read_postgres(const ConfigTable& table, BridgeSettings& bridge) {
              .write_role = table.text("write-role").value_or(""),
              .before_edit = table.text("before-edit").value_or(""),
              .confirm = bridge.confirm,
-             .insecure_plaintext = table.flag("insecure-plaintext").value_or(false)};
+             .insecure_plaintext = bridge.allows_plaintext};
   options.timeout = bridge.timeout.value_or(options.timeout);
   options.check_period = bridge.check_period.value_or(options.check_period);
   options.retry_max = bridge.retry_max.value_or(options.retry_max);

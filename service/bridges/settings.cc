@@ -48,7 +48,7 @@ ConfigTable::Words options_of_kind(const BridgeKind& kind) {
             "before-edit",
             "confirm",
             "insecure-plaintext"};
-  ConfigTable::Words words = {"kind", "name", "keyspace", "servers", "timeout"};
+  ConfigTable::Words words = {"kind", "name", "keyspace", "servers", "timeout", "insecure-plaintext"};
   const auto add = [&](bool applies, const ConfigTable::Words& more) {
     if (applies) words.insert(words.end(), more.begin(), more.end());
   };
@@ -218,6 +218,7 @@ BridgeSettings bridge_in(const ConfigTable& table, const std::vector<BridgeSyste
     throw table.wrong("keyspace", "must not begin with agreed/, because this bridge writes without voters");
   bridge.name = name_in(table, "name", has_tables ? name_in(table, "database", "") : bridge.keyspace);
   bridge.servers = servers_in(table, bridge.kind.system);
+  bridge.allows_plaintext = table.flag("insecure-plaintext").value_or(false);
   bridge.prefix = table.text("prefix");
   if (const auto path = table.text("path")) {
     if (!path->starts_with('/') || (path->ends_with('/') && (*path != "/" || role == BridgeRole::order)))
@@ -238,8 +239,10 @@ BridgeSettings bridge_in(const ConfigTable& table, const std::vector<BridgeSyste
   if (bridge.kind.system == BridgeSystem::kafka) read_topic(table, bridge);
   if (has_tables) read_postgres(table, bridge);
   if (role != BridgeRole::order) return bridge;
-  const auto order = Credentials::read(bridge).and_then(
-      [&](const Credentials& credentials) { return open_order(bridge, credentials); });
+  BridgeSettings trial = bridge;
+  trial.allows_plaintext = true;  // That mistake stops only the bridge, and not its hub.
+  const auto order = Credentials::read(trial).and_then(
+      [&](const Credentials& credentials) { return open_order(trial, credentials); });
   if (!order) throw table.wrong(table.has("acl") ? "acl" : "kind", "is wrong: " + order.error().detail);
   return bridge;
 }

@@ -34,6 +34,7 @@ struct BridgeSettings {
   std::string user;
   std::string secret_file;  // Has the password, or Consul's token.
   std::string authority, certificate, key;
+  bool allows_plaintext = false;  // Beyond loopback.
   std::vector<std::string> acl;
   bool skips_forbidden = false;
   std::string confirm;  // Allows one change of the binding.

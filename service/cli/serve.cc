@@ -14,6 +14,7 @@
 
 #include "net/peers/check_options.h"
 #include "service/access/peer_port.h"
+#include "service/bridges/connector.h"
 #include "service/bridges/idle_options.h"
 #include "service/cli/attachments/file_options.h"
 #include "service/cli/daemon_log.h"
@@ -116,6 +117,16 @@ std::unique_ptr<Service> start_service(const CommandLine& line, Replica& replica
   throw with_config_lines(line, service.error());
 }
 
+// The daemon would start, but without these bridges.
+void refuse_unencrypted_bridges(const BridgesSettings& settings) {
+  std::string faults;
+  for (const BridgeSettings& bridge : settings.bridges)
+    if (const auto safe = check_encryption(bridge, or_refuse(Credentials::read(bridge))); !safe)
+      faults += fmt::format("{}the bridge \"{}\" won't start, because {}", faults.empty() ? "" : "; also, ",
+                            bridge.name, safe.error().detail);
+  if (!faults.empty()) throw invalid(faults);
+}
+
 void print_how_to_connect(const std::string& url, const std::string& cluster) {
   fmt::print(R"(
 This hub is for development: each program and local page can log in as any user.
@@ -211,6 +222,7 @@ int run_config_check(const CommandLine& line) {
   const ServiceOptions options = service_options_of(line);
   auto warnings = Service::check(options);
   if (!warnings) throw with_config_lines(line, warnings.error());
+  refuse_unencrypted_bridges(options.bridges);
   warnings->insert(warnings->end(), of_files.begin(), of_files.end());
   for (std::string& each : login_warnings_of(line)) warnings->push_back(std::move(each));
   for (std::string& each : warnings_of_idle_options(options.bridges)) warnings->push_back(std::move(each));

@@ -362,7 +362,7 @@ TEST(ZooKeeperOptions, AWrongLoginOrAclIsRefusedAndNotQuoted) {
                                                                           {.acl = {"world:r"}},
                                                                           {.acl = {"world:anyone:"}},
                                                                           {.acl = {"auth::cdr"}}}) {
-    options.servers = "never contacted";
+    options.servers = "127.0.0.1:1";  // It is never contacted.
     const auto order = order_in_zookeeper(options);
     ASSERT_EQ(code_of(order), "invalid_argument");
     EXPECT_THAT(order.error().detail, Not(HasSubstr("s3cret")));

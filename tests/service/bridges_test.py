@@ -150,6 +150,31 @@ class Configuration(BridgeCase):
             ignored = re.findall("ignores (.*), because", done.stdout)
             self.assertEqual((done.returncode, ignored), (0, options), text)
 
+    def test_plaintext_beyond_loopback_must_be_asked_for(self):
+        topic = 'topic = "t"\n'
+        protocol = topic + 'settings."security.protocol" = '
+        for kind, servers, more, is_safe in [
+            ("etcd-mirror", 'https://db.invalid:1", "http://db.invalid:1', "", False),
+            ("etcd-order", "http://127.0.0.1.invalid:1", "", False),
+            ("etcd-mirror", 'https://db.invalid:1", "http://[::1]:1', "", True),
+            ("consul-mirror", "http://db.invalid", "", False),
+            ("consul-order", "http://db.invalid:1/localhost", "", False),
+            ("zookeeper-mirror", "127.0.0.1:1,db.invalid:1", "", False),
+            ("zookeeper-order", "db.invalid:1", "", False),
+            ("zookeeper-mirror", "localhost:1/shop", "", True),
+            ("kafka-import", "db.invalid:1", topic, False),
+            ("kafka-export", "db.invalid:1", protocol + '"sasl_plaintext"', False),
+            ("kafka-export", "db.invalid:1", protocol + '"SSL"', True),
+        ]:
+            with self.subTest(kind=kind, servers=servers):
+                text = table(kind, "agreed/k" if "order" in kind else "k", servers, more)
+                Path("hub.toml").write_text(text)
+                done = self.checked("hub.toml")
+                self.assertEqual(done.returncode, 0 if is_safe else 2, done.stderr)
+                self.assertEqual("isn't encrypted" in done.stderr, not is_safe)
+                Path("hub.toml").write_text(text + "insecure-plaintext = true")
+                self.check("hub.toml")
+
     def test_the_examples_of_the_manual_pass_the_check(self):
         examples = re.findall(r"```toml\n(.*?)```", (ROOT / "docs/bridges/daemon.md").read_text(), re.S)
         self.assertGreaterEqual(len(examples), 4)
