@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <future>
 #include <thread>
+#include <utility>
 
 #include "net/admission/entrance.h"
 #include "net/names/address.h"
@@ -15,6 +16,7 @@
 #include "service/api/backup_file.h"
 #include "service/daemon/daemon.h"
 #include "service/daemon/restore_steps.h"
+#include "service/http/accounts.h"
 #include "service/router/router.h"
 
 namespace syncline::service {
@@ -26,6 +28,30 @@ Result<void> add_logins(ServiceOptions& options, const Replica& replica, LoginCh
   if (options.logins.fetching.folder.empty() && fetch != LoginCheck::Fetch::never)
     options.logins.fetching.folder = options.folder;
   return LoginCheck::install(options.node.security, options.logins, fetch);
+}
+
+// Returns whether a daemon without any credentials keeps other accounts away from both of its ports. One
+// under a system account was installed for the whole machine.
+bool is_personal(const ServiceOptions& options) {
+  const Security& security = options.node.security;
+  return !options.dev && !security.enabled() && security.tokens.empty() && !security.takes_logins() &&
+         !options.node.insecure_plaintext && !has_system_account();
+}
+
+bool is_named_as_own(int socket) { return account_of_caller(socket) == Account::own; }
+// A first run must also work where the system names no caller.
+bool may_be_own(int socket) { return account_of_caller(socket) != Account::other; }
+
+Entrance::Screen screen_for_peers(Replica& replica, const ServiceOptions& options) {
+  if (!is_personal(options)) return {};
+  return [&replica, has_warned = false](int socket) mutable {
+    if (may_be_own(socket)) return true;
+    if (!std::exchange(has_warned, true))
+      replica.log(LogLevel::info,
+                  "closed a connection that may be from another account: to sync with such peers, give all "
+                  "of them a --secret");
+    return false;
+  };
 }
 
 Result<ServerOptions> server_options_of(const ServiceOptions& options) {
@@ -41,7 +67,8 @@ Result<ServerOptions> server_options_of(const ServiceOptions& options) {
   if (options.dev) return server;
   const Security& security = options.node.security;
   const bool needs_tokens = !security.tokens.empty() || security.takes_logins();
-  server.checks_accounts = security.enabled() && !needs_tokens;
+  if (security.enabled() && !needs_tokens) server.is_own_account = is_named_as_own;
+  if (is_personal(options)) server.is_own_account = may_be_own;
   if (options.behind_proxy) {
     if (!needs_tokens) return wrong("would let everybody write through the proxy: configure tokens or JWTs");
     if (!is_this_machine(server.host) && !options.proxy_is_remote)
@@ -97,7 +124,7 @@ Result<std::unique_ptr<Service>> Service::start(Replica& replica, ServiceOptions
   auto server = HttpServer::open(*server_options);
   if (!server) return tl::unexpected(server.error());
   daemon.server = std::move(*server);
-  auto node = Entrance::start_node(replica, daemon.node_options());
+  auto node = Entrance::start_node(replica, daemon.node_options(), screen_for_peers(replica, daemon.options));
   if (!node) return tl::unexpected(node.error());
   daemon.node = std::move(*node);
   // A lasting store that took writes before its first sync, as 0.8 allowed, may be in use.

@@ -52,6 +52,10 @@ class Mesh final : private TcpLink::Owner {
   Surroundings first_surroundings() const { return topology_.first_surroundings(); }
   Entrance entrance(std::shared_ptr<Board> board);
 
+  // Call it before start().
+  void screen_connections(std::function<bool(int socket)> screen) {
+    if (listener_) listener_->screen(std::move(screen));
+  }
   // Starts to dial.
   void start();
   void join(const std::string& address);

@@ -70,10 +70,14 @@ bool may_get_successor(const NodeOptions& options) {
 }  // namespace
 
 struct Node::Impl final : Dependent, FindingSource {
-  Impl(const SharedReplica& its_replica, NodeOptions its_options)
-      : Dependent(its_replica, "the node"), options(std::move(its_options)), callbacks(its_replica) {}
+  Impl(const SharedReplica& its_replica, NodeOptions its_options, Entrance::Screen its_screen)
+      : Dependent(its_replica, "the node"),
+        options(std::move(its_options)),
+        screen(std::move(its_screen)),
+        callbacks(its_replica) {}
 
   NodeOptions options;  // Until start().
+  Entrance::Screen screen;
   const NodeCallbacks callbacks;
   std::shared_ptr<Board> board = std::make_shared<Board>();
   std::shared_ptr<Roster> roster;
@@ -196,13 +200,13 @@ Result<Node> Node::start(Replica& replica, NodeOptions options) {
   return node;
 }
 
-Result<Node> Entrance::start_node(Replica& replica, NodeOptions options) {
+Result<Node> Entrance::start_node(Replica& replica, NodeOptions options, Screen screen) {
   const SharedReplica shared(replica);
   const bool expects_data =
       !options.join.empty() || !options.attach.empty() || options.bootstrap_after ||
       (needs_bootstrap(options) && !shared.ended() && !HealthAdmin(*shared).is_in_memory());
   auto impl = checked(std::move(options)).and_then([&](NodeOptions good) {
-    return Dependent::launch<Node::Impl>(shared, std::move(good));
+    return Dependent::launch<Node::Impl>(shared, std::move(good), std::move(screen));
   });
   if (impl) return Node(std::move(*impl));
   if (expects_data && !shared.ended()) HealthAdmin(*shared).note_failed_start(impl.error());
@@ -234,6 +238,7 @@ Result<void> Node::Impl::start() {
   // A node that can't start must not bind the replica to its cluster. So the node first opens its address...
   const Result<Mesh*> opened = host.open(*replica(), std::move(options), board);
   if (!opened) return tl::unexpected(opened.error());
+  (*opened)->screen_connections(std::move(screen));
   if (auto allowed = check_may_tag((*opened)->identity().name, tags); !allowed) return allowed;
   // ...and binds the replica before it talks to any peer.
   if (auto declared = is_ephemeral ? health.declare_ephemeral() : Result<void>(); !declared) return declared;

@@ -1,11 +1,22 @@
 #include "net/tcp/listener.h"
 
+#include <type_traits>
 #include <utility>
 
 namespace syncline {
 namespace {
 
 constexpr int backlog = 511;  // Connections that the kernel keeps until they are accepted.
+
+template <class Descriptor = uv_os_fd_t>
+bool passes_screen(const std::function<bool(int)>& takes, const uv_tcp_t* socket) {
+  if constexpr (std::is_same_v<Descriptor, int>) {
+    Descriptor descriptor = -1;
+    return uv_fileno(reinterpret_cast<const uv_handle_t*>(socket), &descriptor) == 0 && takes(descriptor);
+  } else {
+    return true;
+  }
+}
 
 }  // namespace
 
@@ -43,6 +54,7 @@ void Listener::handle_connection() {
   int size = sizeof connected.remote;
   auto* remote = reinterpret_cast<sockaddr*>(&connected.remote);
   if (uv_tcp_getpeername(connected.handle.get(), remote, &size) != 0) return;
+  if (takes_ && !passes_screen(takes_, connected.handle.get())) return;
   accept_(std::move(connected));
 }
 

@@ -20,6 +20,8 @@ class Listener {
 
   // Calls `accept` for each connection. Call this once, before the loop runs. Earlier connections wait.
   void start(std::function<void(Connected)> accept) { accept_ = std::move(accept); }
+  // Closes each connection for whose descriptor `takes` returns false. Has no effect on Windows.
+  void screen(std::function<bool(int socket)> takes) { takes_ = std::move(takes); }
   void stop() { handle_.reset(); }
 
   // Returns the address on which it listens, or listened, with the port that the system chose.
@@ -33,6 +35,7 @@ class Listener {
   Handle<uv_tcp_t> handle_;  // Null after stop().
   Address address_;
   std::function<void(Connected)> accept_;
+  std::function<bool(int)> takes_;
 };
 
 }  // namespace syncline

@@ -39,18 +39,18 @@ bool is_forwarded(const Request& request) {
   return std::ranges::any_of(headers, [&](const char* name) { return !request.header(name).empty(); });
 }
 
-// Without tokens, HTTP must not give others what the credentials of the links keep from them.
+// Without tokens, HTTP must not give others what the data folder's mode keeps from them.
 void check_account(const Request& request) {
   if (request.is_local || request.path == "/metrics") return;
   if (is_forwarded(request))
     throw Refusal(Errc::denied,
-                  "without tokens, a daemon with encrypted links takes no request through a proxy: call it "
-                  "directly, or give it --tokens and --behind-proxy");
+                  "without tokens, a daemon takes no request through a proxy: call it directly, or give it "
+                  "--tokens and --behind-proxy");
   if (!request.is_from_own_account)
     throw Refusal(
         Errc::denied,
-        "without tokens, a daemon with encrypted links serves only callers that Linux names as root, "
-        "its user or a member of its group: join that group, use its local socket, or give it --tokens");
+        "without tokens, this daemon serves only callers that Linux names as root, its user or a member "
+        "of its group: join that group, use its local socket, or give it --tokens");
 }
 
 }  // namespace
@@ -138,7 +138,7 @@ bool Gate::lists_origin(std::string_view origin) const {
 }
 
 Caller Gate::identify(const Request& request) const {
-  if (security_.enabled() && !needs_tokens()) check_account(request);
+  if (!needs_tokens()) check_account(request);
   if (request.is_local || !needs_tokens()) return {.is_operator = request.is_local};
   constexpr std::string_view scheme = "Bearer ";
   const std::string_view header = request.header("authorization");

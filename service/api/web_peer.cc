@@ -163,6 +163,7 @@ Response get_peer(Call& call) {
       !call.request.is_local)
     throw Refusal(Errc::denied,
                   "the peers of this cluster must prove who they are: start the daemon with --tokens");
+  if (!call.daemon.gate.needs_tokens()) call.caller = call.daemon.gate.identify(call.request);
   if (call.request.header("sec-websocket-protocol").find("syncline") == std::string_view::npos)
     throw invalid("open a WebSocket with the subprotocol syncline");
   std::optional<Denial> denial;

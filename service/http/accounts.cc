@@ -13,9 +13,9 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <climits>
 #include <cstring>
-#include <optional>
 #include <span>
 #include <vector>
 
@@ -34,15 +34,50 @@ void copy_socket_end(const sockaddr_storage& end, __be16& port, std::span<__be32
   }
 }
 
+// Stays open, so that a daemon without free descriptors still knows its callers.
+class KernelSocket {
+ public:
+  KernelSocket() = default;
+  KernelSocket(const KernelSocket&) = delete;
+  KernelSocket& operator=(const KernelSocket&) = delete;
+  ~KernelSocket() {
+    if (descriptor_ >= 0) ::close(descriptor_);
+  }
+
+  // Returns -1 and sets errno if it can't be opened.
+  int descriptor() {
+    if (descriptor_ < 0) descriptor_ = ::socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC, NETLINK_SOCK_DIAG);
+    return descriptor_;
+  }
+
+ private:
+  int descriptor_ = -1;
+};
+
+bool is_in_own_group(uid_t user) {
+  constexpr std::size_t entry_bytes_max = std::size_t{16} * 1024;
+  std::vector<char> texts(entry_bytes_max);
+  passwd entry{};
+  passwd* found = nullptr;
+  if (::getpwuid_r(user, &entry, texts.data(), texts.size(), &found) != 0 || found == nullptr) return false;
+  int count = NGROUPS_MAX;
+  std::vector<gid_t> groups(NGROUPS_MAX);
+  if (::getgrouplist(entry.pw_name, entry.pw_gid, groups.data(), &count) < 0) return false;
+  groups.resize(static_cast<std::size_t>(count));
+  return std::ranges::count(groups, ::getegid()) > 0;
+}
+
+}  // namespace
+
 // Asks the kernel for the socket at the other end, as sock_diag(7) describes it.
-std::optional<uid_t> owner_of_other_end(int socket) {
+Account account_of_caller(int socket) {
   sockaddr_storage ours{};
   sockaddr_storage theirs{};
   socklen_t our_size = sizeof ours;
   socklen_t their_size = sizeof theirs;
   if (::getsockname(socket, reinterpret_cast<sockaddr*>(&ours), &our_size) != 0 ||
       ::getpeername(socket, reinterpret_cast<sockaddr*>(&theirs), &their_size) != 0)
-    return std::nullopt;
+    return Account::other;
   struct {
     nlmsghdr header;
     inet_diag_req_v2 body;
@@ -61,42 +96,37 @@ std::optional<uid_t> owner_of_other_end(int socket) {
     nlmsghdr header;
     inet_diag_msg body;
   } answer{};
-  const int kernel = ::socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC, NETLINK_SOCK_DIAG);
-  if (kernel < 0) return std::nullopt;
+  thread_local KernelSocket kept;
+  const int kernel = kept.descriptor();
+  // A caller can cause a shortage of descriptors, which must not let it in.
+  if (kernel < 0) return errno == EMFILE || errno == ENFILE ? Account::other : Account::unnamed;
   const bool is_answered = ::send(kernel, &question, sizeof question, 0) > 0 &&
                            ::recv(kernel, &answer, sizeof answer, MSG_DONTWAIT) == ssize_t{sizeof answer};
-  ::close(kernel);
-  if (!is_answered || answer.header.nlmsg_type != SOCK_DIAG_BY_FAMILY) return std::nullopt;
+  if (!is_answered || answer.header.nlmsg_type != SOCK_DIAG_BY_FAMILY) {
+    const bool was_reset = ::getpeername(socket, reinterpret_cast<sockaddr*>(&theirs), &their_size) != 0;
+    return was_reset ? Account::other : Account::unnamed;
+  }
   // A closed socket has no inode, and seems to be root's. Once it is gone, a listener may answer in its
   // place.
-  if (answer.body.idiag_inode == 0 || answer.body.idiag_state == TCP_LISTEN) return std::nullopt;
-  return answer.body.idiag_uid;
+  if (answer.body.idiag_inode == 0 || answer.body.idiag_state == TCP_LISTEN) return Account::other;
+  const uid_t user = answer.body.idiag_uid;
+  return user == 0 || user == ::geteuid() || is_in_own_group(user) ? Account::own : Account::other;
 }
 
-bool is_in_own_group(uid_t user) {
-  constexpr std::size_t entry_bytes_max = std::size_t{16} * 1024;
-  std::vector<char> texts(entry_bytes_max);
-  passwd entry{};
-  passwd* found = nullptr;
-  if (::getpwuid_r(user, &entry, texts.data(), texts.size(), &found) != 0 || found == nullptr) return false;
-  int count = NGROUPS_MAX;
-  std::vector<gid_t> groups(NGROUPS_MAX);
-  if (::getgrouplist(entry.pw_name, entry.pw_gid, groups.data(), &count) < 0) return false;
-  groups.resize(static_cast<std::size_t>(count));
-  return std::ranges::count(groups, ::getegid()) > 0;
-}
-
-}  // namespace
-
-bool comes_from_own_account(int socket) {
-  const std::optional<uid_t> user = owner_of_other_end(socket);
-  return user && (*user == 0 || *user == ::geteuid() || is_in_own_group(*user));
+bool has_system_account() {
+  constexpr uid_t first_of_a_person = 1'000;  // UID_MIN in the usual /etc/login.defs.
+  return ::geteuid() != 0 && ::geteuid() < first_of_a_person;
 }
 
 }  // namespace syncline::service
 
 #else
 
-bool syncline::service::comes_from_own_account(int /*socket*/) { return false; }
+namespace syncline::service {
+
+Account account_of_caller(int /*socket*/) { return Account::unnamed; }
+bool has_system_account() { return false; }
+
+}  // namespace syncline::service
 
 #endif

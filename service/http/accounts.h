@@ -3,9 +3,16 @@
 
 namespace syncline::service {
 
-// Returns whether the caller on this accepted TCP socket is root, this process's user, or a member of its
-// group. Returns false if the system doesn't name the caller, as only Linux does, or if the caller has
-// closed.
-bool comes_from_own_account(int socket);
+enum class Account {
+  own,      // Root, this process's user, or a member of its group.
+  other,    // Also a caller that has closed its connection.
+  unnamed,  // The system doesn't name callers, as only Linux does, or the caller is outside this system.
+};
+
+// Returns the account of the caller on this accepted TCP socket.
+Account account_of_caller(int socket);
+
+// Returns whether this process runs as the account of a service, such as that of the package or the image.
+bool has_system_account();
 
 }  // namespace syncline::service

@@ -30,7 +30,7 @@ struct Request {
   // Set for a POST without a body. Returns whether the caller has closed its connection, and not only its
   // sending half. Call it now and then, on any thread: each call makes the server look, for a later one.
   std::function<bool()> has_hung_up{};
-  bool is_from_own_account = false;  // Set only with ServerOptions::checks_accounts.
+  bool is_from_own_account = false;  // See ServerOptions::is_own_account.
 
   // Returns the value of a header, or an empty text if there is none.
   std::string_view header(std::string_view name) const;

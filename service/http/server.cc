@@ -8,7 +8,6 @@
 #include <thread>
 
 #include "net/crypto/key_files.h"
-#include "service/http/accounts.h"
 #include "service/http/connection.h"
 // After our headers, which include what Boost needs.
 #include <boost/asio/executor_work_guard.hpp>
@@ -127,8 +126,8 @@ struct HttpServer::Impl {
   }
 
   void admit(Entrance& entrance, AnySocket socket) {
-    const bool is_own_account =
-        state.options.checks_accounts && !entrance.is_local && comes_from_own_account(socket.native_handle());
+    const auto check = state.options.is_own_account;
+    const bool is_own_account = entrance.is_local || check == nullptr || check(socket.native_handle());
     auto channel = std::make_shared<Channel>(state, entrance.room, std::move(socket),
                                              entrance.is_local ? nullptr : tls.get());
     if (channel->enter()) serve_requests(std::move(channel), entrance.is_local, is_own_account);

@@ -48,7 +48,8 @@ struct ServerOptions {
   // Ends a connection that is silent after a response. Load balancers reuse one for up to ten minutes, and
   // answer 502 if the server closes it just then.
   milliseconds idle_timeout = std::chrono::minutes(15);
-  bool checks_accounts = false;  // Asks comes_from_own_account() about each connection to the port.
+  // Gets each accepted socket of the port, for Request::is_from_own_account. If it is null, all pass.
+  bool (*is_own_account)(int socket) = nullptr;
 };
 
 // Any thread may read these.

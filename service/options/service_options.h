@@ -20,8 +20,8 @@ struct ServiceOptions {
 
   NodeOptions node;
   // Where to serve HTTP. If `node.security` has `tokens` or `jwt`, callers need TLS and a token. Otherwise
-  // callers may read and write everything, so the address must be a loopback address. If links are encrypted,
-  // those callers must be root, this process's user or members of its group.
+  // callers may read and write everything, so the address must be a loopback address. Those callers must be
+  // root, this process's user or members of its group, unless a system account runs it without credentials.
   std::string http = "127.0.0.1:0";
   std::string certificate, key;      // PEM files for HTTPS. Empty means those of the node.
   std::vector<std::string> origins;  // Foreign web pages that may call, such as "https://shop.example".

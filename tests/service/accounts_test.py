@@ -1,4 +1,4 @@
-"""What other accounts of the machine get from a daemon with a secret, and the modes of its files."""
+"""What other accounts of the machine get from a daemon without tokens, and the modes of its files."""
 
 import os
 import pwd
@@ -40,14 +40,20 @@ class Proxies(WithSecret):
         for path in ("/livez", "/metrics"):
             self.assertEqual(hub.ask("GET", path, headers={"Via": "a"}).status, 200)
 
+    def test_a_daemon_without_credentials_refuses_it_too(self) -> None:
+        hub = Daemon(self, "open")
+        for path in ("/v1/data", "/v1/peer"):
+            self.assertRefused(hub.ask("GET", path, headers={"X-Forwarded-For": "a"}), 403, "denied")
+
 
 @needs("curl")
 @unittest.skipUnless(may_change_user(), "this process can't act as another user")
 class OtherAccounts(WithSecret):
+    user: int | None = None
     group: int | None = None
 
     def spawn(self, *words: str, **more: Any) -> Any:
-        return super().spawn(*words, group=self.group, **more)
+        return super().spawn(*words, user=self.user, group=self.group, **more)
 
     def status(self, hub: Daemon, method: str, path: str, user: int = NOBODY.pw_uid) -> int:
         words = ["curl", "-qgs", "-o", os.devnull, "-w", "%{http_code}", "-X", method, hub.url + path]
@@ -73,10 +79,25 @@ class OtherAccounts(WithSecret):
         self.group = NOBODY.pw_gid
         self.assertEqual(self.status(self.hub(), "GET", KEY), 200)
 
-    def test_a_daemon_without_credentials_serves_all(self) -> None:
+    def is_greeted_as_peer(self, hub: Daemon, user: int) -> bool:
+        words = ["bash", "-c", 'exec 3<>"/dev/tcp/$0/$1" && head -c 1 <&3', *hub.address.split(":")]
+        return bool(subprocess.run(words, user=user, cwd="/", capture_output=True, timeout=PATIENCE).stdout)
+
+    def test_a_daemon_without_credentials_closes_both_ports_to_them(self) -> None:
         hub = Daemon(self, "open")
         hub.cli("put", "shop", "salary", "5000")
+        self.assertEqual([self.status(hub, "GET", KEY, user) for user in (0, NOBODY.pw_uid)], [200, 403])
+        self.assertEqual(self.status(hub, "GET", "/v1/peer"), 403)
+        self.assertEqual([self.is_greeted_as_peer(hub, user) for user in (0, NOBODY.pw_uid)], [True, False])
+
+    def test_under_a_system_account_it_serves_all(self) -> None:
+        self.user = 946
+        os.chown(".", self.user, -1)
+        shutil.copy(str(shutil.which("syncline")), "syncline")  # That account may not see the build.
+        hub = Daemon(self, "open", PATH=".")
+        hub.cli("put", "shop", "salary", "5000")
         self.assertEqual(self.status(hub, "GET", KEY), 200)
+        self.assertTrue(self.is_greeted_as_peer(hub, NOBODY.pw_uid))
 
 
 class Modes(Case):
