@@ -73,7 +73,13 @@ void GrantChange::change_role(std::string_view keyspace, std::string_view user, 
     return;
   const std::uint64_t invited_at = number_in(tx_.reg(key_of(last_invitation, keyspace)).value());
   const std::uint64_t last = std::max({before.serial, invited_at, book_.paused_until()});
-  write_entry(keyspace, user, {std::max(last + 1, now_), std::string(role)});
+  const std::uint64_t serial = std::max(last + 1, now_);
+  const std::string creator = creator_of(rules_, keyspace);
+  const bool was_creator_paused = book_.is_paused(keyspace, creator);
+  write_entry(keyspace, user, {serial, std::string(role)});
+  // A manager from after the restore doesn't pause the creator, and a creator who is left alone goes on.
+  if (user != creator && book_.is_paused(keyspace, creator) != was_creator_paused)
+    write_entry(keyspace, creator, {serial, book_.entry(keyspace, creator).role});
   steps_.push_back(
       {role.empty() ? "remove" : "set", std::string(keyspace), std::string(user), std::string(role)});
   tx_.map(key_of(accepted_by, user)).erase(keyspace);

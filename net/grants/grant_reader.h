@@ -10,6 +10,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "crdt/value.h"
 #include "sync/rules/rules_file.h"
@@ -65,12 +66,6 @@ using RoleEntries = std::map<std::string, RoleEntry, std::less<>>;
 // Returns the user in the place of {owner}, or an empty text.
 inline std::string creator_of(const RulesFile& rules, std::string_view keyspace) {
   return rules.right_of(keyspace, owner_role) ? plain_id(rules.owner_of(keyspace)).value_or("") : "";
-}
-
-// Returns whether a user's entry waits for an operator, if the serials up to `paused_until` do.
-inline bool is_paused_entry(const RulesFile& rules, std::string_view keyspace, std::string_view user,
-                            const RoleEntry& entry, std::uint64_t paused_until) {
-  return entry.serial <= paused_until && !entry.role.empty() && creator_of(rules, keyspace) != user;
 }
 
 // What the deletion of a user does to one keyspace; see UserDeletion.
@@ -140,7 +135,23 @@ class GrantReader {
   // Returns the newest serial from before an unconfirmed restore, or 0.
   std::uint64_t paused_until() const { return number_in(source_.reg(paused_until_key).value()); }
   bool is_paused(std::string_view keyspace, std::string_view user) const {
-    return is_paused_entry(rules_, keyspace, user, entry(keyspace, user), paused_until());
+    return is_paused(keyspace, user, entry(keyspace, user), paused_until());
+  }
+  // Returns whether a user's entry waits for an operator, if the serials up to `until` do. A creator can have
+  // been removed only if another user manages the keyspace.
+  bool is_paused(std::string_view keyspace, std::string_view user, const RoleEntry& its,
+                 std::uint64_t until) const {
+    if (until == 0 || its.serial > until || its.role.empty()) return false;
+    return creator_of(rules_, keyspace) != user || has_manager_besides(keyspace, user);
+  }
+  // Returns the keyspaces of this creator that were ever shared or deleted.
+  std::vector<std::string> shared_by(std::string_view creator) const {
+    std::vector<std::string> names;
+    source_.map(key_of(by_creator, creator)).for_each({}, [&](std::string_view name, const Value&) {
+      names.emplace_back(name);
+      return true;
+    });
+    return names;
   }
 
   bool is_managing(std::string_view keyspace, std::string_view role) const {

@@ -55,13 +55,19 @@ HubRoles::Content HubRoles::read(Reader& reader, const RulesFile& rules, std::st
       content.deleted.insert(keyspace);
     }
     // A device keeps a keyspace of which it hears nothing, while an entry without access could evict it.
-    if (is_paused_entry(rules, keyspace, user, entry, paused_until)) {
+    if (book.is_paused(keyspace, user, entry, paused_until)) {
       content.paused.insert(keyspace);
       continue;
     }
     content.entries.push_back(grant_of(rules, keyspace, entry));
     content.entries.back().is_shared = creator_of(rules, keyspace) != user;
   }
+  if (paused_until == 0) return content;
+  // A creator needs no entry.
+  for (std::string& keyspace : book.shared_by(user))
+    if (book.deleted_at(keyspace) == 0 &&
+        book.is_paused(keyspace, user, book.entry(keyspace, user), paused_until))
+      content.paused.insert(std::move(keyspace));
   return content;
 }
 
@@ -74,13 +80,15 @@ HubRoles::HubRoles(std::shared_ptr<const RoleSetting> setting, Content content)
       paused_(std::move(content.paused)),
       to_secrets_(content.to_secrets) {
   if (kind_ == Kind::no_user) return;
+  for (const std::string& keyspace : paused_)
+    if (setting_->rules->owner_of(keyspace) == spelled_) put_grant_text(paused_creations_, keyspace);
   std::string bytes = setting_->print + static_cast<char>(kind_);
   for (const Grant& each : entries()) put_grant(bytes, each);
   print_ = hash_of_token(bytes);
 }
 
 const Grant* HubRoles::grant_in(std::string_view keyspace) const {
-  if (kind_ != Kind::user) return nullptr;
+  if (kind_ != Kind::user || is_paused(keyspace)) return nullptr;
   if (const Grant* const stored = entry(keyspace)) return stored;
   if (keyspace.find(spelled_) == std::string_view::npos || setting_->rules->owner_of(keyspace) != spelled_)
     return nullptr;

@@ -56,7 +56,8 @@ class HubRoles final : public PeerRoles {
   bool is_paused(std::string_view keyspace) const { return paused_.contains(keyspace); }
   // Returns whether both differ at most in their entries.
   bool is_like(const HubRoles& other) const {
-    return kind_ == other.kind_ && setting_->print == other.setting_->print;
+    return kind_ == other.kind_ && setting_->print == other.setting_->print &&
+           paused_creations_ == other.paused_creations_;
   }
   // Is equal if the user's roles are.
   const std::string& print() const { return print_; }
@@ -78,6 +79,8 @@ class HubRoles final : public PeerRoles {
   const std::set<std::string, std::less<>> deleted_;
   const std::set<std::string, std::less<>> paused_;
   const Access to_secrets_;
+  // The paused keyspaces that the user has created. No entry need change when their pause ends.
+  std::string paused_creations_;
   std::string print_;
 };
 

@@ -58,8 +58,8 @@ bool has_paused_role(const Keyspace& grants, const RulesFile& rules, bool pauses
     static_cast<void>(grants.read([&](Reader& reader) {
       const GrantReader<Reader> book(reader, rules);
       if (book.deleted_at(keyspace) != 0) return;
-      for (const auto& [user, entry] : book.entries(by_keyspace, keyspace))
-        is_found = is_found || is_paused_entry(rules, keyspace, user, entry, until);
+      for (const auto& [user, entry] : book.members(keyspace))
+        is_found = is_found || book.is_paused(keyspace, user, entry, until);
     }));
     if (is_found) break;
   }

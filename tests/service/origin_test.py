@@ -221,7 +221,7 @@ class Declarations(Case):
 
 
 class PausedRoles(Case):
-    """Bob and Carl have roles in the backup, and Bob is removed after it."""
+    """Bob owns Ada's keyspace with her in the backup, and is removed after it. Carl edits it."""
 
     def setUp(self) -> None:
         super().setUp()
@@ -242,10 +242,10 @@ class PausedRoles(Case):
     def test_they_wait_over_restarts_until_the_operator_confirms_them(self) -> None:
         self.hub.restore()
         for _ in range(2):
-            self.assertEqual(self.writes(self.hub), [200, 503, 503, 403])
+            self.assertEqual(self.writes(self.hub), [503, 503, 503, 403])
             self.hub.kill()
             self.hub.start()
-            self.assertEqual(self.writes(self.hub), [200, 503, 503, 403])
+            self.assertEqual(self.writes(self.hub), [503, 503, 503, 403])
             self.assertEqual(self.hub.grant("bob", "bob", "owner"), 503)
             self.assertEqual(self.accept("bob", self.code), 503)
         self.assertIn("restored --confirm-roles", self.hub.cli("doctor", status=1))
@@ -259,10 +259,29 @@ class PausedRoles(Case):
 
     def test_a_new_role_or_invitation_counts_and_brings_no_older_role_back(self) -> None:
         self.hub.restore()
+        self.hub.cli("grant", PLANS, "ada", "owner")
         self.assertEqual(self.hub.grant("ada", "carl", "editor"), 200)
         self.assertEqual(self.accept("bob", answer_of(self.hub, "invite", PLANS, "viewer")["code"]), 200)
         self.assertEqual(self.writes(self.hub), [200, 403, 200, 403])
         self.assertNotIn("roles_paused", answer_of(self.hub, "restored"))
+
+    def test_a_creator_whom_another_owner_may_have_removed_waits(self) -> None:
+        device = self.hub.device("ada", PLANS)
+        self.hub.restore()
+        self.assertEqual(self.hub.grant("ada", "ada", "owner"), 503)
+        self.hub.cli("grant", PLANS, "bob", "owner")
+        self.hub.cli("put", PLANS, "secret", "2")
+        self.assertEqual(self.writes(self.hub), [503, 200, 503, 403])
+        eventually(lambda: "user:ada" in self.hub.cli("status"))
+        self.assertEqual(device.ask("GET", "/v1/data", keyspace=PLANS, key="secret").status, 404)
+        self.hub.cli("restored", "--confirm-roles")
+        eventually(lambda: device.ask("GET", "/v1/data", keyspace=PLANS, key="secret").status == 200)
+
+    def test_an_owner_from_after_the_restore_pauses_no_creator(self) -> None:
+        self.hub.restore()
+        self.hub.cli("grant", "project/eve/new", "bob", "owner")
+        answer = self.hub.call("eve", "PUT", "data", {"value": 1}, keyspace="project/eve/new", key="k")
+        self.assertEqual(answer.status, 200)
 
     def test_a_device_keeps_its_work_and_delivers_it_after_the_confirmation(self) -> None:
         device = self.hub.device("carl", PLANS)
@@ -283,8 +302,8 @@ class PausedRoles(Case):
         eventually(lambda: other.state() == "behind")
         eventually(lambda: answer_of(other, "recover-grants", "--really", "grants").get("done"))
         for hub in self.hub, other:
-            eventually(lambda: hub.write("ada") == 200)  # noqa: B023
-            self.assertEqual(self.writes(hub), [200, 503, 503, 403])
+            eventually(lambda: hub.write("eve") == 403)  # noqa: B023
+            self.assertEqual(self.writes(hub), [503, 503, 503, 403])
         self.hub.cli("restored", "--confirm-roles")
         eventually(lambda: other.write("carl") == 200)
 
