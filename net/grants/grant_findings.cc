@@ -145,9 +145,10 @@ void diagnose_newer_entries(GrantService& hub, Diagnosis& diagnosis) {
 
 void diagnose_paused_roles(GrantService& hub, Diagnosis& diagnosis) {
   if (!hub.pauses_roles()) return;
-  diagnosis.add(Finding::Code::restored, Finding::Level::warning, hub.report().keyspace,
-                "The roles from before a restore are paused, so they give no access",
-                "Set each role again that is still right, and remove the others.");
+  diagnosis.add(
+      Finding::Code::restored, Finding::Level::warning, hub.report().keyspace,
+      "The roles from before a restore are paused, so they give no access",
+      "Set each role again that is still right, and remove the others. Revoke the older invitations.");
 }
 
 void diagnose_roles(Diagnosis& diagnosis) {

@@ -185,7 +185,7 @@ class RunningGrants final : public GrantService, public std::enable_shared_from_
   bool pauses_roles() override {
     if (freshness_.state() == GrantFreshness::State::behind) return false;
     const auto setting = cache_.setting();
-    return has_paused_role(in_use(), *setting->rules, freshness_.is_restored());
+    return has_paused_role(in_use(), *setting->rules, freshness_.is_restored(), replica_->now().wall);
   }
 
   Result<void> confirm_roles(std::string_view name, std::chrono::milliseconds timeout) override {

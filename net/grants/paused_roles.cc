@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "net/grants/grant_reader.h"
@@ -37,6 +38,18 @@ Result<std::uint64_t> newest_serial_in(const Keyspace& grants) {
   return newest;
 }
 
+bool has_open_invitation(const Keyspace& grants, const RulesFile& rules, std::uint64_t until,
+                         std::chrono::milliseconds now) {
+  const auto keys = grant_keys_under(grants, invitations).value_or(std::vector<std::string>());
+  return std::ranges::any_of(keys, [&](std::string_view key) {
+    StoredInvitation each;
+    static_cast<void>(grants.read([&](Reader& reader) {
+      each = GrantReader<Reader>(reader, rules).invitation(key.substr(invitations.size()));
+    }));
+    return each.serial <= until && std::cmp_greater(each.deadline, now.count());
+  });
+}
+
 }  // namespace
 
 Result<void> pause_roles(Keyspace grants, std::chrono::milliseconds timeout) {
@@ -48,7 +61,8 @@ Result<void> pause_roles(Keyspace grants, std::chrono::milliseconds timeout) {
 }
 
 // On error, the check of the data reports the damage.
-bool has_paused_role(const Keyspace& grants, const RulesFile& rules, bool pauses_all) {
+bool has_paused_role(const Keyspace& grants, const RulesFile& rules, bool pauses_all,
+                     std::chrono::milliseconds now) {
   const std::uint64_t until =
       pauses_all ? all_serials : number_in(grants.reg(paused_until_key).value().value_or(std::nullopt));
   if (until == 0) return false;
@@ -63,7 +77,7 @@ bool has_paused_role(const Keyspace& grants, const RulesFile& rules, bool pauses
     }));
     if (is_found) break;
   }
-  return is_found;
+  return is_found || has_open_invitation(grants, rules, until, now);
 }
 
 }  // namespace syncline::granting

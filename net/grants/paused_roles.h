@@ -21,7 +21,8 @@ inline constexpr const char* paused_role_text =
 
 // Pauses all present roles and invitations. Nothing else may change the grants meanwhile.
 Result<void> pause_roles(Keyspace grants, std::chrono::milliseconds timeout);
-// Returns whether a role is paused. O(1) without a pause, and otherwise O(all entries).
-bool has_paused_role(const Keyspace& grants, const RulesFile& rules, bool pauses_all);
+// Returns whether a role or an open invitation is paused. O(1) without a pause, and otherwise O(all entries).
+bool has_paused_role(const Keyspace& grants, const RulesFile& rules, bool pauses_all,
+                     std::chrono::milliseconds now);
 
 }  // namespace syncline::granting

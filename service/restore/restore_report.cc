@@ -133,9 +133,10 @@ Response delete_restored(Call& call) {
   if (const auto hub = daemon.grants(); hub && note.time_of(Restored::grants)) {
     or_refuse(hub->check_deciding(call.wait_of("timeout")));
     if (hub->pauses_roles())
-      throw Refusal(409, name(Errc::aborted),
-                    "the roles from before the restore are still paused: repeat the removals since the "
-                    "backup, and then add --confirm-roles, or call POST /v1/restored/roles first");
+      throw Refusal(
+          409, name(Errc::aborted),
+          "roles or invitations from before the restore are still paused: repeat the removals since the "
+          "backup, and then add --confirm-roles, or call POST /v1/restored/roles first");
     or_refuse(hub->confirm_roles(call.caller.proof.name, call.wait_of("timeout")));
   }
   Json answer = Json::object();

@@ -263,7 +263,15 @@ class PausedRoles(Case):
         self.assertEqual(self.hub.grant("ada", "carl", "editor"), 200)
         self.assertEqual(self.accept("bob", answer_of(self.hub, "invite", PLANS, "viewer")["code"]), 200)
         self.assertEqual(self.writes(self.hub), [200, 403, 200, 403])
+        self.hub.cli("uninvite", PLANS, self.code)
         self.assertNotIn("roles_paused", answer_of(self.hub, "restored"))
+
+    def test_the_end_of_the_restore_confirms_no_older_invitation(self) -> None:
+        self.hub.restore()
+        for user in "bob", "carl":
+            self.hub.cli("grant", PLANS, user, "none")
+        self.assertIn("--confirm-roles", syncline("--data", self.hub.folder, "restored", "--done").stderr)
+        self.assertEqual(self.accept("eve", self.code), 503)
 
     def test_a_creator_whom_another_owner_may_have_removed_waits(self) -> None:
         device = self.hub.device("ada", PLANS)
