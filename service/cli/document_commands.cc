@@ -64,7 +64,13 @@ int run_doc_put(const CommandLine& line) {
   operation["put"] = given_json(line);
   if (line.has("base"))
     operation["base"] = line.option("base") == "{}" ? Json::object() : read_json_input(line.option("base"));
-  return write_document(line, std::move(operation));
+  try {
+    return write_document(line, std::move(operation));
+  } catch (const Failure& failure) {
+    if (failure.error != name(Errc::wrong_type) || line.has("pointer")) throw;
+    throw Failure(failure.exit, failure.error,
+                  fmt::format("{}. To overwrite it, add --replace", failure.what()));
+  }
 }
 
 int run_doc_patch(const CommandLine& line) {

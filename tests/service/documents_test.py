@@ -180,7 +180,7 @@ class Resource(DocumentCase):
         whole = [self.ask("GET"), self.ask("DELETE"), self.ask("PATCH", {}), self.ask("PUT", {})]
         for answer in (*whole, inside):
             self.assertRefused(answer, 400, "wrong_type")
-        self.daemon.cli("doc", "put", "shop", "k", "[2,1]", status=2)
+        self.assertIn("--replace", self.daemon.cli("doc", "put", "shop", "k", "[2,1]", "--json", status=2))
         self.daemon.cli("doc", "put", "shop", "k", "[2,1]", "--replace")
         self.assertEqual(self.daemon.keys(), {"k": {"type": "document", "value": [2, 1]}})
 
