@@ -259,11 +259,14 @@ Refusal with_config_lines(const CommandLine& line, const Error& error) {
     if (!line.is_from_file(name) || name.starts_with("log-")) continue;
     const std::string place = fmt::format("; see {} in {}", name, line.config().place(name));
     const std::vector<std::string> values = line.values(name);
+    const bool has_name = has_whole_word(error.detail, name.substr(0, name.find('-')));
+    // Unlike a file's name or an address, a value such as "hub" may be any word of the message.
     const auto is_named = [&](const std::string& value) {
-      return value.size() > 2 && has_whole_word(error.detail, value);
+      const bool is_distinct = value.find_first_of("./:") != value.npos || error.detail.starts_with(value);
+      return value.size() > 2 && (is_distinct || has_name) && has_whole_word(error.detail, value);
     };
     if (std::any_of(values.begin(), values.end(), is_named)) by_value += place;
-    if (has_whole_word(error.detail, name.substr(0, name.find('-')))) by_name += place;
+    if (has_name) by_name += place;
   }
   return {error.code, error.detail + (by_value.empty() ? by_name : by_value)};
 }

@@ -214,6 +214,11 @@ class Configuration(Served):
         ]:
             self.assertRegex(check(text).stderr, message)
 
+    def test_an_error_names_no_setting_whose_value_is_one_of_its_words(self):
+        Path("app.json").write_text('{"shop": {"keys": {"k": {"write": ["editor"]}}}}')
+        error = check('data = "role"\ncluster = "shop"\nrules = "app.json"').stderr
+        self.assertEqual(error.partition("; see ")[2], "rules in hub.toml, line 3\n")
+
     def test_the_check_binds_dials_and_writes_nothing(self):
         taken = self.enterContext(socket.create_server(("127.0.0.1", 0)))
         taken.setblocking(False)
