@@ -20,7 +20,8 @@ constexpr std::string_view bridge = "bridge";
 constexpr std::string_view logins = "logins";
 // Warning: The hubs have different rules, or this daemon's rules aren't all in effect.
 // Remedy: Give each hub the same file as `--rules`, and run `syncline reload` there. Changed rules for expiry
-// need a restart. Write rules need devices that log in. See docs/users/rules.md#change-the-rules.
+// need a restart. A secret alone names no writer, so write rules also need logins, tokens or certificates.
+// See docs/users/rules.md#change-the-rules.
 constexpr std::string_view rules = "rules";
 // Error or warning: The policy, the tokens or the certificates have a suspicious entry, such as a line that
 // grants nothing. If the last reload has failed, this is an error, and the old files are still in use.
