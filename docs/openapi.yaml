@@ -1973,7 +1973,9 @@ paths:
         - name: without_files
           in: query
           allowEmptyValue: true
-          description: Makes it although the daemon has attached files. Otherwise that fails with 409.
+          description: >-
+            Makes it although the daemon has attached files. Otherwise that fails with 409, unless a
+            caller has paused their deletion to copy them.
           schema: {$ref: '#/components/schemas/Flag'}
       responses:
         '200':

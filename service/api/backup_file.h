@@ -1,11 +1,15 @@
-// Where a daemon has a backup for the moment between its end and its download.
+// The backups that a daemon is making, and the file that has one until its download.
 #pragma once
 
+#include <atomic>
 #include <filesystem>
 #include <string>
 #include <system_error>
 
 namespace syncline::service {
+
+// Counts the callers that keep files from being deleted, because they back those up themselves.
+inline std::atomic<int> file_backups{0};
 
 inline std::string backup_file_in(const std::string& folder) { return folder + "/unfinished-backup"; }
 

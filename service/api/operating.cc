@@ -231,7 +231,8 @@ Response post_backup(Call& call) {
   const auto has_files = [](const AttachmentReport& each) {
     return each.files + each.fetching + each.missing > 0;
   };
-  if (!is_flag_set(call, "without_files") && std::ranges::any_of(files.reports(), has_files))
+  const bool leaves_files_to_caller = is_flag_set(call, "without_files") || file_backups > 0;
+  if (!leaves_files_to_caller && std::ranges::any_of(files.reports(), has_files))
     throw Refusal(409, name(Errc::aborted),
                   "this backup would omit the attached files: run syncline backup with --files, or pass "
                   "without_files");

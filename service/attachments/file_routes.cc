@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "service/api/backup_file.h"
 #include "service/api/writes.h"
 #include "service/attachments/media_types.h"
 
@@ -79,7 +80,8 @@ std::string finish_upload(const Call& call, AttachmentWriter& writer) {
 // Lasts as long as its connection, so a backup that is killed leaves no pause behind.
 class DeletionPause final : public Stream {
  public:
-  explicit DeletionPause(Subscription pause) : pause_(std::move(pause)) {}
+  explicit DeletionPause(Subscription pause) : pause_(std::move(pause)) { ++file_backups; }
+  ~DeletionPause() override { --file_backups; }
   std::optional<std::string> poll() override { return std::exchange(unsent_, {}); }
 
  private:

@@ -131,6 +131,13 @@ class RealDaemons(Case):
             self.assertEqual(daemon.keys(types=""), before)
             self.assertTrue(daemon.update(*ALL_TYPES, once="first")["repeated"])
 
+    def test_the_earlier_command_backs_up_our_daemon_with_its_files(self) -> None:
+        daemon = Daemon(self, "a")
+        Path("photo").write_text("bytes")
+        daemon.cli("put", "shop", "photo", json.dumps(daemon.cli("file", "attach", "shop", "photo").strip()))
+        with earlier():
+            self.assertIn("Added 1 file", daemon.cli("backup", "a.db", "--files", "saved"))
+
     def test_tags_and_reused_ids_pass_between_both_releases(self) -> None:
         for folder, start in (("old", self.old), ("new", functools.partial(Daemon, self))):
             hub = start(folder, "--reuse-ids", "--tags", "role=hub")
