@@ -14,6 +14,7 @@ syncline_library(crdt UMBRELLA
     codec.h
     compact_counter.h
     counter.h
+    counter_assignments.h
     counter_logic.h
     crdt.h
     distribution.h
@@ -106,8 +107,12 @@ syncline_library(crdt UMBRELLA
     causal_context.cc
     compact_counter.cc
     distribution.cc
+    document/alignment.cc
+    document/alignment.h
     document/array_update.cc
     document/calls.cc
+    document/conflicts.cc
+    document/conflicts.h
     document/costs.cc
     document/costs.h
     document/creating.cc
@@ -122,14 +127,24 @@ syncline_library(crdt UMBRELLA
     document/fresh_list.cc
     document/fresh_list.h
     document/garbage.cc
+    document/hidden_writes.cc
+    document/hidden_writes.h
     document/json_scalars.cc
     document/json_tree.cc
     document/layout.cc
     document/layout.h
+    document/line_notes.cc
+    document/line_notes.h
+    document/moved_cards.cc
+    document/moved_cards.h
     document/patches.cc
     document/pieces.cc
     document/pieces.h
     document/pointer.cc
+    document/positions.cc
+    document/positions.h
+    document/record_notes.cc
+    document/record_notes.h
     document/rendering.cc
     document/rendering.h
     document/snapshot.cc
@@ -140,6 +155,7 @@ syncline_library(crdt UMBRELLA
     document/struct_edit.h
     document/struct_save.cc
     document/struct_save.h
+    document/text_update.cc
     document/updating.cc
     document/updating.h
     dot.cc
@@ -170,6 +186,8 @@ syncline_library(crdt UMBRELLA
     sequence/graphemes.cc
     sequence/index.cc
     sequence/item_tree.cc
+    sequence/lines.cc
+    sequence/lines.h
     sequence/mark_index.cc
     sequence/mark_tree.cc
     sequence/matching.cc

@@ -11,10 +11,11 @@
 // Leaves under (key, counter type), with varints as content:
 //   's' + actor   base, plus, minus. A base of 0 means the row's own dot.
 //   'f' + actor   upto, plus, minus.
-//   'b'           only in a branch: the number that it began with, and 1 if it was reset since, or else 0.
+//   'b'           only in a branch: the number that it began with, and 1 if floors have reset it, or else 0.
 //
 // Replicas that convert one number of a document each begin a *branch*, a counter that holds this number
-// (crdt/shared_base.h). Each branch reads the sum of all, in which the number counts once.
+// (crdt/shared_base.h). Each branch reads the sum of all, in which the number counts once. A counter in a
+// document can also be assigned (crdt/counter_assignments.h).
 #pragma once
 
 #include <algorithm>
@@ -24,9 +25,11 @@
 #include <vector>
 
 #include "bytes.h"
+#include "counter_assignments.h"
 #include "leaf_access.h"
 #include "operation.h"
 #include "shared_base.h"
+#include "stamp_limit.h"
 #include "wide.h"
 
 namespace syncline {
@@ -234,35 +237,48 @@ Sum sum_of_parts(R& reader, std::string_view prefix) {
   return sum;
 }
 
-// Adds what the shares at one place count to `sum`. Returns whether any does.
-template <LeafReader R>
-bool add_shares(R& reader, Type type, Place place, detail::Wide& sum) {
-  const Sum found = sum_of_parts(reader, leaf_prefix(place, type));
-  sum += found.total;
-  return found.shares > 0;
+inline std::int64_t clamped_total(detail::Wide sum) {
+  using Limits = std::numeric_limits<std::int64_t>;
+  return static_cast<std::int64_t>(std::clamp(sum, detail::Wide{Limits::min()}, detail::Wide{Limits::max()}));
 }
+
+// A counter in a document, with all its branches.
+struct InDocument {
+  Sum shares;
+  Assignments assignments;
+
+  template <LeafReader R>
+  [[gnu::noinline]] static InDocument read(R& reader, Place place) {
+    InDocument found;
+    std::vector<Branch> branches = scan_branches(reader, Type::pn_counter, place);
+    if (branches.empty()) branches.push_back({place.path()});
+    std::int64_t start = 0;  // A branch has 0 once the work of its writer was erased.
+    bool counts_start = true;
+    for (const Branch& branch : branches) {
+      const std::string object = leaf_prefix(Place::at(branch.path), Type::pn_counter);
+      found.shares.replace({}, sum_of_parts(reader, object));
+      found.assignments.read(reader, object);
+      counts_start = counts_start && !branch.is_reset;
+      if (branch.start != 0) start = branch.start;
+      if (!branch.is_reset) found.shares.total -= detail::Wide{branch.start};
+    }
+    if (counts_start) found.shares.total += detail::Wide{start};
+    return found;
+  }
+  CounterTotal total() const {
+    return {clamped_total(shares.total + detail::Wide{assignments.correction()}), shares.shares > 0};
+  }
+};
 
 }  // namespace counter
 
 // Returns the counter's value. O(actors that counted), or those since the last read if its sum is kept.
 template <LeafReader R>
 CounterTotal counter_total(R& reader, Type type, Place place) {
-  using detail::Wide;
-  const std::vector<counter::Branch> branches = counter::scan_branches(reader, type, place);
-  Wide sum = 0;
-  CounterTotal result{.exists = branches.empty() && counter::add_shares(reader, type, place, sum)};
-  std::int64_t start = 0;  // A branch has 0 once the work of its writer was erased.
-  bool counts_start = true;
-  for (const counter::Branch& branch : branches) {
-    result.exists = counter::add_shares(reader, type, Place::at(branch.path), sum) || result.exists;
-    counts_start = counts_start && !branch.is_reset;
-    if (branch.start != 0) start = branch.start;
-    if (!branch.is_reset) sum -= Wide{branch.start};
-  }
-  if (counts_start) sum += Wide{start};
-  using Limits = std::numeric_limits<std::int64_t>;
-  result.total = static_cast<std::int64_t>(std::clamp(sum, Wide{Limits::min()}, Wide{Limits::max()}));
-  return result;
+  const std::string object = leaf_prefix(place, type);
+  if (!content_id_of(object).empty()) return counter::InDocument::read(reader, place).total();
+  const counter::Sum sum = counter::sum_of_parts(reader, object);
+  return {counter::clamped_total(sum.total), sum.shares > 0};
 }
 
 // Adds `by` to the writing actor's share. Returns whether a row was made. 0 changes nothing, unless `creates`
@@ -332,17 +348,56 @@ bool reset_shares(A& access, Type type, Place place) {
 
 }  // namespace counter
 
+// Assigns a number to a counter in a document, for a writer who has read `seen`. Returns whether the counter
+// existed.
+template <LeafAccess A>
+[[gnu::noinline]] bool counter_assign(A& access, Place place, std::int64_t number, std::int64_t seen) {
+  using namespace counter;
+  const InDocument found = InDocument::read(access, place);
+  const std::vector<Assignment>& earlier = found.assignments.live;
+  const auto now = static_cast<std::uint64_t>(found.total().total);
+  Assignment own{.leaf = leaf_key(place, Type::pn_counter, assignment_element),
+                 .dot = {},
+                 .stamp = access.hlc(),
+                 .before = static_cast<std::uint64_t>(seen),
+                 .after = static_cast<std::uint64_t>(number)};
+  // The last assignment came after the read if it began with what was read, or if nothing has followed it.
+  const bool is_overtaken = own.before != now && !earlier.empty() && earlier.back().after != own.before &&
+                            (earlier.back().before == own.before || earlier.back().after == now);
+  own.offset = found.assignments.offset() + (own.after - own.before);
+  if (is_overtaken) own.offset -= earlier.back().after - earlier.back().before;
+
+  const auto by = static_cast<std::int64_t>(own.offset - found.assignments.differences);
+  if (counter_add(access, Type::pn_counter, place, by)) {
+    const auto slot = access.open(leaf_key(
+        place, Type::pn_counter, std::string(differences_mark).append(ActorId(access.self()).view())));
+    Differences sums;
+    access.for_each_live(slot, [&](const LiveDotView& dot) { sums = Differences::from(dot.bytes); });
+    by < 0 ? sums.minus -= static_cast<std::uint64_t>(by) : sums.plus += static_cast<std::uint64_t>(by);
+    access.put(slot, 0, sums.to_payload());
+  }
+  std::vector<Dot> kept;
+  for (const Assignment& other : earlier) {
+    const bool stays = is_overtaken && other.dot.actor != access.self() && other.stamp <= stamp_limit(access);
+    if (!stays && other.leaf != own.leaf) access.remove(access.open(other.leaf));
+    if (stays) kept.push_back(other.dot), own.stamp = std::max(own.stamp, other.stamp + 1);
+  }
+  if constexpr (requires { access.put_beside(access.open(own.leaf), 0, {}, kept); }) {
+    access.put_beside(access.open(own.leaf), own.stamp, own.to_payload(), kept);
+  } else {
+    access.put(access.open(own.leaf), own.stamp, own.to_payload());
+  }
+  return found.total().exists;
+}
+
 // Removes what is counted so far. Concurrent adds survive. Returns whether the counter existed. Makes a row
-// for each share that is newer than its floor.
+// for each share that is newer than its floor. In a document, it assigns 0, unless the change is a seed.
 template <LeafAccess A>
 bool counter_reset(A& access, Type type, Place place) {
-  std::vector<counter::Branch> branches = counter::scan_branches(access, type, place);
-  bool existed = branches.empty() && counter::reset_shares(access, type, place);
-  for (counter::Branch& branch : branches) {
-    existed = counter::reset_shares(access, type, Place::at(branch.path)) || existed;
-    if (!std::exchange(branch.is_reset, true)) counter::write_branch(access, branch);
-  }
-  return existed;
+  const std::string object = leaf_prefix(place, type);
+  if (content_id_of(object).empty() || (access.hlc() == 0 && !has_derived_id(object)))
+    return counter::reset_shares(access, type, place);
+  return counter_assign(access, place, 0, counter_total(access, type, place).total);
 }
 
 // Returns whether `dot` may be at this path element of a counter's leaf. Decoders of types used alone check

@@ -101,8 +101,9 @@ class BasicDocumentView {
     return BasicTextView<DocumentTextHome<Home>>({home_, pointer_});
   }
 
-  // Returns the values here and below that lost against a concurrent write. They stay until their place is
-  // written again. O(size of the JSON).
+  // Returns each write here and below that doesn't show as its writer meant it, even if the place is absent:
+  // a value that lost against a concurrent one, an edit inside something that a peer erased or replaced, and
+  // a line of a text that two saves have changed. set() ends them. O(size of the JSON).
   Answer<std::vector<DocumentConflict>> conflicts() const { return read(&document::Reading::conflicts); }
   // Returns the texts and counters here and below. O(size of the JSON).
   Answer<std::vector<TypedPlace>> typed_places() const { return read(&document::Reading::typed_places); }
@@ -153,6 +154,7 @@ class BasicDocumentWriter : public BasicDocumentView<WriteHome<A>> {
   BasicDocumentWriter at(std::string_view pointer) const {
     BasicDocumentWriter inner(WriteHome<A>(this->home()), this->below(pointer));
     inner.id_member_ = id_member_;
+    if (pointer.empty()) inner.whole_ = whole_;
     return inner;
   }
   // Returns a writer that recognises the objects in arrays by this member, before it tries the usual names.
@@ -161,18 +163,28 @@ class BasicDocumentWriter : public BasicDocumentView<WriteHome<A>> {
     same.id_member_ = member;
     return same;
   }
+  // Returns a writer that stores these parts of its JSON as one value each, which never merges by parts. The
+  // pointers begin at the JSON of the call, so {"/geo"} fits {"geo":{"lat":52.5,"lng":13.4}}.
+  BasicDocumentWriter with_whole(std::vector<std::string> pointers) const {
+    BasicDocumentWriter same = at({});
+    same.whole_ = std::move(pointers);
+    return same;
+  }
 
-  // Makes the place read as given. Writes only what differs, so concurrent edits of the rest survive.
-  // Elements keep their identity, texts and counters their kind, and unchanged numbers their digits. O(size
-  // of the old and the new JSON).
+  // Makes the place read as given. Writes only what differs, so concurrent edits of the rest survive. Texts
+  // and counters keep their kind, and unchanged numbers their digits. A counter is assigned: it reads the new
+  // number, plus the additions that this replica hasn't seen. O(size of the old and the new JSON).
   void put(std::string_view json) { Call(*this)->put(json); }
+  // Writes a default, unless the place exists. It yields to each concurrent write. Returns whether it wrote.
+  bool put_if_absent(std::string_view json) { return Call(*this)->put_if_absent(json); }
   // Writes only what differs from `base`, which the caller read earlier. What peers have changed since then
   // stays, as if both had written at the same time. Where both changed a value, the caller's wins, and
   // conflicts() has the other. An empty object or array as the base creates an absent place. Prefer save(),
   // which reports an edit that has lost.
   void put(std::string_view json, std::string_view base) { Call(*this)->put(json, base); }
   // Saves a form, like put() with a base. Pass no base if the place was absent. Returns false if the place,
-  // or a part that the caller has edited, was erased since. That stays erased, and the rest is written.
+  // or a part that the caller has edited, was erased since. That stays erased, with the edit in
+  // conflicts(), and the rest is written.
   bool save(std::string_view json, std::optional<std::string_view> base) {
     return Call(*this)->save(json, base);
   }
@@ -197,7 +209,7 @@ class BasicDocumentWriter : public BasicDocumentView<WriteHome<A>> {
   // Reads the place as a T, calls change(T&), and writes what that has changed. Members that T doesn't know
   // stay, at any depth. In an array they follow their element, which is recognised as in put(). Fails the
   // change like get(), with `invalid_argument` if the place is absent, and with `wrong_type` if T wouldn't
-  // read the result back as changed. O(size of the JSON).
+  // read the result back as changed. A counter gets the difference added. O(size of the JSON).
   template <class T, std::invocable<T&> Change>
   void edit(Change&& change) {
     static_assert(!detail::TakesCopy<Change, T>, "the function would change a copy: let it take a reference");
@@ -213,8 +225,10 @@ class BasicDocumentWriter : public BasicDocumentView<WriteHome<A>> {
     Call(*this, document::Integers::exact)->edit_struct(*stored, *before, *after, detail::reread_struct<T>);
   }
   // Like put(), for a string, a number, a boolean or null. It writes even if the place has this value
-  // already, which ends a conflict there.
+  // already, and ends the conflicts at and below the place.
   void set(const Value& value) { Call(*this)->set(value); }
+  // Like set(), for any JSON. Of an array or an object, it writes only what differs.
+  void set_json(std::string_view json) { Call(*this)->set_json(json); }
   // Applies a JSON Merge Patch (RFC 7396): objects merge by member, and null erases one. Fails with
   // `invalid_argument` if the document is absent, so that it revives no erased record. To create a record and
   // keep members that this replica hasn't seen, call save() without a base.
@@ -223,7 +237,7 @@ class BasicDocumentWriter : public BasicDocumentView<WriteHome<A>> {
   void merge_existing(std::string_view patch) { Call(*this)->merge_existing(patch); }
   // Applies a JSON Patch (RFC 6902), whose paths begin here. A failed `test` fails the change with `aborted`.
   void patch(std::string_view operations) { Call(*this)->patch(operations); }
-  // Removes the place. Returns whether it existed.
+  // Removes the place, with its conflicts. Returns whether it existed.
   bool erase() { return Call(*this)->erase(); }
 
   // Insert an element into an array. They create the array if the place is absent, and all replicas that
@@ -240,8 +254,7 @@ class BasicDocumentWriter : public BasicDocumentView<WriteHome<A>> {
   PnCounter::Writer<A> counter() { return writer<PnCounter::Writer<A>>(Call(*this)->make_counter()); }
   // Like text(), but is no edit. Unless this change has put the string, a concurrent write to the place wins.
   void declare_text() { Call(*this)->declare_text(); }
-  // Like declare_text(), for a counter. If this change took a counter to 0, resets the counter instead of
-  // subtracting. So two replicas that do this at the same time read 0.
+  // Like declare_text(), for a counter.
   void declare_counter() { Call(*this)->declare_counter(); }
 
  private:
@@ -251,7 +264,9 @@ class BasicDocumentWriter : public BasicDocumentView<WriteHome<A>> {
     explicit Call(const BasicDocumentWriter& writer,
                   document::Integers integers = document::Integers::maybe_rounded)
         : sink_(writer.home().access()),
-          writing_(sink_, writer.home().place(), writer.pointer(), writer.id_member_, integers) {}
+          writing_(
+              document::Writing(sink_, writer.home().place(), writer.pointer(), writer.id_member_, integers)
+                  .with_whole(writer.whole_)) {}
     const document::Writing* operator->() const { return &writing_; }
 
    private:
@@ -269,6 +284,7 @@ class BasicDocumentWriter : public BasicDocumentView<WriteHome<A>> {
   }
 
   std::string id_member_;
+  std::vector<std::string> whole_;
 };
 
 // Any JSON value. It reads back as it was put, with all digits of its numbers, and concurrent edits merge.
@@ -279,14 +295,15 @@ class BasicDocumentWriter : public BasicDocumentView<WriteHome<A>> {
 //   at the same time                 result
 //   edits of different places        both take effect
 //   two values for one place         the later one wins; conflicts() has the other
-//   erase, and an edit inside        it is erased
+//   erase, and an edit inside        it is erased; conflicts() has the edit
 //   two new objects for one place    they merge by member
 //   two puts of new arrays           the later one wins whole
 //   edits of one array               they merge as in a List
 //
-// Some arrays and objects are one value, which the later write replaces whole: points in an array, such as
-// [151.2,-33.9]; what is nested deeper than 30 objects or 15 arrays; arrays in an agreed keyspace; and parts
-// of JSON that would otherwise be too large for a change.
+// Some arrays and objects are one value, which the later write replaces whole: those of with_whole(); an
+// element that a put has replaced; points in an array, such as [151.2,-33.9]; what is nested deeper than 30
+// objects or 15 arrays; arrays in an agreed keyspace; and parts of JSON that would otherwise be too large for
+// a change.
 //
 // Memory: a leaf for each member, and one for 16 values in an array. docs/types/document.md has more.
 class Document : public Standalone<Document> {

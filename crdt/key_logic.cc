@@ -1,12 +1,17 @@
 #include "crdt/key_logic.h"
 
+#include <algorithm>
+
+#include "crdt/document/record_notes.h"
+
 namespace syncline {
 
 bool Erasure::see(std::string_view leaf, std::span<const LiveDotView> live) {
   const auto object = object_leaf(leaf);
   if (const auto document =
           enclosing_document(leaf)) {  // Its counters never come back, so they need no reset.
-    shown_ = shown_ || (object && object->depth == document->depth);
+    shown_ = shown_ || (object && object->depth == document->depth &&
+                        !std::ranges::all_of(live, document::is_record_note, &LiveDotView::bytes));
     leaves_.emplace_back(leaf);
   } else if (!object || !is_known(object->type) || is_map(object->type)) {
     refused_ = Error{Errc::unknown_type, "a type there is newer than this program"};

@@ -166,6 +166,7 @@ class RowReader::Draft {
 
   void see_register(Found& found, bool has_column, LiveDots live) {
     if (type_ == Type::lww_map) return see_value(found, live);
+    if (live.size() > 1 && document::FormerEdits::of(live)) give_up();
     document::Held held;
     document::winner_of(live, held);
     found.form = held.form;

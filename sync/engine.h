@@ -267,7 +267,7 @@ class SYNCLINE_EXPORT Engine {
   // change.
   Result<const sequence::Index*> index(const KeyspaceState& keyspace, std::string_view object) const;
 
-  // Returns the kept sum of the counter with this leaf_prefix(), or nothing. See counter::add_shares().
+  // Returns the kept sum of the counter with this leaf_prefix(), or nothing. See counter::sum_of_parts().
   std::optional<counter::Sum> kept_sum(const KeyspaceState& keyspace, std::string_view object) const;
   void keep_sum(const KeyspaceState& keyspace, std::string_view object) const;
   // Returns whether kept_sum() would have to change what is kept.

@@ -73,6 +73,12 @@ class SYNCLINE_EXPORT Transaction {
   std::string_view keyspace_name() const;
   // Like Engine::records_edits(), for this keyspace.
   bool is_judged() const;
+  // Returns whether peers may have data of this keyspace, and none is linked.
+  bool is_offline() const;
+  // Returns whether this store wrote the dot while it was offline, and no peer has confirmed it.
+  bool is_unsent(const Dot& dot) const;
+  // Returns whether a document may have a note of crdt/document/record_notes.h at this leaf.
+  bool takes_record_note(std::string_view leaf) const;
   // Returns EngineOptions::drift_max; see stamp_limit().
   std::chrono::milliseconds drift_max() const;
   const LeafLimits& leaf_limits() const;

@@ -4,8 +4,11 @@
 #include <set>
 #include <vector>
 
+#include "crdt/document/alignment.h"
 #include "crdt/document/creating.h"
-#include "crdt/document/element_matching.h"
+#include "crdt/document/hidden_writes.h"
+#include "crdt/document/moved_cards.h"
+#include "crdt/document/positions.h"
 #include "crdt/document/spelling.h"
 #include "crdt/document/updating.h"
 
@@ -14,23 +17,46 @@ namespace {
 
 using sequence::ElementMatches;
 
-// Returns whether a peer put something else in the element's place, instead of editing it.
-bool is_replaced(const JsonNode& was, const JsonNode& is) {
-  const auto is_kept = [&is](const JsonNode& member) {
-    const JsonNode* const other = is.member(member.name());
-    return other != nullptr && other->text() == member.text();
-  };
-  return was.text() != is.text() && std::none_of(was.children().begin(), was.children().end(), is_kept);
+// Returns whether the leaves of an element show that a peer has edited it, and not inserted it: each name
+// that differs is newer than the element's oldest member.
+bool was_edited_in_place(Source& source, const Spot& element, const JsonNode& was, const JsonNode& is) {
+  if (was.kind() != is.kind()) return false;
+  if (element.form() == Form::text || element.form() == Form::counter) return true;
+  if (element.form() == Form::array) {
+    for (std::size_t at = 0; at < std::min(was.children().size(), element.elements(source).size()); ++at) {
+      const JsonNode& cell = is.children()[at];
+      if (cell.text() != was.children()[at].text() && may_name(cell) &&
+          element.element(source, at).write().counter == 0)
+        return false;
+    }
+    return was.children().size() == is.children().size();
+  }
+  if (element.form() != Form::object) return false;
+  std::uint64_t oldest = UINT64_MAX, oldest_changed = UINT64_MAX;
+  for (const JsonNode& member : is.children()) {
+    const Spot spot = element.member(source, member.name());
+    const JsonNode* const before = was.member(member.name());
+    oldest = std::min(oldest, spot.stamp());
+    if (spot.is_one_value() && (before == nullptr || before->text() != member.text()))
+      oldest_changed = std::min(oldest_changed, spot.stamp());
+  }
+  return oldest < oldest_changed;
 }
 
-// Returns whether the caller may have erased one element and inserted another, instead of editing it. Objects
-// of numbers only are measurements that change in place.
-bool may_be_new(const JsonNode& was, const JsonNode& is) {
-  if (!is_replaced(was, is)) return false;
-  if (was.levels() == 0) return true;
-  const auto is_string = [](const JsonNode& member) { return member.kind() == JsonKind::string; };
-  return was.is_object() && is.is_object() && is.levels() == 1 &&
-         std::any_of(is.children().begin(), is.children().end(), is_string);
+// Returns whether an element keeps its plain names, and differs in a text or a counter. Those take edits.
+bool edits_typed_place(Source& source, const Spot& spot, const JsonNode& was, const JsonNode& is) {
+  if (was.kind() != is.kind()) return false;
+  if (spot.form() != Form::object) return spot.form() == Form::text || spot.form() == Form::counter;
+  bool edits = false;
+  for (const JsonNode& member : was.children()) {
+    const JsonNode* const now = is.member(member.name());
+    if (now != nullptr && now->text() == member.text()) continue;
+    const bool is_typed =
+        now != nullptr && edits_typed_place(source, spot.member(source, member.name()), member, *now);
+    if (!is_typed && may_name(member)) return false;
+    edits = edits || is_typed;
+  }
+  return edits;
 }
 
 class ArrayUpdate {
@@ -38,15 +64,11 @@ class ArrayUpdate {
   ArrayUpdate(Sink& sink, const Spot& array, const Revision& revision)
       : sink_(sink),
         array_(array),
+        revision_(revision),
         current_(revision.current->children()),
         base_(revision.base->children()),
         wanted_(revision.wanted->children()),
-        in_base_(match(sink, base_, wanted_)),
-        base_now_(base_.size()),
-        in_current_(wanted_.size()),
-        is_large_(revision.is_large),
-        was_absent_(revision.was_absent),
-        is_list_(!sink.is_seed() && !has_blank_cells(base_) && !has_blank_cells(wanted_)) {
+        mine_(align(sink, base_, wanted_, array.name())) {
     const sequence::Index& elements = array.elements(sink);
     if (elements.size() != current_.size())
       sink.fail({Errc::damaged, "an array of the document can't be read"});
@@ -59,7 +81,7 @@ class ArrayUpdate {
     std::size_t sets = 0;
     for (std::size_t at = 0; at < wanted_.size(); ++at) {
       if (wanted_[at].kind() != JsonKind::number) return false;
-      if (in_base_[at] && base_[*in_base_[at]].text() != wanted_[at].text()) ++sets;
+      if (mine_.olds[at] && base_[*mine_.olds[at]].text() != wanted_[at].text()) ++sets;
     }
     return sets >= series_min && sets > wanted_.size() / 2;
   }
@@ -68,71 +90,119 @@ class ArrayUpdate {
     if (sink_.failed()) return;
     follow_peers();
     erase_missing();
-    const std::vector<bool> stays = unmoved_elements(sink_, in_base_);
+    const std::vector<bool> stays = unmoved();
     for (std::size_t at = 0; at < wanted_.size() && !sink_.failed(); ++at) {
       if (in_current_[at]) {
         keep(at, stays[at]);
-      } else if (!in_base_[at]) {
-        insert_element(sink_, array_, skip_inserted_by_peers(), wanted_[at]);
-        ++next_;
-      } else if (base_[*in_base_[at]].text() != wanted_[at].text()) {
-        sink_.note_dropped_edit();
+      } else if (!mine_.olds[at]) {
+        insert(wanted_[at]);
+      } else if (base_[*mine_.olds[at]].text() != wanted_[at].text()) {
+        write_hidden_element(sink_, array_, base_[*mine_.olds[at]], wanted_[at]);
       }
     }
-    for (auto each = replaced_.rbegin(); each != replaced_.rend() && !sink_.failed(); ++each)
-      renew_element(sink_, array_, position_of(*each));
+    for (auto each = renewed_.rbegin(); each != renewed_.rend() && !sink_.failed(); ++each)
+      if (can_renew(sink_, array_, position_of(*each))) renew_element(sink_, array_, position_of(*each));
   }
 
  private:
-  // Finds the elements of the base in the current array.
-  void follow_peers() {
-    const ElementMatches matches = match(sink_, base_, current_);
-    const std::vector<bool> stays = unmoved_elements(sink_, matches);
-    for (std::size_t at = 0; at < current_.size(); ++at)
-      if (matches[at]) base_now_[*matches[at]] = at;
-    for (std::size_t at = 0; at < wanted_.size(); ++at) {
-      const auto old = in_base_[at];
-      if (!old) continue;
-      in_current_[at] = base_now_[*old];
-      if (!in_current_[at] && is_list_ && may_be_new(base_[*old], wanted_[at])) {
-        in_base_[at].reset();  // A peer has erased the old element, so the caller's value is a new one.
-      } else {
-        is_kept_[*old] = true;
-      }
+  // What has become of an element of the base.
+  struct Found {
+    std::optional<std::size_t> at;  // In `current_`.
+    bool is_replaced = false;       // A peer has written another value into it.
+  };
+
+  // The rows of a seed depend on which elements stay.
+  std::vector<bool> unmoved() const {
+    if (!sink_.is_seed()) return unmoved_elements(mine_.olds);
+    std::vector<bool> stays(wanted_.size());
+    for (const std::size_t at : sequence::staying_elements(mine_.olds)) stays[at] = true;
+    return stays;
+  }
+
+  // Finds the elements of the base in the current array. Where the JSON leaves a doubt, the leaves tell.
+  // Returns whether they agree with the alignment.
+  bool find_base(const Alignment& theirs) {
+    bool agrees = true;
+    found_.assign(base_.size(), {});
+    for (std::size_t at = 0; at < current_.size(); ++at) {
+      if (!theirs.olds[at]) continue;
+      Found& found = found_[*theirs.olds[at]] = {at, false};
+      if (!theirs.replaces[at]) continue;
+      const Spot element = array_.element(sink_, at);
+      if (was_edited_in_place(sink_, element, base_[*theirs.olds[at]], current_[at])) continue;
+      found.is_replaced = true;
+      if (element.write().counter == 0) found = {}, agrees = false;
     }
+    return agrees;
+  }
+
+  void follow_peers() {
+    if (revision_.base->text() == revision_.current->text()) {
+      for (std::size_t at = 0; at < base_.size(); ++at) found_.push_back({at, false});
+    } else {
+      const Alignment theirs = align(sink_, base_, current_, array_.name());
+      if (!find_base(theirs) && theirs.shape != Alignment::Shape::list)
+        find_base(align_list(sink_, base_, current_, array_.name()));
+    }
+    for (std::size_t at = 0; at < wanted_.size(); ++at) {
+      const auto old = mine_.olds[at];
+      if (!old) continue;
+      in_current_[at] = found_[*old].at;
+      is_kept_[*old] = true;
+      // A peer has erased the old element, so the caller's value is a new one.
+      if (!in_current_[at] && mine_.replaces[at] && mine_.shape == Alignment::Shape::list)
+        mine_.olds[at].reset();
+    }
+    if (revision_.base->text() != revision_.current->text()) find_work_of_peers();
+  }
+
+  void find_work_of_peers() {
+    ElementMatches in_base(current_.size());
+    for (std::size_t old = 0; old < base_.size(); ++old)
+      if (found_[old].at) in_base[*found_[old].at] = old;
+    const std::vector<bool> stays = unmoved_elements(in_base);
     std::vector<std::size_t> added;
     for (std::size_t at = 0; at < current_.size(); ++at) {
-      const auto old = matches[at];
-      if (old && sink_.is_seed()) continue;
-      const bool is_added = !old || (!is_kept_[*old] && is_replaced(base_[*old], current_[at]));
+      const auto old = in_base[at];
+      const bool is_added = !old || (!is_kept_[*old] && found_[*old].is_replaced);
       if (is_added) added.push_back(at);
       if (is_added || !stays[at]) of_peers_.insert(ids_[at]);
     }
     if (!added.empty()) find_twins(added);
   }
 
-  // Finds the caller's insertions among the elements that were added since the base. Equal additions of two
-  // writers both count, unless they have one id, or both writers have created the array.
+  // Finds the caller's insertions among the elements that were added since the base: its own from an earlier
+  // save, and those of peers that are one with it.
   void find_twins(const std::vector<std::size_t>& added) {
-    std::optional<ElementIds> ids;
-    const auto identity = [&](const JsonNode& each) {
-      if (!ids) ids.emplace(sink_, current_, wanted_);
-      const JsonNode* const id = ids->of(each);
-      if (id != nullptr || sink_.is_seed())
-        return std::pair(id != nullptr, std::string((id != nullptr ? *id : each).text()));
-      return std::pair(false, with_rounded_numbers(each));
+    std::multimap<std::string, std::size_t> twins;
+    const auto own_name = [this](const JsonNode& each) {
+      const JsonNode* const id = element_ids().of(each);
+      return id != nullptr ? '#' + std::string(id->text()) : with_rounded_numbers(each);
     };
-    std::multimap<std::pair<bool, std::string>, std::size_t> inserted;
-    for (const std::size_t at : added)
-      if (auto name = identity(current_[at]); name.first || was_absent_ || is_own(at))
-        inserted.emplace(std::move(name), at);
-    for (std::size_t at = 0; at < wanted_.size() && !inserted.empty(); ++at) {
-      if (in_base_[at]) continue;
-      const auto [twin, end] = inserted.equal_range(identity(wanted_[at]));
-      if (twin == end || !(twin->first.first || are_equivalent(current_[twin->second], wanted_[at])))
-        continue;
-      of_peers_.erase(ids_[twin->second]);
-      in_current_[at] = inserted.extract(twin).mapped();
+    for (const std::size_t at : added) {
+      if (is_own(at)) twins.emplace(own_name(current_[at]), at);
+      if (element_ids().of(current_[at]) == nullptr) continue;
+      twins.emplace(current_[at].text(), at);
+      twins.emplace('@' + sequence::element_name(ids_[at]), at);
+    }
+    std::set<std::size_t> taken;
+    for (std::size_t at = 0; at < wanted_.size() && !twins.empty(); ++at) {
+      if (mine_.olds[at]) continue;
+      const JsonNode& wanted = wanted_[at];
+      const auto id = derived_id(wanted);
+      const auto take = [&](const std::string& name) {
+        auto [twin, end] = twins.equal_range(name);
+        twin = std::find_if(twin, end, [&](const auto& each) { return !taken.contains(each.second); });
+        if (twin == end ||
+            (element_ids().of(wanted) == nullptr && !are_equivalent(current_[twin->second], wanted)))
+          return false;
+        in_current_[at] = *taken.insert(twin->second).first;
+        of_peers_.erase(ids_[twin->second]);
+        twins.erase(twin);
+        return true;
+      };
+      if (!take(own_name(wanted)) && id && !take(std::string(wanted.text())))
+        take('@' + sequence::element_name(*id));
     }
   }
 
@@ -142,53 +212,60 @@ class ArrayUpdate {
     return sink_.is_seed() || (position.dot.actor == sink_.self() && position.stamp <= weakest_stamp);
   }
 
+  const ElementIds& element_ids() {
+    if (!element_ids_) element_ids_.emplace(sink_, base_, wanted_, array_.name());
+    return *element_ids_;
+  }
+
+  std::optional<sequence::ElementId> derived_id(const JsonNode& element) {
+    const bool derives = element.is_object() && revision_.cards != nullptr && sink_.has_concurrent_writes();
+    const JsonNode* const id = derives ? element_ids().of(element) : nullptr;
+    return id != nullptr ? std::optional(revision_.cards->element_id(array_, element, *id)) : std::nullopt;
+  }
+
   void erase_missing() {
-    for (std::size_t old = 0; old < base_.size() && !sink_.failed(); ++old) {
-      const auto now = base_now_[old];
-      if (!is_kept_[old] && now && !is_replaced(base_[old], current_[*now]))
-        erase_element(sink_, array_, position_of(*now));
-    }
+    for (std::size_t old = 0; old < base_.size() && !sink_.failed(); ++old)
+      if (const auto [now, is_replaced] = found_[old]; !is_kept_[old] && now && !is_replaced)
+        remove_seen_element(sink_, array_, position_of(*now), base_[old], current_[*now]);
+  }
+
+  // An insertion follows those of peers.
+  void insert(const JsonNode& element) {
+    auto id = derived_id(element);
+    const sequence::Index& elements = array_.elements(sink_);
+    while (next_ < elements.size() && of_peers_.contains(elements.element_at(next_).id)) ++next_;
+    if (id && elements.elements.shown(*id) != nullptr) id.reset();
+    insert_element(sink_, array_, next_++, element, id);
   }
 
   // An element that doesn't stay goes right behind its predecessor. An element that a peer has moved away is
   // no predecessor.
   void keep(std::size_t at, bool stays) {
+    const auto old = mine_.olds[at];
     const std::size_t from = position_of(*in_current_[at]);
-    const std::size_t to = stays || (!in_base_[at] && from >= next_) ? from
-                           : from < next_                            ? next_ - 1
-                                                                     : next_;
+    const std::size_t to = stays || (!old && from >= next_) ? from : from < next_ ? next_ - 1 : next_;
     move_element(sink_, array_, from, to);
     if (!stays || !of_peers_.contains(ids_[*in_current_[at]])) next_ = to + 1;
-    const JsonNode* const base = in_base_[at] ? &base_[*in_base_[at]] : nullptr;
-    const JsonNode &current = current_[*in_current_[at]], &wanted = wanted_[at];
-    if (base != nullptr && base->text() == wanted.text()) return;
+    const Revision part =
+        revision_.of_part(&current_[*in_current_[at]], old ? &base_[*old] : nullptr, wanted_[at]);
+    const bool is_cell_of_tuple = mine_.shape == Alignment::Shape::tuple;
+    if (sink_.failed() || (old && part.base->text() == part.wanted->text() && !is_cell_of_tuple)) return;
     const Spot element = array_.element(sink_, to);
-    const bool is_new = base != nullptr && is_list_ && !is_large_ && may_be_new(*base, wanted) &&
-                        is_written_whole(element, to, current, wanted);
-    update(sink_, element, {&current, base, &wanted, is_large_});
-    if (is_new) replaced_.push_back(*in_current_[at]);
+    if (old && (mine_.replaces[at] || is_cell_of_tuple) &&
+        !edits_typed_place(sink_, element, *part.base, *part.wanted))
+      return replace(element, part, *in_current_[at]);
+    if (old && found_[*old].is_replaced) return write_hidden_element(sink_, array_, *part.base, *part.wanted);
+    update(sink_, element, part);
   }
 
-  // Returns whether update() writes all that the element then has. A number that was replaced before is taken
-  // for a cell, so that frequent changes of it leave nothing behind.
-  bool is_written_whole(const Spot& element, std::size_t position, const JsonNode& current,
-                        const JsonNode& wanted) {
-    const bool has_register = element.write().counter != 0;
-    if (!is_replaced(current, wanted)) return false;
-    if (array_.elements(sink_).element_at(position).kind == sequence::ElementDot::Kind::value)
-      return element.form() == Form::value && (!has_register || wanted.kind() != JsonKind::number);
-    const auto is_plain = [&](const JsonNode& member) {
-      return element.member(sink_, member.name()).form() == Form::value;
-    };
-    return element.form() == Form::object && !has_register && wanted.is_object() &&
-           std::all_of(current.children().begin(), current.children().end(), is_plain);
-  }
-
-  // So an append follows the appends of peers.
-  std::size_t skip_inserted_by_peers() {
-    const sequence::Index& elements = array_.elements(sink_);
-    while (next_ < elements.size() && of_peers_.contains(elements.element_at(next_).id)) ++next_;
-    return next_;
+  // The first replacement in a list may be a new element, which must outlive an erasure of the old one. Later
+  // ones aren't renewed, because each renewal leaves a header.
+  void replace(const Spot& element, const Revision& part, std::size_t in_current) {
+    if (part.current->text() == part.wanted->text() && mine_.shape != Alignment::Shape::tuple) return;
+    replace_whole(sink_, element, part);
+    if (mine_.shape == Alignment::Shape::list && element.write().counter == 0 &&
+        part.wanted->text().size() <= piece_bytes_max)
+      renewed_.push_back(in_current);
   }
 
   std::size_t position_of(std::size_t in_current) {
@@ -197,17 +274,16 @@ class ArrayUpdate {
 
   Sink& sink_;
   const Spot& array_;
+  const Revision& revision_;
   const Nodes current_, base_, wanted_;
-  ElementMatches in_base_;     // For each wanted element.
-  ElementMatches base_now_;    // For each element of the base, where it is in `current_`.
-  ElementMatches in_current_;  // For each wanted element.
+  Alignment mine_;                                               // Of the wanted elements with the base.
+  std::vector<Found> found_;                                     // For each element of the base.
   std::vector<bool> is_kept_ = std::vector<bool>(base_.size());  // For each element of the base.
-  bool is_large_;
-  bool was_absent_;
-  bool is_list_;                            // Unlike in a row of cells, a new value may be a new element.
+  ElementMatches in_current_ = ElementMatches(wanted_.size());   // For each wanted element.
+  std::optional<ElementIds> element_ids_;
   std::vector<sequence::ElementId> ids_;    // Of the current elements.
   std::set<sequence::ElementId> of_peers_;  // The current elements that peers have added or moved.
-  std::vector<std::size_t> replaced_;       // The current elements that may be new ones now.
+  std::vector<std::size_t> renewed_;        // The current elements that may be new ones now.
   std::size_t next_ = 0;                    // The position behind the last wanted element that was handled.
 };
 

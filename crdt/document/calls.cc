@@ -1,10 +1,12 @@
 #include "crdt/document/calls.h"
 
 #include <algorithm>
+#include <set>
 
-#include "crdt/counter_logic.h"
+#include "crdt/document/conflicts.h"
 #include "crdt/document/editor.h"
 #include "crdt/document/json_scalars.h"
+#include "crdt/document/positions.h"
 #include "crdt/document/rendering.h"
 #include "crdt/document/struct_save.h"
 #include "crdt/operation.h"
@@ -32,6 +34,26 @@ Survey survey_at(Source& source, Place document, std::string_view pointer,
                 scope);
 }
 
+// A place inside a value has the conflicts of that value, and an erased place those that were meant for it.
+std::vector<Conflict> conflicts_below(Source& source, Place document, std::string_view pointer) {
+  auto steps = parse_pointer(pointer);
+  if (!steps) return {};
+  name_elements(source, document, *steps, ElementNames::positions);
+  const Reach reached = reach(source, document, *steps);
+  std::vector<Conflict> conflicts = conflicts_at(
+      source, reached.spot, pointer_of(Steps(*steps).first(steps->size() - reached.rest.size())));
+  if (reached.rest.empty() || json_at(source, document, *steps)) return conflicts;
+  const std::string place = pointer_of(*steps) + '/';
+  std::erase_if(conflicts,
+                [&](const Conflict& each) { return !(each.write.pointer + '/').starts_with(place); });
+  return conflicts;
+}
+
+bool is_hidden_edit(const Conflict& conflict) {
+  return (conflict.kind == Conflict::Kind::hidden || conflict.kind == Conflict::Kind::former) &&
+         (!conflict.leaf.empty() || !conflict.leaves.empty());
+}
+
 }  // namespace
 
 std::optional<std::string> Reading::json() const {
@@ -55,14 +77,27 @@ std::size_t Reading::size() const {
   return steps ? array_size_at(source_, document_, *steps).value_or(0) : 0;
 }
 
-std::vector<Write> Reading::writes() const { return survey_at(source_, document_, pointer_).writes; }
+std::vector<Write> Reading::writes() const {
+  std::set<Dot> lost;
+  for (const Conflict& conflict : conflicts_below(source_, document_, pointer_))
+    if (!conflict.write.json.empty()) lost.insert(conflict.dot);
+  std::vector<Write> writes = survey_at(source_, document_, pointer_).writes;
+  for (Write& write : writes) write.is_lost = lost.contains(write.dot);
+  return writes;
+}
 
 std::vector<DocumentConflict> Reading::conflicts() const {
-  std::vector<DocumentConflict> lost;
-  for (Write& write : writes())
-    if (write.is_lost)
-      lost.push_back({std::move(write.pointer), std::move(write.json), write.dot.actor, write.time});
-  return lost;
+  std::vector<DocumentConflict> listed;
+  for (Conflict& conflict : conflicts_below(source_, document_, pointer_))
+    if (!conflict.write.json.empty()) listed.push_back(std::move(conflict.write));
+  return listed;
+}
+
+std::vector<Dot> Reading::hidden_edits() const {
+  std::vector<Dot> dots;
+  for (const Conflict& conflict : conflicts_below(source_, document_, pointer_))
+    if (is_hidden_edit(conflict)) dots.push_back(conflict.dot);
+  return dots;
 }
 
 std::vector<TypedPlace> Reading::typed_places() const {
@@ -99,13 +134,16 @@ std::optional<std::string> Reading::text_path() const {
 // Calls fn(Editor&, StepList&), unless the change has failed or the pointer is invalid.
 template <class Fn>
 void Writing::edit(std::string_view operation, const Fn& fn) const {
-  sink_.begin_call(id_member_);
-  Editor editor(sink_, document_, operation, integers_);
+  sink_.begin_call(hints_);
+  Editor editor(sink_, document_, operation);
   auto steps = parse_pointer(pointer_);
   if (!steps)
     return editor.refuse(steps.error().code, {}, place_text(pointer_) + ": " + steps.error().detail);
   editor.unpin(*steps);
   if (!editor.failed()) fn(editor, *steps);
+  if (sink_.has_put() && (sink_.has_former_edits() || sink_.has_dropped_edit() || sink_.is_offline()) &&
+      !editor.failed())
+    name_record(sink_, leaf_key(document_, Type::document, {}));
 }
 
 void Writing::put(std::string_view json) const {
@@ -116,11 +154,22 @@ void Writing::put(std::string_view json) const {
 
 void Writing::put(std::string_view json, std::string_view base) const { save(json, base); }
 
+bool Writing::put_if_absent(std::string_view json) const {
+  bool is_absent = false;
+  edit("put", [json, &is_absent](Editor& editor, Steps steps) {
+    const auto tree = editor.parse(json);
+    is_absent = tree && !editor.kind(steps);
+    if (is_absent) editor.put_default(steps, tree->root());
+  });
+  return is_absent && !sink_.failed();
+}
+
 bool Writing::save(std::string_view json, std::optional<std::string_view> base) const {
   edit("put", [json, base](Editor& editor, Steps steps) {
     const auto tree = editor.parse(json);
     if (!tree) return;
-    if (const auto base_tree = editor.parse(base.value_or(empty_base_for(tree->root())), "the base, "))
+    const std::string_view absent = tree->root().is_object() ? "{}" : "null";
+    if (const auto base_tree = editor.parse(base.value_or(absent), "the base, "))
       editor.put(steps, tree->root(), base_tree->root());
   });
   return !sink_.has_dropped_edit() && !sink_.failed();
@@ -135,7 +184,7 @@ bool Writing::save_struct(std::string_view json, std::optional<std::string_view>
 
 void Writing::edit_struct(std::string_view stored, std::string_view before, std::string_view after,
                           Result<std::string> (*reread)(std::string_view json)) const {
-  edit("edit", [&](Editor& editor, Steps steps) {
+  adding().edit("edit", [&](Editor& editor, Steps steps) {
     const auto base = editor.parse(stored), was = editor.parse(before), is = editor.parse(after);
     if (base && was && is)
       StructSave(sink_, editor, steps, reread).edit(base->root(), was->root(), is->root());
@@ -156,9 +205,7 @@ void Writing::set(const Value& value) const {
 
 void Writing::set_json(std::string_view json) const {
   edit("set in", [json](Editor& editor, Steps steps) {
-    const auto tree = editor.parse(json);
-    if (tree)
-      tree->root().levels() == 0 ? editor.assign(steps, tree->root()) : editor.put(steps, tree->root());
+    if (const auto tree = editor.parse(json)) editor.assign(steps, tree->root());
   });
 }
 
@@ -228,18 +275,27 @@ void Writing::declare_text() const {
 }
 
 void Writing::declare_counter() const {
-  std::string content;
-  edit("count in", [&content](Editor& editor, Steps steps) {
-    content = editor.convert(steps, Form::counter, Conversion::declaration);
-  });
-  if (sink_.failed() || sink_.is_seed()) return;
-  const Place place = Place::at(content);
-  const auto is_written = [this](const counter::Part& part) {
-    return sink_.has_written({part.owner, part.share.live});
-  };
-  if (std::ranges::any_of(counter::scan_parts(sink_, Type::pn_counter, place), is_written) &&
-      counter_total(sink_, Type::pn_counter, place).total == 0)
-    counter_reset(sink_, Type::pn_counter, place);
+  edit("count in",
+       [](Editor& editor, Steps steps) { editor.convert(steps, Form::counter, Conversion::declaration); });
+}
+
+void Writing::remove_hidden(std::span<const Dot> due) const {
+  for (const Conflict& conflict : conflicts_below(sink_, document_, {}))
+    if (is_hidden_edit(conflict) && std::ranges::count(due, conflict.dot) > 0)
+      remove_conflict(sink_, conflict);
+  remove_idle_notes(sink_, document_);
+}
+
+void Writing::purge() const {
+  for (const Conflict& conflict : conflicts_below(sink_, document_, {}))
+    if (is_hidden_edit(conflict)) remove_conflict(sink_, conflict);
+  remove_idle_notes(sink_, document_);
+  for (const PinnedArray& pinned : Reading(sink_, document_).arrays()) {
+    const Spot array = reach(sink_, document_, *parse_pointer(pinned.pointer)).spot;
+    if (array.form() != Form::array) continue;
+    for (std::size_t at = array.elements(sink_).size(); at-- > 0 && !sink_.failed();)
+      if (carries_old_value(sink_, array, at)) renew_element(sink_, array, at);
+  }
 }
 
 Error error_at(std::string_view operation, Place document, std::string_view pointer, const Error& error) {

@@ -26,6 +26,9 @@ class SYNCLINE_EXPORT Reading {
   std::size_t size() const;
   std::vector<Write> writes() const;
   std::vector<DocumentConflict> conflicts() const;
+  // Returns a dot for each edit that can never show. That of an edit which grows may change. A value that has
+  // lost in a register isn't among them, because it may still win.
+  std::vector<Dot> hidden_edits() const;
   std::vector<TypedPlace> typed_places() const;
   std::optional<std::string> pinned() const;
   std::optional<std::size_t> position() const;
@@ -39,9 +42,6 @@ class SYNCLINE_EXPORT Reading {
   std::string_view pointer_;
 };
 
-// Whether a caller has all digits of long integers. JSON text may have passed through doubles.
-enum class Integers { maybe_rounded, exact };
-
 // Converts JSON to a caller's struct, and back. Fails if the JSON doesn't fit.
 using Reread = std::function<Result<std::string>(std::string_view json)>;
 
@@ -50,10 +50,23 @@ class SYNCLINE_EXPORT Writing {
  public:
   Writing(Sink& sink, Place document, std::string_view pointer = {}, std::string_view id_member = {},
           Integers integers = Integers::maybe_rounded)
-      : sink_(sink), document_(document), pointer_(pointer), id_member_(id_member), integers_(integers) {}
+      : sink_(sink), document_(document), pointer_(pointer), hints_{id_member, {}, integers} {}
+
+  Writing with_whole(std::span<const std::string> pointers) const {
+    Writing same = *this;
+    same.hints_.whole = pointers;
+    return same;
+  }
+  // Returns a Writing that adds the difference to a counter, instead of assigning its number.
+  Writing adding() const {
+    Writing same = *this;
+    same.hints_.adds = true;
+    return same;
+  }
 
   void put(std::string_view json) const;
   void put(std::string_view json, std::string_view base) const;
+  bool put_if_absent(std::string_view json) const;
   bool save(std::string_view json, std::optional<std::string_view> base) const;
   // Like save(), for two states of a struct.
   bool save_struct(std::string_view json, std::optional<std::string_view> base, const Reread& reread) const;
@@ -62,7 +75,6 @@ class SYNCLINE_EXPORT Writing {
   void edit_struct(std::string_view stored, std::string_view before, std::string_view after,
                    Result<std::string> (*reread)(std::string_view json)) const;
   void set(const Value& value) const;
-  // Like set() for the JSON of a scalar, whose digits it keeps, and like put() for other JSON.
   void set_json(std::string_view json) const;
   void merge(std::string_view patch) const;
   void merge_existing(std::string_view patch) const;
@@ -77,6 +89,12 @@ class SYNCLINE_EXPORT Writing {
   void declare_text() const;
   void declare_counter() const;
 
+  // Removes those of hidden_edits() that are due. O(leaves of the document).
+  void remove_hidden(std::span<const Dot> due) const;
+  // Removes all hidden edits, and the overwritten values that the positions of elements carry. Such an
+  // element then outlives a concurrent erasure. Writes nothing if there is nothing to remove.
+  void purge() const;
+
  private:
   template <class Fn>
   void edit(std::string_view operation, const Fn& fn) const;
@@ -84,8 +102,7 @@ class SYNCLINE_EXPORT Writing {
   Sink& sink_;
   Place document_;
   std::string_view pointer_;
-  std::string_view id_member_;
-  Integers integers_;
+  Hints hints_;
 };
 
 // Returns the error with the operation and the place in front of its detail.

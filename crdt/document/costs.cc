@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <limits>
 
-#include "crdt/document/element_matching.h"
+#include "crdt/document/alignment.h"
 
 namespace syncline::document {
 namespace {
@@ -82,7 +82,7 @@ std::uint64_t Costs::of_update(const JsonNode& from, const JsonNode& to, std::si
     return Sink::row_bytes + path_bytes + of_all(from, path_bytes, enough) + of_all(to, path_bytes, enough);
   const Nodes olds = from.children(), news = to.children();
   sequence::ElementMatches matches =
-      to.is_array() ? match(sink_, olds, news) : sequence::ElementMatches(news.size());
+      to.is_array() ? align(sink_, olds, news, to.name()).olds : sequence::ElementMatches(news.size());
   for (std::size_t at = 0; to.is_object() && at < news.size(); ++at)
     if (const JsonNode* const old = from.member(news[at].name()))
       matches[at] = static_cast<std::size_t>(old - olds.data());

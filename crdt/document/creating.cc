@@ -17,11 +17,6 @@ namespace {
 
 constexpr std::size_t element_step_bytes = 1 + 2 * sizeof(sequence::ElementId) + 2;
 
-std::uint64_t mixed(std::uint64_t hash, std::string_view bytes) {
-  for (const char byte : bytes) hash = (hash ^ static_cast<std::uint8_t>(byte)) * 0x100'0000'01b3;  // FNV-1a.
-  return hash;
-}
-
 // Returns a number that no other creation at the same place has. Copies of a store have equal actors and
 // counters, and seeds have no time. So the content goes into it, too.
 std::uint64_t fresh_number(const Sink& sink, std::string_view json) {
@@ -37,21 +32,28 @@ std::string marker_for(Form form, std::uint64_t number) {
   return marker;
 }
 
+// The first half of a default's id is a hash of its JSON, by which readers tell whether it was edited.
+constexpr std::uint64_t default_hash_end = std::uint64_t{1} << 24;
+
+std::string fresh_marker(const Sink& sink, Form form, std::string_view json, bool is_default) {
+  const std::uint64_t number = fresh_number(sink, json);
+  return marker_for(form,
+                    is_default ? number * default_hash_end + mixed(1, json) % default_hash_end : number);
+}
+
 // The write that a container replaces. An absent place has none.
 struct Replaced {
   Dot write;
   std::string_view bytes;
 };
 
-// A seed keeps its fresh ids, and an agreed keyspace has no concurrent edits.
-bool shares_ids(const Sink& sink) { return !sink.is_seed() && sink.can_append(); }
-
-// Returns nothing if no peer can make the same container, because the running change wrote its base. An empty
-// base is a default, which stands for an absent place.
+// Returns nothing if no peer can make the same container: a seed keeps its fresh ids, an agreed keyspace has
+// no concurrent edits, and no peer has a base that the running change wrote. An empty base stands for an
+// absent place.
 std::optional<Replaced> shared_origin(const Sink& sink, const Spot& spot) {
-  if (!shares_ids(sink)) return std::nullopt;
+  if (!sink.has_concurrent_writes()) return std::nullopt;
   const std::string_view held = spot.held().bytes;
-  if (sink.has_written(spot.write()) && (held == "0" || held == R"("")")) return Replaced();
+  if (held == "0" || held == R"("")") return Replaced();
   if (spot.write().counter == pending_counter) return std::nullopt;
   return Replaced{spot.write(), held};
 }
@@ -98,7 +100,7 @@ void remove_leaves_below(Sink& sink, std::string_view path, const Losers& losers
 // Returns a stamp that beats what the register holds, as lww_put() does.
 std::uint64_t winning_stamp(Sink& sink, const Spot& spot) {
   std::uint64_t stamp = sink.hlc();
-  if (spot.form() != Form::absent) {
+  if (spot.form() != Form::absent && (spot.has_losers() || spot.stamp() >= stamp)) {
     sink.for_each_live(spot.path(), [&](const LiveDotView& seen) {
       if (seen.stamp < stamp || seen.stamp > stamp_limit(sink)) return;
       stamp = seen.dot.counter == pending_counter ? seen.stamp : sequence::stamp_above(stamp, seen.stamp);
@@ -113,14 +115,15 @@ void write_register(Sink& sink, const Spot& spot, std::string_view payload, std:
 }
 
 // Returns the writes that must stay when `wanted`, which is JSON or a marker, replaces what the caller took
-// for `seen`. Two objects would share their members, so none stays beside another.
-Losers unseen_writes(Sink& sink, const Spot& spot, std::string_view wanted, std::string_view seen) {
+// for `seen`. Two objects with leaves would share their members, so none stays beside another.
+Losers unseen_writes(Sink& sink, const Spot& spot, std::string_view wanted, std::string_view seen,
+                     bool has_members = false) {
   constexpr std::size_t own_max = 8;  // An app may save again and again with its first base.
   const std::uint64_t stamp = winning_stamp(sink, spot);
   std::vector<std::pair<Dot, std::string>> writes;
   sink.for_each_live(spot.path(), [&](const LiveDotView& live) {
     const Form form = Held::from(live.bytes).form;
-    if (form == Form::absent || (form == Form::object && wanted.starts_with('{'))) return;
+    if (form == Form::absent || (form == Form::object && has_members)) return;
     if (live.stamp < stamp && !sink.has_written(live.dot) && live.bytes != seen && live.bytes != wanted)
       writes.emplace_back(live.dot, live.bytes);
   });
@@ -154,8 +157,9 @@ bool check_depth(Sink& sink, std::size_t depth) {
 class Creator {
  public:
   // `json` is all that it will write, and `budget` what the rows of that may take.
-  Creator(Sink& sink, std::string_view path, std::size_t depth, const JsonNode& json, std::uint64_t budget)
-      : sink_(sink), costs_(sink, json), depth_(depth) {
+  Creator(Sink& sink, std::string_view path, std::size_t depth, const JsonNode& json, std::uint64_t budget,
+          std::uint64_t stamp)
+      : sink_(sink), stamp_(stamp), costs_(sink, json), depth_(depth) {
     constexpr std::size_t usual_steps_bytes = 64;
     path_.reserve(path.size() + usual_steps_bytes);
     path_ = path;
@@ -164,7 +168,7 @@ class Creator {
 
   // Returns how a value is stored at a place with a path of this size and depth.
   Form form_for(const JsonNode& json, std::size_t path_bytes, std::size_t depth, bool is_element) const {
-    if (!budget_ || costs_.of_children(json, path_bytes) <= *budget_) {
+    if (!json.is_whole() && (!budget_ || costs_.of_children(json, path_bytes) <= *budget_)) {
       if (json.is_object() && members_fit(json, path_bytes, depth)) return Form::object;
       if (json.is_array() && depth + 2 <= place_depth_max && !(is_element && costs_.is_point(json)) &&
           sink_.can_append())
@@ -177,9 +181,9 @@ class Creator {
   std::string_view payload_for(Form form, const JsonNode& json, bool is_absent, std::string& buffer) const {
     if (form == Form::value) return json.text();
     if (form == Form::object) return buffer.assign(1, static_cast<char>(form));
-    if (is_absent && form == Form::array && json.children().empty() && shares_ids(sink_))
+    if (is_absent && form == Form::array && json.children().empty() && sink_.has_concurrent_writes())
       return buffer = derived_marker(sink_, {}, form);
-    return buffer = marker_for(form, fresh_number(sink_, json.text()));
+    return buffer = fresh_marker(sink_, form, json.text(), stamp_ == weakest_stamp);
   }
 
   // Writes what belongs below a register with this payload.
@@ -230,7 +234,7 @@ class Creator {
   void add_place(Form form, const JsonNode& json) {
     std::string marker;
     const std::string_view payload = payload_for(form, json, true, marker);
-    sink_.put(path_, hlc_, payload);
+    sink_.put(path_, stamp_, payload);
     fill(form, payload, json);
   }
 
@@ -275,7 +279,7 @@ class Creator {
   }
 
   Sink& sink_;
-  const std::uint64_t hlc_ = sink_.hlc();
+  const std::uint64_t stamp_;  // Of the registers.
   const Costs costs_;
   std::string path_;
   std::size_t depth_;
@@ -284,13 +288,29 @@ class Creator {
 
 void overwrite_within(Sink& sink, const Spot& spot, const JsonNode& json, std::uint64_t budget,
                       std::span<const Dot> kept = {}) {
-  Creator creator(sink, spot.path(), spot.depth(), json, budget);
+  Creator creator(sink, spot.path(), spot.depth(), json, budget, sink.hlc());
   const Form form = creator.form_for(json, spot.path().size(), spot.depth(), spot.is_element());
   std::string marker;
   const std::string_view payload = creator.payload_for(form, json, spot.form() == Form::absent, marker);
-  const bool is_default = spot.form() == Form::absent && json.text() == "[]" && shares_ids(sink);
+  const bool is_default = spot.form() == Form::absent && json.text() == "[]" && sink.has_concurrent_writes();
   is_default ? sink.put(spot.path(), weakest_stamp, payload) : write_register(sink, spot, payload, kept);
   creator.fill(form, marker, json);
+}
+
+// Writes a value that changes nothing for a peer with a concurrent write. With `needs_leaves`, writes nothing
+// unless it gets leaves. Returns its form.
+Form write_weakly(Sink& sink, const Spot& spot, const JsonNode& json, std::uint64_t stamp,
+                  bool needs_leaves) {
+  Creator creator(sink, spot.path(), spot.depth(), json, row_budget(sink), stamp);
+  const Form form = creator.form_for(json, spot.path().size(), spot.depth(), spot.is_element());
+  if (needs_leaves && form != Form::object && form != Form::array) return form;
+  remove_leaves_below(sink, spot.path());
+  std::string marker;
+  const std::string_view payload = creator.payload_for(form, json, spot.form() == Form::absent, marker);
+  // The stamp of a record's marker names the record (crdt/document/record_notes.h).
+  sink.put(spot.path(), form == Form::object && spot.is_root() ? sink.hlc() : stamp, payload);
+  creator.fill(form, marker, json);
+  return form;
 }
 
 // Writes a marker with the stamp of the value that it replaces. The place keeps its conflicts.
@@ -308,16 +328,6 @@ void declare_register(Sink& sink, const Spot& spot, std::string_view marker) {
   remove_leaves_below(sink, spot.path(), losers);
   losers.dots.empty() ? sink.put(spot.path(), stamp, marker)
                       : sink.put_beside(spot.path(), stamp, marker, losers.dots);
-}
-
-// A value carries what its register holds, because a concurrent erasure removes the register.
-sequence::ElementDot position_to_carry(Sink& sink, const Spot& array, std::size_t position) {
-  sequence::ElementDot dot = array.elements(sink).element_at(position);
-  if (dot.kind == sequence::ElementDot::Kind::value) {
-    if (const Spot element = array.element(sink, dot); element.form() == Form::value)
-      dot.content = position_for(dot.id, Form::value, element.held().bytes).content;
-  }
-  return dot;
 }
 
 }  // namespace
@@ -338,26 +348,51 @@ void overwrite(Sink& sink, const Spot& spot, const JsonNode& json) {
 
 void overwrite_whole(Sink& sink, const Spot& spot, const JsonNode& json) {
   remove_leaves_below(sink, spot.path());
+  if (json.levels() == 0 && json.text().size() <= piece_bytes_max)
+    return write_register(sink, spot, json.text());
   overwrite_within(sink, spot, json, 0);
 }
 
 void overwrite_unseen(Sink& sink, const Spot& spot, const JsonNode& json, std::string_view seen,
                       bool is_whole) {
-  const Losers losers = unseen_writes(sink, spot, json.text(), seen);
-  remove_leaves_below(sink, spot.path(), losers);
+  const Losers losers = unseen_writes(sink, spot, json.text(), seen, json.is_object() && !is_whole);
+  // An element that began as an array or object has no marker that could stay. Its caller has removed what it
+  // has seen there.
+  if (spot.write().counter != 0 || spot.is_one_value() || !is_whole)
+    remove_leaves_below(sink, spot.path(), losers);
   if (json.levels() == 0 && json.text().size() <= piece_bytes_max)
     return write_register(sink, spot, json.text(), losers.dots);
   overwrite_within(sink, spot, json, is_whole ? 0 : row_budget(sink), losers.dots);
 }
 
-std::string convert_spot(Sink& sink, const Spot& spot, Form form, const JsonNode* base, Conversion reason) {
+void write_default(Sink& sink, const Spot& spot, const JsonNode& json) {
+  sink.has_concurrent_writes() ? void(write_weakly(sink, spot, json, weakest_stamp, false))
+                               : overwrite(sink, spot, json);
+}
+
+bool is_unedited_default(Held marker, std::string_view json) {
+  if (marker.bytes.starts_with(derived_id_mark)) return json == "0" || json == R"("")" || json == "[]";
+  const std::string unedited = marker_for(marker.form, mixed(1, json) % default_hash_end);
+  return marker.bytes.starts_with(unedited.substr(1, content_id_bytes / 2));
+}
+
+bool unfold_element(Sink& sink, const Spot& element, const JsonNode& json) {
+  if (!element.is_element() || json.levels() == 0 || !sink.has_concurrent_writes()) return false;
+  const Form form = write_weakly(sink, element, json, std::max(element.stamp(), weakest_stamp), true);
+  return form == Form::object || form == Form::array;
+}
+
+std::string convert_spot(Sink& sink, const Spot& spot, Form form, const JsonNode* base, Conversion reason,
+                         const Dot* unfolded) {
   if (!check_depth(sink, spot.depth())) return Place().path();
-  const std::optional<Replaced> origin = shared_origin(sink, spot);
+  std::optional<Replaced> origin = shared_origin(sink, spot);
+  if (!origin && unfolded != nullptr && unfolded->counter != pending_counter)
+    origin = Replaced{*unfolded, spot.held().bytes};
   const bool is_shared = origin.has_value();
-  const std::string marker = is_shared
-                                 ? derived_marker(sink, *origin, form)
-                                 : marker_for(form, fresh_number(sink, base != nullptr ? base->text() : ""));
-  if (reason == Conversion::declaration && shares_ids(sink)) {
+  const std::string marker = is_shared ? derived_marker(sink, *origin, form)
+                                       : fresh_marker(sink, form, base != nullptr ? base->text() : "",
+                                                      spot.stamp() == weakest_stamp);
+  if (reason == Conversion::declaration && sink.has_concurrent_writes()) {
     declare_register(sink, spot, marker);
   } else {
     // Other languages write a text or a counter by a save and a conversion, so the save's conflicts stay.
@@ -393,65 +428,26 @@ void erase_spot(Sink& sink, const Spot& spot) {
   sink.remove(spot.path());
 }
 
-void insert_element(Sink& sink, const Spot& array, std::size_t position, const JsonNode& json) {
+void insert_element(Sink& sink, const Spot& array, std::size_t position, const JsonNode& json,
+                    std::optional<sequence::ElementId> id) {
   if (!check_depth(sink, array.content_depth() + 1)) return;
   const std::string content = array.content();
-  Creator creator(sink, content, array.content_depth(), json, row_budget(sink));
+  if (id) {  // An erased element with this id may have hidden edits.
+    std::string path = content;
+    append_element(path, *id);
+    remove_leaves_below(sink, path);
+    sink.remove(path);
+  }
+  Creator creator(sink, content, array.content_depth(), json, row_budget(sink), sink.hlc());
   const Form form = creator.element_form(json);
-  const sequence::ElementDot dot = position_for(fresh_number(sink, json.text()), form, json.text());
+  const sequence::ElementDot dot =
+      position_for(id ? *id : fresh_number(sink, json.text()), form, json.text());
   sequence::Editor<Sink> list(sink, Place::at(content), Type::list);
   if (!list.has(position, 0)) return;
+  if (id) list.take_out(*id, true);
   if (dot.kind == sequence::ElementDot::Kind::object) list.add_presence(dot.id);
   list.place(position, dot);
   creator.fill_element(dot.id, form, json);
-}
-
-void erase_element(Sink& sink, const Spot& array, std::size_t position) {
-  const std::string content = array.content();
-  sequence::Editor<Sink> list(sink, Place::at(content), Type::list);
-  if (!list.has(position, 1)) return;  // After a failed read, the array may seem shorter than before.
-  const sequence::ElementDot& dot = list.index().element_at(position);
-  const Spot element = array.element(sink, dot);
-  list.take_out(dot.id, true);
-  erase_spot(sink, element);
-}
-
-void move_element(Sink& sink, const Spot& array, std::size_t from, std::size_t to) {
-  if (from == to) return;
-  const std::string content = array.content();
-  sequence::Editor<Sink> list(sink, Place::at(content), Type::list);
-  if (!list.has(std::max(from, to), 1)) return;
-  sequence::ElementDot dot = position_to_carry(sink, array, from);
-  dot.stamp = sequence::stamp_above(sink.hlc(), dot.stamp > stamp_limit(sink) ? 0 : dot.stamp);
-  list.take_out(dot.id, false);
-  list.place(to, std::move(dot));
-}
-
-// This is a move to the same place, which an erasure hasn't seen. It keeps the stamp, so that real moves win.
-void renew_element(Sink& sink, const Spot& array, std::size_t position) {
-  const std::string content = array.content();
-  sequence::Editor<Sink> list(sink, Place::at(content), Type::list);
-  if (!list.has(position, 1)) return;
-  // All renewals of an element must stand between its first position and that of its predecessor. Otherwise
-  // concurrent renewals of two neighbours could swap them. Only the last element may go behind itself.
-  const bool goes_behind = position > 0 && list.index().element_at(position - 1).stamp == weakest_stamp;
-  if (goes_behind && position + 1 < list.index().size()) return;
-  sequence::ElementDot dot = position_to_carry(sink, array, position);
-  dot.stamp = dot.stamp > stamp_limit(sink) ? weakest_stamp : std::max(dot.stamp, weakest_stamp);
-  std::vector<Dot> old_dots;
-  for (const sequence::ElementDot* const each : list.index().elements.dots_of(dot.id))
-    old_dots.push_back(each->dot);
-  if (dot.kind == sequence::ElementDot::Kind::object) list.add_presence(dot.id);
-  // The old position goes last. Otherwise the new one could land behind it.
-  list.place(goes_behind ? position + 1 : position, std::move(dot));
-  if (sink.failed()) return;
-  sequence::Index& index = sink.index(leaf_prefix(Place::at(content), Type::list));
-  index.order.erase(goes_behind ? position : position + 1, 1);
-  for (const Dot& old : old_dots) {
-    sink.remove(index.last_page.key(index.object, sequence::LeafKind::content, old.actor, old.counter), old,
-                1);
-    index.elements.remove(old);
-  }
 }
 
 }  // namespace syncline::document

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -18,23 +19,29 @@ void overwrite_whole(Sink& sink, const Spot& spot, const JsonNode& json);
 // instead.
 void overwrite_unseen(Sink& sink, const Spot& spot, const JsonNode& json, std::string_view seen,
                       bool is_whole);
+// Like overwrite() for an absent place, but each concurrent write beats what this writes.
+void write_default(Sink& sink, const Spot& spot, const JsonNode& json);
+// Returns whether the marker of a default still has the content with which it began.
+bool is_unedited_default(Held marker, std::string_view json);
+// Gives leaves to an element that is one value, without beating a concurrent write. Returns false if it can't
+// have any.
+bool unfold_element(Sink& sink, const Spot& element, const JsonNode& json);
+
 // Why a place is converted. A declaration changes no value, so each concurrent write to the place beats it.
 enum class Conversion { edit, declaration };
 // Like overwrite(), but for an edit that needs a text or a counter, which begins with `base` unless that is
-// null. Concurrent edits that replace the same write all count. Returns the path of the content.
-std::string convert_spot(Sink& sink, const Spot& spot, Form form, const JsonNode* base, Conversion reason);
+// null. Concurrent edits that replace the same write all count. If the place was just unfolded,
+// `unfolded` is the write that it came from. Returns the path of the content.
+std::string convert_spot(Sink& sink, const Spot& spot, Form form, const JsonNode* base, Conversion reason,
+                         const Dot* unfolded);
 // Does that for an edit that needs an array at an absent place. Returns false if none can have leaves there.
 bool begin_array_at(Sink& sink, const Spot& spot);
 // Removes a member or a whole document.
 void erase_spot(Sink& sink, const Spot& spot);
 
-// These change an array. The caller has checked the positions.
-void insert_element(Sink& sink, const Spot& array, std::size_t position, const JsonNode& json);
-void erase_element(Sink& sink, const Spot& array, std::size_t position);
-void move_element(Sink& sink, const Spot& array, std::size_t from, std::size_t to);
-// Lets an element, which this change has written whole, outlive a concurrent erasure. It stays in its place,
-// unless a peer moves it. Does nothing if its predecessor was renewed, so renew from right to left.
-void renew_element(Sink& sink, const Spot& array, std::size_t position);
+// Inserts an element, with a fresh id unless it gets one that the array doesn't have.
+void insert_element(Sink& sink, const Spot& array, std::size_t position, const JsonNode& json,
+                    std::optional<sequence::ElementId> id = {});
 
 // Returns whether each member of the object can have a leaf below this path.
 bool members_fit(const JsonNode& object, std::size_t path_bytes, std::size_t depth);

@@ -158,9 +158,13 @@ class PatchWriter {
     if (is_same && is.form() == Form::object) return compare_members(was, is, pointer, keys);
     if (is_same && is.form() == Form::array && compare_elements(is, pointer, keys)) return;
     if (is_same && is.form() == Form::text && compare_text(is, pointer, keys)) return;
+    compare_whole(was, is, pointer);
+  }
+
+  void compare_whole(const Spot& was, const Spot& is, const std::string& pointer) {
     const auto json = render(after_, is);
     if (was.form() == Form::absent || !json) {
-      if (!is_same) append_operation(patch_, json ? "add" : "remove", pointer, json);
+      if (was.form() != is.form()) append_operation(patch_, json ? "add" : "remove", pointer, json);
     } else if (json != render(before_, was)) {
       append_operation(patch_, "replace", pointer, json);
     }
@@ -229,8 +233,14 @@ class PatchWriter {
 
 std::string patch_between(Place document, const Difference& difference) {
   PatchWriter writer(difference);
-  writer.compare(Spot::root(difference.before, document), Spot::root(difference.after, document), "",
-                 difference.leaves);
+  const Spot was = Spot::root(difference.before, document), is = Spot::root(difference.after, document);
+  const FormerEdits *const hid = was.former_edits(), *const hides = is.former_edits();
+  // A note can hide or show members whose leaves haven't changed.
+  if (hid == nullptr || hides == nullptr ? hid == hides : *hid == *hides) {
+    writer.compare(was, is, "", difference.leaves);
+  } else {
+    writer.compare_whole(was, is, "");
+  }
   return std::move(writer).take();
 }
 

@@ -1,11 +1,15 @@
 #include "crdt/document/editor.h"
 
+#include "crdt/document/conflicts.h"
 #include "crdt/document/creating.h"
 #include "crdt/document/element_matching.h"
+#include "crdt/document/hidden_writes.h"
 #include "crdt/document/json_scalars.h"
+#include "crdt/document/positions.h"
 #include "crdt/document/rendering.h"
 #include "crdt/document/spelling.h"
 #include "crdt/document/updating.h"
+#include "crdt/operation.h"
 
 namespace syncline::document {
 namespace {
@@ -20,8 +24,6 @@ std::optional<JsonTree> tree_of(const std::optional<std::string>& json) {
 }
 
 const JsonNode* root_of(const std::optional<JsonTree>& tree) { return tree ? &tree->root() : nullptr; }
-
-bool is_one_value(const Spot& spot) { return spot.form() == Form::value || spot.form() == Form::pieces; }
 
 // Returns the text of an array or object, with one child replaced, inserted or, without `json`, left out.
 std::string with_child(const JsonNode& parent, std::size_t at, bool replaces, std::string_view name,
@@ -45,7 +47,7 @@ std::optional<std::string> json_at(Source& source, Place document, Steps steps) 
   if (steps.empty()) return render(source, leaf_key(document, Type::document, {}));
   const Reach reached = reach(source, document, steps);
   if (reached.rest.empty()) return render(source, reached.spot);
-  const auto tree = is_one_value(reached.spot) ? tree_of(render(source, reached.spot)) : std::nullopt;
+  const auto tree = reached.spot.is_one_value() ? tree_of(render(source, reached.spot)) : std::nullopt;
   const JsonNode* const node = tree ? follow(tree->root(), reached.rest) : nullptr;
   return node != nullptr ? std::optional<std::string>(node->text()) : std::nullopt;
 }
@@ -53,7 +55,7 @@ std::optional<std::string> json_at(Source& source, Place document, Steps steps) 
 std::optional<std::size_t> array_size_at(Source& source, Place document, Steps steps) {
   const Reach reached = reach(source, document, steps);
   if (reached.rest.empty() && reached.spot.form() == Form::array) return reached.spot.elements(source).size();
-  const auto tree = is_one_value(reached.spot) ? tree_of(json_at(source, document, steps)) : std::nullopt;
+  const auto tree = reached.spot.is_one_value() ? tree_of(json_at(source, document, steps)) : std::nullopt;
   return tree && tree->root().is_array() ? std::optional(tree->root().children().size()) : std::nullopt;
 }
 
@@ -92,9 +94,9 @@ void Editor::put(Steps steps, const JsonNode& json, const JsonNode& base) {
   }
   const auto current = tree_of(this->json(steps));
   // The parent may be gone, and then even an empty base creates nothing.
-  if (!current && json.levels() > 0 && json.kind() == base.kind() && !is_one_value(reached.spot) &&
+  if (!current && json.levels() > 0 && json.kind() == base.kind() && !reached.spot.is_one_value() &&
       reached.rest.front() != "-")
-    return sink_.note_dropped_edit();
+    return write_below_erased(reached, base, json);
   const Respelled spelled(sink_, {root_of(current), &base, &json}, integers_);
   const auto merged = tree_of(updated_json(sink_, spelled.revision()));
   if (!merged) return;
@@ -102,11 +104,47 @@ void Editor::put(Steps steps, const JsonNode& json, const JsonNode& base) {
   edit_beyond(reached, steps, is_unseen ? Edit::put_over_unseen : Edit::put, &merged->root());
 }
 
+void Editor::put_default(Steps steps, const JsonNode& json) {
+  if (!check_levels(steps, json)) return;
+  const Reach reached = reach(sink_, document_, steps);
+  reached.rest.empty() ? write_default(sink_, reached.spot, json) : put(steps, json);
+}
+
 void Editor::assign(Steps steps, const JsonNode& json) {
   const Reach reached = reach(sink_, document_, steps);
-  if (!is_one_value(reached.spot)) return put(steps, json);
-  reached.rest.empty() ? overwrite(sink_, reached.spot, json)
-                       : void(edit_beyond(reached, steps, Edit::put, &json));
+  const bool is_plain = json.levels() == 0 && reached.spot.is_one_value();
+  if (is_plain && reached.rest.empty()) return overwrite_whole(sink_, reached.spot, json);
+  is_plain ? void(edit_beyond(reached, steps, Edit::put, &json)) : put(steps, json);
+  if (reached.spot.form() != Form::absent || json.levels() == 0) end_conflicts(steps);
+}
+
+// A place inside a value has the conflicts of that value. An element in the wrong place becomes a new one.
+void Editor::end_conflicts(Steps steps) {
+  if (failed() || !sink_.has_concurrent_writes()) return;
+  const Reach reached = reach(sink_, document_, steps);
+  if (!reached.rest.empty() && !reached.spot.is_one_value()) return;
+  const std::vector<Conflict> conflicts =
+      conflicts_at(sink_, reached.spot, pointer_of(steps.first(steps.size() - reached.rest.size())));
+  for (const Conflict& conflict : conflicts) remove_conflict(sink_, conflict);
+  for (const Conflict& conflict : conflicts) {
+    if (conflict.kind != Conflict::Kind::wrong_element) continue;
+    const auto element = parse_pointer(conflict.write.pointer);
+    const auto value = tree_of(conflict.write.json);
+    if (element && value && erase(*element)) add(*element, value->root());
+  }
+}
+
+// Steps that may be positions name no leaves, so such an edit is only reported.
+void Editor::write_below_erased(const Reach& reached, const JsonNode& base, const JsonNode& json) {
+  sink_.note_dropped_edit();
+  Spot spot = reached.spot;
+  for (const std::string& step : reached.rest) {
+    if (position_of(step, 0) || step.starts_with('@') || spot.depth() >= place_depth_max ||
+        !has_room(spot.path().size(), step))
+      return;
+    spot = spot.member(sink_, step);
+  }
+  write_hidden(sink_, spot, base, json);
 }
 
 void Editor::add(Steps steps, const JsonNode& json) {
@@ -153,13 +191,18 @@ void Editor::begin_array(Steps steps) {
   if (const auto empty = parse("[]")) put(steps, empty->root());
 }
 
-std::string Editor::convert(Steps steps, Form form, Conversion reason) {
+std::string Editor::convert(Steps steps, Form form, Conversion reason, const Dot* unfolded) {
   const Reach reached = reach(sink_, document_, steps);
   const Spot& spot = reached.spot;
   if (reached.rest.empty() && spot.form() == form && spot.depth() <= place_depth_max) return spot.content();
+  if (!reached.rest.empty() && spot.is_one_value() && spot.is_element()) {
+    const auto element = tree_of(render(sink_, spot));
+    if (element && unfold_element(sink_, spot, element->root()))
+      return convert(steps, form, reason, &spot.write());
+  }
   const auto old = tree_of(json(steps));
   const JsonNode* const value = root_of(old);
-  if (!reached.rest.empty() && value == nullptr && !is_one_value(spot)) {
+  if (!reached.rest.empty() && value == nullptr && !spot.is_one_value()) {
     refuse_missing(steps, steps.size() - reached.rest.size());
   } else if (!reached.rest.empty()) {
     refuse(Errc::unsupported, steps, "this place is inside a value that is only written as a whole");
@@ -168,7 +211,8 @@ std::string Editor::convert(Steps steps, Form form, Conversion reason) {
     refuse(Errc::wrong_type, steps,
            form == Form::text ? "there is no string" : "there is no integer of 64 bits");
   } else {
-    return convert_spot(sink_, spot, form, value, has_edited(spot, steps) ? Conversion::edit : reason);
+    return convert_spot(sink_, spot, form, value, has_edited(spot, steps) ? Conversion::edit : reason,
+                        unfolded);
   }
   return spot.path();
 }
@@ -184,9 +228,14 @@ void Editor::refuse(Errc code, Steps steps, std::string_view why) {
 
 std::optional<JsonTree> Editor::parse(std::string_view json, std::string_view what) {
   auto tree = JsonTree::parse(json);
-  if (tree) return std::move(*tree);
-  refuse(tree.error().code, {}, std::string(what) + tree.error().detail);
-  return std::nullopt;
+  if (!tree) return refuse(tree.error().code, {}, std::string(what) + tree.error().detail), std::nullopt;
+  for (const std::string& pointer : sink_.hints().whole) {
+    const auto steps = parse_pointer(pointer);
+    if (!steps)
+      return refuse(steps.error().code, {}, place_text(pointer) + ": " + steps.error().detail), std::nullopt;
+    if (const JsonNode* const part = follow(tree->root(), *steps)) part->declare_whole();
+  }
+  return std::move(*tree);
 }
 
 // Returns whether the running change has written the place. An empty value in a new object is only a default.
@@ -194,7 +243,7 @@ bool Editor::has_edited(const Spot& spot, Steps steps) const {
   const auto is_written = [this](const Spot& place) {
     return place.write().counter != 0 && sink_.has_written(place.write());
   };
-  if (!is_written(spot)) return false;
+  if (!is_written(spot) || spot.stamp() == weakest_stamp) return false;
   const bool is_empty = spot.held().bytes == "0" || spot.held().bytes == R"("")";
   if (!is_empty || steps.empty() || spot.is_element()) return true;
   return !is_written(reach(sink_, document_, steps.first(steps.size() - 1)).spot);
@@ -255,8 +304,8 @@ bool Editor::edit_beyond(const Reach& reached, Steps steps, Edit edit, const Jso
   const auto edited =
       tree_of(spliced(value->root(), steps, first, edit, json != nullptr ? json->text() : ""));
   if (!edited) return false;
-  if (edit == Edit::put_over_unseen && is_one_value(reached.spot)) {
-    overwrite_unseen(sink_, reached.spot, edited->root(), {}, false);
+  if (edit == Edit::put_over_unseen && reached.spot.is_one_value()) {
+    overwrite_unseen(sink_, reached.spot, edited->root(), {}, true);
   } else {
     update(sink_, reached.spot, {root_of(value), root_of(value), root_of(edited)});
   }

@@ -25,8 +25,8 @@ inline std::string_view empty_base_for(const JsonNode& json) {
 class Editor {
  public:
   // `document` and `operation` must outlive the editor.
-  Editor(Sink& sink, Place document, std::string_view operation, Integers integers)
-      : sink_(sink), document_(document), operation_(operation), integers_(integers) {}
+  Editor(Sink& sink, Place document, std::string_view operation)
+      : sink_(sink), document_(document), operation_(operation), integers_(sink.hints().integers) {}
 
   // Returns the JSON at a place, or nothing.
   std::optional<std::string> json(Steps steps) const { return json_at(sink_, document_, steps); }
@@ -39,7 +39,10 @@ class Editor {
   void put(Steps steps, const JsonNode& json);
   // Like put(), but writes only what differs from `base`.
   void put(Steps steps, const JsonNode& json, const JsonNode& base);
-  // Like put(), but writes a plain value even if it is there already.
+  // Writes a default into an absent place.
+  void put_default(Steps steps, const JsonNode& json);
+  // Like put(), but writes a scalar even if it is there already, and ends the conflicts at and below the
+  // place.
   void assign(Steps steps, const JsonNode& json);
   // Like put(), but inserts if the place is in an array.
   void add(Steps steps, const JsonNode& json);
@@ -54,10 +57,10 @@ class Editor {
     name_elements(sink_, document_, steps, ElementNames::positions);
   }
   // Makes a place a text or a counter unless it is one. Returns the path of its content.
-  std::string convert(Steps steps, Form form, Conversion reason);
+  std::string convert(Steps steps, Form form, Conversion reason, const Dot* unfolded = nullptr);
 
   void refuse(Errc code, Steps steps, std::string_view why);
-  // Fails the change and returns nothing unless the text is JSON.
+  // Fails the change and returns nothing unless the text is JSON. Marks the parts that the hints call whole.
   std::optional<JsonTree> parse(std::string_view json, std::string_view what = {});
   bool failed() const { return sink_.failed(); }
 
@@ -65,6 +68,8 @@ class Editor {
   // `put_over_unseen` replaces a part of a value that the caller never saw, so the value becomes a conflict.
   enum class Edit { put, put_over_unseen, add, erase };
 
+  void end_conflicts(Steps steps);
+  void write_below_erased(const Reach& reached, const JsonNode& base, const JsonNode& json);
   bool has_edited(const Spot& spot, Steps steps) const;
   bool check_levels(Steps steps, const JsonNode& json);
   bool replace_element(const Spot& spot, Steps steps, const JsonNode& json, const JsonNode* base = nullptr);

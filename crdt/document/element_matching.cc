@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <functional>
-#include <map>
 #include <set>
 
 #include "crdt/document/spelling.h"
@@ -12,21 +11,30 @@ namespace {
 
 using sequence::ElementMatches;
 
-// Returns how surely a member is an id: 0 is best. Case and signs don't matter, as in _id, @id and ObjectID.
-// A name such as owner_id isn't here, because it may refer to something else, and change.
-std::optional<std::size_t> id_rank(std::string_view name) {
-  constexpr std::string_view usual[] = {"id",  "uuid",     "guid", "ulid", "cuid", "uid",
-                                        "oid", "objectid", "pk",   "key",  "sku"};
-  constexpr std::size_t name_bytes_max = 12;
-  if (name == "id") return 0;
-  if (name.size() > name_bytes_max) return std::nullopt;
+// Case and signs don't matter, as in _id, @id and ObjectID.
+std::string bare_name(std::string_view name) {
   std::string letters;
   for (const char c : name)
     if (c != '_' && c != '$' && c != '@')
       letters.push_back(c >= 'A' && c <= 'Z' ? static_cast<char>(c | 0x20) : c);
+  return letters;
+}
+
+// Returns how surely a member is an id: 0 is best. The array's own name counts, as in lineId in lines. A name
+// such as owner_id doesn't, because it may refer to something else, and change.
+std::optional<std::size_t> id_rank(std::string_view name, std::string_view bare_array_name) {
+  constexpr std::string_view usual[] = {"id",  "uuid",     "guid", "ulid", "cuid", "uid",
+                                        "oid", "objectid", "pk",   "key",  "sku"};
+  constexpr std::size_t name_bytes_max = 40, stem_min = 3;
+  if (name == "id") return 0;
+  if (name.size() > name_bytes_max) return std::nullopt;
+  const std::string letters = bare_name(name);
   const auto* const found = std::find(std::begin(usual), std::end(usual), letters);
-  if (found == std::end(usual)) return std::nullopt;
-  return static_cast<std::size_t>(found - std::begin(usual)) + 1;
+  if (found != std::end(usual)) return 2 * static_cast<std::size_t>(found - std::begin(usual)) + 1;
+  if (!letters.ends_with("id") || letters.size() < stem_min + 2) return std::nullopt;
+  // The plural of "entry" has no y.
+  const std::string stem = letters.substr(0, letters.size() - (letters.ends_with("yid") ? 3 : 2));
+  return bare_array_name.find(stem) != std::string_view::npos ? std::optional<std::size_t>(2) : std::nullopt;
 }
 
 const JsonNode* id_named(const JsonNode& element, std::string_view name) {
@@ -64,40 +72,15 @@ std::vector<sequence::ElementOutline> outlines_of(Nodes elements, const ElementI
   return outlines;
 }
 
-// Returns whether a match by position would take a value that each state has once for another element. If a
-// value stands three times, the array is no list of distinct things.
-bool displaces_distinct_value(Nodes from, Nodes to) {
-  struct Uses {
-    std::size_t before = 0, after = 0;
-  };
-  std::map<std::string_view, Uses> uses;
-  for (const JsonNode& each : from) ++uses[each.text()].before;
-  for (const JsonNode& each : to) ++uses[each.text()].after;
-  bool displaces = false;
-  for (std::size_t at = 0; at < from.size(); ++at) {
-    if (from[at].text() == to[at].text()) continue;
-    const Uses &old = uses[from[at].text()], &fresh = uses[to[at].text()];
-    if (std::max({old.before, old.after, fresh.before, fresh.after}) >= 3) return false;
-    displaces = displaces || (old.before == 1 && old.after == 1);
-  }
-  return displaces;
-}
-
-// A row of cells, such as [0,0,1,0], has many equal values. There a match by content would shift cells that
-// the caller only set. `from` and `to` are the parts that differ, of the arrays `whole_from` and `whole_to`.
-bool is_row_of_cells(const Sink& sink, Nodes whole_from, Nodes whole_to, Nodes from, Nodes to,
-                     const ElementMatches& matches) {
-  const auto is_object = [](const JsonNode& each) { return each.is_object(); };
-  if (from.size() != to.size() || std::any_of(from.begin(), from.end(), is_object)) return false;
+// Returns whether setting cells in their places needs no more edits than these matches.
+bool is_cheaper_in_place(Nodes from, Nodes to, const ElementMatches& matches) {
+  if (from.size() != to.size() || std::ranges::any_of(from, &JsonNode::is_object)) return false;
   std::size_t sets = 0, edits = to.size() - sequence::staying_elements(matches).size();
   for (std::size_t at = 0; at < to.size(); ++at) {
     if (from[at].text() != to[at].text()) ++sets;
     if (!matches[at] || from[*matches[at]].text() != to[at].text()) ++edits;  // An erasure, or a set.
   }
-  if (sink.is_seed()) return sets <= edits;
-  // A value that goes to the next cell is two sets, but only one move.
-  if (has_blank_cells(whole_from) || has_blank_cells(whole_to)) return sets <= edits + 1;
-  return sets <= edits && !displaces_distinct_value(whole_from, whole_to);
+  return sets <= edits;
 }
 
 ElementMatches matches_in_place(Nodes from, Nodes to) {
@@ -123,19 +106,22 @@ struct Chain {
 
 }  // namespace
 
-// A member that only one state has, or whose values mostly repeat, identifies nothing.
-ElementIds::ElementIds(const Sink& sink, Nodes from, Nodes to) {
-  if (!sink.id_member().empty()) names_.push_back(sink.id_member());
+// A member that only the new objects have, or whose values mostly repeat, identifies nothing.
+ElementIds::ElementIds(const Sink& sink, Nodes from, Nodes to, std::string_view array_name) {
+  if (!sink.hints().id_member.empty()) names_.push_back(sink.hints().id_member);
   if (!sink.is_seed()) {
+    const std::string array = bare_name(array_name);
     std::set<std::pair<std::size_t, std::string_view>> candidates;
     constexpr std::size_t candidates_max = 16;
-    for (const JsonNode& element : to)
+    for (const JsonNode& element : to.empty() ? from : to)
       for (const JsonNode& member : element.is_object() ? element.children() : Nodes())
-        if (const auto rank = id_rank(member.name()); rank && candidates.size() < candidates_max)
+        if (const auto rank = id_rank(member.name(), array); rank && candidates.size() < candidates_max)
           candidates.emplace(*rank, member.name());
+    const bool had_objects = std::ranges::any_of(from, &JsonNode::is_object);
     for (const auto& [rank, name] : candidates) {
       const IdUse before = use_of(from, name);
-      if (rank == 0 ? before != IdUse::absent : before == IdUse::distinct && use_of(to, name) == before)
+      if (had_objects && before == IdUse::absent) continue;
+      if (rank == 0 || (before != IdUse::repeated && use_of(to, name) != IdUse::repeated))
         names_.push_back(name);
     }
   }
@@ -168,7 +154,7 @@ ElementMatches match(const Sink& sink, Nodes from, Nodes to, Numbers numbers) {
   if (olds.empty() || news.empty()) return matches;
   const ElementIds ids(sink, from, to);
   ElementMatches middle = close_matches(olds, news, ids, numbers);
-  if (numbers == Numbers::as_written && is_row_of_cells(sink, from, to, olds, news, middle))
+  if (numbers == Numbers::as_written && is_cheaper_in_place(olds, news, middle))
     middle = matches_in_place(olds, news);
   const bool checks_ids = numbers == Numbers::as_written && !sink.is_seed();
   for (std::size_t at = 0; at < news.size(); ++at)
@@ -177,23 +163,16 @@ ElementMatches match(const Sink& sink, Nodes from, Nodes to, Numbers numbers) {
   return matches;
 }
 
-bool has_blank_cells(Nodes elements) {
-  std::size_t blanks = 0;
-  for (const JsonNode& each : elements) {
-    if (each.kind() == JsonKind::null || each.kind() == JsonKind::boolean) return true;
-    if ((each.text() == "0" || each.text() == R"("")") && ++blanks == 2) return true;
-  }
-  return false;
-}
+bool sounds_like_id(std::string_view name) { return id_rank(name, {}) || bare_name(name).ends_with("id"); }
 
 // A Fenwick tree over the old ranks finds the best chain that an element can continue.
-std::vector<bool> unmoved_elements(const Sink& sink, const ElementMatches& matches) {
+std::vector<bool> unmoved_elements(const ElementMatches& matches) {
   std::vector<bool> stays(matches.size());
   std::vector<std::size_t> olds;
   for (const auto& old : matches)
     if (old) olds.push_back(*old);
-  if (sink.is_seed() || std::is_sorted(olds.begin(), olds.end())) {
-    for (const std::size_t at : sequence::staying_elements(matches)) stays[at] = true;
+  if (std::is_sorted(olds.begin(), olds.end())) {
+    for (std::size_t at = 0; at < matches.size(); ++at) stays[at] = matches[at].has_value();
     return stays;
   }
   std::sort(olds.begin(), olds.end());

@@ -11,7 +11,9 @@ bool FlatRenderer::begin(std::string_view path, std::span<const LiveDotView> liv
   outer_.clear();
   json_[0] = '{';
   size_ = 1;
-  return live.size() == 1 && Held::from(live[0].bytes).form == Form::object;
+  Held held;
+  winner_of(live, held);
+  return held.form == Form::object && (live.size() == 1 || !FormerEdits::of(live));
 }
 
 bool FlatRenderer::add(std::string_view leaf, std::span<const LiveDotView> live) {

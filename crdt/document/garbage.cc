@@ -9,6 +9,7 @@ namespace {
 bool holds(Source& source, std::string_view path, bool is_element, const PathStep& step) {
   bool is_held = false, has_register = false;
   source.for_each_live(path, [&](const LiveDotView& dot) {
+    if (is_record_note(dot.bytes)) return;
     const Held held = Held::from(dot.bytes);
     has_register = true;
     if (held.form == Form::absent) is_held = true;  // It may be a marker of newer code.

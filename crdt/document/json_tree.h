@@ -38,6 +38,10 @@ class SYNCLINE_EXPORT JsonNode {
   // Returns where the element, or the name of the member, begins in the input.
   std::size_t offset() const { return offset_; }
 
+  // Returns whether the caller has declared that this array or object is one value.
+  bool is_whole() const { return is_whole_; }
+  void declare_whole() const { is_whole_ = levels_ > 0; }
+
   // Returns the member with this name, or null. O(log members).
   const JsonNode* member(std::string_view name) const;
   // Returns the content of a string, without quotes and escapes.
@@ -58,7 +62,8 @@ class SYNCLINE_EXPORT JsonNode {
   std::uint32_t offset_ = 0;
   std::uint16_t levels_ = 0;
   JsonKind kind_ = JsonKind::null;
-  bool has_escaped_name_ = false;  // In the input.
+  bool has_escaped_name_ : 1 = false;  // In the input.
+  mutable bool is_whole_ : 1 = false;
 };
 
 struct JsonLimits {

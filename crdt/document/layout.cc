@@ -9,7 +9,7 @@
 namespace syncline::document {
 
 Held Held::from(std::string_view payload) {
-  if (payload.empty()) return {};
+  if (payload.empty() || payload.front() == record_note_mark) return {};
   const Form marker{payload.front()};
   if (marker < Form::object || marker > Form::pieces)
     return is_canonical(payload) ? Held{Form::value, payload} : Held();
@@ -23,29 +23,36 @@ Held Held::from(const sequence::ElementDot& position) {
   return element_held(position.kind, position.content).value_or(Held{Form::value, "null"});
 }
 
-const LiveDotView* winner_of(std::span<const LiveDotView> live, Held& held) {
+const LiveDotView* winner_of(std::span<const LiveDotView> live, Held& held, const FormerEdits* former) {
   const LiveDotView* winner = nullptr;
   for (const LiveDotView& dot : live) {
-    if (winner != nullptr && register_less(dot, *winner)) continue;
+    if ((winner != nullptr && register_less(dot, *winner)) ||
+        (former != nullptr && former->contains(dot.dot)))
+      continue;
     if (const Held read = Held::from(dot.bytes); read.form != Form::absent) winner = &dot, held = read;
   }
   return winner;
 }
 
-Spot::Spot(Source& source, std::string path, std::size_t depth, Held otherwise)
+Spot::Spot(Source& source, std::string path, std::size_t depth, Held otherwise,
+           std::shared_ptr<const FormerEdits> former)
     : path_(std::move(path)),
       depth_(depth),
       bytes_(otherwise.bytes),
+      former_(std::move(former)),
       form_(otherwise.form),
       is_element_(otherwise.form != Form::absent) {
   std::optional<LiveDotView> winner;
   source.for_each_live(path_, [&](const LiveDotView& dot) {
-    has_losers_ = winner.has_value();
-    if (winner && register_less(dot, *winner)) return;
+    if (dot.bytes.starts_with(record_note_mark)) return void(has_notes_ = true);
+    const bool is_former = former_ && former_->contains(dot.dot);
+    has_losers_ = has_losers_ || winner || is_former;
+    if (is_former || (winner && register_less(dot, *winner))) return;
     const Held read = Held::from(dot.bytes);
     if (read.form == Form::absent) return;
     winner = dot;
     write_ = dot.dot;
+    stamp_ = dot.stamp;
     form_ = read.form;
     bytes_ = read.bytes;
   });
@@ -58,11 +65,19 @@ Spot::Spot(Source& source, std::string path, std::size_t depth, Held otherwise)
 Spot Spot::root(Source& source, Place document) {
   std::string path = leaf_key(document, Type::document, {});
   const std::size_t depth = path_depth(path);
-  return {source, std::move(path), depth, {}};
+  Spot root(source, std::move(path), depth, {});
+  root.is_root_ = true;
+  if (!root.has_notes_) return root;
+  source.scan(root.path_, [&](std::string_view /*leaf*/, std::span<const LiveDotView> live) {
+    root.former_ = FormerEdits::of(live);
+    return false;
+  });
+  if (root.former_) source.note_former_edits();
+  return root;
 }
 
 Spot Spot::member(Source& source, std::string_view name) const {
-  return {source, child_path(Place::at(path_), Type::document, name), depth_ + 1, {}};
+  return {source, child_path(Place::at(path_), Type::document, name), depth_ + 1, {}, former_};
 }
 
 Spot Spot::element(Source& source, const sequence::ElementDot& position) const {
@@ -73,6 +88,18 @@ Spot Spot::element(Source& source, const sequence::ElementDot& position) const {
 
 Spot Spot::element(Source& source, std::size_t position) const {
   return element(source, elements(source).element_at(position));
+}
+
+std::string_view Spot::name() const {
+  constexpr std::string_view step_end("\0\1", 2);
+  const std::string_view path = std::string_view(path_).substr(0, path_.size() - step_end.size());
+  return is_element_ ? std::string_view() : path.substr(path.rfind(step_end) + step_end.size() + 1);
+}
+
+Spot Spot::with_erased_content() const {
+  Spot spot = *this;
+  spot.bytes_ = "!erased!";  // No fresh or derived id has this sign.
+  return spot;
 }
 
 std::string Spot::content() const {

@@ -12,8 +12,10 @@
 // replaced: the list has its first value, or says that it is an object or an array.
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -21,6 +23,7 @@
 
 #include "crdt/document/leaves.h"
 #include "crdt/document/pointer.h"
+#include "crdt/document/record_notes.h"
 
 namespace syncline::document {
 
@@ -45,6 +48,18 @@ inline constexpr std::size_t path_bytes_max = std::size_t{12} * 1024;
 // The stamp of a write that yields to each concurrent one. Only a seed has less.
 inline constexpr std::uint64_t weakest_stamp = 1;
 
+// Returns when a write was made, or nothing for a seed, a default, and a write without a stamp.
+inline std::optional<std::chrono::milliseconds> time_of(std::uint64_t stamp) {
+  const auto time = Hlc::to_wall(stamp);
+  return time.count() != 0 ? std::optional(time) : std::nullopt;
+}
+
+// Mixes bytes into a hash, by FNV-1a. Ids and names of leaves depend on it, so it never changes.
+constexpr std::uint64_t mixed(std::uint64_t hash, std::string_view bytes) {
+  for (const char byte : bytes) hash = (hash ^ static_cast<std::uint8_t>(byte)) * 0x100'0000'01b3;
+  return hash;
+}
+
 // A payload of a register. It borrows its bytes.
 struct SYNCLINE_EXPORT Held {
   Form form = Form::absent;
@@ -57,7 +72,8 @@ struct SYNCLINE_EXPORT Held {
 };
 
 // Returns the dot that readers see, or null.
-SYNCLINE_EXPORT const LiveDotView* winner_of(std::span<const LiveDotView> live, Held& held);
+SYNCLINE_EXPORT const LiveDotView* winner_of(std::span<const LiveDotView> live, Held& held,
+                                             const FormerEdits* former = nullptr);
 
 // A place in a document, and what it held when it was read.
 class Spot {
@@ -67,17 +83,27 @@ class Spot {
   // Returns the element of this array that has this position dot.
   Spot element(Source& source, const sequence::ElementDot& position) const;
   Spot element(Source& source, std::size_t position) const;
+  // Returns this place with content that no marker names, so that all writes into it are hidden.
+  Spot with_erased_content() const;
 
   const std::string& path() const { return path_; }
+  // Returns the name of a member as it is stored, and otherwise an empty view.
+  std::string_view name() const;
   // Returns the number of elements in path().
   std::size_t depth() const { return depth_; }
+  bool is_root() const { return is_root_; }
   bool is_element() const { return is_element_; }
   Form form() const { return form_; }
   Held held() const { return {form_, bytes_}; }
+  // Returns whether the place has a scalar, or an array or object that is only written as a whole.
+  bool is_one_value() const { return form_ == Form::value || form_ == Form::pieces; }
   // Returns whether the register has writes besides the one that readers see.
   bool has_losers() const { return has_losers_; }
   // Returns the write that readers see. Its counter is 0 if the place has no register.
   const Dot& write() const { return write_; }
+  std::uint64_t stamp() const { return stamp_; }
+  // Returns the writes that readers ignore here and in the members below, or null.
+  const FormerEdits* former_edits() const { return former_.get(); }
 
   // Returns the path of a marker's content, and its depth.
   std::string content() const;
@@ -86,15 +112,20 @@ class Spot {
   const sequence::Index& elements(Source& source) const;
 
  private:
-  Spot(Source& source, std::string path, std::size_t depth, Held otherwise);
+  Spot(Source& source, std::string path, std::size_t depth, Held otherwise,
+       std::shared_ptr<const FormerEdits> former = {});
 
   std::string path_;
   std::size_t depth_;
   std::string bytes_;
   Dot write_;
+  std::uint64_t stamp_ = 0;
+  std::shared_ptr<const FormerEdits> former_;
   Form form_;
   bool is_element_;
+  bool is_root_ = false;
   bool has_losers_ = false;
+  bool has_notes_ = false;
 };
 
 // Append one path element.

@@ -16,6 +16,17 @@
 
 namespace syncline::document {
 
+// Whether a caller has all digits of long integers. JSON text may have passed through doubles.
+enum class Integers { maybe_rounded, exact };
+
+// What a caller says about its JSON. It borrows its parts.
+struct Hints {
+  std::string_view id_member{};          // Identifies elements, before the usual names.
+  std::span<const std::string> whole{};  // Pointers to the parts that are one value.
+  Integers integers = Integers::maybe_rounded;
+  bool adds = false;  // Its numbers are computed from the base, so counters take their differences.
+};
+
 // A LeafReader.
 class SYNCLINE_EXPORT Source {
  public:
@@ -43,8 +54,13 @@ class SYNCLINE_EXPORT Source {
   virtual const sequence::Index& index(std::string_view object) = 0;
   // Returns the JSON of the document with this path if the home has it at hand, or else an empty view.
   virtual std::string_view rendered(std::string_view /*path*/) const { return {}; }
+  // Notes that a record has edits of a former one (crdt/document/record_notes.h).
+  void note_former_edits() { has_former_edits_ = true; }
+  bool has_former_edits() const { return has_former_edits_; }
 
  private:
+  bool has_former_edits_ = false;
+
   virtual void each_live(std::string_view leaf, const See& see) = 0;
   virtual void each_leaf(std::string_view prefix, std::string_view from, const Visit& visit) = 0;
 };
@@ -76,15 +92,25 @@ class SYNCLINE_EXPORT Sink : public Source {
   virtual std::size_t change_bytes_max() const { return std::size_t{256} << 20; }
   static constexpr std::size_t row_bytes = 16;  // What a row counts besides its leaf and its payload.
 
-  // Begins a call of the document. `id_member` must outlive it.
-  void begin_call(std::string_view id_member) {
-    id_member_ = id_member, call_bytes_ = 0, has_dropped_edit_ = false;
+  // Returns false for a seed, and in an agreed keyspace.
+  bool has_concurrent_writes() const { return !is_seed() && can_append(); }
+  // These three work as in Transaction. A document that is used alone has no key that could be used again.
+  virtual bool is_offline() const { return false; }
+  virtual bool is_unsent(const Dot& /*dot*/) const { return false; }
+  virtual bool takes_record_note(std::string_view /*leaf*/) const { return false; }
+
+  // Begins a call of the document. What the hints borrow must outlive it.
+  void begin_call(const Hints& hints) {
+    hints_ = hints, call_counter_ = next_counter(), call_bytes_ = 0, has_dropped_edit_ = has_put_ = false;
   }
-  // Returns the member by which the caller identifies elements, or an empty text.
-  std::string_view id_member() const { return id_member_; }
+  const Hints& hints() const { return hints_; }
+  // Returns a counter that no dot of this call is below, and that is above those of earlier changes.
+  std::uint64_t call_counter() const { return call_counter_; }
+  // Returns whether this call has done more than remove.
+  bool has_put() const { return has_put_; }
   // Returns what the rows of this call take without their payloads.
   std::uint64_t call_bytes() const { return call_bytes_; }
-  // Notes that this call has dropped an edit, because its place was erased since the caller read it.
+  // Notes that this call has an edit that doesn't show, because its place was erased since the base.
   void note_dropped_edit() { has_dropped_edit_ = true; }
   bool has_dropped_edit() const { return has_dropped_edit_; }
 
@@ -105,6 +131,9 @@ class SYNCLINE_EXPORT Sink : public Source {
     for_each_live(std::string_view(slot.leaf), see);
   }
   void put(const Slot& slot, std::uint64_t stamp, std::string_view bytes) { put(slot.leaf, stamp, bytes); }
+  void put_beside(const Slot& slot, std::uint64_t stamp, std::string_view bytes, std::span<const Dot> kept) {
+    put_beside(slot.leaf, stamp, bytes, kept);
+  }
   bool remove(const Slot& slot) { return remove(slot.leaf); }
   void append(const Slot& slot, const PayloadView& payloads, std::uint64_t count) {
     append(slot.leaf, payloads, count);
@@ -112,10 +141,15 @@ class SYNCLINE_EXPORT Sink : public Source {
   void remove(const Slot& slot, const Dot& first, std::uint64_t count) { remove(slot.leaf, first, count); }
 
  protected:
-  void count_row(std::string_view leaf) { call_bytes_ += row_bytes + leaf.size(); }
+  void count_row(std::string_view leaf, bool has_payload) {
+    call_bytes_ += row_bytes + leaf.size();
+    has_put_ = has_put_ || has_payload;
+  }
 
  private:
-  std::string_view id_member_;
+  Hints hints_;
+  std::uint64_t call_counter_ = 0;
+  bool has_put_ = false;
   std::uint64_t call_bytes_ = 0;
   bool has_dropped_edit_ = false;
 };
@@ -181,12 +215,22 @@ class SinkOf final : public Sink {
     if constexpr (requires { access_.leaf_limits(); }) return access_.leaf_limits().change_bytes_max;
     return Sink::change_bytes_max();
   }
+  bool is_offline() const override {
+    if constexpr (requires { access_.is_offline(); }) return access_.is_offline();
+    return false;
+  }
+  bool is_unsent([[maybe_unused]] const Dot& dot) const override {
+    if constexpr (requires { access_.is_unsent(dot); }) return access_.is_unsent(dot);
+    return false;
+  }
+  bool takes_record_note([[maybe_unused]] std::string_view leaf) const override {
+    if constexpr (requires { access_.takes_record_note(leaf); }) return access_.takes_record_note(leaf);
+    return false;
+  }
 
  private:
   auto open_row(std::string_view leaf, std::size_t payload_bytes = 0) {
-    count_row(leaf);
-    if constexpr (requires { access_.note_growth(payload_bytes); })
-      access_.note_growth(row_bytes + leaf.size() + payload_bytes);
+    count_row(leaf, payload_bytes > 0);
     return access_.open(leaf);
   }
   void put(std::string_view leaf, std::uint64_t stamp, std::string_view bytes) override {

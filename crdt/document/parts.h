@@ -11,12 +11,14 @@
 
 namespace syncline {
 
-// A value that readers don't see, because a concurrent write to its place won.
+// A write that doesn't show as its writer meant it, because of a concurrent one.
 struct DocumentConflict {
-  std::string pointer;  // The place, from the document's root.
-  std::string json;     // The value that lost.
+  // The place, from the document's root. An erased element has a step such as "@5f0c2a9e41d7b368", and an
+  // insertion into an erased array has "-".
+  std::string pointer;
+  std::string json;  // What was written. Of a text, that is a line, or the inserted characters.
   ActorId writer;
-  std::optional<std::chrono::milliseconds> time;  // Since 1970, on the writer's clock. Empty for a seed.
+  std::optional<std::chrono::milliseconds> time;  // Since 1970, on the writer's clock. Some writes have none.
 
   friend bool operator==(const DocumentConflict&, const DocumentConflict&) = default;
 };

@@ -104,6 +104,7 @@ class PatchOperation {
 }  // namespace
 
 void apply_merge_patch(Editor& editor, std::vector<std::string>& steps, const JsonNode& patch) {
+  if (patch.is_whole()) return editor.put(steps, patch);
   if (!patch.is_object() || editor.kind(steps) != JsonKind::object) {
     if (erases_nothing(patch)) return editor.put(steps, patch);
     if (const auto empty = editor.parse("{}")) editor.put(steps, empty->root());

@@ -17,24 +17,24 @@ class Renderer {
   using Leaves = Snapshot::Leaves;
 
   // With a `survey`, also fills that.
-  Renderer(Source& source, std::string& out, Survey* survey = nullptr, std::string_view pointer = {})
-      : source_(source), out_(out), survey_(survey), pointer_(pointer) {}
+  Renderer(Source& source, std::string& out, const FormerEdits* former, Survey* survey = nullptr,
+           std::string_view pointer = {})
+      : source_(source), out_(out), former_(former), survey_(survey), pointer_(pointer) {}
 
   // Appends the JSON of a place, whose leaves are given. Returns false if it is absent.
   bool add_place(std::string_view path, Leaves leaves, Held otherwise) {
     Held held = otherwise;
     const bool has_register = !leaves.empty() && leaves.front().key.size() == path.size();
-    const LiveDotView* const winner = has_register ? winner_of(leaves.front().live, held) : nullptr;
+    const LiveDotView* const winner = has_register ? winner_of(leaves.front().live, held, former_) : nullptr;
     const Leaves below = leaves.subspan(has_register ? 1 : 0);
     const std::size_t begin = out_.size();
     add_held(path, below, held);
     if (held.form == Form::pieces && out_.size() == begin) add_held(path, below, otherwise);
     if (survey_ != nullptr && survey_->scope == Survey::Scope::writes && winner != nullptr)
-      note_writes(path, leaves.front().live, *winner, below, begin);
+      note_writes(path, leaves.front().live, *winner, below);
     return out_.size() > begin;
   }
 
- private:
   void add_held(std::string_view path, Leaves below, Held held) {
     if (held.form == Form::value) {
       out_.append(held.bytes);
@@ -47,8 +47,14 @@ class Renderer {
     }
   }
 
+ private:
   void add_content(Form form, const std::string& content, Leaves below) {
-    if (form == Form::array) return add_array(content, below);
+    if (form == Form::array) {
+      const FormerEdits* const former = std::exchange(former_, nullptr);  // They hide only members.
+      add_array(content, below);
+      former_ = former;
+      return;
+    }
     if (form == Form::pieces) return add_pieces(content.size(), Snapshot::below(below, content));
     const Place place = Place::at(content);
     if (form == Form::text) {
@@ -66,7 +72,7 @@ class Renderer {
     while (!leaves.empty()) {
       const auto step = PathStep::at(leaves.front().key, path_size);
       const std::string_view path = leaves.front().key.substr(0, step ? step->end : std::string_view::npos);
-      const Leaves member = take_place(leaves, path);
+      const Leaves member = Snapshot::take(leaves, path);
       const std::size_t before = out_.size(), pointer_size = pointer_.size();
       if (!step || !add_name(*step) || !add_place(path, member, {})) {
         out_.resize(before);
@@ -95,7 +101,7 @@ class Renderer {
   void add_array(const std::string& content, Leaves below) {
     const std::string object = content + static_cast<char>(Type::list);
     Leaves leaves = Snapshot::below(below, object);
-    const Leaves pages = take_place(leaves, sequence::leaves_of(object, sequence::LeafKind::content));
+    const Leaves pages = Snapshot::take(leaves, sequence::leaves_of(object, sequence::LeafKind::content));
     std::vector<sequence::ElementDot> positions;  // The elements may borrow these.
     const std::vector<Element> elements = elements_of(object, pages, positions);
     if (survey_ != nullptr && survey_->scope == Survey::Scope::arrays) {
@@ -112,7 +118,7 @@ class Renderer {
       } else {
         append_element(path = content, elements[at].id);
         const bool is_next = !leaves.empty() && leaves.front().key.starts_with(path);
-        add_place(path, is_next ? take_place(leaves, path) : Snapshot::below(leaves, path),
+        add_place(path, is_next ? Snapshot::take(leaves, path) : Snapshot::below(leaves, path),
                   elements[at].held);
       }
       out_.push_back(',');
@@ -149,56 +155,66 @@ class Renderer {
     if (!is_canonical(std::string_view(out_).substr(begin))) out_.resize(begin);
   }
 
-  // Takes the leaves that begin with `path` from the front.
-  static Leaves take_place(Leaves& leaves, std::string_view path) {
-    std::size_t count = 0;
-    while (count < leaves.size() && leaves[count].key.starts_with(path)) ++count;
-    return std::exchange(leaves, leaves.subspan(count)).first(count);
-  }
-
   void end_with(char bracket) {
     if (out_.back() == ',') out_.pop_back();
     out_.push_back(bracket);
   }
 
-  // A write with the same result as the winner isn't lost. The winner's JSON is in `out_` from `begin` on.
   void note_writes(std::string_view path, std::span<const LiveDotView> live, const LiveDotView& winner,
-                   Leaves below, std::size_t begin) {
+                   Leaves below) {
     for (const LiveDotView& dot : live) {
       const Held held = Held::from(dot.bytes);
       if (held.form == Form::absent) continue;
-      const auto time = Hlc::to_wall(dot.stamp);
-      Write write{pointer_, dot.dot, time.count() != 0 ? std::optional(time) : std::nullopt, {}, false};
+      Write write{pointer_, dot.dot, time_of(dot.stamp), {}, false};
       if (dot.bytes != winner.bytes || held.form == Form::value)
-        Renderer(source_, write.json).add_held(path, below, held);
-      const bool is_default = dot.stamp == weakest_stamp && held.form != Form::value &&
-                              held.bytes.starts_with(derived_id_mark) &&
-                              (write.json == "0" || write.json == R"("")" || write.json == "[]");
-      write.is_lost = dot.bytes != winner.bytes && !write.json.empty() && !is_default &&
-                      write.json != std::string_view(out_).substr(begin);
+        write.json = render_held(source_, path, below, held);
       survey_->writes.push_back(std::move(write));
     }
   }
 
   Source& source_;
   std::string& out_;
+  const FormerEdits* former_;
   Survey* survey_;
   std::string pointer_;  // Of the current place. Only a survey keeps it.
 };
 
-}  // namespace
-
-std::optional<std::string> render(Source& source, std::string_view path, Held otherwise) {
-  if (const std::string_view json = source.rendered(path); !json.empty()) return std::string(json);
-  return render(source, path, Snapshot(source, path), otherwise);
-}
-
-std::optional<std::string> render(Source& source, std::string_view path, const Snapshot& snapshot,
-                                  Held otherwise) {
+std::optional<std::string> render_place(Source& source, std::string_view path, const Snapshot& snapshot,
+                                        Held otherwise, const FormerEdits* former) {
   constexpr std::size_t usual_name_bytes = 18;
   std::string json;
   json.reserve(snapshot.payload_bytes() + usual_name_bytes * snapshot.leaves().size());
-  if (!Renderer(source, json).add_place(path, snapshot.leaves(), otherwise)) return std::nullopt;
+  if (!Renderer(source, json, former).add_place(path, snapshot.leaves(), otherwise)) return std::nullopt;
+  return json;
+}
+
+}  // namespace
+
+std::optional<std::string> render(Source& source, const Spot& spot) {
+  if (spot.form() == Form::absent) return std::nullopt;
+  if (spot.form() == Form::value) return std::string(spot.held().bytes);
+  if (const std::string_view json = source.rendered(spot.path()); !json.empty()) return std::string(json);
+  // A Spot doesn't parse pieces. Those of a lying peer may be complete, but no JSON.
+  return render_place(source, spot.path(), Snapshot(source, spot.path()), spot.held(), spot.former_edits())
+      .value_or("null");
+}
+
+std::optional<std::string> render(Source& source, std::string_view root) {
+  if (const std::string_view json = source.rendered(root); !json.empty()) return std::string(json);
+  return render(source, root, Snapshot(source, root));
+}
+
+std::optional<std::string> render(Source& source, std::string_view root, const Snapshot& snapshot) {
+  const Snapshot::Leaves leaves = snapshot.leaves();
+  const bool may_have_notes = !leaves.empty() && leaves.front().live.size() > 1 && leaves.front().key == root;
+  return render_place(source, root, snapshot, {},
+                      may_have_notes ? FormerEdits::of(leaves.front().live).get() : nullptr);
+}
+
+std::string render_held(Source& source, std::string_view path, Snapshot::Leaves below, Held held,
+                        const FormerEdits* former) {
+  std::string json;
+  Renderer(source, json, former).add_held(path, below, held);
   return json;
 }
 
@@ -207,7 +223,8 @@ Survey survey(Source& source, const Spot& spot, std::string_view pointer, Survey
   std::string json;
   Survey found;
   found.scope = scope;
-  Renderer(source, json, &found, pointer).add_place(spot.path(), snapshot.leaves(), spot.held());
+  Renderer(source, json, spot.former_edits(), &found, pointer)
+      .add_place(spot.path(), snapshot.leaves(), spot.held());
   return found;
 }
 

@@ -12,19 +12,17 @@
 
 namespace syncline::document {
 
-// Returns the canonical JSON of a place, or nothing if it is absent. `otherwise` is what the place holds
-// without a register. O(leaves there).
-std::optional<std::string> render(Source& source, std::string_view path, Held otherwise = {});
-inline std::optional<std::string> render(Source& source, const Spot& spot) {
-  if (spot.form() == Form::absent) return std::nullopt;
-  // A Spot doesn't parse pieces. Those of a lying peer may be complete, but no JSON.
-  return spot.form() == Form::value ? std::string(spot.held().bytes)
-                                    : render(source, spot.path(), spot.held()).value_or("null");
-}
-// Like render(), for a place whose leaves are copied. Reads `source` only for texts, counters and edited
+// Return the canonical JSON of a place, or nothing if it is absent. O(leaves there).
+std::optional<std::string> render(Source& source, const Spot& spot);
+// `root` is the leaf of the document's own register.
+std::optional<std::string> render(Source& source, std::string_view root);
+// Like render(), for a document whose leaves are copied. Reads `source` only for texts, counters and edited
 // arrays.
-SYNCLINE_EXPORT std::optional<std::string> render(Source& source, std::string_view path,
-                                                  const Snapshot& snapshot, Held otherwise = {});
+SYNCLINE_EXPORT std::optional<std::string> render(Source& source, std::string_view root,
+                                                  const Snapshot& snapshot);
+// Returns what a place would read if it held this, or an empty text. `below` has the leaves below it.
+std::string render_held(Source& source, std::string_view path, Snapshot::Leaves below, Held held,
+                        const FormerEdits* former = nullptr);
 
 // What JSON doesn't show, at the places that readers see.
 struct Survey {
@@ -32,7 +30,7 @@ struct Survey {
 
   Scope scope = Scope::writes;  // Which of these two it has.
   std::vector<PinnedArray> arrays;
-  std::vector<Write> writes;  // The live dots of the registers.
+  std::vector<Write> writes;  // The live dots of the registers. None counts as lost.
   std::vector<TypedPlace> typed_places;
 };
 // Surveys a place and all below it. `pointer` leads to the place.

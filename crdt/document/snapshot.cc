@@ -40,7 +40,10 @@ Snapshot::Snapshot(Source& source, std::string_view path) : Snapshot() {
 }
 
 void Snapshot::add(std::string_view leaf, std::span<const LiveDotView> live) {
-  if (!text_of_page(leaf).empty()) return;
+  if (text_of_page(leaf).empty()) add_any(leaf, live);
+}
+
+void Snapshot::add_any(std::string_view leaf, std::span<const LiveDotView> live) {
   auto* const dots = allocate<LiveDotView>(live.size());
   for (std::size_t i = 0; i < live.size(); ++i) {
     std::construct_at(dots + i, LiveDotView{live[i].dot, live[i].stamp, copy(live[i].bytes)});

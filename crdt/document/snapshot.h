@@ -7,6 +7,7 @@
 #include <memory_resource>
 #include <span>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "crdt/document/leaves.h"
@@ -29,6 +30,8 @@ class SYNCLINE_EXPORT Snapshot {
 
   // Copies the next leaf. Leaves out the pages of texts, which are read through their indexes.
   void add(std::string_view leaf, std::span<const LiveDotView> live);
+  // Like add(), for any leaf.
+  void add_any(std::string_view leaf, std::span<const LiveDotView> live);
 
   // Sorted by key.
   Leaves leaves() const { return leaves_; }
@@ -37,6 +40,12 @@ class SYNCLINE_EXPORT Snapshot {
 
   // Returns those of `leaves` whose keys begin with `prefix`. O(log leaves).
   static Leaves below(Leaves leaves, std::string_view prefix);
+  // Takes the leaves that begin with `prefix` from the front.
+  static Leaves take(Leaves& leaves, std::string_view prefix) {
+    std::size_t count = 0;
+    while (count < leaves.size() && leaves[count].key.starts_with(prefix)) ++count;
+    return std::exchange(leaves, leaves.subspan(count)).first(count);
+  }
 
  private:
   std::string_view copy(std::string_view bytes);

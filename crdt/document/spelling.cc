@@ -62,6 +62,12 @@ void round_numbers(const JsonNode& value, NumberSplicer& out) {
   for (const JsonNode& child : value.children()) round_numbers(child, out);
 }
 
+void copy_whole_marks(const JsonNode& from, const JsonNode& to) {
+  if (from.is_whole()) return to.declare_whole();
+  for (std::size_t at = 0; at < from.children().size(); ++at)
+    copy_whole_marks(from.children()[at], to.children()[at]);
+}
+
 // Compares what the caller gave with what it had read. `stored` is `read` in the document's spelling.
 class Speller {
  public:
@@ -76,7 +82,9 @@ class Speller {
     NumberSplicer out(given);
     for (const auto& [at, spelling] : speller.spellings_) out.replace(*spelling.given, spelling.digits);
     auto tree = JsonTree::parse(std::move(out).text());
-    return tree ? std::optional(std::move(*tree)) : std::nullopt;
+    if (!tree) return std::nullopt;
+    copy_whole_marks(given, tree->root());
+    return std::move(*tree);
   }
 
  private:

@@ -5,6 +5,7 @@
 #include <unordered_map>
 
 #include "crdt/sequence/graphemes.h"
+#include "crdt/sequence/lines.h"
 #include "crdt/sequence/utf8.h"
 
 namespace syncline::sequence {
@@ -150,14 +151,6 @@ std::vector<std::pair<std::size_t, std::size_t>> anchors_between(Tokens from, To
   return anchors;
 }
 
-// Each line has its line feed.
-std::vector<std::string_view> lines_of(std::string_view text) {
-  std::vector<std::string_view> lines;
-  for (; !text.empty(); text.remove_prefix(lines.back().size()))
-    lines.push_back(text.substr(0, std::min(text.find('\n'), text.size() - 1) + 1));
-  return lines;
-}
-
 std::vector<std::string> without_blanks(Tokens lines) {
   std::vector<std::string> bare(lines.begin(), lines.end());
   for (std::string& line : bare)
@@ -177,6 +170,10 @@ class TextComparison {
 
   TextComparison(std::string_view to, Use use) : use_(use), counted_(to.data()) {}
 
+  void compare_texts(std::string_view from, std::string_view to) {
+    if (use_ == Use::seed || from.empty() || to.empty()) return compare(from, to, Split::by_lines);
+    if (!compare_only_line(from, to)) compare_changed_lines(from, to);
+  }
   void compare(std::string_view from, std::string_view to, Split split) {
     use_ == Use::seed ? trim_equal(from, to) : trim_equal_words(from, to);
     if (from.empty() || to.empty()) return replace(from, to);
@@ -207,6 +204,37 @@ class TextComparison {
   std::vector<TextEdit> take() { return std::move(edits_); }
 
  private:
+  // Returns false unless the texts differ in one line at most. That takes no look at the other lines.
+  bool compare_only_line(std::string_view from, std::string_view to) {
+    std::string_view erased = from, inserted = to;
+    trim_equal(erased, inserted);
+    if (erased.find('\n') != std::string_view::npos || inserted.find('\n') != std::string_view::npos)
+      return false;
+    compare(from, to, Split::by_unique_words);
+    return true;
+  }
+  void compare_changed_lines(std::string_view from, std::string_view to) {
+    const std::vector<std::string_view> old_lines = lines_of(from), new_lines = lines_of(to);
+    const std::vector<LineChange> changes = line_changes(old_lines, new_lines);
+    for (auto change = changes.begin(); change != changes.end();) {
+      LineChange run = *change;
+      const auto continues = [&](const LineChange& next) {
+        return next.from.begin == run.from.end && next.to.begin == run.to.end &&
+               ((run.erases() && next.erases()) || (run.inserts() && next.inserts()));
+      };
+      for (++change; change != changes.end() && continues(*change); ++change)
+        run.from.end = change->from.end, run.to.end = change->to.end;
+      const std::string_view erased = text_of(from, old_lines, run.from);
+      const std::string_view inserted = text_of(to, new_lines, run.to);
+      if (erased.empty() || erased.ends_with('\n') || !inserted.ends_with('\n')) {
+        compare(erased, inserted, Split::by_unique_words);
+        continue;
+      }
+      // The last line gets a line feed. With the lines behind it, that is one insertion.
+      compare(erased, inserted.substr(0, inserted.size() - 1), Split::by_unique_words);
+      return replace({}, to.substr(static_cast<std::size_t>(&inserted.back() - to.data())));
+    }
+  }
   // Keeps as many words as it can, and compares the stretches between them. Otherwise an equal space could
   // displace an equal word. Returns false if no word stays.
   bool compare_between_words(std::string_view from, Tokens old_tokens, std::string_view to, Tokens new_tokens) {
@@ -237,7 +265,7 @@ class TextComparison {
     compare(from, to, Split::never);
     return true;
   }
-  // Lines match whatever their blanks are, so that a new indentation keeps each line.
+  // Serves seeds. Lines match whatever their blanks are, so that a new indentation keeps each line.
   void compare_lines(std::string_view from, std::string_view to) {
     const std::vector<std::string_view> old_lines = lines_of(from), new_lines = lines_of(to);
     std::vector<Hunk> hunks = hunks_between(without_blanks(old_lines), without_blanks(new_lines));
@@ -266,7 +294,7 @@ class TextComparison {
 std::vector<TextEdit> edits_for(std::string_view from, std::string_view to, TextComparison::Use use) {
   constexpr std::size_t edits_max = 20'000;  // More might not fit into one change.
   TextComparison fine(to, use);
-  fine.compare(from, to, TextComparison::Split::by_lines);
+  fine.compare_texts(from, to);
   if (std::vector<TextEdit> edits = fine.take(); edits.size() <= edits_max) return edits;
   TextComparison coarse(to, use);
   coarse.replace(from, to);

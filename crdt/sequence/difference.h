@@ -27,19 +27,16 @@ SYNCLINE_EXPORT std::vector<Hunk> hunks_between(std::span<const std::string_view
 SYNCLINE_EXPORT std::vector<Hunk> hunks_between(const std::vector<std::string>& from,
                                                 const std::vector<std::string>& to);
 
-// Returns edits to apply in this order. Both texts must be valid UTF-8. Compares whole words first: a new
-// word that kept scattered letters of the old one would merge badly with concurrent edits. If more than
-// 1,000 words differ, compares lines before words. Returns one edit if it would need more than 20,000.
+// Returns edits to apply in this order. Both texts must be valid UTF-8. Compares lines first (lines.h), and
+// then the whole words of each: a new word that kept scattered letters of the old one would merge badly with
+// concurrent edits. Returns one edit if it would need more than 20,000.
 // No edit splits a visible character (graphemes.h).
 SYNCLINE_EXPORT std::vector<TextEdit> edits_between(std::string_view from, std::string_view to);
 // Like edits_between(), but returns the same edits in every release. They may split a word that both texts have.
 SYNCLINE_EXPORT std::vector<TextEdit> edits_of_seed(std::string_view from, std::string_view to);
 // Returns edits of `current` that repeat those between `base` and `wanted`, to apply in this order. What else
-// differs in `current` stays, and an edit that it has already isn't repeated.
-SYNCLINE_EXPORT std::vector<TextEdit> rebased_edits(std::string_view base, std::string_view wanted,
-                                                    std::string_view current);
-// Like rebased_edits() above, but repeats an insertion unless the caller has made it already. `is_own` says
-// whether the caller wrote the character at a position of `current`. An equal replacement stays one.
+// differs in `current` stays. An equal replacement isn't repeated, and neither is an insertion that the
+// caller has made already: `is_own` says whether the caller wrote the character at a position of `current`.
 SYNCLINE_EXPORT std::vector<TextEdit> rebased_edits(std::string_view base, std::string_view wanted,
                                                     std::string_view current,
                                                     const std::function<bool(std::size_t)>& is_own);

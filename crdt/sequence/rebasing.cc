@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "crdt/sequence/difference.h"
+#include "crdt/sequence/lines.h"
 #include "crdt/sequence/utf8.h"
 
 namespace syncline::sequence {
@@ -63,12 +64,23 @@ std::string own_part(std::string_view text, std::size_t at, const std::function<
   return own;
 }
 
-}  // namespace
-
-std::vector<TextEdit> rebased_edits(std::string_view base, std::string_view wanted,
-                                    std::string_view current) {
-  return rebased_edits(base, wanted, current, [](std::size_t) { return true; });
+// Returns how many characters a peer has inserted at the same place that must follow the caller's insertion.
+// New lines go before the peer's first words of a line, and last words before the peer's new lines.
+std::size_t characters_behind(std::string_view own, std::string_view of_peer, bool begins_line) {
+  if (begins_line && own.ends_with('\n')) return measure(of_peer.substr(of_peer.rfind('\n') + 1)).characters;
+  return !begins_line && !own.starts_with('\n') && of_peer.starts_with('\n') ? measure(of_peer).characters
+                                                                             : 0;
 }
+
+// Returns the positions at which lines begin.
+std::vector<std::size_t> line_starts(std::string_view text) {
+  std::vector<std::size_t> starts{0};
+  for (const std::string_view line : lines_of(text))
+    if (line.ends_with('\n')) starts.push_back(starts.back() + measure(line).characters);
+  return starts;
+}
+
+}  // namespace
 
 std::vector<TextEdit> rebased_edits(std::string_view base, std::string_view wanted, std::string_view current,
                                     const std::function<bool(std::size_t)>& is_own) {
@@ -77,16 +89,24 @@ std::vector<TextEdit> rebased_edits(std::string_view base, std::string_view want
   const std::vector<TextEdit> mine = edits_of_base(base, wanted);
   const std::vector<Stretch> kept = stretches_around(theirs);
   std::vector<TextEdit> edits;
+  const std::vector<std::size_t> starts = line_starts(base);
   for (auto edit = mine.rbegin(); edit != mine.rend(); ++edit) {
-    const auto twin = std::partition_point(theirs.begin(), theirs.end(),
-                                           [&](const TextEdit& each) { return each.at < edit->at; });
-    bool is_done = twin != theirs.end() && *twin == *edit;
-    if (twin != theirs.end() && twin->at == edit->at && edit->erased == 0) {
-      const Stretch& before = kept[static_cast<std::size_t>(twin - theirs.begin())];
-      const std::size_t at = before.at + twin->at - before.in_base.begin;
-      is_done = twin->erased == 0 && own_part(twin->inserted, at, is_own) == edit->inserted;
+    const std::span<const TextEdit> rivals(std::ranges::lower_bound(theirs, edit->at, {}, &TextEdit::at),
+                                           std::ranges::upper_bound(theirs, edit->at, {}, &TextEdit::at));
+    bool is_done = false;
+    std::size_t behind = 0;
+    for (const TextEdit& rival : rivals) {
+      const Stretch& before = kept[static_cast<std::size_t>(&rival - theirs.data())];
+      const std::size_t at = before.at + rival.at - before.in_base.begin;
+      is_done = is_done || (edit->erased > 0 ? rival == *edit
+                                             : rival.erased == 0 &&
+                                                   own_part(rival.inserted, at, is_own) == edit->inserted);
+      behind =
+          characters_behind(edit->inserted, rival.inserted, std::ranges::binary_search(starts, edit->at));
     }
-    if (!is_done) repeat(*edit, kept, edits);
+    if (is_done) continue;
+    repeat(*edit, kept, edits);
+    if (edit->erased == 0) edits.back().at -= behind;
   }
   return edits;
 }

@@ -58,18 +58,12 @@ bool text_assign(A& access, Place place, std::string_view text) {
   return !edits.empty();
 }
 
-// What becomes of an insertion that the text has already. Two writers who each create a text make one.
-enum class EqualInsertions { of_two_writers_count, are_one };
-
 template <LeafAccess A>
-bool text_assign(A& access, Place place, std::string_view text, std::string_view base,
-                 EqualInsertions equal = EqualInsertions::of_two_writers_count) {
+bool text_assign(A& access, Place place, std::string_view text, std::string_view base) {
   Editor editor(access, place, Type::text);
   if (!checked_length(editor, text) || !checked_length(editor, base)) return false;
   if (is_seed(access) && base == editor.index().text()) return text_assign(access, place, text);
-  const auto is_own = [&](std::size_t at) {
-    return equal == EqualInsertions::are_one || editor.index().order.dot_at(at).actor == access.self();
-  };
+  const auto is_own = [&](std::size_t at) { return editor.index().order.dot_at(at).actor == access.self(); };
   const std::vector<TextEdit> edits = rebased_edits(base, text, editor.index().text(), is_own);
   for (const TextEdit& edit : edits) text_splice(access, place, edit.at, edit.erased, edit.inserted);
   return !edits.empty();

@@ -17,6 +17,7 @@ namespace syncline {
 Engine::Impl::Impl(const EngineOptions& chosen, LeafSource* source_) : EngineParts(chosen), source(source_) {
   scratch.drift_max = options.drift_max;
   scratch.judged = &edits;
+  scratch.terms = &write_rules;
   const std::size_t wanted =
       options.pass_memory_bytes > 0 ? options.pass_memory_bytes : std::size_t{16} << 20;
   work.passes = {source != nullptr ? source->staging() : nullptr,

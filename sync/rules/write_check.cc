@@ -36,6 +36,7 @@ std::shared_ptr<const WriteCheck> WriteCheck::of(const WriteTerms& terms, std::s
   auto write_check = std::make_shared<WriteCheck>();
   write_check->file_ = terms.file();
   write_check->takes_edits_ = takes_edits;
+  write_check->takes_notes_ = terms.takes_notes();
   write_check->user_ = terms.spelled_user();
   write_check->role_ = terms.role_in(keyspace);
   for (const RulesSection& section : terms.file()->sections()) {

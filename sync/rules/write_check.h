@@ -71,6 +71,10 @@ class SYNCLINE_EXPORT WriteCheck {
   bool checks_whole_key_at(std::string_view leaf) const {
     return is_edit_record_at(leaf) || match_at(leaf).schemas > 0;
   }
+  // Returns false if the hub would refuse a note of crdt/document/record_notes.h at this leaf.
+  bool takes_record_note_at(std::string_view leaf) const {
+    return takes_notes_ || match_at(leaf).schemas == 0;
+  }
   // Returns the sentence for a key that the writer may not write, or not remove.
   std::string refusal_of(std::string_view key, bool removes) const;
 
@@ -100,6 +104,7 @@ class SYNCLINE_EXPORT WriteCheck {
   std::string user_;
   std::string role_;
   bool takes_edits_ = false;
+  bool takes_notes_ = true;
 };
 
 // Returns why a writer may not touch an edit record that exists.

@@ -42,7 +42,7 @@ std::string_view WriteTerms::role_in(std::string_view keyspace) const {
 
 std::string WriteTerms::to_json(const AccessRules& access) const {
   if (!file_) return {};
-  std::string json = R"({"roles":{)";
+  std::string json = takes_notes_ ? R"({"notes":true,"roles":{)" : R"({"roles":{)";
   for (const auto& [keyspace, role] : roles_) {
     begin_terms_member(json, keyspace);
     document::append_string(json, role);
@@ -79,13 +79,14 @@ Result<WriteTerms> WriteTerms::from_json(std::string_view json) {
   if (!file) return tl::unexpected(file.error());
   terms.file_ = *std::move(file);
   terms.user_ = user->string();
+  terms.takes_notes_ = part("notes", JsonKind::boolean) != nullptr;
   for (const document::JsonNode& role : roles->children())
     if (role.kind() == JsonKind::string) terms.roles_[std::string(role.name())] = role.string();
   return terms;
 }
 
 bool WriteTerms::operator==(const WriteTerms& other) const {
-  return user_ == other.user_ && roles_ == other.roles_ &&
+  return user_ == other.user_ && roles_ == other.roles_ && takes_notes_ == other.takes_notes_ &&
          (file_ == other.file_ || (file_ && other.file_ && file_->text() == other.file_->text()));
 }
 

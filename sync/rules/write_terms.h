@@ -34,6 +34,8 @@ class SYNCLINE_EXPORT WriteTerms {
   const std::shared_ptr<const RulesFile>& file() const { return file_; }
   // Returns what {user} stands for.
   const std::string& spelled_user() const { return user_; }
+  // Returns whether the schemas allow the notes by which edits name their record. A hub of 0.8 refuses them.
+  bool takes_notes() const { return takes_notes_; }
 
   // Returns the terms as a device gets and stores them (docs/protocol/rules.md). Leaves out the patterns
   // under which `access` allows nothing, or lets the device carry everything. Is empty if no rule remains.
@@ -47,6 +49,7 @@ class SYNCLINE_EXPORT WriteTerms {
   std::shared_ptr<const RulesFile> file_;
   std::string user_;
   std::map<std::string, std::string, std::less<>> roles_;  // By keyspace.
+  bool takes_notes_ = true;
 };
 
 }  // namespace syncline

@@ -57,6 +57,7 @@ bool Erasing::reset_share(Transaction& transaction, const std::string& leaf) {
         write_branch(transaction, {branch.path, 0, branch.is_reset});
     return false;
   }
+  if (element.starts_with(assignment_element)) return transaction.remove(transaction.open(leaf));
   if (element.size() != element_bytes || element.front() != share_mark) {
     return false;  // A floor says what was removed before, and must stay.
   }

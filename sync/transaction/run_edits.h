@@ -44,6 +44,13 @@ class RunEdits {
   // Removes old or new dots.
   void remove(std::uint32_t leaf, const IndexedRange& range);
 
+  bool has_added(std::uint32_t leaf) const { return !leaves_[leaf].added.empty(); }
+  // Forgets the edits of a leaf. The last leaf takes its number. Returns the slot of that one.
+  std::uint32_t abandon(std::uint32_t leaf) {
+    std::swap(leaves_[leaf], leaves_[--used_]);
+    return leaves_[leaf].slot;
+  }
+
   // Returns the value that the leaf has now. It had `before` when the transaction began.
   std::string value(std::uint32_t leaf, std::string_view before);
   Cost cost(std::uint32_t leaf) const;

@@ -12,6 +12,8 @@
 #include "sync/keyspace/open_keyspace.h"
 #include "sync/names/expiry_marks.h"
 #include "sync/parts/judged_keyspaces.h"
+#include "sync/parts/known_rules.h"
+#include "sync/rules/write_check.h"
 #include "sync/state/leaf_value.h"
 #include "sync/state/live_views.h"
 #include "sync/state/open_indexes.h"
@@ -168,6 +170,14 @@ class MergedScan {
   std::string_view last_empty_;
   std::size_t empty_count_ = 0;
 };
+
+// Prepares a leaf for a put, which removes all its dots anyway. Returns false if dots were appended there.
+[[gnu::noinline]] bool forget_removals(TransactionScratch& scratch, std::uint32_t edit) {
+  if (scratch.edits.has_added(edit)) return false;
+  const std::uint32_t renumbered = scratch.edits.abandon(edit);
+  scratch.ops[renumbered].edit = edit;
+  return true;
+}
 
 // Fails the open transaction, and returns the memory for a second one, which has failed too.
 [[gnu::noinline, gnu::cold]] TransactionScratch& nested_in(TransactionScratch& outer) {
@@ -366,7 +376,7 @@ void Transaction::put(Slot slot, std::uint64_t stamp, std::string_view bytes) {
   if (is_exceeded(*scratch_)) return;
   ++scratch_->writes;
   Op& op = scratch_->ops[slot.index];
-  if (op.write == Write::edit)
+  if (op.write == Write::edit && !forget_removals(*scratch_, op.edit))
     return fail({Errc::invalid_argument, "put() can't follow append() at one leaf"});
   if (!scratch_->empty_ranges.empty()) scratch_->empty_ranges.remove(op.leaf);
   op.write = Write::put;
@@ -647,6 +657,22 @@ std::string Transaction::step_back(std::string_view end, std::size_t count) cons
 }
 
 bool Transaction::is_judged() const { return scratch_->judged->covers(keyspace_name()); }
+
+// A link of a front leads only to its keeper.
+bool Transaction::is_offline() const {
+  const OwnWork& work = keyspace_->own_work;
+  return (!work.has_link() || work.borrowed_at()) && !keyspace_->writers.is_unshared();
+}
+
+bool Transaction::is_unsent(const Dot& dot) const {
+  return dot.actor == self_ && keyspace_->own_work.find({keyspace_->self(), dot.counter}) != nullptr;
+}
+
+// In a judged keyspace, the judge has the last word.
+bool Transaction::takes_record_note(std::string_view leaf) const {
+  const rules::WriteCheck* const own_rules = scratch_->terms->check_for(*keyspace_);
+  return can_append() && !is_judged() && (own_rules == nullptr || own_rules->takes_record_note_at(leaf));
+}
 
 bool only_removes(const Transaction& transaction) {
   using Write = TransactionScratch::Write;

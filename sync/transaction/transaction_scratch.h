@@ -26,6 +26,9 @@
 namespace syncline {
 
 class JudgedKeyspaces;
+namespace rules {
+class KnownRules;
+}
 struct EngineOptions;
 
 // An operation of a transaction that writes. Operations are sorted by their leaves.
@@ -89,6 +92,7 @@ struct TransactionScratch {
   std::uint64_t writes = 0;                 // Grows with each call that opens or writes a leaf.
   const EngineOptions* options = nullptr;   // The engine sets it once.
   std::uint64_t growth_unchecked = 0;       // The engine sets it once, to growth_within_limits().
+  rules::KnownRules* terms = nullptr;       // The engine sets it once.
   std::uint64_t growth = 0;                 // The size of all writes, also of those that later ones replaced.
   std::uint64_t growth_checked = 0;         // Its value at the last check of the limits.
   Size size = Size::limited;

@@ -1,0 +1,47 @@
+// Keeps an edit of an erased record out of a new record under the same key.
+//
+// Members of both records have the same leaves. So an edit *names its record*: beside the marker in the
+// root's register, it leaves a note with a hash of that marker's stamp. An erasure removes the notes that it
+// has seen. So a note whose marker is gone comes from a concurrent edit, and its writer's members are hidden.
+// docs/internals/documents.md says when a writer needs no note.
+//
+// A note is the byte 6 and three bytes of the hash. If its writer has edits of a former record, it keeps
+// their note, and the new one ends with a varint: the counter from which on its writes show.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <span>
+#include <string_view>
+#include <vector>
+
+#include "crdt/document/leaves.h"
+
+namespace syncline::document {
+
+inline constexpr char record_note_mark = 6;
+
+// Returns whether a payload of a document's register is a note.
+SYNCLINE_EXPORT bool is_record_note(std::string_view payload);
+
+// The writes of members that were meant for a former record.
+class SYNCLINE_EXPORT FormerEdits {
+ public:
+  // Takes the root's register. Returns null if there are none, as nearly always.
+  static std::shared_ptr<const FormerEdits> of(std::span<const LiveDotView> root);
+
+  bool contains(const Dot& write) const;
+  // Returns the notes that hide them.
+  const std::vector<Dot>& notes() const { return notes_; }
+
+  friend bool operator==(const FormerEdits& a, const FormerEdits& b) { return a.ends_ == b.ends_; }
+
+ private:
+  std::vector<Dot> ends_;  // For each writer, the first dot that isn't among them.
+  std::vector<Dot> notes_;
+};
+
+// Writes a note if the running call needs one. `root` is the leaf of the root's register.
+void name_record(Sink& sink, std::string_view root);
+
+}  // namespace syncline::document

@@ -1,0 +1,213 @@
+// Turns a text into a new one, and notes which lines that has changed.
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "crdt/document/hidden_writes.h"
+#include "crdt/document/line_notes.h"
+#include "crdt/document/updating.h"
+#include "crdt/sequence/lines.h"
+#include "crdt/sequence/text_logic.h"
+
+namespace syncline::document {
+namespace {
+
+using sequence::LineChange;
+
+class TextUpdate {
+ public:
+  TextUpdate(Sink& sink, const Spot& text, const Revision& revision)
+      : sink_(sink),
+        spot_(text),
+        content_(text.content()),
+        base_(revision.base->string()),
+        wanted_(revision.wanted->string()),
+        current_(revision.current->string()) {}
+
+  void write() {
+    follow_peers();
+    std::string possible;
+    plan(possible);
+    first_ = sink_.next_counter();
+    sequence::text_assign(sink_, Place::at(content_), possible, base_);
+    if (sink_.failed()) return;
+    write_notes();
+    if (!lost_.empty()) write_hidden_lines(sink_, spot_, lost_);
+  }
+
+ private:
+  using Kind = LineNote::Kind;
+
+  // A line of the base in the current text.
+  struct Found {
+    std::optional<std::size_t> line;
+    bool is_changed = false;
+  };
+  // A note that is due, unless the edits turn out not to need it.
+  struct Planned {
+    Kind kind;
+    NotedLines::Name name;
+    bool stays_beside = false;  // A peer has changed the line since the base.
+    std::string_view moved{};   // What a moved line reads now.
+  };
+
+  std::string object() const { return content_ + static_cast<char>(Type::text); }
+
+  void follow_peers() {
+    std::size_t x = 0, y = 0;
+    for (const LineChange& change : sequence::line_changes(base_lines_, current_lines_)) {
+      while (x < change.from.begin) found_[x++].line = y++;
+      for (; x < change.from.end; ++x)
+        if (!change.erases()) found_[x] = {std::min(y + x - change.from.begin, change.to.end - 1), true};
+      y = change.to.end;
+    }
+    while (x < base_lines_.size()) found_[x++].line = y++;
+  }
+
+  // Builds the wanted text without the edits of lines that a peer has erased or moved.
+  void plan(std::string& possible) {
+    const NotedLines lines(sink_, object());
+    std::vector<std::string_view> written = wanted_lines_;
+    for (const LineChange& change : sequence::line_changes(base_lines_, wanted_lines_)) {
+      const std::size_t x = change.from.begin;
+      if (change.inserts()) {
+        const bool ends_text = x == base_lines_.size();
+        if (ends_text || found_[x].line)
+          plan_note({Kind::new_line, ends_text ? NotedLines::end : lines.name_of(*found_[x].line)});
+        continue;
+      }
+      const bool is_one_line = change.from.end == x + 1 && change.to.end == change.to.begin + 1;
+      const std::optional<std::size_t> y = is_one_line ? change.to.begin : change.moved_to;
+      if (y && !found_[x].line) {
+        if (without_feed(wanted_lines_[*y]) != without_feed(base_lines_[x])) lost_.append(wanted_lines_[*y]);
+        written[*y] = is_one_line ? base_lines_[x] : std::string_view();
+      } else if (!change.erases() || change.moved_to) {
+        for (std::size_t old = x; old < change.from.end; ++old) plan_line(lines, old, y, change.erases());
+      }
+    }
+    for (const std::string_view line : written) possible.append(line);
+  }
+
+  void plan_line(const NotedLines& lines, std::size_t x, std::optional<std::size_t> y, bool moves) {
+    if (!found_[x].line) return;
+    const NotedLines::Name name = lines.name_of(*found_[x].line);
+    if (moves) return plan_note({Kind::moved, name, found_[x].is_changed, wanted_lines_[*y]});
+    for (const std::string_view known : {base_lines_[x], current_lines_[*found_[x].line]})
+      if (y && without_feed(wanted_lines_[*y]) == without_feed(known)) return;
+    plan_note({Kind::changed, name, found_[x].is_changed});
+    plan_note({Kind::first_word, name});
+    if (name == NotedLines::last_line) plan_note({Kind::first_word, NotedLines::end});
+  }
+
+  void plan_note(const Planned& note) {
+    const bool is_at_start = LineNote{note.kind}.is_at_start();
+    if (note.name != NotedLines::end || (!base_.empty() && !base_.ends_with('\n')))
+      planned_.try_emplace({note.name, is_at_start}, note);
+  }
+
+  static std::string_view without_feed(std::string_view line) {
+    return line.substr(0, line.size() - (line.ends_with('\n') ? 1 : 0));
+  }
+
+  void write_notes() {
+    constexpr std::size_t notes_max = 1'000;  // A save that changes more lines is a new text.
+    const NotedLines lines(sink_, object());
+    const std::vector<std::string> outdated = lines.outdated_leaves();
+    std::vector<std::pair<const Planned*, LineNote>> notes;
+    for (const auto& [place, planned] : planned_)
+      if (const auto note = notes.size() < notes_max ? note_for(lines, planned) : std::nullopt)
+        notes.emplace_back(&planned, *note);
+    for (const std::string& leaf : outdated)
+      if (std::ranges::none_of(notes, [&](const auto& each) {
+            return each.first->stays_beside && leaf == lines.leaf_for(each.first->name, false);
+          }))
+        sink_.remove(leaf);
+    for (auto& [planned, note] : notes) {
+      const std::string leaf = lines.leaf_for(planned->name, note.is_at_start());
+      std::vector<Dot> kept;
+      for (const LineNote& earlier : lines.notes_at(leaf)) {
+        const bool is_own = earlier.dot.actor == sink_.self();
+        if (!is_own && planned->stays_beside) kept.push_back(earlier.dot);
+        if (is_own && note.count == 0 && lines.first_inserted(earlier))
+          note.first = earlier.first, note.count = earlier.count;
+      }
+      sink_.put_beside(leaf, sink_.hlc(), NotedLines::payload_of(note), kept);
+    }
+  }
+
+  std::optional<LineNote> note_for(const NotedLines& lines, const Planned& planned) const {
+    if (lines.order().size() == 0) return std::nullopt;
+    const std::size_t last = lines.order().size() - 1;
+    if (planned.kind == Kind::moved) return note_of_move(lines, planned.moved);
+    if (planned.name == NotedLines::end) return note_of_character(lines, planned.kind, last);
+    const auto line = lines.line_named(planned.name);
+    // The line may have got its first line feed, or have been joined with the next one.
+    if (!line)
+      return planned.name == NotedLines::last_line && planned.kind == Kind::changed
+                 ? std::optional(LineNote())
+                 : std::nullopt;
+    const TextRange range = lines.range_of(*line);
+    if (planned.kind == Kind::changed) return note_of_line(lines, Kind::changed, range);
+    if (planned.kind == Kind::first_word) return note_of_character(lines, planned.kind, range.begin);
+    return range.begin > 0 ? note_of_character(lines, planned.kind, range.begin - 1) : std::nullopt;
+  }
+
+  bool is_fresh(const Dot& dot) const { return dot.actor == sink_.self() && dot.counter >= first_; }
+
+  // Returns nothing unless this save has inserted the character.
+  std::optional<LineNote> note_of_character(const NotedLines& lines, Kind kind, std::size_t position) const {
+    const Dot dot = lines.order().dot_at(position);
+    return is_fresh(dot) ? std::optional(LineNote{kind, dot.counter, 1}) : std::nullopt;
+  }
+
+  LineNote note_of_line(const NotedLines& lines, Kind kind, TextRange range) const {
+    LineNote note{kind};
+    for (std::size_t at = range.begin; at < range.end; ++at) {
+      const Dot dot = lines.order().dot_at(at);
+      if (!is_fresh(dot)) {
+        if (note.kept == 0 && at + 1 < range.end)
+          note.kept = static_cast<std::uint32_t>(lines.identity_at(at));
+        continue;
+      }
+      const std::uint64_t end = std::max(note.first + note.count, dot.counter + 1);
+      note.first = note.count == 0 ? dot.counter : std::min(note.first, dot.counter);
+      note.count = end - note.first;
+    }
+    return note;
+  }
+
+  std::optional<LineNote> note_of_move(const NotedLines& lines, std::string_view moved) const {
+    const std::string_view text = lines.text();
+    moved = without_feed(moved);
+    for (std::size_t byte = text.find(moved); byte < text.size(); byte = text.find(moved, byte + 1)) {
+      const std::size_t at = lines.order().tree().prefix(&sequence::Length::utf8, byte).characters;
+      if (is_fresh(lines.order().dot_at(at)))
+        return note_of_line(lines, Kind::moved, {at, at + sequence::measure(moved).characters});
+    }
+    return std::nullopt;
+  }
+
+  Sink& sink_;
+  const Spot& spot_;
+  const std::string content_;
+  const std::string base_, wanted_, current_;
+  const std::vector<std::string_view> base_lines_ = sequence::lines_of(base_);
+  const std::vector<std::string_view> wanted_lines_ = sequence::lines_of(wanted_);
+  const std::vector<std::string_view> current_lines_ = sequence::lines_of(current_);
+  std::vector<Found> found_ = std::vector<Found>(base_lines_.size());
+  std::map<std::pair<NotedLines::Name, bool>, Planned> planned_;  // By register.
+  std::string lost_;                                              // The edited lines that a peer has erased.
+  std::uint64_t first_ = 0;  // Of the counters of this save's characters.
+};
+
+}  // namespace
+
+void update_text(Sink& sink, const Spot& text, const Revision& revision) {
+  if (sink.has_concurrent_writes()) return TextUpdate(sink, text, revision).write();
+  const std::string content = text.content();
+  sequence::text_assign(sink, Place::at(content), revision.wanted->string(), revision.base->string());
+}
+
+}  // namespace syncline::document
