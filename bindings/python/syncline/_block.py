@@ -4,6 +4,7 @@ import sys
 from typing import Any
 
 from . import _native
+from ._list_watch import ListWatch
 from ._native import Handle
 from ._values import decode_json, text_bytes, value_of
 
@@ -50,6 +51,7 @@ class Block:
     def __init__(self) -> None:
         self.is_seed = False
         self.is_in_view = False  # The present steps are those of a view.
+        self.lists = ListWatch()
         self._removals: dict[bytes, Removals] = {}
         self._readings: dict[bytes, Reading] = {}
 
@@ -62,11 +64,14 @@ class Block:
 
     def __call__(self, update: Handle, subject: object) -> None:
         """Runs before each step, with the step's key or place. Runs with None before the commit."""
-        if self.is_in_view or not (self._removals or self._readings):
+        if self.is_in_view or not (self._removals or self._readings or self.lists):
             return
+        keys = self._keys_in(subject)
+        for key in keys:
+            self.lists.save(key)
         self.is_in_view = True
         try:
-            for key in self._keys_in(subject):
+            for key in keys:
                 self._readings.pop(key, None)
                 self.complete_removals(update, key)
         finally:
@@ -80,7 +85,7 @@ class Block:
                 return [subject, text_bytes(value_of(decode_json(subject)[0]))]
             except ValueError:  # A key that only looks like a place.
                 return [subject]
-        return [*self._removals, *self._readings]
+        return [*self._removals, *self._readings, *self.lists.keys()]
 
     # ---- removals ----
 

@@ -11,6 +11,7 @@ from typing import Any, NamedTuple, TypeVar
 from . import _native
 from ._block import Block
 from ._errors import InvalidArgumentError
+from ._list_watch import OUTSIDE_OF_BLOCKS, ListWatch
 from ._native import Handle
 from ._types import Bound
 from ._values import Digits, Marks, decode_json, document_place, encode_json, text_bytes
@@ -61,6 +62,9 @@ class Origin(Bound):
 
     def block(self) -> Block | None:
         return Block.of(self._target) if self._is_update else None
+
+    def lists(self) -> ListWatch:
+        return Block.of(self._target).lists if self._is_update else OUTSIDE_OF_BLOCKS
 
     def has_document(self, scope: Bound, key: str | bytes) -> bool:
         return self._target is scope._target and self.key == text_bytes(key)

@@ -16,6 +16,7 @@ from ._events import Batch, batch_of
 from ._files import Content, File, attach, use_files
 from ._in_place import Remembering, save_difference
 from ._library import in_thread
+from ._list_watch import OUTSIDE_OF_BLOCKS
 from ._native import Handle
 from ._other_types import LiveMap, assign_other, read_other
 from ._records import Delivery, Rejection, WaitingEdit, delivery_of, rejection_of, waiting_edit_of
@@ -77,6 +78,8 @@ class Scope(Bound):
 
     def get(self, key: str, default: Any = None) -> Any:
         """Returns a plain copy of what the key has."""
+        if OUTSIDE_OF_BLOCKS and not self._is_update:
+            OUTSIDE_OF_BLOCKS.save(text_bytes(key))
         if found := Doc(self, key)._read():
             return decode_json(found)
         objects = self._objects(encode_place(key))

@@ -1,11 +1,13 @@
 """The view of an array in a document."""
 
 import operator
+import weakref
 from collections.abc import Iterable
 from typing import Any
 
 from ._editing import Editor, Stored
-from ._errors import InvalidArgumentError
+from ._errors import SynclineError
+from ._list_watch import ListWatch
 from ._splice import Splice
 from ._values import below
 from ._views import Adoption, View, base_of, detach, note_operator, saving, unrounded
@@ -17,7 +19,18 @@ class LiveList(View, list[Any]):
     _plain = list
     _steps: list[str] | None  # Name the elements. None if the array is stored as one value.
     _addresses: list[int]  # The id() of each element. They reveal edits that went around the methods.
+    # The elements with those ids. Views are weak references, because a block counts their owners.
+    _former: list[Any]
+    _watched: tuple[ListWatch, bytes] | None = None
     _overwritten: tuple[str, Any] | None = None  # The step and former value of the scalar assigned last.
+
+    def __del__(self) -> None:
+        if not self._watched:
+            return
+        watch, key = self._watched
+        watch.remove(key, self)
+        if self._is_changed() and (not self._source._is_update or self._is_in_open_block()):
+            self._save_changes()
 
     @saving
     def __setitem__(self, at: Any, value: Any) -> None:
@@ -156,6 +169,7 @@ class LiveList(View, list[Any]):
         """Returns a new view of this array with these elements. This view keeps its content."""
         successor = LiveList(self)
         vars(successor).update(vars(self))
+        successor._watch()
         successor[:] = values
         self._origin = None
         if block := successor._source.block():
@@ -175,10 +189,7 @@ class LiveList(View, list[Any]):
             len(self) != len(self._addresses)
             or list(map(id, self[start:stop])) != self._addresses[start:stop]
         ):
-            raise InvalidArgumentError(
-                "a function such as heapq's has changed this list without saving it: "
-                "edit a copy from list(), and assign the copy"
-            )
+            self._save_changes()
         if start == stop and not values:
             return
         if self._steps is None:
@@ -220,5 +231,57 @@ class LiveList(View, list[Any]):
     def _show_range(self, span: slice, values: list[Any], steps: list[str]) -> None:
         list.__setitem__(self, span, values)
         self._addresses[span] = map(id, values)
+        self._former[span] = _weakened(values)
         if self._steps is not None:
             self._steps[span] = steps
+
+    def _show_all(self, elements: list[Any], steps: list[str] | None) -> None:
+        list.__setitem__(self, slice(None), elements)
+        self._steps, self._addresses, self._former = steps, list(map(id, elements)), _weakened(elements)
+        self._watch()
+
+    # ---- changes that went around the methods ----
+
+    def _watch(self) -> None:
+        if self._watched:
+            self._watched[0].remove(self._watched[1], self)
+        watch, key = self._watched = self._source.lists(), self._source.key
+        watch.add(key, self)
+
+    def _is_changed(self) -> bool:
+        return self._origin is not None and list(map(id, self)) != self._addresses
+
+    def _is_in_open_block(self) -> bool:
+        try:
+            self._source._target.check()
+        except SynclineError:
+            return False
+        return True
+
+    def _save_if_changed(self) -> None:
+        if self._is_changed():
+            self._save_changes()
+
+    def _save_changes(self) -> None:
+        """Goes back to the former elements, and repeats the change as an edit. So a peer's edits stay."""
+        with self._source.lock:
+            if not self._is_changed():  # Another thread was in the middle of an edit.
+                return
+            values = list(self)
+            former = [each() if type(each) is weakref.ref else each for each in self._former]
+            list.__setitem__(self, slice(None), former)
+            self._addresses = list(map(id, former))
+            places: dict[int, list[int]] = {}
+            for at in reversed(range(len(former))):
+                if (
+                    former[at] is not None or self._former[at] is None
+                ):  # Otherwise it was a view that is gone.
+                    places.setdefault(id(former[at]), []).append(at)
+            kept = {
+                index: places[id(each)].pop() for index, each in enumerate(values) if places.get(id(each))
+            }
+            self._splice(0, len(former), values, kept)
+
+
+def _weakened(elements: list[Any]) -> list[Any]:
+    return [weakref.ref(each) if isinstance(each, View) else each for each in elements]

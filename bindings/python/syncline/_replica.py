@@ -12,6 +12,7 @@ from ._expiry import Expiry
 from ._grants import Grants
 from ._keyspace import Keyspace
 from ._library import check_usable_after_fork, close_and_wait, in_thread
+from ._list_watch import OUTSIDE_OF_BLOCKS
 from ._network import Link, Node
 from ._queries import Tables
 from ._records import (
@@ -302,7 +303,10 @@ class Replica:
 
     def close(self) -> None:
         """Cancels open updates, ends waits and watches, releases leases, stops nodes, and closes the file."""
-        close_and_wait(self._handle)
+        try:
+            OUTSIDE_OF_BLOCKS.save_all()
+        finally:
+            close_and_wait(self._handle)
 
     def __enter__(self) -> "Replica":
         return self

@@ -203,8 +203,7 @@ class Adoption:
             if given or isinstance(elements[index], (dict, list)):
                 pointer = f"{view._pointer}/{steps[index] if steps else at}"
                 elements[index] = self._make(elements[index], given and given[index], pointer, f"{path}/{at}")
-        list.__setitem__(view, slice(None), elements)
-        view._steps, view._addresses = steps, list(map(id, elements))
+        view._show_all(elements, steps)
 
 
 def detach(value: Any) -> None:
@@ -242,6 +241,7 @@ def read_view(origin: Origin, absent: Any) -> Any:
     block = None if origin.asked or origin.id_member else origin.block()
     if block and (earlier := block.reading(origin.key)) and (root := earlier.recycle()) is not None:
         return root
+    origin.lists().save(origin.key)
     if not (stored := origin.read()):
         return absent
     if stored.kind and not origin._is_update:  # In a block, no peer comes between a read and a write.

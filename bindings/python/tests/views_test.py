@@ -326,10 +326,39 @@ class Views(Case):
         self.assertRaises(syncline.ClosedError, before.append, 1)
         self.assertEqual(self.shop["k"], {"a": 2, "l": tasks(2)})
 
-    def test_a_list_that_heapq_has_changed_refuses_edits(self):
+    def test_the_changes_of_heapq_are_saved(self):
         self.shop["k"] = ["b", "a"]
         heapq.heapify(view := self.shop["k"])
-        self.assertRaisesRegex(ValueError, "heapq", view.pop)
+        self.assertEqual(view.pop(), "b")
+        heapq.heappush(view, "A")
+        self.assertEqual(self.shop.get("k"), ["A", "a"])
+        del view
+        heapq.heappush(self.shop["k"], "0")
+        self.assertEqual(self.shop.doc("k").get(), ["0", "a", "A"])
+
+    def test_heapq_works_inside_documents_and_blocks(self):
+        self.shop["k"] = {"jobs": [[2, "b"]], "sizes": []}
+        expected, sizes = [[2, "b"]], []
+        for number in 5, 1, 3, 1:
+            heapq.heappush(self.shop["k"]["jobs"], [number, "x"])
+            heapq.heappush(expected, [number, "x"])
+        self.assertEqual(heapq.heappop(self.shop["k"]["jobs"]), heapq.heappop(expected))
+        with self.shop.update() as tx:
+            for number in 2.5, 0.5, 1.5:
+                heapq.heappush(tx["k"]["sizes"], number)
+                heapq.heappush(sizes, number)
+            heapq.heappop(tx["k"]["jobs"])
+            heapq.heappop(expected)
+        self.assertEqual(self.shop.doc("k").get(), {"jobs": expected, "sizes": sizes})
+
+    def test_a_late_save_for_heapq_keeps_what_others_have_added(self):
+        with syncline.open("heap.db") as db:
+            shop = db.keyspace("shop")
+            shop["k"] = ["b"]
+            view, other = shop["k"], shop["k"]
+            heapq.heappush(view, "a")
+            other.append("c")
+        self.assertCountEqual(self.open("heap.db").keyspace("shop").get("k"), ["a", "b", "c"])
 
     def test_a_seed_that_edits_views_keeps_its_id(self):
         def defaults(tx):
