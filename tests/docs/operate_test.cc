@@ -141,7 +141,7 @@ TEST_F(Operating, ARestoredStoreHasWhatItsBackupHad) {
   auto replica = Replica::open({.path = "shop.db"}).value();
   const auto sell = [](Update& tx) { tx.counter("sold").add(1); };
   ASSERT_TRUE(replica.keyspace("shop").update(sell));
-  ASSERT_TRUE(replica.keyspace("shop").attach("Green tea", "text/plain"));
+  const std::string menu = replica.keyspace("shop").attach("Green tea", "text/plain").value();
   const auto damage = replica.checked_backup("shop-monday.db");
   if (!damage) {
     std::cerr << "no complete backup: " << to_string(damage.error()) << '\n';
@@ -153,11 +153,16 @@ TEST_F(Operating, ARestoredStoreHasWhatItsBackupHad) {
   EXPECT_TRUE(fs::exists("shop-monday.db-files/files.db"));
 
   replica = Replica::open().value();  // Closes the store.
+  fs::remove_all("shop.db-files");    // The disk has lost them.
   fs::remove("shop.db");
   fs::remove("shop.db-wal");
   fs::copy("shop-monday.db", "shop.db");
+  if (fs::exists("shop-monday.db-files"))
+    fs::copy("shop-monday.db-files", "shop.db-files",
+             fs::copy_options::recursive | fs::copy_options::skip_existing);
   auto restored = syncline::Replica::open({.path = "shop.db"});
   EXPECT_EQ(restored.value().keyspace("shop").counter("sold").total(), 1);
+  EXPECT_EQ(restored.value().keyspace("shop").file(menu).read().value(), "Green tea");
 }
 
 TEST_F(Operating, AStoreKeepsItsWritesAndIsRescued) {

@@ -82,10 +82,16 @@ class Operating(Case):
         backup, restore = examples_of("backup.md")
         db = self.names["db"] = self.open("shop.db")
         db.keyspace("shop")["day"] = "Monday"
+        menu = db.keyspace("shop").attach(b"Green tea")
         self.run_examples(backup)
+        [lost] = (each for each in Path("shop.db-files").glob("*/**/*") if each.is_file())
+        lost.unlink()
         db.keyspace("shop")["day"] = "Tuesday"
+        later = db.keyspace("shop").attach(b"Black tea")
         self.run_examples(restore)
-        self.assertEqual(self.names["db"].keyspace("shop")["day"], "Monday")
+        shop = self.names["db"].keyspace("shop")
+        self.assertEqual(shop["day"], "Monday")
+        self.assertEqual([shop.file(each).read() for each in (menu, later)], [b"Green tea", b"Black tea"])
 
     def test_durability(self):
         self.run_examples(*examples_of("durability.md"))
