@@ -7,6 +7,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <atomic>
 #include <cerrno>
 #include <filesystem>
@@ -215,7 +216,9 @@ int run_vouch(const CommandLine& line) {
 
 int run_config_check(const CommandLine& line) {
   const std::string& file = line.config().file();
-  if (file.empty()) throw invalid("name the file to check: syncline config check FILE");
+  const auto is_given = [&](const Option* each) { return each->name != "json" && line.has(each->name); };
+  if (file.empty() && std::ranges::none_of(line.command().options(), is_given))
+    throw invalid("name the file to check, or pass the flags of serve: syncline config check FILE");
   static_cast<void>(DaemonLog(line));
   replica_options_of(line);
   const std::vector<std::string> of_files = check_file_options(line);
@@ -243,7 +246,7 @@ int run_config_check(const CommandLine& line) {
   for (const std::string& warning : *warnings) text += "warning: " + printable(warning) + "\n";
   return show(line,
               {{"file", file}, {"valid", true}, {"overruled", line.overruled()}, {"warnings", *warnings}},
-              text + printable(file) + " is valid.\n");
+              text + (file.empty() ? "The configuration" : printable(file)) + " is valid.\n");
 }
 
 }  // namespace syncline::service

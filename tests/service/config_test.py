@@ -249,6 +249,12 @@ class Configuration(Served):
         self.assertIn("Is a directory", syncline("config", "check", ".").stderr)
         self.assertIn("name the file", syncline("config", "check").stderr)
 
+    def test_flags_and_variables_are_checked_without_a_file(self):
+        self.assertEqual(syncline("config", "check", "--dev").stdout, "The configuration is valid.\n")
+        Path("policy.txt").write_text("phone shop write\n")
+        refusal = syncline("config", "check", SYNCLINE_POLICY="policy.txt")
+        self.assertEqual((refusal.returncode, "policy" in refusal.stderr), (2, True))
+
     def test_a_reload_says_that_a_changed_file_needs_a_restart(self):
         Path("hub.toml").write_text(PORTS)
         process, _ = self.serve("--config", "hub.toml")
