@@ -110,6 +110,7 @@ syncline_library(store UMBRELLA
     calls/chore_calls.cc
     calls/cluster_calls.cc
     calls/companion_calls.cc
+    calls/conflict_calls.cc
     calls/delivery_calls.cc
     calls/drop_calls.cc
     calls/edit_calls.cc
@@ -160,6 +161,8 @@ syncline_library(store UMBRELLA
     chores/chores.cc
     chores/chores.h
     chores/collecting.cc
+    chores/conflict_index.cc
+    chores/conflict_index.h
     chores/hidden_sweep.cc
     chores/hidden_sweep.h
     chores/purging.cc

@@ -64,6 +64,9 @@ struct Event {
   // For each edit of `text`, the range that it erases in units of UTF-16, as JavaScript, Java and Qt count.
   // The edit inserts at the beginning of this range.
   std::vector<TextRange> text_utf16{};
+  // The document reads as before, but its conflicts() differ. The patch is "[]", or for an erased document
+  // its "remove" again. Any other event of a document may come with other conflicts, too.
+  bool only_conflicts = false;
 };
 
 // The events of a batch. Owns its data, so that a batch can be copied and kept.

@@ -194,10 +194,14 @@ class SYNCLINE_EXPORT Keyspace {
   // Documents come last, with the writes of their members and of replaced elements. There the `element` is a
   // JSON Pointer, and the value is JSON text.
   Result<std::vector<LiveWrite>> describe(std::string_view key) const;
+  // Returns the keys that start with `prefix` and whose documents have conflicts(), sorted. Erased documents
+  // with hidden edits are among them. The first call in a keyspace reads all of it, in slices. Later ones
+  // read only the documents that have changed since, also after a restart. Fails like read().
+  Result<std::vector<std::string>> keys_with_conflicts(std::string_view prefix = {}) const;
 
   // ---- watching and waiting ----
   // Calls `notify` for each change, made here or by a peer, that changes what is read under keys that start
-  // with `prefix`. Ends with the Subscription, which is empty if the replica is closed.
+  // with `prefix`, or their conflicts. Ends with the Subscription, which is empty if the replica is closed.
   //
   // `notify` runs after the commit and without the lock. It may call anything, even update(), and may read a
   // newer state than that of its batch. In the whole replica, only one watcher runs at a time, in the order

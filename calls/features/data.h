@@ -21,6 +21,12 @@ inline std::string batch_json(const EventBatch& batch, const Events& events,
   return dump_json(json);
 }
 
+inline std::string keys_json(const std::vector<std::string>& keys) {
+  Json all = Json::array();
+  for (const std::string& key : keys) all.push_back(value_to_json(key));
+  return dump_json(all);
+}
+
 // Starts the call `watch`.
 inline Result<Subscription> watch_changes(const Call& call, const Emit& emit) {
   const bool has_events = call.flag("events");
@@ -118,6 +124,13 @@ class RightsRequest {
 inline void add_data_calls(CallTable& table) {
   table.answer({"trim_memory", "Frees the caches, for a system that is low on memory.", {}},
                [](const Call& call) { return call.replica().trim_memory(); });
+  table.answer({"keys_with_conflicts",
+                "Returns the keys with a prefix whose documents have conflicts, sorted.",
+                {open_keyspace, {"prefix", Takes::text, R"("")"}},
+                "[string]"},
+               [](const Call& call) {
+                 return call.keyspace().keys_with_conflicts(call.text("prefix")).map(keys_json);
+               });
   table.wait({"wait",
               "Waits until a version is `here`, `durable`, on a `majority`, on `all`, or `stable`.",
               {open_keyspace, {"version", Takes::version}, {"goal", Takes::text, R"("here")"}}},

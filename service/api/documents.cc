@@ -37,7 +37,8 @@ Response get_document(const Call& call, const std::string& key) {
   DocumentReading read;
   or_refuse(keyspace_to_read(call).read([&](Reader& reader) {
     const auto place = reader.doc(key).at(pointer);
-    if (!place.exists()) {
+    const auto conflicts = call.has("conflicts") ? place.conflicts() : std::vector<DocumentConflict>();
+    if (conflicts.empty() && !place.exists()) {
       read.types = types_at(reader, key);
       return;
     }
@@ -45,7 +46,7 @@ Response get_document(const Call& call, const std::string& key) {
     if (has_tag(call, read.tag)) {
       read.body.emplace();
     } else if (call.has("conflicts")) {
-      read.body = json_text({{"conflicts", conflicts_to_json(place.conflicts(), operations::Dialect::http)}});
+      read.body = json_text({{"conflicts", conflicts_to_json(conflicts, operations::Dialect::http)}});
     } else if (call.has("spans")) {
       read.body = json_text({{"spans", for_javascript(operations::spans_to_json(place.text().spans()))}});
     } else {
@@ -59,6 +60,15 @@ Response get_document(const Call& call, const std::string& key) {
   throw Refusal(Errc::wrong_type,
                 fmt::format("\"{}\" has the type {}, not document: read it with syncline get, or at /v1/data",
                             key, type_name(read.types.front())));
+}
+
+Response get_keys_with_conflicts(const Call& call) {
+  refuse_parameters(call, {"after", "limit"}, "is for pages, so it can't stand beside conflicts");
+  const std::string prefix = call.request.parameter("prefix").value_or("");
+  Json keys = Json::array();
+  for (const std::string& key : or_refuse(keyspace_to_read(call).keys_with_conflicts(prefix)))
+    keys.push_back(member_name(key));
+  return {.body = json_text({{"keys", std::move(keys)}}) + "\n"};
 }
 
 Action put_action(const Call& call) {
@@ -98,7 +108,8 @@ Action patch_action(const Call& call) {
 
 Response get_documents(Call& call) {
   if (const auto key = call.request.parameter("key")) return get_document(call, *key);
-  refuse_parameters(call, {"pointer", "conflicts", "spans"}, "needs the parameter key");
+  refuse_parameters(call, {"pointer", "spans"}, "needs the parameter key");
+  if (call.has("conflicts")) return get_keys_with_conflicts(call);
   return get_page_of(call, keyspace_to_read(call), PageOf::documents);
 }
 

@@ -41,6 +41,8 @@ std::span<const Command> all_commands() {
       {"doc patch", "KEYSPACE KEY [JSON]", "Merge an object into a document, or apply a JSON Patch",
        "file pointer existing identified-by ttl" + writes, run_doc_patch},
       {"doc list", "KEYSPACE [PREFIX]", "List documents", "fresh" + reads, run_doc_list},
+      {"doc conflicts", "KEYSPACE [PREFIX]", "List the documents with conflicts", "fresh" + reads,
+       run_doc_conflicts},
       {"get", "KEYSPACE KEY", "Print a value as JSON", "writes fresh" + reads, run_get},
       {"list", "KEYSPACE [PREFIX]", "List keys with their types and values", "fresh" + reads, run_list},
       {"put", "KEYSPACE KEY JSON", "Give a key this value, by writing what differs",

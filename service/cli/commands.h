@@ -41,6 +41,7 @@ int run_doc_get(const CommandLine& line);
 int run_doc_put(const CommandLine& line);
 int run_doc_patch(const CommandLine& line);
 int run_doc_list(const CommandLine& line);
+int run_doc_conflicts(const CommandLine& line);
 // attachments/file_commands.cc
 int run_file_attach(const CommandLine& line);
 int run_file_fetch(const CommandLine& line);

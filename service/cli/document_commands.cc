@@ -100,4 +100,13 @@ int run_doc_list(const CommandLine& line) {
                     });
 }
 
+int run_doc_conflicts(const CommandLine& line) {
+  Fields query = with_options(
+      {{"keyspace", line.argument(0)}, {"prefix", line.argument(1)}, {"conflicts", ""}}, line, {"fresh"});
+  const Json answer = Client(line).ask({Client::Method::get, "/v1/documents", std::move(query)});
+  Table table = {{"KEY"}};
+  for (const Json& key : answer.at("keys")) table.push_back({key.get<std::string>()});
+  return show(line, answer, table_text(table));
+}
+
 }  // namespace syncline::service

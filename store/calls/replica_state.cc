@@ -63,6 +63,7 @@ Result<void> ReplicaState::open(ReplicaOptions& options, Head head) {
   access.engine().edit_desk().set_prefixes(judged);
   agreements.open(access);
   evictions.restore(access);
+  chores.conflicts().restore(access);
   access.engine().restore_name();
   health = std::make_shared<ReplicaHealth>(access.engine(), file, files, links, notifier.waits(),
                                            committer.app_gate(), log);
@@ -124,6 +125,7 @@ void ReplicaState::close_parts(ReplicaLock& lock) {
   links.end_sessions(closed_error());
   quorums.close(lock.open_access());
   if (health && health->summary_judge().remember()) evictions.save(lock.open_access());
+  chores.conflicts().save(lock.open_access(), ConflictIndex::Notes::changed);
   committer.close(lock.open_access());
   files.close();
   keeper.stop();

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "store/async/async_work.h"
+#include "store/chores/conflict_index.h"
 #include "store/chores/tidying.h"
 #include "store/commit/committer.h"
 #include "store/keyspaces/turn.h"
@@ -57,6 +58,11 @@ class Chores {
   // Collects markers in the next keyspace if that is due.
   void collect_in_time(WriteAccess access);
 
+  ConflictIndex& conflicts() { return conflicts_; }
+  // Commits these notes of the index. If the disk fails, the notes from before still hold. Returns the access
+  // after the commit, like Committed::access.
+  Result<WriteAccess> save_conflicts(WriteAccess access, ConflictIndex::Notes which);
+
   // Removes erased and overwritten values from the store; see docs/operate/operations.md. Lets only readers
   // in.
   Result<Purged> purge(ReplicaLock& lock);
@@ -65,6 +71,7 @@ class Chores {
   bool wait_until_due(ReplicaGate& gate);
   std::chrono::milliseconds upkeep_due() const;
   void keep_up(std::chrono::milliseconds time);
+  void collect_next(WriteAccess access, std::size_t leaves);
   Result<void> commit_purged(WriteAccess access);
 
   Committer& committer_;
@@ -80,6 +87,7 @@ class Chores {
   std::function<void()> review_;
   std::chrono::milliseconds review_at_ = Timekeeper::never;
   CollectingSchedule collecting_;
+  ConflictIndex conflicts_{committer_};
 };
 
 }  // namespace syncline

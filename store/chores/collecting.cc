@@ -31,9 +31,19 @@ Result<std::size_t> remove_due(const WriteAccess& access, KeyspaceState& keyspac
 
 }  // namespace
 
+Result<WriteAccess> Chores::save_conflicts(WriteAccess access, ConflictIndex::Notes which) {
+  if (!conflicts_.save(access, which)) return {std::move(access)};
+  return committer_.commit(std::move(access), Need::when_due).access;
+}
+
 void Chores::collect_in_time(WriteAccess access) {
   const std::size_t leaves = collecting_.due(access.now().monotonic);
   if (leaves == 0) return;
+  if (auto later = save_conflicts(std::move(access), ConflictIndex::Notes::overdue))
+    collect_next(std::move(*later), leaves);
+}
+
+void Chores::collect_next(WriteAccess access, std::size_t leaves) {
   // A hub may hold spare ids for a keyspace that its app never opens.
   if (const auto name = EngineInternals::spare_ids(access.engine()).next_keyspace()) keyspaces_.slot(*name);
   KeyspaceSlot* const next = keyspaces_.next_slot(collecting_);

@@ -13,14 +13,14 @@ namespace syncline {
 namespace {
 
 // One map has all facts in pieces, because a fact may exceed the limits of a change. The name of a field is
-// the number of the piece, and then the key.
+// the number of the piece, and then the key. Each kind of note has such a map, too.
 constexpr std::string_view told_map = "facts";
 constexpr std::size_t told_digits = 6;
 
-Result<void> save_fact(Engine& engine, KeyspaceState& keyspace, const std::string& key) {
+Result<void> save_pieces(Engine& engine, KeyspaceState& keyspace, std::string_view map,
+                         const std::string& key, std::string_view rest) {
   const std::size_t room = std::min(engine.options().value_bytes_max, engine.options().change_bytes_max);
   const std::size_t piece_bytes = std::clamp<std::size_t>(room / 2, 1, 32 * 1024);
-  std::string_view rest = engine.told().find(key);
   for (std::size_t number = 0;; ++number) {
     const std::string field = fmt::format("{:06x}{}", number, key);
     const std::string_view piece = rest.substr(0, piece_bytes);
@@ -28,8 +28,8 @@ Result<void> save_fact(Engine& engine, KeyspaceState& keyspace, const std::strin
     Transaction transaction = engine.begin(keyspace, {});
     Update tx(transaction);
     if (!piece.empty()) {
-      tx.map(told_map).set(field, Blob{std::string(piece)});
-    } else if (!tx.map(told_map).erase(field)) {
+      tx.map(map).set(field, Blob{std::string(piece)});
+    } else if (!tx.map(map).erase(field)) {
       return {};
     }
     if (const auto done = engine.commit(std::move(transaction)); !done) return tl::unexpected(done.error());
@@ -38,19 +38,33 @@ Result<void> save_fact(Engine& engine, KeyspaceState& keyspace, const std::strin
 
 }  // namespace
 
-Result<void> load_told(Engine& engine) {
+Result<StoredNotes> load_notes(Engine& engine, std::string_view kind) {
+  StoredNotes facts;
   const KeyspaceState* const keyspace = engine.find_keyspace(told_keyspace);
-  if (keyspace == nullptr) return {};
-  ToldFacts::All facts;
+  if (keyspace == nullptr) return facts;
   Reader reader(engine, *keyspace);
-  reader.map(told_map).for_each({}, [&](std::string_view field, const Value& piece) {
+  reader.map(kind).for_each({}, [&](std::string_view field, const Value& piece) {
     if (field.size() > told_digits && piece.blob() != nullptr)
       facts[std::string(field.substr(told_digits))] += piece.blob()->bytes;
     return true;
   });
   if (reader.error()) return tl::unexpected(*reader.error());
-  engine.told().restore(std::move(facts));
-  return {};
+  return facts;
+}
+
+void save_note(Engine& engine, std::string_view kind, const std::string& keyspace, std::string_view bytes) {
+  const auto told = engine.open_keyspace(told_keyspace);
+  if (!told) return;
+  if (!save_pieces(engine, **told, kind, keyspace, bytes))
+    static_cast<void>(save_pieces(engine, **told, kind, keyspace, {}));
+  engine.cut_log(**told, 0);
+}
+
+Result<void> load_told(Engine& engine) {
+  if (engine.find_keyspace(told_keyspace) == nullptr) return {};
+  return load_notes(engine, told_map).map([&](StoredNotes facts) {
+    engine.told().restore(std::move(facts));
+  });
 }
 
 void save_trail(Engine& engine) {
@@ -63,7 +77,8 @@ Result<void> save_told(Engine& engine) {
   if (!keyspace) return tl::unexpected(keyspace.error());
   Result<void> all;
   for (const std::string& key : keys)
-    if (auto saved = save_fact(engine, **keyspace, key); !saved) all = std::move(saved);
+    if (auto saved = save_pieces(engine, **keyspace, told_map, key, engine.told().find(key)); !saved)
+      all = std::move(saved);
   engine.cut_log(**keyspace, 0);  // No peer needs it.
   return all;
 }

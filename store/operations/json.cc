@@ -117,6 +117,7 @@ Json event_to_json(const Event& event, Dialect dialect, Positions positions) {
   Json json = place_to_json(event.key, event, dialect);
   if (is_sequence(event.type)) add_edits_to_json(event, positions, json);
   if (!event.patch.empty()) json["patch"] = raw_json(event.patch);
+  if (event.only_conflicts) json["only_conflicts"] = true;
   if (dialect == Dialect::http) {
     json["key"] = member_name(event.key);
     return json;

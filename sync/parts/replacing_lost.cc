@@ -53,6 +53,8 @@ Result<void> Intake::give_up_lost(OpenKeyspace& keyspace, Time now) {
   const auto loss = describe_loss(keyspace);
   if (!loss) return tl::unexpected(loss.error());
   replace_lost_leaves(keyspace, *plan);
+  if (ChangedDocuments* const changed = keyspace.changed_documents(); changed != nullptr && is_damaged)
+    changed->note_all();  // Leaves with unknown names are gone.
   // The mark goes into the same record, so no peer gets a pass without it.
   Result<void> marked = is_damaged ? mark_loss(keyspace, *loss, now) : Result<void>();
   reports_.note_news();

@@ -207,6 +207,7 @@ void SlicedMerge::sort_and_count(std::vector<PassMerge::Edit>& edits) {
   const auto by_leaf = [](const PassMerge::Edit& a, const PassMerge::Edit& b) { return a.leaf < b.leaf; };
   if (!std::is_sorted(edits.begin(), edits.end(), by_leaf)) std::sort(edits.begin(), edits.end(), by_leaf);
   for (const PassMerge::Edit& edit : edits) {
+    walk_->documents.note(edit.leaf, keyspace_.leaves().count());
     const LeafHash hash(edit.leaf);
     count(hash, keyspace_.leaf_digests().difference(hash, edit.before, edit.merged), !edit.before.empty(),
           !edit.merged.empty());
@@ -226,6 +227,7 @@ void SlicedMerge::hide_slice(std::vector<PassMerge::Edit> edits,
     for (; edit != edits.end() && edit->leaf < copy->leaf; ++edit)
       pack_leaf(packed, edit->leaf, edit->merged);
     pack_leaf(packed, copy->leaf, copy->value);
+    walk_->documents.note(copy->leaf, keyspace_.leaves().count());
   }
   for (; edit != edits.end(); ++edit) pack_leaf(packed, edit->leaf, edit->merged);
   keyspace_.await_staging().append(std::move(packed));
@@ -438,6 +440,7 @@ Result<MergeOutcome> SlicedMerge::finish(Mender& mender) {
     keyspace.feed().add_leaf(moved.leaf, moved.before);
   }
   keyspace.show_merged(walk_->ranges, walk_->count);
+  if (ChangedDocuments* const changed = keyspace.changed_documents()) changed->add(walk_->documents);
   for (std::size_t i = 0; i < kept.size(); ++i)
     keyspace.put_counted((*taken_back)[i], {kept[i], {}}, kept[i]);
   merging.write_edits();

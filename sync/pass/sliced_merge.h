@@ -88,6 +88,7 @@ class SlicedMerge {
     // What the hidden leaves change: the digest of each range, and the number of leaves.
     std::vector<Digest> ranges;
     std::int64_t count = 0;
+    ChangedDocuments documents;  // Those with hidden leaves.
     std::map<std::string, Outdated, std::less<>> outdated;
     std::size_t outdated_bytes = 0;  // The memory for `outdated`.
     std::size_t written_bytes = 0;   // The size of these leaves.

@@ -88,6 +88,7 @@ void KeyspaceState::put_leaf(std::string_view leaf, const FoundLeaf& found, std:
   leaf_digests_.follow_write(leaf, found.value, value);
   feed_.add_leaf(leaf, found.value);
   if (work_.listener != nullptr) work_.listener->note_leaf(name_, leaf, LeafListener::View::newest);
+  if (changed_documents_ != nullptr) changed_documents_->note(leaf, leaves_.count());
   work_.indexes.note_write(*this, leaf, found.value);
   leaves_.put(leaf, found, value);
   if (!in_memory()) note_unrecorded();

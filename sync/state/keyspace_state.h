@@ -5,12 +5,14 @@
 #pragma once
 
 #include <map>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
 #include <vector>
 
 #include "sync/state/change_feed.h"
+#include "sync/state/changed_documents.h"
 #include "sync/state/erasures.h"
 #include "sync/state/keyspace_records.h"
 #include "sync/state/keyspace_version.h"
@@ -65,6 +67,9 @@ class KeyspaceState : public ChangeOrder::Item {
   OpenSnapshots& snapshots() const { return work_.snapshots; }
   ChangeReader& reader() const { return work_.reader; }
   void observe(WriteObserver* observer) { observer_ = observer; }
+  // Begins an empty list of the documents that are written. changed_documents() is null before that.
+  void follow_documents() { changed_documents_ = std::make_unique<ChangedDocuments>(); }
+  ChangedDocuments* changed_documents() const { return changed_documents_.get(); }
   void set_repairs(std::uint64_t repairs) { repairs_ = repairs; }
   // Makes sessions look at this keyspace, because peers may have to hear something new or a leaf was lost.
   void note_change() { work_.changes.note(*this); }
@@ -233,6 +238,7 @@ class KeyspaceState : public ChangeOrder::Item {
   KeyspaceRecords records_;
   ChangeFeed feed_;
   WriteObserver* observer_ = nullptr;
+  std::unique_ptr<ChangedDocuments> changed_documents_;
   std::uint64_t merged_passes_ = 0;
   std::uint64_t repairs_ = 0;
 };

@@ -134,6 +134,11 @@ void KeyspaceState::undo_records() {
       listener->note_leaf(name_, leaf, LeafListener::View::newest);
     });
   }
+  if (changed_documents_ != nullptr) {
+    if (is_showing_pass()) changed_documents_->note_all();
+    leaves_.for_each_pending(
+        [&](std::string_view leaf, std::string_view) { changed_documents_->note(leaf, leaves_.count()); });
+  }
   records_.undo(log_);
   const KeyspaceRecords::Snapshot& persisted = records_.persisted();
   actors_.truncate(persisted.actor_count);  // Nothing that remains refers to later actors.

@@ -22,6 +22,7 @@ class Event:
     new_spans: bool = False
     writer: str | None = None
     time: float | None = None  # In seconds since 1970, on the writer's clock.
+    only_conflicts: bool = False  # The document reads as before, but its conflicts() differ.
 
     @property
     def key(self) -> str:
@@ -58,6 +59,7 @@ def _event_of(parsed: dict[str, Any]) -> Event:
         new_spans=parsed.get("new_spans", False),
         writer=parsed.get("writer"),
         time=parsed["time_ms"] / 1000 if "time_ms" in parsed else None,
+        only_conflicts=parsed.get("only_conflicts", False),
     )
 
 

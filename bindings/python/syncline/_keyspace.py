@@ -331,6 +331,10 @@ class Keyspace(Scope, MutableMapping[str, Any]):
         """Returns the keys that changed since the version. Raises VersionTooOldError."""
         return iter([value_of(key) for key in decode_json(_native.sl_changes_since(self._target, version))])
 
+    def keys_with_conflicts(self, prefix: str = "") -> list[str]:
+        """Returns the keys whose documents have conflicts(), even erased ones. Reads only what has changed."""
+        return [value_of(key) for key in call(self._target, "keys_with_conflicts", prefix=prefix)]
+
     # ---- waiting and watching ----
 
     def wait(self, version: str | None = None, goal: Goal = "here", timeout: float | None = None) -> None:

@@ -116,6 +116,16 @@ SYNCLINE_CALL(keyspace_json) int keyspace_json(KeyspaceHandle* handle) {
   return status(json);
 }
 
+// Takes a prefix.
+SYNCLINE_CALL(keyspace_conflicts) int keyspace_conflicts(KeyspaceHandle* handle) {
+  const auto keys = handle->keyspace().keys_with_conflicts(Input().bytes());
+  if (!keys) return status(keys);
+  Output& out = answer().begin_array();
+  for (const std::string& key : *keys) out.text(key);
+  out.end();
+  return status(keys);
+}
+
 // Answers the text that sl_digest() has in the C interface.
 SYNCLINE_CALL(keyspace_digest) void keyspace_digest(KeyspaceHandle* handle) {
   const auto [context, state] = handle->keyspace().digests();

@@ -64,6 +64,7 @@ void write_event(Output& out, const Event& event) {
     write_list_edits(out, event);
   } else if (event.type == Type::document) {
     out.json(event.patch);
+    out.flag(event.only_conflicts);
   } else {
     event.type == Type::lww_map || is_map(event.type) ? out.text(event.element) : out.none();
     write_optional(out, event.before);

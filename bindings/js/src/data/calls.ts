@@ -14,6 +14,7 @@ export interface DataCalls {
   keyspace_watch(keyspace: number): void;
   keyspace_want_details(keyspace: number, isWanted: boolean): void;
   keyspace_json(keyspace: number): number;
+  keyspace_conflicts(keyspace: number): number;
   keyspace_digest(keyspace: number): void;
   keyspace_writers(keyspace: number): number;
   keyspace_reserve_actor(keyspace: number): number;

@@ -115,8 +115,10 @@ function readEvent(items: Decoder): KeyEvent {
       return { key, type, path, edits: readEdits(items), spansChanged: items.flag() };
     case 'list':
       return { key, type, path, listEdits: items.read() as ListEdit[] };
-    case 'document':
-      return { key, type, path, patch: items.read() as PatchOperation[] };
+    case 'document': {
+      const event = { key, type, path, patch: items.read() as PatchOperation[] };
+      return items.flag() ? { ...event, onlyConflicts: true } : event;
+    }
     default: {
       const field = items.read() as string | undefined;
       return { key, type, path, field, before: items.read() as Value, after: items.read() as Value };

@@ -159,6 +159,13 @@ export class Keyspace<Schema = AnySchema> extends Transaction<Schema> {
     return from.answer(from.calls.keyspace_json(from.handle)).text();
   }
 
+  /** Returns the keys whose documents have conflicts(), even erased ones. It reads only what has changed. */
+  keysWithConflicts(prefix = ''): readonly string[] {
+    const from = this.#binding.outsideUpdate('keysWithConflicts()');
+    from.core.input().text(prefix);
+    return from.answer(from.calls.keyspace_conflicts(from.handle)).read() as string[];
+  }
+
   /** Returns a hash of all changes and all data. Replicas with equal digests have equal data. */
   digest(): string {
     const from = this.#binding.outsideUpdate('digest()');

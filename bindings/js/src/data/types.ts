@@ -160,6 +160,8 @@ export interface KeyEvent {
   readonly listEdits?: readonly ListEdit[];
   /** Of a document: turns the old JSON into the new one. */
   readonly patch?: readonly PatchOperation[];
+  /** Of a document: only its conflicts() differ. The patch is empty, or repeats the removal of an erased one. */
+  readonly onlyConflicts?: true;
 }
 
 /** The effect of one change on the watched keys. A replica that was far behind gets many changes as one. */

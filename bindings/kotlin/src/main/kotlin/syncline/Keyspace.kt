@@ -74,6 +74,11 @@ class Keyspace internal constructor(
     @JvmOverloads
     fun keysFlow(prefix: String = ""): Flow<List<String>> = values(prefix) { keys(prefix) }
 
+    /** Returns the keys whose documents have conflicts, even erased ones. Reads only what has changed. */
+    @JvmOverloads
+    suspend fun keysWithConflicts(prefix: String = ""): List<String> =
+        replica.call("keys_with_conflicts", named, "prefix" to prefix)
+
     /** Returns everything under the keys with a prefix, as of one moment. */
     @JvmOverloads
     suspend fun export(prefix: String = ""): JsonObject = direct { Native.sl_json(it, prefix.utf8()).decoded() }
