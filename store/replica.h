@@ -69,7 +69,7 @@ struct DropOptions {
 struct Purged {
   // Own changes that stay whole, with all their values, because no hub is known to have them.
   std::uint64_t changes_kept = 0;
-  // Leaves with edits inside erased documents or elements that stay, because this replica can't write there.
+  // Hidden edits, and documents with overwritten elements, that stay because this replica can't write there.
   // Purge a hub, let this replica sync, and purge it again.
   std::uint64_t hidden_kept = 0;
   std::uint64_t files_deleted = 0;  // Attached files without a reference that were older than an hour.

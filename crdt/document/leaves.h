@@ -86,6 +86,8 @@ class SYNCLINE_EXPORT Sink : public Source {
   virtual bool failed() const = 0;
   // Announces that the whole document with this path is about to be erased.
   virtual void begin_erasure(std::string_view /*path*/) {}
+  // Returns whether the document with this path reads as absent only because it has expired.
+  virtual bool hides(std::string_view /*path*/) const { return false; }
   // The rows of a seed make its id, so a seed keeps the first rules: see docs/internals/documents.md.
   bool is_seed() const { return hlc() == 0; }
   // Returns how many bytes a change may have. A document that is used alone has no limit, but only a budget.
@@ -210,6 +212,10 @@ class SinkOf final : public Sink {
   bool failed() const override { return access_.failed(); }
   void begin_erasure([[maybe_unused]] std::string_view path) override {
     if constexpr (requires { access_.begin_erasure(path); }) access_.begin_erasure(path);
+  }
+  bool hides([[maybe_unused]] std::string_view path) const override {
+    if constexpr (requires { access_.hides(path); }) return access_.hides(path);
+    return false;
   }
   std::size_t change_bytes_max() const override {
     if constexpr (requires { access_.leaf_limits(); }) return access_.leaf_limits().change_bytes_max;
