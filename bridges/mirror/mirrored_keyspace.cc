@@ -40,11 +40,18 @@ void write_place(Update& tx, const MirrorPlace& place) {
   fields.set(complete_field, place.complete_at.count());
 }
 
+bool fits(const MirroredKey& key, const LeafLimits& limits) {
+  const std::size_t leaf_bytes = leaf_key(key.key, Type::lww_register, {}).size();
+  const std::size_t payload_bytes = key.value ? 1 + key.value->size() : 0;  // With the tag of a text.
+  return leaf_bytes <= limits.key_bytes_max && payload_bytes <= limits.value_bytes_max &&
+         leaf_bytes + payload_bytes <= limits.change_bytes_max;
+}
+
 // Writes the present value of a key. Its revision may be lower than the one here, after the system lost data.
 // Then only an empty register takes it. Returns about how many bytes the change takes.
 std::size_t write_key(Update& tx, const MirroredKey& key) {
   auto value = tx.reg(key.key);
-  if (!key.value) {
+  if (!key.value || !fits(key, tx.leaves().leaf_limits())) {
     value.clear();
     return key.key.size();
   }
@@ -53,13 +60,6 @@ std::size_t write_key(Update& tx, const MirroredKey& key) {
   value.clear();
   value.set_at(static_cast<std::uint64_t>(key.revision), *key.value);
   return key.key.size() + key.value->size();
-}
-
-bool fits(const MirroredKey& key, const LeafLimits& limits) {
-  const std::size_t leaf_bytes = leaf_key(key.key, Type::lww_register, {}).size();
-  const std::size_t payload_bytes = key.value ? 1 + key.value->size() : 0;  // With the tag of a text.
-  return leaf_bytes <= limits.key_bytes_max && payload_bytes <= limits.value_bytes_max &&
-         leaf_bytes + payload_bytes <= limits.change_bytes_max;
 }
 
 // Returns whether an update failed for the sum of its writes, and not for one key or value.
@@ -216,7 +216,7 @@ Result<std::vector<const MirroredKey*>> MirroredKeyspace::sift(std::span<const M
   std::vector<const MirroredKey*> fitting;
   for (const MirroredKey& key : keys) {
     const bool is_taken = fits(key, limits);
-    if (is_taken) fitting.push_back(&key);
+    if (is_taken || fits({key.key, std::nullopt, 0}, limits)) fitting.push_back(&key);
     if (is_taken || !key.value) {
       skipped_.erase(key.key);
     } else if (std::exchange(skipped_[key.key], key.revision) != key.revision) {

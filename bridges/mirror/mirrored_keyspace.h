@@ -43,7 +43,7 @@ enum class Continuity {
 };
 
 // Each value is a register, whose timestamp is the revision. So if two mirrors fill one keyspace by mistake,
-// they agree on the values. A value that is too large for the replica is *skipped*: its key stays as it is.
+// they agree on the values. A value that is too large for the replica is *skipped*: its key reads as absent.
 class SYNCLINE_EXPORT MirroredKeyspace {
  public:
   explicit MirroredKeyspace(Keyspace keyspace) : keyspace_(std::move(keyspace)) {}
@@ -82,7 +82,7 @@ class SYNCLINE_EXPORT MirroredKeyspace {
  private:
   Result<void> write_state(const MirrorPlace* place, std::span<const MirroredKey> keys,
                            std::span<const std::string> gone);
-  // Returns the keys that the replica takes, and notes the others as skipped.
+  // Returns the keys that the replica can write or erase. Notes those whose values it can't take as skipped.
   Result<std::vector<const MirroredKey*>> sift(std::span<const MirroredKey> keys);
   // Returns the keys that have a register here, and another value in `keys`.
   Result<std::vector<std::string>> differing_in(std::span<const MirroredKey> keys) const;

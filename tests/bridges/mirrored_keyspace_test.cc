@@ -119,7 +119,7 @@ TEST_F(MirroredKeyspaceTest, AValueOrKeyThatIsTooLargeHoldsUpOnlyItself) {
   const std::string long_key(20'000, 'k'), largest(EngineOptions().value_bytes_max - 1, 'x');
   const std::vector<MirroredKey> all{{"a", largest + "x", 6}, {"b", "2", 6}, {long_key, "3", 6}};
   for (int i = 0; i < 2; ++i) must(copy.replace(place(6), all));
-  EXPECT_THAT(keys(), ElementsAre("a=1", "b=2"));
+  EXPECT_THAT(keys(), ElementsAre("b=2")) << "the older value of a is wrong now";
   EXPECT_THAT(copy.take_skipped(), ElementsAre("a", long_key));
   EXPECT_EQ(copy.equals(all), true);
 
