@@ -9,7 +9,6 @@
 #include <limits>
 #include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -50,7 +49,8 @@ class SizeLimit {
 
   // Returns whether brokers would refuse this key's message. `bytes` counts its key and its value.
   bool excludes(const std::string& key, std::size_t bytes) const {
-    return bytes >= refused_bytes_ || refused_keys_.contains(key);
+    const auto refused = refused_keys_.find(key);
+    return bytes >= refused_bytes_ || (refused != refused_keys_.end() && bytes >= refused->second);
   }
   // Returns how large a batch of several messages may be, or nothing if brokers have refused none.
   std::optional<std::size_t> batch_bytes() const { return batch_bytes_; }
@@ -59,7 +59,7 @@ class SizeLimit {
   void exclude(const RefusedMessage& message) {
     // With compression, a larger message may still fit.
     if (compresses_) {
-      refused_keys_.insert(message.key);
+      refused_keys_[message.key] = message.bytes;
     } else {
       refused_bytes_ = std::min(refused_bytes_, message.bytes);
     }
@@ -68,7 +68,7 @@ class SizeLimit {
   bool compresses_;
   std::optional<std::size_t> batch_bytes_;
   std::size_t refused_bytes_ = std::numeric_limits<std::size_t>::max();
-  std::set<std::string> refused_keys_;
+  std::map<std::string, std::size_t> refused_keys_;  // The size of each one's refused message.
 };
 
 }  // namespace syncline::kafka

@@ -441,7 +441,11 @@ Result<std::size_t> TopicTable::write_transaction(std::span<const std::string> k
     }
     const auto fits = send(key, *state);
     if (!fits) return tl::unexpected(fits.error());
-    if (!*fits) too_large.push_back(key);
+    if (*fits) continue;
+    too_large.push_back(key);
+    // Readers would take the key's older state for the present one.
+    const auto removed = send(key, {.json = std::nullopt, .digest = StateHash().digits(), .dot = {}});
+    if (!removed) return tl::unexpected(removed.error());
   }
   if (const auto committed = sent == 0 ? Result<void>() : commit(); !committed)
     return tl::unexpected(committed.error());

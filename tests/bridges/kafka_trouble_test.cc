@@ -156,6 +156,16 @@ TEST_F(KafkaTrouble, AMessageLargerThanTheQueueIsSent) {
   EXPECT_THAT(mock.table().values, ElementsAre(Key("a")));
 }
 
+TEST_F(KafkaTrouble, AKeyThatOutgrowsAMessageLosesItsOlderState) {
+  KafkaExportOptions options = export_options();
+  options.settings["message.max.bytes"] = "2000";
+  write("ab", 1);
+  export_all(options);
+  write("a", std::string(5'000, 'x'));
+  EXPECT_EQ(export_all(options).too_large, 1U);
+  EXPECT_THAT(mock.table().values, ElementsAre(Key("b")));
+}
+
 TEST_F(KafkaTrouble, AnExportThatIsFencedWhileItStartsTriesAgain) {
   mock.refuse(producer_id_request, RD_KAFKA_RESP_ERR_PRODUCER_FENCED);
   write("a", 1);
