@@ -233,6 +233,12 @@ class AccessCheck {
     if (reference.rule != Reference::Rule::visible) return;
     need(options_.write_role, "SELECT", id, name, reference.parent_columns);
     check_sees_all(id, name);
+    const Rows security = connection_.ask({row_security_sql, {std::to_string(id), options_.write_role}});
+    if (security.size() > 0 && (!security.flag(0, 0) || security.flag(0, 1)))
+      complain(
+          fmt::format(R"(a "visible" reference reaches all rows of "{}", because no row security hides any)",
+                      name),
+          "Enable row security there, with a policy for write-role, or write \"any\".");
   }
 
   void need(const std::string& role, const char* right, const Table& table, std::vector<std::string> names) {
@@ -327,9 +333,6 @@ Problems find_warnings(Connection& connection, const PostgresOptions& options) {
   const std::optional<Catalog> catalog = read_checked_catalog(connection, options, problems);
   if (!catalog) return {};
   const std::string& writer = options.write_role.empty() ? options.user : options.write_role;
-  const auto security_of = [&](TableId table) {
-    return connection.ask({row_security_sql, {std::to_string(table), writer}});
-  };
   Problems warnings;
   if (const Rows ignored = connection.ask({role_settings_sql, {writer}}); !ignored.is_null(0, 0))
     warnings.push_back(
@@ -337,7 +340,7 @@ Problems find_warnings(Connection& connection, const PostgresOptions& options) {
          "If triggers or defaults need them, set them for the bridge's user, or in before-edit."});
   for (const Table& table : catalog->tables()) {
     const PostgresTable& its = *table.options;
-    if (const Rows security = security_of(table.id);
+    if (const Rows security = connection.ask({row_security_sql, {std::to_string(table.id), writer}});
         security.flag(0, 0) && security.flag(0, 1) &&
         (its.allows_insert || its.allows_update || its.allows_delete))
       warnings.push_back({fmt::format("edits bypass the row security of the table \"{}\"", its.name),
@@ -349,11 +352,6 @@ Problems find_warnings(Connection& connection, const PostgresOptions& options) {
             {name_of(table, reference) + " lets a delete cascade into other keyspaces",
              "If that is wrong, allow no delete of the referenced table, use ON DELETE RESTRICT, or add the "
              "columns of keyspace to the foreign key."});
-      if (reference.rule != Reference::Rule::visible) continue;
-      if (const Rows security = security_of(reference.parent_id); !security.flag(0, 0) || security.flag(0, 1))
-        warnings.push_back(
-            {name_of(table, reference) + " reaches all rows, because no row security hides any",
-             "Give the referenced table a policy for write-role, or write \"any\"."});
     }
   }
   return warnings;
