@@ -71,7 +71,8 @@ class Recipes(LoginCase):
         for change in [{}, *good]:
             token = self.token(key=alg, alg=alg, **claims | change)
             eventually(lambda: write(hub, token, "org/acme") == 200)
-            self.assertEqual(write(hub, token, "org/other"), 403)
+            for other in ("other", "offline_access", "uma_authorization", "default-roles-realm"):
+                self.assertEqual(write(hub, token, "org/" + other), 403)
             answer = Page(hub, "https://app.example").log_in(token)
             self.assertEqual(answer["name"], "user:" + (claims | change)["sub"])
         for change in bad:
@@ -121,7 +122,8 @@ class Recipes(LoginCase):
 
     def test_keycloak(self) -> None:
         claims = dict(iss="https://HOST/realms/REALM", sub="49e3-6c8e", aud="account", azp="CLIENT_ID")
-        claims |= dict(typ="Bearer", realm_access={"roles": ["offline_access", "acme"]})
+        roles = ["default-roles-realm", "offline_access", "uma_authorization", "acme"]
+        claims |= dict(typ="Bearer", realm_access={"roles": roles})
         self.check("Keycloak", claims, [{"aud": None}], [{"azp": "other"}, {"header": {"typ": "logout+jwt"}}])
 
     def test_supabase(self) -> None:
