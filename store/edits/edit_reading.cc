@@ -138,7 +138,7 @@ VerdictSearch::State VerdictSearch::look(Reader& reader) {
   if (!code) return State::accepted;
   Rejection& dismissed = rejection_.emplace();
   if (code->text() != nullptr) dismissed.code = *code->text();
-  dismissed.reason = "the rejection was dismissed";
+  dismissed.reason = "the rejection was dismissed, or an operator has erased the edit";
   dismissed.dot = last_;
   return State::rejected;
 }

@@ -231,11 +231,13 @@ TEST_F(JudgedEdits, ShowMalformedRejectionsWithEmptyMembers) {
 }
 
 TEST_F(JudgedEdits, OfOneNameAreErasedOnAHubWithoutANewRecord) {
-  edit("a", R"({"n":1})");
+  const Version waiting = edit("a", R"({"n":1})");
   connect();
   EXPECT_EQ(code_of(shop().erase_by(ada)), "unsupported");
   EXPECT_GT(must(hubs().erase_by(ada)), 0U);
   EXPECT_THAT(records_in(hubs()), IsEmpty());
+  run(1s);
+  EXPECT_EQ(must(shop().judged(waiting, 0ms)).value_or(Rejection()).code, "denied");
 }
 
 TEST_F(JudgedEdits, NeedTheOptionOnTheDevice) {
