@@ -5,8 +5,24 @@
 
 #include "fmt/core.h"
 #include "sync/delivery/delivery_tracker.h"
+#include "sync/parts/known_grants.h"
 
 namespace syncline {
+namespace {
+
+// Returns whether a device has a role in a keyspace, and its hubs neither serve it nor say why. They may have
+// paused that role, and have changes that the device lacks.
+bool is_role_unanswered(Engine& engine, const Links& links, const Delivery& delivery) {
+  const std::string& name = delivery.keyspace;
+  if (engine.is_hub() || name.empty() || delivery.obstacle || (delivery.connected && delivery.loaded))
+    return false;
+  const auto is_listed = [&](const auto& link) { return link->session && link->session->peer_lists(name); };
+  const std::optional<Grant> role = engine.grants().entry(name);
+  return role && role->access != Access::none && std::ranges::none_of(links.all(), is_listed) &&
+         !engine.delivery_desk().is_empty_at_hubs(*engine.find_keyspace(name));
+}
+
+}  // namespace
 
 void UnsentWork::note_files(const WriteAccess& access, FileConnector& files,
                             const std::vector<std::string>& names) {
@@ -56,9 +72,11 @@ std::optional<Error> UnsentWork::why_not(const WriteAccess& access, const Links&
     set_aside_ = aside.count(engine).value_or(0);
     const std::vector<std::string> names = keyspaces_.empty() ? engine.keyspace_names() : keyspaces_;
     note_files(access, files, names);
-    for (const std::string& name : names)
-      if (has_delivery(name) && delivery_in(name).waiting > 0)
+    for (const std::string& name : names) {
+      const Delivery delivery = has_delivery(name) ? delivery_in(name) : Delivery();
+      if (delivery.waiting > 0 || is_role_unanswered(engine, links, delivery))
         goals_->emplace(name, engine.version(*engine.find_keyspace(name)));
+    }
   }
   if (aside.count(engine).value_or(0) > set_aside_)
     return Error{Errc::denied, "changes were set aside before a hub had them: restore or dismiss them"};
@@ -69,6 +87,14 @@ std::optional<Error> UnsentWork::why_not(const WriteAccess& access, const Links&
     const auto has_all = [&](const auto& link) {
       return link->session && link->session->peer_has(name, goal->second);
     };
+    if (is_role_unanswered(engine, links, delivery)) {
+      if (!why)
+        why = Error{Errc::timeout, fmt::format("no hub serves \"{}\", although this user has a role there: "
+                                               "connect a hub, or let an operator confirm the roles",
+                                               name)};
+      goal = std::next(goal);
+      continue;
+    }
     if (delivery.waiting == 0 || std::ranges::any_of(links.all(), has_all)) {
       goal = goals_->erase(goal);
       continue;

@@ -304,6 +304,14 @@ class PausedRoles(Case):
         eventually(lambda: self.hub.ask("GET", "/v1/data", keyspace=PLANS, key="task").status == 200)
         eventually(lambda: device.ask("GET", "/v1/data", keyspace=PLANS, key="secret").status == 200)
 
+    def test_a_device_without_unsent_work_is_not_equal_until_the_confirmation(self) -> None:
+        device = self.hub.device("carl", PLANS)
+        self.hub.restore()
+        device.cli("status", "--wait-equal", "50s", "--no-strict")
+        self.assertIn("confirm the roles", device.cli("status", "--wait-equal", "3s", status=1))
+        self.hub.cli("restored", "--confirm-roles")
+        device.cli("status", "--wait-equal", "50s")
+
     def test_a_hub_that_loads_the_restored_grants_pauses_them_too(self) -> None:
         self.hub.restore()
         other = Hub(self, "other", "--join", self.hub.address)
