@@ -49,6 +49,11 @@ Result<void> PeerAdmission::use_roles(std::shared_ptr<const RulesFile> rules, bo
   return {};
 }
 
+void PeerAdmission::set_visit_of_hubs(std::function<void()> visit) {
+  const std::lock_guard lock(starting_grants_);
+  if (grant_options_) grant_options_->visit_hubs = std::move(visit);
+}
+
 void PeerAdmission::stop_grants() {
   are_grants_stopped_ = true;
   if (const auto running = credentials_->grants()) running->stop();

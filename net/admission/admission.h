@@ -47,6 +47,8 @@ class PeerAdmission {
   // Lets a hub's grants follow these rules, which may be null; see GrantService::use(). Starts the grants if
   // the rules have roles, or if Security::grants is set.
   Result<void> use_roles(std::shared_ptr<const RulesFile> rules, bool roles_only = false);
+  // Sets GrantService::Options::visit_hubs. Call it before use_roles().
+  void set_visit_of_hubs(std::function<void()> visit);
   void stop_grants();
 
  private:

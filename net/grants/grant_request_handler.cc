@@ -299,6 +299,8 @@ Result<GrantAnswer> GrantRequestHandler::roles(const std::string& user) const {
 Result<GrantAnswer> GrantRequestHandler::preview(const std::string& user) const {
   auto names = created_by(user, {""});
   if (!names) return tl::unexpected(names.error());
+  for (std::string& name : office_.replica.offered())
+    if (creator_of(rules_, name) == user) names->insert(std::move(name));
   GrantAnswer found;
   Result<void> read = grants_.read([&](Reader& reader) {
     for (const auto& [name, entry] : GrantReader<Reader>(reader, rules_).entries(by_user, user))

@@ -147,6 +147,10 @@ class RunningGrants final : public GrantService, public std::enable_shared_from_
                                         : options_.is_stopped(name_of_user(user), keyspace);
     };
     const GrantChange::Asker asker{user_named(name), is_operator, is_stopped, std::string(name)};
+    // The user may have keyspaces in other groups of hubs.
+    const bool lists_keyspaces =
+        request.kind == GrantRequest::Kind::delete_user || request.kind == GrantRequest::Kind::preview_user;
+    if (lists_keyspaces && is_operator && options_.visit_hubs) options_.visit_hubs();
     auto result = GrantRequestHandler(office(), asker, access, timeout).answer(request);
     if (request.only_reads()) return result;
     ++(result ? changes_ : refusals_);

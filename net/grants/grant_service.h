@@ -67,6 +67,7 @@ class SYNCLINE_EXPORT GrantService : public GrantAuthority {
     std::function<bool(std::string_view name, std::string_view keyspace)> is_stopped{};
     // Must not call the replica.
     std::function<PolicyReach(std::string_view user, std::string_view keyspace)> reach{};
+    std::function<void()> visit_hubs{};  // See Entrance::visit_hubs.
   };
 
   // The hub runs until stop(). For the last arguments, see use().

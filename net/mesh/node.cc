@@ -151,6 +151,7 @@ struct Node::Impl final : Dependent, FindingSource {
   }
 
   Result<void> start_grants() const {
+    entrance.admission->set_visit_of_hubs(entrance.visit_hubs);
     const Credentials::Files files = entrance.admission->credentials()->files();
     if (files || security.rules.empty())
       return entrance.admission->use_roles(files ? files->rules() : nullptr);

@@ -3,6 +3,7 @@
 import concurrent.futures
 import itertools
 import json
+import os
 import random
 import re
 import unittest
@@ -11,8 +12,8 @@ from pathlib import Path
 from attached import PHOTO, get, keep, post
 from dev_test import token_of
 from grants_test import PLANS, RULES, Hub, answer_of, mine
-from harness import IS_SMALL, Case, eventually, syncline
-from login_test import LoginCase
+from harness import IS_SMALL, Case, Daemon, eventually, syncline
+from login_test import JWT, LoginCase
 
 NOTES = "project/bob/notes"
 
@@ -172,6 +173,31 @@ class Bystander(Case):
         self.assertEqual(
             {hub.call("eve", "POST", "grants/accept", code=each).status for each in codes}, {403}
         )
+
+
+class Groups(LoginCase):
+    def test_deleting_a_user_spares_what_the_policy_shares_in_another_group(self) -> None:
+        team = "project/ada/team"
+        Path("app.json").write_text(json.dumps(RULES))
+        Path("policy.txt").write_text(f"user:* {team} write")
+        Path("secret").write_text(os.urandom(32).hex())
+        options = "--behind-proxy", *JWT, "--secret", "secret", "--rules", "app.json"
+        a = Daemon(self, "a", *options, "--keyspaces", "other/")
+        b = Daemon(self, "b", *options, "--keyspaces", "project/", "--join", a.address)
+        b.cli("bootstrap")  # It is the first hub of its group.
+        a.cli("voters", "agreed/grants", "--found")
+
+        def ask(user: str, method: str, keyspace: str) -> int:
+            body = {"value": user} if method == "PUT" else None
+            answer = b.ask(method, "/v1/data", body, token=self.token(user), keyspace=keyspace, key="k")
+            return int(answer.status)
+
+        eventually(lambda: ask("ada", "PUT", PLANS) == 200)
+        self.assertEqual(ask("bob", "PUT", team), 200)
+        done = answer_of(a, "delete-user", "ada", "--really", "ada")
+        self.assertEqual((done["deleted"], done["left"]), ([PLANS], [team]))
+        eventually(lambda: PLANS not in b.cli("keyspaces"))
+        self.assertEqual(ask("bob", "GET", team), 200)
 
 
 class Tenants(LoginCase):
