@@ -135,11 +135,13 @@ CopyProof::State CopyProof::judge(const WriteAccess& access, const std::shared_p
 // ---- the questions ----
 
 // Returns nothing once the hub's version counts.
-std::optional<CopyProof::State> CopyProof::ask_version(AskedPeer& hub, const std::string& keyspace) const {
+std::optional<CopyProof::State> CopyProof::ask_version(AskedPeer& hub, const std::string& keyspace) {
   // A hub without Hello::guards_drops may have dropped its copy since its last report, relying on this one.
   if (asks_ == Asks::nothing || (asks_ == Asks::checks && hub.session().peer_guards_drops()))
     return std::nullopt;
-  if (hub.ask_version(keyspace) || !hub.version(keyspace)) return State::unanswered;
+  const bool has_asked = hub.ask_version(keyspace);
+  if (has_asked) ++questions_;
+  if (has_asked || !hub.version(keyspace)) return State::unanswered;
   // A hub without `tells_health` never hears that this hub leaves, so its drop may count an earlier answer.
   const bool may_rely_on_us =
       withdrawn_.contains(keyspace) && !SessionInternals::peer_heeds_leaving(hub.session());

@@ -74,6 +74,8 @@ class CopyProof {
   // Asks the hub of this link unless that was done, and returns how it stands. Wake the links afterwards.
   State judge(const WriteAccess& access, const std::shared_ptr<LinkState>& link, const std::string& keyspace,
               const Version& version);
+  // Returns how many versions judge() has asked for.
+  std::uint64_t questions() const { return questions_; }
   // Lets an ephemeral copy go without the rereads that haven't ended, because its process ends anyway.
   void handle_time_up() { patient_until_ = std::chrono::milliseconds::min(); }
   // Call it when a hub's copy goes because of this heir. Warns once if the heir has only given its word.
@@ -90,7 +92,7 @@ class CopyProof {
   // How long an ephemeral copy waits for a reread. It leaves half of a usual stop for the rest.
   static constexpr std::chrono::seconds ephemeral_patience{5};
 
-  std::optional<State> ask_version(AskedPeer& hub, const std::string& keyspace) const;
+  std::optional<State> ask_version(AskedPeer& hub, const std::string& keyspace);
   Reread ask_reread(const WriteAccess& access, AskedPeer& hub, const std::string& keyspace) const;
   bool lacks_files(const WriteAccess& access, const Session& hub, const std::string& keyspace);
 
@@ -102,6 +104,7 @@ class CopyProof {
   std::chrono::milliseconds patient_until_;
   FileHeirs file_heirs_;
   QuestionTable<> hubs_;
+  std::uint64_t questions_ = 0;
   std::set<std::string> withdrawn_;
   std::set<std::string> warned_of_;  // Stores.
 };

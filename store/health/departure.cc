@@ -46,6 +46,8 @@ LastCopy::Cause cause_while_offline(const Departure::Parts& parts, const std::st
 
 }  // namespace
 
+Departure::Departure(Terms terms) : terms_(std::move(terms)) { std::ranges::sort(terms_.keyspaces); }
+
 // ---- the goals ----
 
 bool Departure::hands_over(const Parts& parts) const {
@@ -57,7 +59,7 @@ bool Departure::counts(const Parts& parts, const std::string& keyspace) const {
   const bool has_own_writes = engine.pending(*engine.find_keyspace(keyspace)) > 0;
   if (keyspace == members_keyspace) return terms_.kind != Kind::stop && (engine.is_hub() || has_own_writes);
   if (!has_delivery(keyspace)) return false;
-  if (!terms_.keyspaces.empty() && std::ranges::count(terms_.keyspaces, keyspace) == 0) return false;
+  if (!terms_.keyspaces.empty() && !std::ranges::binary_search(terms_.keyspaces, keyspace)) return false;
   if (terms_.ends_copy) return true;
   return terms_.kind != Kind::stop || (has_own_writes && !is_agreed(keyspace));
 }
@@ -67,6 +69,7 @@ void Departure::plan(const Parts& parts) {
   if (!proof_ && terms_.kind != Kind::stop)
     proof_.emplace(parts.access, parts.facts.links, parts.files, parts.log,
                    terms_.can_wait ? CopyProof::Asks::versions : CopyProof::Asks::nothing);
+  awaited_.clear();
   goals_.clear();
   hubs_ = {};
   for (const std::string& name : engine.keyspace_names()) {
@@ -134,6 +137,7 @@ bool Departure::rests_on_last_words(const Parts& parts, const std::string& keysp
 
 void Departure::judge(const Parts& parts, const std::string& keyspace, Goal& goal) {
   Engine& engine = parts.access.engine();
+  ++judgements_;
   const KeyspaceState* const state = engine.find_keyspace(keyspace);
   const bool needs_all = terms_.ends_copy && has_hubs();
   const auto has_no_work = [&] { return !needs_all && (is_agreed(keyspace) || engine.pending(*state) == 0); };
@@ -141,7 +145,6 @@ void Departure::judge(const Parts& parts, const std::string& keyspace, Goal& goa
                        rests_on_last_words(parts, keyspace, goal.version);
   goal = {.version = std::move(goal.version),
           .best = is_done ? Heir::heir : Heir::absent,
-          .is_awaited = false,
           .was_last = goal.was_last};
   if (is_done) return;
   bool has_straggler = false;
@@ -183,18 +186,41 @@ void Departure::judge(const Parts& parts, const std::string& keyspace, Goal& goa
                                             : goal.may_arrive || terms_.awaits_successor || may_be_alone;
 }
 
-bool Departure::review(const Parts& parts, bool only_awaited) {
+// Returns whether the situation has changed.
+bool Departure::follow_hubs(const Parts& parts) {
   hubs_.follow(parts.facts.links, [this](const LinkState& link) {
     return !link.error && link.session->is_to_hub() && (!terms_.node || link.own_node == *terms_.node);
   });
   for (Hub& hub : hubs_.all()) hub.listen(parts.access.now().monotonic);
   has_hubs_ = !std::ranges::all_of(hubs_.all(), says_it_leaves);
-  bool waits = false;
-  for (auto& [name, goal] : goals_) {
-    if (goal.is_awaited || !only_awaited) judge(parts, name, goal);
-    waits = waits || goal.is_awaited;
+  Situation now{expects_link(parts.facts), {}};
+  for (const Hub& hub : hubs_.all()) now.second.emplace_back(hub.tag(), says_it_leaves(hub), hub.is_silent);
+  const bool has_changed = now != situation_;
+  situation_ = std::move(now);
+  return has_changed;
+}
+
+// A new question counts as progress, so that questions leave together, and not one for each round trip.
+bool Departure::review_awaited(const Parts& parts, bool is_thorough) {
+  constexpr int idle_max = 4;
+  const auto questions = [this] { return proof_ ? proof_->questions() : 0; };
+  int idle = 0;
+  for (std::size_t left = awaited_.size(); left > 0 && (is_thorough || idle < idle_max); --left) {
+    const Goals::iterator goal = awaited_.front();
+    awaited_.pop_front();
+    const std::uint64_t asked = questions();
+    judge(parts, goal->first, goal->second);
+    if (!goal->second.is_awaited) continue;
+    awaited_.push_back(goal);
+    if (questions() == asked) ++idle;
   }
-  return waits;
+  return !awaited_.empty();
+}
+
+bool Departure::review_all(const Parts& parts) {
+  awaited_.clear();
+  for (auto goal = goals_.begin(); goal != goals_.end(); ++goal) awaited_.push_back(goal);
+  return review_awaited(parts, true);
 }
 
 bool Departure::look(const Parts& parts) {
@@ -203,7 +229,7 @@ bool Departure::look(const Parts& parts) {
   state_ = State::waiting;
   if (hands_over(parts) && terms_.can_wait) tell_peers(parts.facts.links, true);
   // An heir may have gone while other keyspaces were awaited.
-  return review(parts, true) || review(parts, false);
+  return review_awaited(parts, follow_hubs(parts)) || review_all(parts);
 }
 
 // ---- the result ----
@@ -217,7 +243,8 @@ void Departure::add_last_copy(LastCopy copy, Errc code) {
 
 Result<void> Departure::decide(const Parts& parts) {
   if (proof_) proof_->handle_time_up();
-  review(parts, false);
+  follow_hubs(parts);
+  review_all(parts);
   state_ = State::decided;
   last_copies_.clear();
   verdict_ = {};

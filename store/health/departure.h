@@ -13,9 +13,11 @@
 
 #include <chrono>
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <optional>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -58,10 +60,15 @@ class SYNCLINE_EXPORT Departure {
   // A hub that has sent nothing for so long during a departure may be frozen or gone.
   static constexpr std::chrono::milliseconds silence_max{2'000};
 
-  explicit Departure(Terms terms) : terms_(std::move(terms)) {}
+  explicit Departure(Terms terms);
+  Departure(const Departure&) = delete;
+  Departure& operator=(const Departure&) = delete;
 
   const Terms& terms() const { return terms_; }
   // Returns whether waiting longer may help. The first look notes the goals. Wake the links afterwards.
+  //
+  // Each answer of a hub may lead here. So unless the hubs have changed, a look ends at the first few
+  // keyspaces that have made no progress, and the next look goes on behind them.
   bool look(const Parts& parts);
   // Looks at each keyspace once more, and makes last_copies(). Fails if the work that was set aside can't be
   // read.
@@ -73,6 +80,8 @@ class SYNCLINE_EXPORT Departure {
 
   // Returns whether a hub that stays was linked at the last look.
   bool has_hubs() const { return has_hubs_; }
+  // Returns how often a keyspace was judged, which is a measure of the work.
+  std::uint64_t judgements() const { return judgements_; }
   // Returns what decide() has found.
   const std::vector<LastCopy>& last_copies() const { return last_copies_; }
   // Succeeds if there are no last_copies(). Fails with `timeout` if a known hub may still take them, with
@@ -88,7 +97,7 @@ class SYNCLINE_EXPORT Departure {
     NodeName hub{};
     std::optional<Obstacle> refusal{};
     bool may_arrive = false;
-    bool is_awaited = true;
+    bool is_awaited = false;
     bool was_last = false;  // At some look, no known hub could take it.
   };
   struct Hub : AskedPeer {
@@ -98,6 +107,9 @@ class SYNCLINE_EXPORT Departure {
 
     void listen(std::chrono::milliseconds now);
   };
+  using Goals = std::map<std::string, Goal>;
+  // What all goals depend on: whether a link is expected, and for each hub whether it leaves or is silent.
+  using Situation = std::pair<bool, std::vector<std::tuple<Audiences::Tag, bool, bool>>>;
   // A peer tells what it got from third replicas only when it is asked, or at a tick.
   static constexpr int probes_max = 4;
 
@@ -107,14 +119,19 @@ class SYNCLINE_EXPORT Departure {
   void tell_peers(Links& links, bool is_leaving) const;
   bool expects_link(const SyncPoint::Facts& facts) const;
   bool rests_on_last_words(const Parts& parts, const std::string& keyspace, const Version& version) const;
-  bool review(const Parts& parts, bool only_awaited);
+  bool follow_hubs(const Parts& parts);
+  bool review_awaited(const Parts& parts, bool is_thorough);
+  bool review_all(const Parts& parts);
   void judge(const Parts& parts, const std::string& keyspace, Goal& goal);
   void add_last_copy(LastCopy copy, Errc code);
 
   Terms terms_;
   State state_ = State::planned;
   std::optional<CopyProof> proof_;  // From the first look on, unless the replica keeps its copy.
-  std::map<std::string, Goal> goals_;
+  Goals goals_;
+  std::deque<Goals::iterator> awaited_;  // In the order of their next turns.
+  Situation situation_;                  // At the last look.
+  std::uint64_t judgements_ = 0;
   QuestionTable<Hub> hubs_;  // Those that were linked at the last review.
   bool has_hubs_ = false;
   std::vector<LastCopy> last_copies_;

@@ -69,6 +69,7 @@ syncline_test(link_test
     agreed_test.cc
     child.h
     copies.h
+    departure_test.cc
     drop_test.cc
     file_fixture.h
     golden_link_test.cc
