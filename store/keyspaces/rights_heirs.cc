@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "store/reading/members.h"
+#include "sync/link/request_queue.h"
 #include "sync/parts/known_rules.h"
 #include "sync/rules/write_check.h"
 #include "sync/session/health_exchange.h"
@@ -45,6 +46,7 @@ bool RightsHeirs::answer(const WriteAccess& access, const Asked& asked) {
   };
   bool has_given = false;
   for (const RightsPlace& rights : own->second) has_given = change(access, rights, give_all) || has_given;
+  offered_.erase(asked.keyspace);
   bequeathed_.erase(own);
   return has_given;
 }
@@ -77,6 +79,10 @@ bool RightsHeirs::change(const WriteAccess& access, const RightsPlace& rights,
 void RightsHeirs::bequeath(const std::vector<RightsPlace>& own) {
   bequeathed_.clear();
   for (const RightsPlace& rights : own) bequeathed_[rights.keyspace].push_back(rights);
+  to_offer_.clear();
+  for (const auto& [name, rights] : bequeathed_) to_offer_.push_back(name);
+  offered_.clear();
+  retries_ = 0;
 }
 
 std::vector<std::string> RightsHeirs::unaccepted() const {
@@ -86,25 +92,33 @@ std::vector<std::string> RightsHeirs::unaccepted() const {
   return names;
 }
 
-bool RightsHeirs::offer(std::size_t attempt) {
+bool RightsHeirs::offer() {
+  constexpr std::size_t offered_max = RequestQueue::size_max / 2;
   std::vector<std::shared_ptr<LinkState>> hubs = links_.all();
   std::erase_if(hubs, [](const auto& link) {
     if (!link->session || link->error || !link->session->is_to_hub()) return true;
     return link->session->health() != nullptr && link->session->health()->is_peer_leaving();
   });
   std::ranges::stable_sort(hubs, {}, [](const auto& link) { return loses_id_with_process(*link->session); });
-  bool has_offered = false;
-  for (const auto& [name, own] : bequeathed_) {
+  for (; !to_offer_.empty() && offered_.size() < offered_max; to_offer_.pop_front()) {
+    const std::string& name = to_offer_.front();
+    const auto own = bequeathed_.find(name);
     std::vector<std::shared_ptr<LinkState>> heirs;
     for (const auto& link : hubs)
       if (link->session->peer_lists(name)) heirs.push_back(link);
-    if (heirs.empty()) continue;
-    const std::shared_ptr<LinkState>& heir = heirs[attempt % heirs.size()];
-    heir->session->ask(name, counter_leaf_of(own.front()), offer_of_rights);
+    if (own == bequeathed_.end() || heirs.empty()) continue;
+    const std::shared_ptr<LinkState>& heir = heirs[retries_ % heirs.size()];
+    heir->session->ask(name, counter_leaf_of(own->second.front()), offer_of_rights);
     links_.wake_later(heir);
-    has_offered = true;
+    offered_.insert(name);
   }
-  return has_offered;
+  return !offered_.empty();
+}
+
+void RightsHeirs::retry() {
+  to_offer_.insert(to_offer_.end(), offered_.begin(), offered_.end());
+  offered_.clear();
+  ++retries_;
 }
 
 // ---- a new id ----

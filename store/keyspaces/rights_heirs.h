@@ -8,7 +8,9 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -36,8 +38,12 @@ class RightsHeirs {
   void bequeath(const std::vector<RightsPlace>& own);
   // Returns the keyspaces for which no hub has accepted yet.
   std::vector<std::string> unaccepted() const;
-  // Offers these to a hub that stays. Each attempt takes the next one. Returns false if there is no such hub.
-  bool offer(std::size_t attempt);
+  std::size_t unaccepted_count() const { return bequeathed_.size(); }
+  // Offers more of these to a hub that stays, as many as the link's queues hold. Returns whether an offer
+  // awaits its answer.
+  bool offer();
+  // Gives up waiting for the answers. offer() then repeats those offers, and turns to the next hub.
+  void retry();
 
   // ---- a new id ----
   // Sets the rights of former ids under which this store is proven to be the only writer.
@@ -60,6 +66,9 @@ class RightsHeirs {
   SlotTable& keyspaces_;
   Links& links_;
   std::map<std::string, std::vector<RightsPlace>> bequeathed_;  // By keyspace. None is empty.
+  std::deque<std::string> to_offer_;                            // Keyspaces, in the order of their turns.
+  std::set<std::string> offered_;                               // Those whose answer is awaited.
+  std::size_t retries_ = 0;
   std::vector<RightsPlace> inherited_;
   Doubted doubted_;
 };

@@ -26,4 +26,11 @@ bool RequestQueue::admit(Millis now) {
   return true;
 }
 
+bool RequestQueue::admit(std::uint32_t number, Millis now) {
+  if (was_asked_.size() <= number) was_asked_.resize(std::size_t{number} + 1);
+  const bool is_first = !was_asked_[number];
+  was_asked_[number] = true;
+  return admit(now) || is_first;
+}
+
 }  // namespace syncline

@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <deque>
 #include <utility>
+#include <vector>
 
 #include "wire/message.h"
 
@@ -43,9 +44,13 @@ class RequestQueue {
   // ---- the peer's requests ----
   // Counts a request of the peer. Returns false if too many came.
   bool admit(Millis now);
+  // Like admit(), but always admits the first request about a keyspace. A peer that leaves sends one for
+  // each.
+  bool admit(std::uint32_t number, Millis now);
 
  private:
   std::deque<Waiting> waiting_;
+  std::vector<bool> was_asked_;       // By the number of the shared keyspace.
   std::size_t allowance_ = size_max;  // How many the peer may still send at once.
   Millis counted_;                    // When `allowance_` was last updated.
 };

@@ -54,8 +54,8 @@ Result<void> Session::Impl::on(KeyspaceSession& each, const Ask& ask, Time now) 
   const bool may_ask = each.keyspace().terms.peer >= Access::write && is_own &&
                        (!write_check || write_check->may_write_at(ask.leaf));
   const Asked asked{keyspace.name(), ask.asker, ask.leaf, ask.bytes, link.peer.node()};
-  const bool taken = may_ask && link.requests.admit(now.monotonic) && !link.admission.is_read_only() &&
-                     link.reports.events().add(asked);
+  const bool taken = may_ask && link.requests.admit(each.number(), now.monotonic) &&
+                     !link.admission.is_read_only() && link.reports.events().add(asked);
   if (!taken) ++link.metrics.asks_dropped;
   if (taken && !parts.fronts.empty()) {
     parts.relayed.add(link.options.front, asked);

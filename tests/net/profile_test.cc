@@ -46,6 +46,19 @@ TEST(Profile, AReadyInstanceHasAKeyspaceThatItOpensLater) {
   EXPECT_EQ(second.replica.keyspace("tenant/42").counter("visits").total(), 3);
 }
 
+TEST(Profile, AnInstanceThatStopsHandsOnItsRightsInEachKeyspace) {
+  constexpr int tenants = 150;  // More than the requests that a link admits at once.
+  ServiceInstance heir = start_instance(joining({})).value();
+  ASSERT_TRUE(heir.node.bootstrap().value());
+  ServiceInstance seller = start_instance(joining({heir.node.address()})).value();
+  ASSERT_EQ(text_of(seller.node.wait_until_ready(patience)), "ok");
+  const auto stock = [](Update& tx) { tx.at<BoundedCounter>("stock").add(5); };
+  for (int i = 0; i < tenants; ++i) ASSERT_TRUE(seller.replica.keyspace(std::to_string(i)).update(stock));
+  ASSERT_EQ(text_of(seller.node.stop_within(patience)), "ok");
+  for (int i = 0; i < tenants; ++i)
+    ASSERT_EQ(heir.replica.keyspace(std::to_string(i)).at<BoundedCounter>("stock").available(), 5) << i;
+}
+
 TEST(Profile, ATimeoutNamesTheSilentHubAndTheCause) {
   const DeadPort dead;
   ServiceInstance instance = start_instance(joining({dead.address()})).value();

@@ -59,18 +59,23 @@ bool HealthAdmin::hand_on_rights(std::chrono::milliseconds timeout) const {
   const auto own = find_own_rights(state_, end);
   if (!own || own->empty()) return false;
   RightsHeirs& heirs = state_->heirs;
-  const auto why_not = [&heirs](const WriteAccess&) {
-    return heirs.unaccepted().empty() ? std::nullopt : std::optional(Error{Errc::timeout, {}});
+  if (const auto lock = state_->gate.lock(); lock.is_open()) heirs.bequeath(*own);
+  bool is_over = false;
+  std::size_t unaccepted = 0;
+  // Each acceptance ends the wait, so that the patience begins again.
+  const auto why_not = [&](const WriteAccess&) {
+    is_over = !heirs.offer();
+    const std::size_t before = std::exchange(unaccepted, heirs.unaccepted_count());
+    return is_over || unaccepted < before ? std::nullopt : std::optional(Error{Errc::timeout, {}});
   };
-  for (std::size_t attempt = 0; attempt < offers_max; ++attempt) {
-    CallTurn turn(state_);
-    if (attempt == 0 && turn.is_open()) heirs.bequeath(*own);
-    if (!turn.finish(turn.is_open() && heirs.offer(attempt))) break;
+  for (std::size_t attempt = 0; attempt < offers_max && !is_over;) {
     const auto left = std::chrono::ceil<std::chrono::milliseconds>(end - std::chrono::steady_clock::now());
     const auto patience = attempt + 1 < offers_max ? heir_patience : 4 * heir_patience;
-    if (left.count() <= 0 ||
-        state_->notifier.wait({nullptr, AwaitedState::Trigger::peers, why_not}, std::min(left, patience)))
-      break;
+    if (left.count() <= 0) break;
+    if (state_->notifier.wait({nullptr, AwaitedState::Trigger::peers, why_not}, std::min(left, patience)))
+      continue;
+    if (const auto lock = state_->gate.lock(); lock.is_open()) heirs.retry();
+    ++attempt;
   }
   CallTurn turn(state_);
   if (!turn.is_open()) return turn.finish(false);
