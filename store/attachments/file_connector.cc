@@ -11,6 +11,7 @@
 #include "store/quorum/member_watch.h"
 #include "sync/attachments/references.h"
 #include "sync/delivery/delivery_tracker.h"
+#include "sync/engine/engine_internals.h"
 #include "sync/parts/known_grants.h"
 
 namespace syncline {
@@ -119,6 +120,8 @@ void FileConnector::tend(const WriteAccess& access) {
   if (access.engine().is_hub()) files.set_role(FileExchange::Role::hub, open_->now_);
   for (const std::string& keyspace : files.take_new_keyspaces()) {
     notifier_.companions().also_tell(access, &open_->search_);
+    EngineInternals::note_use(access.engine(), keyspace);
+    links_.wake_later();
     open_->search_.restart(keyspace);
     if (driver_) driver_->handle_followed(access, keyspace);
   }

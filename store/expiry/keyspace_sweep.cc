@@ -273,6 +273,9 @@ Result<void> KeyspaceSweep::erase(const SweepRound& round, Ruled& ruled,
 }
 
 Result<void> KeyspaceSweep::mark(const SweepRound& round, const ClockMarks& marks, const Time& now) {
+  // A mark would turn a keyspace that was only read into data. But a name from the rules is no unknown one.
+  const auto is_named = [this](const Ruled& each) { return each.rule->keyspaces.text() == report_.keyspace; };
+  if (std::ranges::none_of(ruled_, is_named) && keyspace_.version().empty()) return {};
   if (round.is_ephemeral && role_ != Role::bystander && !marks.has(ClockMarks::ephemeral) &&
       round.replica.check_ready()) {
     const auto write = [&](Update& tx) {

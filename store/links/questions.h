@@ -49,6 +49,7 @@ class AskedPeer {
   bool ask_version(const std::string& keyspace) {
     std::optional<std::uint64_t>& number = versions_[keyspace];
     if (number) return false;
+    need(keyspace);
     number = session().ask_version(keyspace);
     if (number) wake();
     return number.has_value();
@@ -81,6 +82,7 @@ class AskedPeer {
   // Asks unless a question is open. An unanswered one ends if the link stops sharing the keyspace.
   void ask_count(const std::string& keyspace, const AskCount& question) {
     if (has_open_count()) return;
+    need(keyspace);
     count_ = session().ask_count(keyspace, question);
     if (count_) wake();
   }
@@ -118,6 +120,10 @@ class AskedPeer {
   }
 
  private:
+  // Only a listed keyspace can be asked about.
+  void need(const std::string& keyspace) const {
+    if (SessionInternals::note_use(session(), keyspace)) links_->wake_later();
+  }
   void wake() const { wakes_ == Wakes::all ? links_->wake_later() : links_->wake_later(link()); }
 
   Links* links_;

@@ -42,6 +42,7 @@ bool has_beacons(std::string_view keyspace) {
 
 void Beacons::set_own(const KeyspaceState& keyspace, std::string value, Millis now) {
   if (!sender_) sender_ = ids_.draw();
+  keyspaces_.find(keyspace.name())->note_use();
   table_.offer(keyspace.name(), {{}, *sender_}, {},
                {++number_, newest_dots(keyspaces_.of(keyspace)), std::move(value), now},
                dots_on_disk(keyspace));

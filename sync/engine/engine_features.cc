@@ -15,6 +15,10 @@ std::vector<RemovedKeys>& EngineInternals::removed_keys(Engine& engine) {
   return EngineParts::of(engine).intake.removed_keys();
 }
 
+void EngineInternals::note_use(Engine& engine, std::string_view keyspace) {
+  if (OpenKeyspace* const found = EngineParts::of(engine).keyspaces.find(keyspace)) found->note_use();
+}
+
 Result<bool> EngineInternals::take_remains(Engine& engine, KeyspaceState& keyspace, LeafValues remains) {
   LostCopies copy(keyspace.leaves().lost().list(), keyspace.version());
   copy.version = keyspace.version();

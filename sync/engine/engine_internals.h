@@ -16,6 +16,8 @@ class SYNCLINE_EXPORT EngineInternals {
   static SpareIds& spare_ids(Engine& engine);
   // See Intake::removed_keys().
   static std::vector<RemovedKeys>& removed_keys(Engine& engine);
+  // Makes the links list a keyspace, if it is open, although it has no changes. Wake them afterwards.
+  static void note_use(Engine& engine, std::string_view keyspace);
   // Repairs all lost leaves of a keyspace with what its store still has of them, if that fits the digest.
   // Returns whether it did. Fails like a scan.
   static Result<bool> take_remains(Engine& engine, KeyspaceState& keyspace, LeafValues remains);

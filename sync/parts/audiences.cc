@@ -50,6 +50,14 @@ Audiences::Tags Audiences::broad() const {
 void Audiences::spread() {
   const std::uint64_t changes = std::exchange(changes_seen_, changes_.end());
   const std::uint64_t beacons = std::exchange(beacons_seen_, beacons_.revision());
+  if (!unlisted_.empty()) {
+    changes_.for_each_since(changes, [this](ChangeOrder::Item& item) {
+      const std::string& name = static_cast<KeyspaceState&>(item).name();
+      if (unlisted_.erase(name) == 0) return;
+      note_opened(name);
+      for (Listener* const each : broad_) each->opened_.insert(name);
+    });
+  }
   if (seats_.empty()) return;
   const auto tell = [this](const std::string& keyspace, Listener::Numbers Listener::*numbers) {
     for (auto [at, end] = seats_.equal_range(keyspace); at != end; ++at)
@@ -82,6 +90,7 @@ void Audiences::Listener::narrow() {
   all_.broad_.erase(this);
   all_.narrow_.insert(this);
   is_narrow_ = true;
+  opened_.clear();
 }
 
 void Audiences::Listener::join(const std::string& keyspace) {

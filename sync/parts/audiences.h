@@ -36,7 +36,7 @@ class SYNCLINE_EXPORT Audiences {
   void call_all();
   // Returns whether a narrow session has got work since take_called().
   bool has_called() {
-    if (!seats_.empty()) spread();
+    if (!seats_.empty() || !unlisted_.empty()) spread();
     return !called_.empty();
   }
   // Returns these sessions, and with `is_for_broad` all broad ones, in ascending order.
@@ -57,7 +57,8 @@ class SYNCLINE_EXPORT Audiences {
   using Seats = std::multimap<std::string, Seat, std::less<>>;
   using Listeners = std::set<Listener*>;
 
-  // Passes new changes and beacons on to the narrow sessions that share their keyspaces.
+  // Passes new changes and beacons on to the narrow sessions that share their keyspaces. Tells all sessions
+  // of changes in unlisted ones.
   void spread();
 
   ChangeOrder& changes_;
@@ -70,6 +71,7 @@ class SYNCLINE_EXPORT Audiences {
   Seats seats_;     // By keyspace.
   Seats expected_;  // By pattern.
   std::vector<Listener*> rested_;
+  std::set<std::string, std::less<>> unlisted_;  // See Listener::note_unlisted().
 };
 
 // The place of one session in the audiences. It refers to shared keyspaces by their numbers on the link.
@@ -103,11 +105,22 @@ class Audiences::Listener {
   // Asks for the keyspaces that are opened later. A pattern is a name, or a prefix and a star.
   void expect(std::string_view pattern);
 
+  // Notes that the session leaves a keyspace off its list. Its next change counts as its opening, for all
+  // sessions.
+  void note_unlisted(const std::string& keyspace) { all_.unlisted_.insert(keyspace); }
+  void note_dropped(const std::string& keyspace) { all_.unlisted_.erase(keyspace); }
+
   // Return what has happened since the last call, if the session is narrow. It may have left these keyspaces.
   std::vector<std::uint32_t> take_changed() { return take(changed_); }
   std::vector<std::uint32_t> take_with_beacons() { return take(with_beacons_); }
-  std::set<std::string> take_opened() { return std::exchange(opened_, {}); }
-  bool has_opened() const { return !opened_.empty(); }
+  // A broad session gets only the unlisted keyspaces that have changed.
+  std::set<std::string> take_opened() {
+    return has_opened() ? std::exchange(opened_, {}) : std::set<std::string>();
+  }
+  bool has_opened() const {
+    if (!all_.unlisted_.empty()) all_.spread();
+    return !opened_.empty();
+  }
 
  private:
   friend class Audiences;

@@ -42,6 +42,13 @@ bool KeyspaceAnnouncer::is_served(const std::string& name) const {
           std::binary_search(link_.options.keyspaces.begin(), link_.options.keyspaces.end(), name));
 }
 
+bool KeyspaceAnnouncer::leaves_out(const OpenKeyspace& keyspace) const {
+  return keyspace.is_unused() && !link_.options.attached && !link_.is_inner() &&
+         link_.admission.holding().covers(keyspace.name()) &&
+         !shared_.lists().has_announced(keyspace.place) &&
+         !shared_.lists().offers().contains(keyspace.name());
+}
+
 void KeyspaceAnnouncer::announce_news() {
   if (link_.demands_records() && !link_.peer.has_told_judged()) return;  // The list has the peer's access.
   if (scope_.is_chosen() && lists_heard_ == 0) return;
@@ -59,7 +66,9 @@ void KeyspaceAnnouncer::announce_news() {
 // Sends the names of these keyspaces, sorted.
 void KeyspaceAnnouncer::announce(std::vector<OpenKeyspace*> fresh) {
   std::erase_if(fresh, [this](const OpenKeyspace* each) {
-    return withdrawn_.contains(each->name()) || shared_.lists().has_announced(each->place);
+    const bool is_left_out = leaves_out(*each);
+    if (is_left_out) link_.listener.note_unlisted(each->name());
+    return is_left_out || withdrawn_.contains(each->name()) || shared_.lists().has_announced(each->place);
   });
   std::sort(fresh.begin(), fresh.end(),
             [](const OpenKeyspace* a, const OpenKeyspace* b) { return a->name() < b->name(); });
@@ -132,6 +141,7 @@ void KeyspaceAnnouncer::withdraw(const OpenKeyspace& dropped) {
   if (index != KeyspaceLists::none) link_.obstacles.forget(dropped.name());
   shared_.move_last(link_.keyspaces.all().back()->place, dropped.place);
   scope_.handle_drop(dropped);
+  link_.listener.note_dropped(dropped.name());
   if (index != KeyspaceLists::none) tell_withdrawal(index, dropped.name());
 }
 
@@ -195,6 +205,12 @@ Result<void> KeyspaceAnnouncer::handle(const Keyspaces& keyspaces, Time now) {
   }
   if (shared_.lists().heard() + keyspaces.names.size() > link_.options.limits.keyspaces_max)
     return failure(Errc::limit, "too many keyspaces");
+  for (const std::string& name : keyspaces.names) {
+    OpenKeyspace* const here = link_.keyspaces.find(name);
+    if (here == nullptr || !here->is_unused() || !link_.admission.holding().covers(name)) continue;
+    here->note_use();
+    link_.reports.note_news();
+  }
   scope_.add_chosen(keyspaces.names);
   if (scope_.is_chosen() && (!has_sent_list_ || has_news())) announce_news();
   shared_.expect(keyspaces.names.size());

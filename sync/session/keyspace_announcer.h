@@ -1,6 +1,10 @@
 // Tells the peer which keyspaces it may sync, and takes the peer's list. Opens what only the peer has, if
 // this replica holds such keyspaces.
 //
+// A hub opens the keyspaces that it holds at any peer's offer, so its app gains nothing by opening one. While
+// such a keyspace is unused, the hub leaves it off its list. So reading an unknown name costs the peers
+// nothing.
+//
 // A keyspace that is dropped goes through these states:
 //
 //   listed -> withdrawn -> answered -> listed again, under a new index, if it is opened again
@@ -39,6 +43,8 @@ class KeyspaceAnnouncer {
   KeyspaceScope& scope() { return scope_; }
   // Returns whether the peer may learn of this keyspace.
   bool is_served(const std::string& name) const;
+  // Returns whether this keyspace stays off the list, because it is unused.
+  bool leaves_out(const OpenKeyspace& keyspace) const;
   // Lets the front of an inner link learn of this keyspace.
   void serve_to_front(std::string_view name) {
     if (lent_.emplace(name).second) scope_.reconsider(std::string(name));

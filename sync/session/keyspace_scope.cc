@@ -66,8 +66,8 @@ void KeyspaceScope::handle_drop(const OpenKeyspace& dropped) {
 }
 
 bool KeyspaceScope::has_news() const {
-  return !due_.empty() ||
-         (link_.listener.is_narrow() ? link_.listener.has_opened() : seen_ != link_.keyspaces.size());
+  return !due_.empty() || link_.listener.has_opened() ||
+         (!link_.listener.is_narrow() && seen_ != link_.keyspaces.size());
 }
 
 std::vector<OpenKeyspace*> KeyspaceScope::take() {

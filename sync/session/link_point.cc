@@ -136,6 +136,19 @@ bool SessionInternals::hears_of(const Session& session, const std::string& keysp
          (!session.impl_->announcer.scope().chooses() || !session.impl_->link.options.keyspaces.empty());
 }
 
+bool SessionInternals::agree_on_nothing(const Session& session, std::string_view keyspace) {
+  if (session.lists_revision() == 0 || !session.peer_holds(keyspace)) return false;
+  const OpenKeyspace* const here = session.impl_->link.keyspaces.find(keyspace);
+  return here != nullptr && session.impl_->announcer.leaves_out(*here);
+}
+
+bool SessionInternals::note_use(Session& session, std::string_view keyspace) {
+  OpenKeyspace* const here = session.established() ? session.impl_->link.keyspaces.find(keyspace) : nullptr;
+  if (here == nullptr || !session.impl_->announcer.leaves_out(*here)) return false;
+  here->note_use();
+  return true;
+}
+
 std::set<std::string> SessionInternals::declined(const Session& session) {
   return has_declined(session) ? session.impl_->announcer.declined() : std::set<std::string>();
 }

@@ -96,7 +96,7 @@ bool SessionInternals::peer_differs(const Session& session, std::string_view key
 
 bool SessionInternals::peer_confirms(const Session& session, std::string_view keyspace,
                                      const Version& version) {
-  if (!session.peer_has(keyspace, version)) return false;
+  if (!session.peer_has(keyspace, version)) return version.empty() && agree_on_nothing(session, keyspace);
   SharedKeyspaces& shared = session.impl_->shared;
   KeyspaceSession& each = *shared.find(keyspace);
   const bool has_skipped = each.peer().has_skipped();

@@ -299,6 +299,8 @@ Version Session::peer_version(std::string_view keyspace) const {
 }
 
 std::optional<PeerCopy> Session::peer_copy(std::string_view keyspace) const {
+  if (SessionInternals::agree_on_nothing(*this, keyspace))
+    return PeerCopy{true, Version(), impl_->link.keyspaces.find(keyspace)->persisted_digests()};
   return impl_->is_void() ? std::nullopt : impl_->shared.peer_copy(keyspace);
 }
 

@@ -23,6 +23,11 @@ class SYNCLINE_EXPORT SessionInternals {
   static bool syncs(const Session& session, const std::string& keyspace);
   // Like syncs(), and the peer lists such a keyspace even if this replica lacks it.
   static bool hears_of(const Session& session, const std::string& keyspace);
+  // Returns whether both ends hold this keyspace, and neither lists it, because it is unused.
+  static bool agree_on_nothing(const Session& session, std::string_view keyspace);
+  // Makes all links list a keyspace that this one leaves out as unused. Returns whether it did; wake them
+  // then.
+  static bool note_use(Session& session, std::string_view keyspace);
   // Returns the peer's keyspaces that this replica should hold, but has no room for. O(offers).
   static std::set<std::string> declined(const Session& session);
   // Returns whether declined() had any at the last tick, or has got one since.

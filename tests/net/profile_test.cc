@@ -46,6 +46,21 @@ TEST(Profile, AReadyInstanceHasAKeyspaceThatItOpensLater) {
   EXPECT_EQ(second.replica.keyspace("tenant/42").counter("visits").total(), 3);
 }
 
+TEST(Profile, ReadingAnUnknownTenantLeavesNothingOnOtherNodes) {
+  ServiceInstance first = start_instance(joining({})).value();
+  ASSERT_TRUE(first.node.bootstrap().value());
+  ServiceInstance second = start_instance(joining({first.node.address()})).value();
+  ASSERT_EQ(text_of(second.node.wait_until_ready(patience)), "ok");
+  const Keyspace real = second.replica.keyspace("tenant/real");
+  EXPECT_EQ(second.replica.keyspace("tenant/typo").counter("visits").total(), 0);
+  ASSERT_EQ(text_of(second.node.wait_until_synced(patience)), "ok");
+  ASSERT_TRUE(Keyspace(real).update([](Update& tx) { tx.counter("visits").add(3); }));
+  ASSERT_EQ(text_of(second.node.wait_until_synced(patience)), "ok");
+  ASSERT_EQ(text_of(second.node.stop_within(patience)), "ok");
+  EXPECT_FALSE(first.replica.find_keyspace("tenant/typo"));
+  EXPECT_EQ(first.replica.keyspace("tenant/real").counter("visits").total(), 3);
+}
+
 TEST(Profile, AnInstanceThatStopsHandsOnItsRightsInEachKeyspace) {
   constexpr int tenants = 150;  // More than the requests that a link admits at once.
   ServiceInstance heir = start_instance(joining({})).value();

@@ -10,6 +10,25 @@
 namespace syncline {
 namespace {
 
+TEST_F(ExpiringHubs, ASweepWritesNoMarkIntoATenantThatWasOnlyRead) {
+  Replica hub = open_replica(clock, 1, {.host_runs = true}), other = open_replica(clock, 2);
+  Expiry expiry = Expiry::start(hub, R"({"tenant/*": {"expire": {"session/*": {"at": "/until"}}}})").value();
+  for (Replica* const each : {&hub, &other}) {
+    each->declare_hub();
+    each->keyspace("tenant/1");
+  }
+  Keyspace tenant = hub.keyspace("tenant/1");
+  Wire wire(clock, hub, other);
+  ASSERT_TRUE(wire.sync());
+  EXPECT_EQ(must(expiry.sweep()), 0U);
+  EXPECT_TRUE(tenant.version().empty());
+
+  const Version written = must(tenant.update([](Update& tx) { tx.counter("visits").add(1); }));
+  clock.advance(10s);
+  EXPECT_EQ(must(expiry.sweep()), 0U);
+  EXPECT_FALSE(written.includes(tenant.version()));
+}
+
 // All have a session that ends at 10 s.
 class ThreeExpiringMembers : public ExpiringHubs {
  protected:

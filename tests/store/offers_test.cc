@@ -168,6 +168,72 @@ TEST_F(Offers, AreHeldUpToTheLimitOnAllKeyspaces_R_RES_1) {
   EXPECT_EQ(bob.metrics().offers_declined, 1U);
 }
 
+// Three hubs in a row, which hold all keyspaces.
+class UnusedKeyspace : public ::testing::Test {
+ protected:
+  UnusedKeyspace() { settle(); }
+
+  Replica open_hub(std::uint64_t seed) {
+    Replica hub = open_replica(clock, seed, {.hold = {""}});
+    hub.declare_hub();
+    return hub;
+  }
+  void settle() {
+    for (Wire* const wire : {&left, &right, &left}) EXPECT_TRUE(wire->sync());
+  }
+
+  TestClock clock;
+  Replica ada = open_hub(1), bob = open_hub(2), cleo = open_hub(3);
+  Keyspace tenant = ada.keyspace("tenant");
+  Wire left{clock, ada, bob, {.relay = true}}, right{clock, bob, cleo, {.relay = true}};
+};
+
+TEST_F(UnusedKeyspace, ReachesNoPeerUntilItIsWritten) {
+  EXPECT_FALSE(must(ada.keyspace("later").set("who").contains("me")));
+  settle();
+  EXPECT_THAT(bob.keyspaces(), IsEmpty());
+  write(ada, "tenant");
+  EXPECT_FALSE(left.a().in_sync());
+  settle();
+  EXPECT_THAT(cleo.keyspaces(), ElementsAre("tenant"));
+  EXPECT_TRUE(are_equal(ada, cleo, "tenant"));
+}
+
+TEST_F(UnusedKeyspace, GetsWhatAPeerWrites) {
+  static_cast<void>(bob.keyspace("tenant"));
+  settle();
+  write(cleo, "tenant");
+  settle();
+  EXPECT_TRUE(must(tenant.set("who").contains("me")));
+}
+
+TEST_F(UnusedKeyspace, CarriesPresence) {
+  const Keyspace at_cleo = cleo.keyspace("tenant");
+  settle();
+  must(tenant.set_presence("here"));
+  settle();
+  EXPECT_EQ(at_cleo.others_present().size(), 1U);
+}
+
+TEST_F(UnusedKeyspace, NeedsNoConfirmation) {
+  must(tenant.confirm(tenant.version(), Quorum::hubs(1), 0ms));
+  settle();
+  EXPECT_THAT(bob.keyspaces(), IsEmpty());
+}
+
+TEST_F(UnusedKeyspace, ReachesADeviceWhenItIsWritten) {
+  Replica device = open_replica(clock, 4, {.hold = {""}});
+  int wakes = 0;
+  TwoLinks links(ada.connect({}, [&wakes] { ++wakes; }), device.connect({.attached = true}, nullptr));
+  must(links.settle());
+  EXPECT_THAT(device.keyspaces(), IsEmpty());
+  wakes = 0;
+  write(ada, "tenant");
+  EXPECT_GT(wakes, 0);
+  must(links.settle());
+  EXPECT_THAT(device.keyspaces(), ElementsAre("tenant"));
+}
+
 // Acts as a peer that greets and then lists `count` keyspaces that don't exist. Returns whether the replica
 // accepted the list.
 bool list_invented(Replica& replica, std::uint32_t count, std::uint32_t a_message) {

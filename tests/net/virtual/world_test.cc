@@ -105,7 +105,8 @@ TEST_F(VirtualWorld, AFrozenProcessTakesConnectionsAndSaysNothing) {
 TEST_F(VirtualWorld, ACutOfOneDirectionStillDeliversTheOther) {
   Peer& one = start(first_);
   Peer& other = start(second_, first_.ip());
-  for (Peer* const each : {&one, &other}) each->replica->keyspace("app");
+  for (Peer* const each : {&one, &other})
+    ASSERT_TRUE(each->replica->keyspace("app").update([](Update& tx) { tx.reg("r").set(1); }));
   world_.pass_time(3s);
   world_.network().cut(first_, second_);
   for (Peer* const each : {&one, &other})

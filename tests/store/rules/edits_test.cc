@@ -281,7 +281,7 @@ class AnnouncedPrefixes : public JudgedEdits {
  protected:
   // Returns the error of the link, or else the access that the hub lists for the keyspace.
   std::string answer_to(const std::vector<std::string>& bodies) {
-    hubs();
+    write_unrecorded(hubs(), [](Update& tx) { tx.doc("free/1").put("{}"); });
     const auto link = hub->connect({.relay = false}, nullptr);
     Encoder encoder;
     Hello hello;
