@@ -350,7 +350,7 @@ class SYNCLINE_EXPORT Node {
   //
   // Fails with `timeout`, with `no_peer` if no fit hub holds a keyspace, and with `denied` if the hubs refuse
   // changes. The node has stopped even then, and the replica still has the changes for a new node. Fails with
-  // `closed` if it had stopped before.
+  // `closed` if it had stopped before. Inside an update, it fails with `invalid_argument`, and stops nothing.
   //
   // The node's thread can't wait, and takes what the hubs said last. On the caller's loop, call this when
   // wait_until_synced_async() or Replica::last_copies_async() has ended.

@@ -354,6 +354,7 @@ Result<void> Node::Impl::checked_stop() {
 
 // Without `leaving`, the node only stops.
 Result<void> Node::Impl::stop_within(std::chrono::milliseconds timeout, std::optional<LeaveOptions> leaving) {
+  if (auto outside = check_outside(); !outside) return outside;
   const bool is_forced = leaving && leaving->force;
   const auto overrule = [&](const Result<void>& allowed) {
     if (is_forced) warn_of_leaving(allowed);
@@ -362,14 +363,12 @@ Result<void> Node::Impl::stop_within(std::chrono::milliseconds timeout, std::opt
   Departure::Terms terms = plan_departure(leaving.has_value(), timeout, true);
   terms.awaits_successor = expects_successors && !is_forced;
   Departure departure(std::move(terms));
-  const Result<void> outside = check_outside();
-  Result<void> done = outside;
-  if (done && leaving) done = overrule(check_majorities());
+  Result<void> done = leaving ? overrule(check_majorities()) : Result<void>();
   if (done) done = overrule(hand_over(departure, timeout));
   if (done && leaving) host.leave();
   const HealthAdmin health(*replica());
   stop();
-  if (outside) health.end(departure, false);
+  health.end(departure, false);
   return done;
 }
 

@@ -57,6 +57,20 @@ TEST(Stop, DeliversAKeyspaceThatWasJustOpened) {
   }
 }
 
+TEST(Stop, ThatIsRefusedInsideAnUpdateLeavesTheNodeRunning) {
+  Peer hub(quick());
+  Peer job(ephemeral({hub.address()}));
+  ASSERT_TRUE(job.node->wait_until_ready(patience));
+  const Result<Version> written = job.shop.update([&](Update& tx) {
+    tx.counter("jobs").add(1);
+    EXPECT_EQ(job.node->stop_within(patience).error().code, Errc::invalid_argument);
+    EXPECT_EQ(job.node->leave_with(patience, {.force = true}).error().code, Errc::invalid_argument);
+  });
+  ASSERT_TRUE(written);
+  EXPECT_EQ(outcome_of(job.node->stop_within(patience)), "ok");
+  EXPECT_TRUE(hub.has(*written));
+}
+
 TEST(Stop, CommitsWhatWaitsForTheWindow) {
   const Folder folder;
   const Peer hub(quick());

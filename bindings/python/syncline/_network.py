@@ -6,7 +6,7 @@ from typing import Any
 
 from . import _native
 from ._calls import Encoded, call, call_async, flag, in_ms, integer, named, watch
-from ._errors import ClosedError, TimedOutError
+from ._errors import ClosedError, SynclineError, TimedOutError
 from ._library import close_and_wait
 from ._records import NodeEvent, NodeInfo, node_event_of, node_info_of
 from ._streams import Mailbox, Stream
@@ -96,7 +96,8 @@ class Node:
     def stop(self, timeout: float | None = None) -> None:
         """Stops the node. A replica in memory raises afterwards if its linked hubs lack some of its data.
 
-        With a timeout, any node raises afterwards unless a hub has this replica's writes.
+        With a timeout, any node raises afterwards unless a hub has this replica's writes. A call that is
+        refused, as inside an update, leaves the node running.
         """
         try:
             if timeout is not None:
@@ -105,7 +106,7 @@ class Node:
                 with contextlib.suppress(ClosedError):
                     call(self._handle, "node_stop", briefly=flag(True))
         finally:
-            close_and_wait(self._handle)
+            self._close_if_stopped()
 
     def leave(self, timeout: float = 5, *, force: bool = False) -> None:
         """Stops the node for good, so that peers forget it.
@@ -115,7 +116,15 @@ class Node:
         try:
             call(self._handle, "node_leave", within_ms=in_ms(timeout), force=flag(force))
         finally:
+            self._close_if_stopped()
+
+    def _close_if_stopped(self) -> None:
+        try:
+            call(self._handle, "node_wait_ready", timeout_ms=in_ms(0))
+        except ClosedError:
             close_and_wait(self._handle)
+        except SynclineError:
+            pass  # The node isn't ready, or this call was refused like the stop.
 
     async def stop_async(self, timeout: float | None = None) -> None:
         import asyncio

@@ -17,6 +17,25 @@ from support import BUILD, PATIENCE, Case, eventually, unreached_version
 TABLES = {"keyspaces": "shop", "tables": {"orders": {"prefix": "order/", "columns": ["total"]}}}
 
 
+class RefusedStop(Case):
+    def test_it_leaves_the_node_running_for_a_later_one(self):
+        other = self.open()
+        there = other.keyspace("shop")
+        hub = other.start_node(listen="127.0.0.1:0")
+        node = self.db.start_node(attach=hub.address)
+        with self.shop.update() as tx:
+            tx.counter("visits").add()
+            for end in (node.stop, lambda: node.stop(PATIENCE), node.leave):
+                with self.assertRaisesRegex(syncline.InvalidArgumentError, "call this after its end"):
+                    end()
+        with self.assertRaises(TypeError):
+            node.stop("soon")
+        node.stop(PATIENCE)
+        self.assertEqual(there["visits"], 1)
+        with self.assertRaises(syncline.ClosedError):
+            node.peers()
+
+
 class Watches(Case):
     def test_a_watch_resumes_and_reports_a_drop(self):
         version = self.shop.write(lambda tx: tx.counter("a").add())
