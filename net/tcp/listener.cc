@@ -42,6 +42,7 @@ int Listener::listen(const Address& wanted) {
       if (accepted == 0 && server->data != nullptr) static_cast<Listener*>(server->data)->handle_connection();
     });
   }
+  if (status == 0) not_for_children_.emplace(*handle_);
   int size = sizeof here;
   if (status == 0) status = uv_tcp_getsockname(handle_.get(), reinterpret_cast<sockaddr*>(&here), &size);
   if (status == 0) address_ = *parse_address(to_string(here));

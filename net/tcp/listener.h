@@ -5,9 +5,11 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "net/names/address.h"
+#include "net/system/parent_socket.h"
 #include "net/tcp/socket.h"
 
 namespace syncline {
@@ -22,7 +24,10 @@ class Listener {
   void start(std::function<void(Connected)> accept) { accept_ = std::move(accept); }
   // Closes each connection for whose descriptor `takes` returns false. Has no effect on Windows.
   void screen(std::function<bool(int socket)> takes) { takes_ = std::move(takes); }
-  void stop() { handle_.reset(); }
+  void stop() {
+    not_for_children_.reset();
+    handle_.reset();
+  }
 
   // Returns the address on which it listens, or listened, with the port that the system chose.
   const Address& address() const { return address_; }
@@ -33,6 +38,7 @@ class Listener {
   void handle_connection();
 
   Handle<uv_tcp_t> handle_;  // Null after stop().
+  std::optional<os::ParentSocket> not_for_children_;
   Address address_;
   std::function<void(Connected)> accept_;
   std::function<bool(int)> takes_;

@@ -1,10 +1,12 @@
 // What concerns the whole process: exit(), fork() and signals.
 #include <dlfcn.h>
 #include <pthread.h>
+#include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 #include <uv.h>
 
+#include <array>
 #include <atomic>
 #include <csignal>
 #include <cstdlib>
@@ -95,6 +97,31 @@ TEST(Process, InheritedPartsAreClosedAndLeaveTheParentAlone) {
   EXPECT_EQ(status, 0);
   EXPECT_EQ(outcome(app->hub.shop.wait_for(app->own.put("later", "1"), patience)), "ok");
   EXPECT_EQ(outcome(app->tables.query(all_keys)), "ok");
+}
+
+TEST(Process, AChildDoesNotKeepThePortOfItsParent) {
+  NodeOptions again = quick();
+#ifdef __linux__
+  again.listen = "127.0.79.61:0";  // No other test takes a port of this host.
+#endif
+  Peer parent(again);
+  again.listen = parent.address();
+  std::array<int, 2> ends{};
+  ASSERT_EQ(::socketpair(AF_UNIX, SOCK_STREAM, 0, ends.data()), 0);
+  char byte = 0;
+  const pid_t child = ::fork();
+  if (child == 0) {
+    ::close(ends[0]);
+    std::_Exit(::write(ends[1], &byte, 1) == 1 && ::read(ends[1], &byte, 1) == 0 ? 0 : 1);
+  }
+  ::close(ends[1]);
+  EXPECT_EQ(::read(ends[0], &byte, 1), 1);
+  parent.start(again);
+  EXPECT_TRUE(parent.node);
+  ::close(ends[0]);
+  int status = -1;
+  ASSERT_EQ(::waitpid(child, &status, 0), child);
+  EXPECT_EQ(status, 0);
 }
 
 #ifdef __linux__

@@ -136,6 +136,8 @@ int uv_tcp_init(uv_loop_t* loop, uv_tcp_t* tcp) {
 
 int uv_tcp_nodelay(uv_tcp_t* /*tcp*/, int /*enable*/) { return 0; }
 
+int uv_fileno(const uv_handle_t* /*handle*/, uv_os_fd_t* /*descriptor*/) { return UV_EBADF; }
+
 int uv_tcp_getsockname(const uv_tcp_t* tcp, sockaddr* into, int* size) {
   *size = static_cast<int>(write_address(UvStream::of(tcp).socket().local(), into));
   return 0;
