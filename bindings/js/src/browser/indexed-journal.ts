@@ -74,14 +74,21 @@ export async function openDatabase(key: string): Promise<IDBDatabase> {
   }
 }
 
+/** Runs one transaction. Rejects if any of its requests fails. */
 export function commit(database: IDBDatabase, fill: (store: IDBObjectStore) => unknown): Promise<void> {
   return new Promise((resolve, reject) => {
     const transaction = database.transaction(STORE, 'readwrite', { durability: 'strict' });
+    // After commit(), WebKit tells only the request why it failed, and may even complete the transaction without it.
+    let refusal: DOMException | null = null;
+    transaction.onerror = ({ target }) => {
+      refusal ??= (target as IDBRequest).error;
+    };
     transaction.oncomplete = () => {
-      resolve();
+      if (refusal) reject(refusal);
+      else resolve();
     };
     transaction.onabort = () => {
-      reject(transaction.error ?? new Error('the browser cancelled a write'));
+      reject(transaction.error ?? refusal ?? new Error('the browser cancelled a write'));
     };
     fill(transaction.objectStore(STORE));
     transaction.commit();

@@ -13,6 +13,9 @@ interface Head {
   readonly time: number;
 }
 
+/** A Blob stays on the disk until it is read. But the private windows of WebKit store only bytes. */
+type Chunk = Blob | Uint8Array<ArrayBuffer>;
+
 const reader = (database: IDBDatabase) => database.transaction(STORE).objectStore(STORE);
 const headOf = (database: IDBDatabase, name: string) =>
   resultOf(reader(database).get(`head/${name}`)) as Promise<Head | undefined>;
@@ -57,12 +60,15 @@ export class IndexedFiles implements FileStore {
       const head = await headOf(database, name);
       if ((head?.size ?? 0) < offset) throw new Error('the beginning of the file is gone');
       const body = head?.body ?? crypto.randomUUID();
-      await commit(database, (store) => {
-        if (chunk.length > 0) store.put(new Blob([chunk]), [body, offset]);
-        store.put(
-          { name, body, size: offset + chunk.length, time: Date.now() } satisfies Head,
-          `head/${name}`,
-        );
+      const grown: Head = { name, body, size: offset + chunk.length, time: Date.now() };
+      const put = (stored: Chunk) =>
+        commit(database, (store) => {
+          if (chunk.length > 0) store.put(stored, [body, offset]);
+          store.put(grown, `head/${name}`);
+        });
+      await put(new Blob([chunk])).catch((thrown: unknown) => {
+        if (storageError(thrown).code !== 'storage') throw thrown;
+        return put(chunk.slice()); // IndexedDB would store the whole buffer behind a view.
       });
     }, openDatabase);
   }
@@ -88,7 +94,7 @@ export class IndexedFiles implements FileStore {
       if (!head || size === 0) return [];
       return (await resultOf(
         reader(database).getAll(chunksOf(head, offset - skipped, offset + size - 1)),
-      )) as Blob[];
+      )) as Chunk[];
     });
     return new Blob(chunks).slice(skipped, skipped + size);
   }

@@ -12,7 +12,7 @@ import { until } from './harness/until.mjs';
 /* global db, data, syncline, team */
 let site, browser;
 before(async () => {
-  const users = ['ada', 'bob', 'carl', 'dora', 'eve', 'full', 'golden', 'judy', 'tina'];
+  const users = ['ada', 'bob', 'carl', 'dora', 'eve', 'full', 'gilded', 'golden', 'judy', 'tina'];
   const own = users.map((user) => `user:${user} {user} write`);
   site = await startSite({ policy: [policy, ...own].join('\n'), rules });
   browser = await launch();
@@ -159,24 +159,34 @@ test('anonymous files move to the user, and logging out counts them and deletes 
   assert.deepEqual(await databasesOf(page, 'eve'), []);
 });
 
-test('the stored format of files opens', async () => {
-  const golden = JSON.parse(readFileSync(new URL('../golden/file.json', import.meta.url)));
-  const page = await openTab(browser, site, 'golden', { online: false });
-  await page.evaluate(async ({ name, content, record }) => {
-    await db.close();
-    const opening = indexedDB.open('syncline/test/golden/files', 1);
-    opening.onupgradeneeded = () => {
-      const store = opening.result.createObjectStore('journal');
-      store.put({ name, body: 'b', size: content.length, time: 0 }, `head/${name}`);
-      store.put(new Blob([content]), ['b', 0]);
-      store.put([name, record], `record/${name}`);
-    };
-    await new Promise((done) => (opening.onsuccess = done));
-  }, golden);
-  await tryOpen(page, 'golden', { online: false });
-  assert.equal(await textOf(page, JSON.parse(golden.record)[2]), golden.content);
-  assert.equal(await status(page, 'unsentFiles'), 0);
-});
+for (const [file, user] of [
+  ['file.json', 'golden'],
+  ['file-in-bytes.json', 'gilded'],
+])
+  test(`the stored format of ${file} opens`, async () => {
+    const golden = JSON.parse(readFileSync(new URL(`../golden/${file}`, import.meta.url)));
+    const page = await openTab(browser, site, user, { online: false });
+    await page.evaluate(
+      async ({ user, name, content, record, chunk }) => {
+        await db.close();
+        const opening = indexedDB.open(`syncline/test/${user}/files`, 1);
+        opening.onupgradeneeded = () => {
+          const store = opening.result.createObjectStore('journal');
+          store.put({ name, body: 'b', size: content.length, time: 0 }, `head/${name}`);
+          store.put(chunk === 'Uint8Array' ? new TextEncoder().encode(content) : new Blob([content]), [
+            'b',
+            0,
+          ]);
+          store.put([name, record], `record/${name}`);
+        };
+        await new Promise((done) => (opening.onsuccess = done));
+      },
+      { ...golden, user },
+    );
+    await tryOpen(page, user, { online: false });
+    assert.equal(await textOf(page, JSON.parse(golden.record)[2]), golden.content);
+    assert.equal(await status(page, 'unsentFiles'), 0);
+  });
 
 test('a file beyond the quota fails with disk_full, and edits go on', async () => {
   // Chromium remembers the room that an origin had, so this needs a new one.

@@ -73,3 +73,32 @@ test('after Back, a page has its last edit and those of the next page, and notic
   await goBack(page);
   await until(() => status(page, 'storage'), 'logged_out');
 });
+
+// A window of WebDriver is private, so IndexedDB refuses Blobs.
+test('a private window stores a file, uploads it, and downloads it again', async () => {
+  const page = await openTab(browser, site, 'files');
+  const texts = await page.evaluate(async () => {
+    const content = 'photo'.repeat(500_000);
+    const reference = await window.data.attach(new Blob([content]));
+    await window.data.doc('rex').put({ reference }).synced();
+    const file = window.data.file(reference);
+    const isWhole = async () => (await (await file.blob()).text()) === content;
+    const stored = await isWhole();
+    await window.data.uploaded();
+    await file.evict();
+    return { stored, downloaded: await isWhole() };
+  });
+  assert.deepEqual(texts, { stored: true, downloaded: true });
+});
+
+test('a write that meets a fence says so', async () => {
+  const page = await blankTab(browser, site);
+  const code = await page.evaluate(async () => {
+    const { IndexedJournal } = await import('/package/browser/indexed-journal.js');
+    const [older, newer] = [await IndexedJournal.open('fenced'), await IndexedJournal.open('fenced')];
+    await older.takeOver();
+    await newer.takeOver();
+    return older.write({ bytes: Uint8Array.of(1), replaces: false }).catch((error) => error.code);
+  });
+  assert.equal(code, 'locked');
+});
