@@ -2,6 +2,8 @@
 find_package(Iconv REQUIRED)
 
 add_library(syncline_import STATIC
+  couch_dump.cc couch_dump.h
+  couch_revisions.cc couch_revisions.h
   csv_column.cc csv_column.h
   csv_guards.cc csv_guards.h
   csv_header.cc csv_header.h
@@ -16,7 +18,7 @@ add_library(syncline_import STATIC
   options.h
   record_keys.cc record_keys.h
   record_reader.cc record_reader.h
-  record_source.h)
+  record_source.cc record_source.h)
 target_link_libraries(syncline_import PUBLIC syncline::net syncline_dep::fmt
   PRIVATE Iconv::Iconv syncline_dep::utf8proc syncline_dep::xxhash)
 syncline_private_flags(syncline_import)

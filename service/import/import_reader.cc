@@ -5,6 +5,8 @@
 #include <cstdint>
 #include <utility>
 
+#include "service/import/couch_dump.h"
+#include "service/import/couch_revisions.h"
 #include "service/import/csv_records.h"
 #include "service/import/json_records.h"
 #include "service/import/letters.h"
@@ -28,9 +30,8 @@ ImportReader::ImportReader(ImportBytes& bytes, ImportOptions options, ImportNote
   if (has_rows) {
     open_table();
   } else {
-    auto records = std::make_unique<JsonRecords>(text_, options_, notes_);
-    if (records->is_export()) return;
-    source_ = std::move(records);
+    open_json();
+    if (is_export()) return;
   }
   if (options_.key_member) {
     keys_.emplace(options_.key_member, options_.key_prefix, has_rows);
@@ -85,6 +86,24 @@ void ImportReader::open_table() {
   }
   throw wrong_line(1, "this isn't JSON, and doesn't look like a table: if it is one, pass --format csv",
                    Errc::malformed);
+}
+
+void ImportReader::open_json() {
+  auto records = std::make_unique<JsonRecords>(text_, options_, notes_);
+  if (records->is_export()) return;
+  std::optional<SourceRecord> first;
+  if (!records->is_couch_dump()) {
+    records->rewind(false);
+    first = records->next();
+  }
+  // A header is the first record if it has unknown members, or if the lines were put into an array.
+  if (records->is_couch_dump() || (first && !options_.records && is_couch_header(*first->json))) {
+    source_ = std::make_unique<CouchRevisions>(std::make_unique<CouchDump>(text_), notes_);
+  } else if (first && is_couch_revision(*first->json)) {
+    source_ = std::make_unique<CouchRevisions>(std::move(records), notes_);
+  } else {
+    source_ = std::move(records);
+  }
 }
 
 void ImportReader::choose_keys() {

@@ -22,7 +22,8 @@ class ImportReader {
   };
 
   // Checks all records first, unless they are JSON with a `key_member`, which may be an endless stream.
-  // Throws a Refusal. `bytes` and `notes` must outlive the reader.
+  // Revisions of CouchDB are always read to their end. Throws a Refusal. `bytes` and `notes` must outlive the
+  // reader.
   ImportReader(ImportBytes& bytes, ImportOptions options, ImportNotes& notes);
   ImportReader(const ImportReader&) = delete;
   ImportReader& operator=(const ImportReader&) = delete;
@@ -39,6 +40,7 @@ class ImportReader {
   bool has_table_name() const;
   bool is_table();
   void open_table();
+  void open_json();
   void choose_keys();
   void check_all();
 

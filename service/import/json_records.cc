@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "crdt/document/pointer.h"
+#include "service/import/couch_dump.h"
 #include "service/import/letters.h"
 #include "service/import/record_keys.h"
 
@@ -75,23 +76,38 @@ std::string note_on_wrapper(const JsonOutline& outline, const MemberNames& steps
                      others.empty() ? "" : "; this leaves out ", cited_list(others));
 }
 
+// Replaces a result of CouchDB's _changes by its revision, which may be a deleted one.
+void open_couch_change(SourceRecord& record) {
+  const document::JsonNode& change = *record.json;
+  if (change.member("seq") == nullptr ||
+      document::follow(change, MemberNames{"changes", "0", "rev"}) == nullptr)
+    return;
+  const document::JsonNode* const doc = change.member("doc");
+  if (doc == nullptr || !doc->is_object())
+    throw wrong_line(record.line, "this change has no document: ask CouchDB with include_docs=true");
+  record.beside = std::exchange(record.json, doc);
+}
+
 }  // namespace
 
 JsonRecords::JsonRecords(ImportText& text, const ImportOptions& options, ImportNotes& notes)
     : text_(text), notes_(notes) {
   if (options.records) {
     wrapper_ = document::parse_pointer(*options.records).value_or(MemberNames{*options.records});
-  } else if (options.format != ImportFormat::json_lines) {
-    recognise(options);
+    return;
   }
-}
-
-void JsonRecords::recognise(const ImportOptions& options) {
-  const bool wants_records = options.key_member || options.generates_keys;
   text_.rewind();
   RecordReader reader([this] { return text_.read(); }, RecordReader::Input::records, {});
   if (reader.peek_token() != '{') return;
   const std::optional<JsonOutline> outline = reader.outline();
+  if (options.format != ImportFormat::json_lines) recognise(options, outline, reader);
+  is_couch_dump_ = outline && !wrapper_ && CouchDump::begins(text_, *outline);
+}
+
+// `reader` stands behind the first object.
+void JsonRecords::recognise(const ImportOptions& options, const std::optional<JsonOutline>& outline,
+                            RecordReader& reader) {
+  const bool wants_records = options.key_member || options.generates_keys;
   is_export_ = !wants_records && (!outline || has_only_forms(*outline));
   const bool has_lines = options.format == ImportFormat::unknown &&
                          is_any_of(ending_of_file(options.file_name), {".jsonl", ".ndjson"});
@@ -160,13 +176,11 @@ std::optional<SourceRecord> JsonRecords::next() {
       record.json = &record.json->children().front();
       record.name = record.json->name();
     }
-    if (!record.json->is_object())
-      throw wrong_line(
-          record.line,
-          R"(a record must be an object, like {"id":7,"item":"tea"}; syncline doc put stores any JSON)");
+    check_is_record(*record.json, record.line);
     if (const auto* const type = record.json->member("type");
         type != nullptr && type->text() == R"("Feature")")
       record.beside = record.json->member("properties");
+    if (wrapper_ == MemberNames{"results"}) open_couch_change(record);
     if (!wrapper_ || *wrapper_ != MemberNames{"rows"} || open_couch_row(record)) return record;
   }
   return std::nullopt;

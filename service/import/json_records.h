@@ -18,18 +18,22 @@ class JsonRecords final : public RecordSource {
   JsonRecords(ImportText& text, const ImportOptions& options, ImportNotes& notes);
 
   // Returns whether the text has no records, and can only be an export.
-  bool is_export() const { return is_export_; }
+  bool is_export() const { return is_export_ && !is_couch_dump_; }
+  // Returns whether CouchDump must read the text instead.
+  bool is_couch_dump() const { return is_couch_dump_; }
 
   void rewind(bool is_last) override;
   std::optional<SourceRecord> next() override;
 
  private:
-  void recognise(const ImportOptions& options);
+  void recognise(const ImportOptions& options,
+                 const std::optional<std::vector<RecordReader::Member>>& outline, RecordReader& reader);
   bool open_couch_row(SourceRecord& record);
 
   ImportText& text_;
   ImportNotes& notes_;
   bool is_export_ = false;
+  bool is_couch_dump_ = false;
   std::optional<std::vector<std::string>> wrapper_;  // The names that lead to the records.
   std::optional<RecordReader> reader_;
 };

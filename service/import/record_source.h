@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "crdt/document/json_tree.h"
 
@@ -18,7 +19,13 @@ struct SourceRecord {
   std::optional<std::string> name{};  // If the record is a member of an object.
 };
 
-// Both calls may throw a Refusal.
+// Throws a Refusal unless the value is an object. So do the two functions below.
+void check_is_record(const document::JsonNode& value, std::size_t line);
+SourceRecord record_of(document::JsonTree tree, std::size_t line);
+// `json` is the text of a value that a reader has parsed.
+SourceRecord record_of_text(std::string_view json, std::size_t line);
+
+// All calls may throw a Refusal.
 class RecordSource {
  public:
   virtual ~RecordSource() = default;
@@ -27,6 +34,8 @@ class RecordSource {
   virtual void rewind(bool is_last) = 0;
   // Returns nothing at the end.
   virtual std::optional<SourceRecord> next() = 0;
+  // Compares the number of documents with what the file says about itself, if it does. Call it at the end.
+  virtual void check_count(std::size_t /*live*/) const {}
 };
 
 }  // namespace syncline::service

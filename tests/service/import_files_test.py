@@ -294,6 +294,100 @@ class Wrappers(Files):
         self.assertEqual(self.read('[{"id":1,"a":1,"a":2}]', note="two members")["1"]["a"], 2)
 
 
+def revision(id, *hashes, **members):
+    """Returns a revision as a backup has it. Its own hash comes first, and then those of its ancestors."""
+    history = {"start": len(hashes), "ids": hashes}
+    return {"_id": id, "_rev": f"{len(hashes)}-{hashes[0]}", "_revisions": history, **members}
+
+
+def json_lines(*values):
+    return "".join(json.dumps(value) + "\n" for value in values)
+
+
+class CouchBackups(Files):
+    HEADER = {"name": "@cloudant/couchbackup", "version": "2.11.0", "mode": "full", "attachments": False}
+    RESUMED = {"marker": "@cloudant/couchbackup:resume"}
+    FIRST = [revision("bob", "b", "a", _deleted=True), revision("ada", "a", town="Bath")]
+    SECOND = [revision("carl", "c", "a", town="York")]
+    LIVE = {
+        "ada": {"_id": "ada", "_rev": "1-a", "town": "Bath"},
+        "carl": {"_id": "carl", "_rev": "2-c", "town": "York"},
+    }
+
+    def dump_header(self, count):
+        return {"version": "1.2.6", "db_type": "leveldb", "start_time": "", "db_info": {"doc_count": count}}
+
+    def revisions_shown(self, *revisions, **more):
+        found = [self.read(json_lines(each), **more) for each in (revisions, revisions[::-1])]
+        self.assertEqual(found[0], found[1], "the order of the revisions doesn't matter")
+        return [record["_rev"] for record in found[0].values()]
+
+    def test_each_kind_of_backup_gives_the_live_documents_under_their_ids(self):
+        batches = {"docs": self.FIRST}, {"seq": 2}, {"docs": self.SECOND}, {"seq": "3-g1AAA"}
+        docs = self.FIRST + self.SECOND
+        changes = [{"seq": 1, "id": doc["_id"], "changes": [{"rev": doc["_rev"]}], "doc": doc} for doc in docs]
+        for lines in [
+            (self.FIRST, self.SECOND),
+            (self.HEADER, self.FIRST, [], self.SECOND),
+            (self.HEADER, self.FIRST, self.RESUMED, self.FIRST, self.SECOND),
+            (self.HEADER | {"later": 1}, self.FIRST, self.SECOND),
+            (self.dump_header(2), *batches),
+            ([self.dump_header(2), *batches],),
+            (self.dump_header(2), *batches[:2], self.dump_header(2), *batches[2:]),
+            batches,
+            docs,
+            ({"new_edits": False, "docs": docs},),
+            ({"results": changes, "last_seq": 3},),
+        ]:
+            for options in [], ["--key-member=_id"]:
+                self.assertEqual(self.read(json_lines(*lines), *options, note="deleted"), self.LIVE, lines)
+        dump = json_lines(self.dump_header(2), *batches)
+        self.assertEqual(self.read(dump, "--format=jsonl"), self.LIVE)
+        self.assertEqual(list(self.read(dump, "--key-member=town")), ["Bath", "York"])
+        self.assertEqual(self.read(json_lines(self.HEADER)), {})
+
+    def test_a_pipe_is_imported_and_can_be_imported_again(self):
+        daemon = Daemon(self, "a")
+        for _ in range(2):
+            daemon.cli("import", "shop", stdin=json_lines(self.HEADER, self.FIRST, self.SECOND))
+        self.assertEqual({key: form["value"] for key, form in daemon.keys().items()}, self.LIVE)
+
+    def test_a_document_has_the_revision_that_couchdb_shows(self):
+        first, second, rival = revision("k", "a"), revision("k", "b", "a"), revision("k", "c", "a")
+        self.assertEqual(self.revisions_shown(first, second), ["2-b"])
+        self.assertEqual(self.revisions_shown(second, rival, note="several live revisions"), ["2-c"])
+        self.assertEqual(self.revisions_shown(revision("k", *"ihgfedcba"), revision("k", *"0123456789")), ["10-0"])
+        self.assertEqual(self.revisions_shown(first, revision("k", "d", "b", "a", _deleted=True)), [])
+        self.assertEqual(self.revisions_shown(second, revision("k", "d", "c", "a", _deleted=True)), ["2-b"])
+
+    def test_a_deletion_without_a_history_is_ambiguous(self):
+        text = json_lines([{"_id": "k", "_rev": "1-a"}], [{"_id": "k", "_rev": "2-b", "_deleted": True}])
+        self.assertStops(text, 'line 2: the document "k" is deleted here, but live in line 1')
+
+    def test_design_documents_and_attachments_stay_and_local_documents_go(self):
+        files = {"a.txt": {"content_type": "text/plain", "data": "dGVh"}, "b.txt": {"stub": True}}
+        docs = [{"_id": "_local/1", "_rev": "0-1"}, revision("_design/v", "a"), revision("k", "a", _attachments=files)]
+        read = self.read(json_lines(docs), note="(?s)local doc.*design doc.*as Base64.*only the names")
+        self.assertEqual((list(read), read["k"]["_attachments"]), (["_design/v", "k"], files))
+
+    def test_an_incomplete_backup_is_refused(self):
+        whole = json_lines(self.HEADER, self.FIRST, self.SECOND)
+        for text in whole[:-2], whole[:-30], whole[:-30] + json_lines(self.RESUMED, self.SECOND):
+            self.assertStops(text, "backup of CouchDB .* incomplete", "--key-member=_id")
+        dump = json_lines(self.dump_header(2), {"docs": self.FIRST}, {"seq": 2})
+        self.assertStops(dump, "has 1 live documents, but its header counts 2")
+        self.assertStops(whole + '{"error":"unauthorized"}', "line 4: this is neither a document")
+        self.assertStops('{"results":[{"seq":1,"id":"a","changes":[{"rev":"1-a"}]}]}', "include_docs=true")
+
+    def test_similar_records_of_other_programs_stay_as_they_are(self):
+        for record in [
+            {"name": "vim", "version": "9", "mode": "full"},
+            {"docs": [{"title": "Manual"}]},
+            {"_id": "a", "_rev": "_hV2oH--", "_revisions": {"ids": []}},
+        ]:
+            self.assertEqual(list(self.read(json_lines(record, record), "--generate-keys").values()), [record] * 2)
+
+
 class Keys(Files):
     def test_mongoexport_may_mix_its_ids(self):
         ids = {"7": 7, "5f": {"$oid": "5f"}, "8": {"$numberLong": "8"}, "x/2": {"a": "x", "b": 2}}
