@@ -1,4 +1,5 @@
 // The command `import`, which writes an export, or records as documents.
+#include <algorithm>
 #include <map>
 #include <memory>
 #include <new>
@@ -6,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include "crdt/reading.h"
 #include "service/cli/import_check.h"
 #include "service/cli/import_file.h"
 #include "service/cli/import_options.h"
@@ -13,6 +15,7 @@
 #include "service/cli/importer.h"
 #include "service/cli/output.h"
 #include "service/import/import_reader.h"
+#include "service/import/letters.h"
 
 namespace syncline::service {
 namespace {
@@ -22,7 +25,8 @@ using document::JsonNode;
 constexpr std::size_t previewed_by_default = 5;
 constexpr const char* export_advice =
     R"(an import must look like an export: {"cart/42":{"type":"or_set","value":["apples"]}}. For records, )"
-    "pass --key-member or --records. To store the file as one document, use syncline doc put";
+    "pass --key-member or --records; --records '' takes each member as a record. To store the file as one "
+    "document, use syncline doc put";
 
 std::optional<Importer::Entry> next_entry(ImportReader& reader) {
   const auto keyed = reader.next();
@@ -53,6 +57,16 @@ void import_records(ImportReader& reader, const ImportFile& file, Importer& impo
   }
 }
 
+// Returns whether the value is like an exported key. An export calls the types of an app like "type_130".
+bool is_exported_form(const JsonNode& form) {
+  if (!form.is_object() || form.member("value") == nullptr) return false;
+  return std::all_of(form.children().begin(), form.children().end(), [](const JsonNode& member) {
+    if (member.name() != "type") return is_any_of(member.name(), {"formats", "places", "value"});
+    return member.kind() == document::JsonKind::string &&
+           (type_of_name(member.string()) || member.string().starts_with("type_"));
+  });
+}
+
 std::map<std::string, Importer::Entry> entries_of_export(const CommandLine& line, RecordReader reader) {
   std::map<std::string, Importer::Entry> entries;
   std::map<std::string, std::size_t> misfits;  // Of duplicate names, only the last counts.
@@ -62,7 +76,7 @@ std::map<std::string, Importer::Entry> entries_of_export(const CommandLine& line
     if (const auto bytes = name_of(key); bytes && line.has("key-prefix"))
       key = member_name(line.option("key-prefix") + *bytes);
     misfits.erase(key);
-    if (!form.is_object() || form.member("value") == nullptr) misfits.emplace(key, record->line);
+    if (!is_exported_form(form)) misfits.emplace(key, record->line);
     entries[key] = {key, std::string(form.text()), record->line};
   }
   if (!misfits.empty()) throw wrong_line(misfits.begin()->second, export_advice);

@@ -38,7 +38,8 @@ ImportReader::ImportReader(ImportBytes& bytes, ImportOptions options, ImportNote
   } else if (!options_.generates_keys) {
     choose_keys();
   }
-  if (has_rows || !options_.key_member) check_all();
+  const bool has_records = (has_rows || !options_.key_member) && check_all() > 0;
+  if (has_records && !keys_ && !options_.generates_keys) replace_missing_ids();
   source_->rewind(!options_.is_read_twice);
 }
 
@@ -111,8 +112,13 @@ void ImportReader::choose_keys() {
   const std::optional<SourceRecord> first = source_->next();
   if (!first) return;
   const std::optional<std::string> member = first->name ? std::nullopt : usual_key_member(*first->json);
-  if (member || first->name) {
-    keys_.emplace(member, options_.key_prefix, false);
+  if (member || first->name) keys_.emplace(member, options_.key_prefix, false);
+}
+
+void ImportReader::replace_missing_ids() {
+  if (source_->name_by_position()) {
+    keys_.emplace(std::nullopt, options_.key_prefix, false);
+    notes_.add("the first record has no id and the array has gaps, so the keys are the positions, from 0 on");
   } else {
     notes_.add(
         "the first record has no id, so the keys are generated; to update these records from a later file, "
@@ -121,7 +127,7 @@ void ImportReader::choose_keys() {
 }
 
 // Generated keys depend on all records. So an import can be repeated, and another file replaces nothing.
-void ImportReader::check_all() {
+std::size_t ImportReader::check_all() {
   std::uint64_t hash = 0;
   std::size_t count = 0;
   for (source_->rewind(false); const std::optional<SourceRecord> record = source_->next(); ++count) {
@@ -132,6 +138,7 @@ void ImportReader::check_all() {
   if (keys_) keys_->forget_taken();
   fingerprint_ = fmt::format("{:012x}", hash >> 16);
   number_digits_ = std::to_string(count).size();
+  return count;
 }
 
 RecordReader ImportReader::read_export() {

@@ -42,7 +42,9 @@ class ImportReader {
   void open_table();
   void open_json();
   void choose_keys();
-  void check_all();
+  void replace_missing_ids();
+  // Returns the number of records.
+  std::size_t check_all();
 
   const ImportOptions options_;
   ImportNotes& notes_;

@@ -142,6 +142,13 @@ void JsonRecords::rewind(bool is_last) {
   text_.rewind(is_last);
   reader_.emplace([this] { return text_.read(); }, RecordReader::Input::records, RecordReader::Limits());
   if (wrapper_) reader_->unwrap(*wrapper_);
+  count_ = 0;
+}
+
+// Firebase writes children with small numbers as their names in this way.
+bool JsonRecords::name_by_position() {
+  names_by_position_ = has_holes_ && is_one_array_;
+  return names_by_position_;
 }
 
 // Replaces a row of CouchDB's _all_docs by its document. Returns false if the row says that there is none.
@@ -170,8 +177,16 @@ std::optional<SourceRecord> JsonRecords::next() {
   while (std::optional<RecordReader::Record> read = reader_->next()) {
     if (read->repeats_name)
       notes_.add_once(read->line, "an object has two members of one name, and only the last counts");
+    is_one_array_ = is_one_array_ && read->position == count_;
+    ++count_;
+    if (read->position && read->json.root().kind() == document::JsonKind::null) {
+      notes_.add_once(read->line, "null is no record, so it is left out");
+      has_holes_ = true;
+      continue;
+    }
     SourceRecord record{std::move(read->json), nullptr, read->line};
     record.json = &record.tree.root();
+    if (names_by_position_) record.name = std::to_string(count_ - 1);
     if (read->is_member) {
       record.json = &record.json->children().front();
       record.name = record.json->name();

@@ -1,6 +1,7 @@
 // Finds the records in JSON: in an array, one after the other, or inside a wrapper such as GeoJSON.
 #pragma once
 
+#include <cstddef>
 #include <optional>
 #include <string>
 #include <vector>
@@ -24,6 +25,7 @@ class JsonRecords final : public RecordSource {
 
   void rewind(bool is_last) override;
   std::optional<SourceRecord> next() override;
+  bool name_by_position() override;
 
  private:
   void recognise(const ImportOptions& options,
@@ -34,8 +36,12 @@ class JsonRecords final : public RecordSource {
   ImportNotes& notes_;
   bool is_export_ = false;
   bool is_couch_dump_ = false;
-  std::optional<std::vector<std::string>> wrapper_;  // The names that lead to the records.
+  std::optional<std::vector<std::string>> wrapper_;  // The steps that lead to the records.
   std::optional<RecordReader> reader_;
+  std::size_t count_ = 0;  // How many values the reader has returned.
+  bool is_one_array_ = true;
+  bool has_holes_ = false;
+  bool names_by_position_ = false;
 };
 
 }  // namespace syncline::service

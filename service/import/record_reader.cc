@@ -164,8 +164,18 @@ std::string RecordReader::peek_opening() {
   constexpr std::size_t spaces_max = 65'536;
   const std::optional<char> token = peek_token();
   if (!token) return {};
-  for (std::size_t ahead = 1; token == '[' && ahead < spaces_max && has_bytes(ahead + 1); ++ahead)
-    if (!is_json_space(text_[at_ + ahead])) return {'[', text_[at_ + ahead]};
+  constexpr std::string_view hole = "null";
+  bool has_hole = false;
+  for (std::size_t ahead = 1; token == '[' && ahead < spaces_max && has_bytes(ahead + 1); ++ahead) {
+    const char c = text_[at_ + ahead];
+    if (c == hole.front() && has_bytes(ahead + hole.size()) &&
+        text_.compare(at_ + ahead, hole.size(), hole) == 0) {
+      ahead += hole.size() - 1;
+      has_hole = true;
+    } else if (!is_json_space(c) && !(has_hole && c == ',')) {
+      return {'[', has_hole && c != '{' ? hole.front() : c};
+    }
+  }
   return {*token};
 }
 
@@ -215,21 +225,54 @@ std::optional<std::vector<RecordReader::Member>> RecordReader::outline() {
   return std::nullopt;
 }
 
+// Takes all before an array's next element. At the array's end, takes that and returns false.
+bool RecordReader::reach_element(bool is_first) {
+  if (is_first) take();
+  if (!peek_token()) refuse("this isn't JSON: the input ends before its closing ]");
+  if (peek_token() == ']') {
+    take();
+    return false;
+  }
+  if (!is_first && take() != ',') refuse("this isn't JSON: expected ',' or ']'");
+  peek_token();
+  return true;
+}
+
+void RecordReader::enter_member(const std::string& step) {
+  auto name = peek_token() == '{' ? take_name(true) : std::nullopt;
+  for (; name && *name != step; name = take_name(false)) take_value(false, false);
+  if (!name) refuse(fmt::format("there is no member {}: check --records", cited(step)));
+}
+
+void RecordReader::enter_element(const std::string& step) {
+  std::size_t count = 0;
+  for (; reach_element(count == 0); ++count) {
+    if (std::to_string(count) == step) return;
+    take_value(false, false);
+  }
+  refuse(fmt::format("there is no element {} in this array of {}, which counts from 0: check --records",
+                     cited(step), count));
+}
+
 void RecordReader::enter_wrapper() {
+  entered_arrays_.clear();
   for (const std::string& step : *wrapper_) {
-    auto name = peek_token() == '{' ? take_name(true) : std::nullopt;
-    for (; name && *name != step; name = take_name(false)) take_value(false, false);
-    if (!name) refuse(fmt::format("there is no member {}: check --records", cited(step)));
+    entered_arrays_.push_back(peek_token() == '[');
+    entered_arrays_.back() ? enter_element(step) : enter_member(step);
   }
   if (peek_token() != '[' && peek_token() != '{') refuse("--records must lead to an array or an object");
   input_ = peek_token() == '{' ? Input::members : Input::records;
 }
 
 void RecordReader::leave_wrapper() {
-  for (auto step = wrapper_->rbegin(); step != wrapper_->rend(); ++step) {
+  for (std::size_t level = wrapper_->size(); level-- > 0;) {
+    if (entered_arrays_[level]) {
+      while (reach_element(false)) take_value(false, false);
+      continue;
+    }
     while (const auto name = take_name(false)) {
-      if (*name == *step)
-        refuse(fmt::format("the member {} occurs twice: merge the two into one", cited(*step)));
+      if (*name == (*wrapper_)[level])
+        refuse(fmt::format("the member {} occurs twice: merge the two into one", cited(*name)));
       take_value(false, false);
     }
   }
@@ -254,6 +297,7 @@ bool RecordReader::find_record() {
       if (has_members && token != '{') refuse("this isn't JSON of an export, which is an object");
       if (!has_members && token != '[') return token.has_value();
       state_ = State::opened;
+      position_ = 0;
     } else if (!token) {
       refuse(fmt::format("this isn't JSON: the input ends before its closing {}", closing));
     } else if (token == closing) {
@@ -318,7 +362,9 @@ RecordReader::Record RecordReader::parse_record() {
     refuse("this isn't JSON: a member is missing");
   const std::string_view kept = tree->root().text();
   const bool repeats_name = kept.size() != text.size() && count_members(kept) != count_members(text);
-  return {*std::move(tree), line, input_ == Input::members, repeats_name};
+  const bool is_element = input_ == Input::records && state_ == State::inside;
+  return {*std::move(tree), line, input_ == Input::members, repeats_name,
+          is_element ? std::optional(position_++) : std::nullopt};
 }
 
 std::optional<RecordReader::Record> RecordReader::next() {

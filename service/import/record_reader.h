@@ -26,7 +26,8 @@ class RecordReader {
     document::JsonTree json;  // Of a member: an object with only this member.
     std::size_t line;         // Where it begins, from 1 on.
     bool is_member = false;
-    bool repeats_name = false;  // An object in it had two members of one name.
+    bool repeats_name = false;              // An object in it had two members of one name.
+    std::optional<std::size_t> position{};  // If it is an element of an array.
   };
   struct Member {
     std::vector<std::string> steps;  // The names that lead to it.
@@ -46,10 +47,11 @@ class RecordReader {
   std::optional<Record> next();
   // Returns the first character that isn't white space, or nothing at the end. Doesn't take it.
   std::optional<char> peek_token();
-  // Like peek_token(), but for an array it also returns the next such character, as in "[{".
+  // Like peek_token(), but for an array it also returns the next such character, as in "[{". That also stands
+  // for an array whose first object follows nulls.
   std::string peek_opening();
 
-  // Makes next() return the elements or members of what these names lead to, in each value of the stream.
+  // Makes next() return the elements or members of what these steps lead to, in each value of the stream.
   void unwrap(std::vector<std::string> steps) { wrapper_ = std::move(steps); }
   // Takes an object, and returns its members and theirs, without holding their values. Returns nothing if the
   // object is malformed, or has too many members for a wrapper. Only peek_token() works afterwards.
@@ -65,6 +67,9 @@ class RecordReader {
   std::string take_value(bool is_member, bool keeps_text = true);
   std::optional<std::string> take_name(bool is_first);
   bool add_members(const std::vector<std::string>& steps, std::vector<Member>& members);
+  bool reach_element(bool is_first);
+  void enter_member(const std::string& step);
+  void enter_element(const std::string& step);
   void enter_wrapper();
   void leave_wrapper();
   Record parse_record();
@@ -74,11 +79,13 @@ class RecordReader {
   Input input_;
   Limits limits_;
   std::optional<std::vector<std::string>> wrapper_;
+  std::vector<bool> entered_arrays_;  // For each step of `wrapper_`: whether it has named an element.
   SavedStream decoder_;
   std::string text_;  // Decoded. The reader has taken what is before `at_`.
   std::size_t at_ = 0;
   bool has_ended_ = false;
   State state_ = State::outside;
+  std::size_t position_ = 0;  // Of the next element.
   std::size_t line_ = 1;
   bool follows_return_ = false;  // The last character was "\r", which has ended its line.
 };

@@ -124,7 +124,7 @@ service::ImportOptions import_options_from(char bits) {
   service::ImportOptions options;
   if ((bits & 1) != 0) options.key_member = (bits & 2) != 0 ? "id,/a" : "id";
   options.generates_keys = (bits & 3) == 2;
-  if ((bits & 4) != 0) options.records = "/rows";
+  if ((bits & 4) != 0) options.records = (bits & 128) != 0 ? "/rows/1" : "/rows";
   if ((bits & 8) != 0) options.file_name = "a.csv";
   if ((bits & 16) != 0)
     options.csv = {.decimal_mark = ',', .nulls = {"NA"}, .has_quotes = false, .pads_rows = true};
@@ -169,6 +169,7 @@ std::string some_import_file(sim::Rng& rng) {
       R"([{"_id":"a","_rev":"2-b","_deleted":true,"_revisions":{"ids":["b","a"]}},{"_id":"_local/a"}])",
       R"({"results":[{"seq":1,"changes":[{"rev":"1-a"}],"doc":{"_id":"a","_rev":"1-a","_revisions":{"ids":[]},)"
       R"("_attachments":{"f":{"data":""}}}}]})",
+      R"({"rows":[null,{"a":{"id":1.50e1}},null,[null,{"a":1}]]})",
       R"({"type":"FeatureCollection","features":[{"type":"Feature","properties":{"id":1}}],"bbox":[1]})",
       R"({"id":{"$oid":"5f"}} {"id":{"$binary":{"base64":"AA=="}}} {"id":{"a":1,"b":2}})"};
   const std::string text = rng.pick(texts);

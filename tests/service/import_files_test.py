@@ -284,6 +284,32 @@ class Wrappers(Files):
         self.assertStops(text[:-1], "ends before", "--records=/a")
         self.assertStops('{"a":[],"a":[{}]}', "occurs twice", "--records=/a")
 
+    def test_a_pointer_leads_through_arrays_and_any_names(self):
+        text = '{"a":[0,"],",[{"id":1}],{"":{"x/y~":[[],[{"id":2}],7]}},{}],"z":1}'
+        self.assertEqual(list(self.read(text, "--records=/a/2")), ["1"])
+        pages = text + text.replace("2", "3")
+        self.assertEqual(list(self.read(pages, "--records=/a/3//x~1y~0/1")), ["2", "3"])
+        self.assertEqual(list(self.read('[{"n":1},[{"id":1}]]', "--records=/1")), ["1"])
+        for step in "5", "02", "-", "id":
+            self.assertStops(text, f'no element "{step}" in this array of 5', f"--records=/a/{step}")
+        self.assertStops(text, "must lead to an array or an object", "--records=/a/0")
+        self.assertStops(text[:-8], "ends before its closing ]", "--records=/a/2")
+
+    def test_an_array_with_gaps_gives_its_positions_unless_the_records_have_ids(self):
+        users = json.dumps({"users": [None, {"name": "Ada"}, None, {"name": "Bob"}]}, indent=1)
+        for options in [], ["--records=/users"]:
+            read = self.read(users, *options, note="(?s)null is no record.*keys are the positions")
+            self.assertEqual(read, {"1": {"name": "Ada"}, "3": {"name": "Bob"}})
+        self.assertEqual(list(self.read(users, "--key-member=name")), ["Ada", "Bob"])
+        self.assertEqual(list(self.read('[null,{"id":7}]')), ["7"])
+        self.assertEqual(len(self.read(users * 2, "--records=/users", note="keys are generated")), 4)
+
+    def test_records_by_name_that_resemble_an_export_get_the_option_that_reads_them(self):
+        for record in {"date": "2030-05-01", "value": 21}, {"type": "heat", "value": 21}, {"name": "Ada"}:
+            text = json.dumps({"-Na1": record})
+            self.assertStops(text, "--records '' takes each member")
+            self.assertEqual(self.read(text, "--records", ""), {"-Na1": record})
+
     def test_records_and_exports_are_no_wrappers(self):
         for options in [], ["--key-member=id"]:
             self.assertEqual(list(self.read('{"id":1,"lines":[{"id":2}]}', *options)), ["1"])
