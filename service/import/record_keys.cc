@@ -1,5 +1,10 @@
 #include "service/import/record_keys.h"
 
+#include <algorithm>
+#include <charconv>
+#include <cstdint>
+
+#include "crdt/document/json_scalars.h"
 #include "crdt/document/pointer.h"
 #include "service/import/letters.h"
 #include "service/import/messages.h"
@@ -7,11 +12,45 @@
 namespace syncline::service {
 namespace {
 
+// Writes equal numbers alike: 1.0 gives 1, 1.50 gives 1.5, and 1e3 gives 1000. Keeps all digits.
+std::string key_of_number(std::string_view number) {
+  constexpr std::int64_t zeros_max = 1'000;
+  const std::string sign = number.starts_with('-') ? "-" : "";
+  const std::size_t exponent_at = std::min(number.find_first_of("eE"), number.size());
+  std::int32_t written_exponent = 0;
+  const std::string_view exponent =
+      number.substr(std::min(number.find_first_not_of("eE+", exponent_at), number.size()));
+  if (std::from_chars(exponent.data(), exponent.data() + exponent.size(), written_exponent).ec ==
+      std::errc::result_out_of_range)
+    return std::string(number);
+  std::string digits(number.substr(sign.size(), exponent_at - sign.size()));
+  const std::size_t point_at = std::min(digits.find('.'), digits.size());
+  digits.erase(point_at, 1);
+  const std::size_t first = digits.find_first_not_of('0');
+  if (first == std::string::npos) return "0";
+  digits = digits.substr(first, digits.find_last_not_of('0') + 1 - first);
+  // So many digits stand before the point. The number is negative if zeros follow the point.
+  const std::int64_t whole =
+      static_cast<std::int64_t>(point_at) - static_cast<std::int64_t>(first) + written_exponent;
+  const std::int64_t zeros = whole - std::ssize(digits);
+  if (zeros > zeros_max || -whole > zeros_max) return fmt::format("{}{}e{}", sign, digits, zeros);
+  if (zeros >= 0) return sign + digits.append(static_cast<std::size_t>(zeros), '0');
+  if (whole > 0) return sign + digits.insert(static_cast<std::size_t>(whole), ".");
+  return sign + "0." + digits.insert(0, static_cast<std::size_t>(-whole), '0');
+}
+
+// MongoDB writes numbers like {"$numberDouble":"1.0"}.
+bool is_wrapped_number(const document::JsonNode& member) {
+  if (!member.name().starts_with("$number") || member.kind() != document::JsonKind::string) return false;
+  const std::string text = member.string();
+  return !text.empty() && document::number_size(text) == text.size();
+}
+
 // Returns an empty text if the value can't be a key. MongoDB wraps ids like {"$oid":"5f"}, and also allows an
 // object of several parts.
 std::string key_in_value(const document::JsonNode& id) {
   if (id.kind() == document::JsonKind::string) return id.string();
-  if (id.kind() == document::JsonKind::number) return std::string(id.text());
+  if (id.kind() == document::JsonKind::number) return key_of_number(id.text());
   if (!id.is_object()) return {};
   if (const document::JsonNode* const binary = id.member("$binary")) {
     const document::JsonNode* const digits = binary->is_object() ? binary->member("base64") : nullptr;
@@ -19,7 +58,8 @@ std::string key_in_value(const document::JsonNode& id) {
   }
   std::string key;
   for (const document::JsonNode& member : id.children()) {
-    const std::string part = key_in_value(member);
+    const std::string part =
+        is_wrapped_number(member) ? key_of_number(member.string()) : key_in_value(member);
     if (part.empty()) return {};
     key.append(key.empty() ? "" : "/").append(part);
   }

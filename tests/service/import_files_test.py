@@ -421,6 +421,23 @@ class Keys(Files):
         records = {key: {"_id": id} for key, id in ids.items()}
         self.assertEqual(self.read("\n".join(map(json.dumps, records.values()))), records)
 
+    def test_equal_numbers_give_equal_keys(self):
+        for key, spellings in {
+            "1": ["1.0", "1e0", "0.1E+1", "100e-2", '{"$numberDouble":"1.0"}'],
+            "0": ["-0", "0.00", "0e9"],
+            "-1500": ["-1500.0", "-1.5E+03"],
+            "10.25": ["10.250", "1025e-2"],
+            "0.003": ["0.0030", "3e-3"],
+            "12345678901234567890123": ["12345678901234567890123.0", "1.2345678901234567890123e22"],
+            "12e2000": ["1.2e2001", "12" + "0" * 2000],
+            "1.0": ['"1.0"'],
+        }.items():
+            for spelling in spellings:
+                self.assertEqual(list(self.read('[{"id":%s}]' % spelling)), [key], spelling)
+        self.assertEqual(list(self.read("id;n\n1,0;2,50", "--key-member=id,n")), ["1/2.5"])
+        self.assertEqual(list(self.read("id,n\n3.10,1\n3.1,2", "--text-columns=id")), ["3.10", "3.1"])
+        self.assertStops('[{"id":1},{"id":1.0}]', 'the key "1" is also')
+
     def test_a_key_may_have_several_parts(self):
         text = 'ID,day,"a,b"\n01,1,x\n01,2,y'
         self.assertStops(text, 'line 3: the key "01" is also .* line 2.*--generate-keys')
