@@ -14,6 +14,7 @@
 #include "service/cli/import_preview.h"
 #include "service/cli/importer.h"
 #include "service/cli/output.h"
+#include "service/cli/signal_notice.h"
 #include "service/import/import_reader.h"
 #include "service/import/letters.h"
 
@@ -115,8 +116,8 @@ ImportReport preview_import(const CommandLine& line, ImportReader& reader) {
 
 // `check` is null if the import may replace keys, or finds none.
 ImportReport write_import(const CommandLine& line, ImportReader& reader, ImportFile& file, ImportCheck* check,
-                          ImportNotes& notes) {
-  Importer importer(line, reader.is_export() ? Importer::Source::keys : Importer::Source::records);
+                          ImportNotes& notes, SignalNotice& notice) {
+  Importer importer(line, reader.is_export() ? Importer::Source::keys : Importer::Source::records, notice);
   try {
     if (check != nullptr && !reader.is_export()) check_records(reader, *check);
     reader.is_export() ? import_export(line, reader, check, importer)
@@ -149,13 +150,14 @@ std::unique_ptr<ImportCheck> needed_check(const CommandLine& line) {
 
 ImportReport import_file(const CommandLine& line, ImportNotes& notes) {
   ImportOptions options = import_options_of(line);
+  SignalNotice notice(line, "nothing was imported");
   ImportFile file(line.arguments().size() > 1 ? line.argument(1) : "-");
   const std::unique_ptr<ImportCheck> check = needed_check(line);
   options.is_read_twice = check != nullptr;
   try {
     ImportReader reader(file, std::move(options), notes);
     return line.has("dry-run") ? preview_import(line, reader)
-                               : write_import(line, reader, file, check.get(), notes);
+                               : write_import(line, reader, file, check.get(), notes, notice);
   } catch (const Refusal& refusal) {
     throw Failure(failed, refusal.error, fmt::format("{}; nothing was imported", refusal.what()));
   } catch (const std::bad_alloc&) {

@@ -41,9 +41,10 @@ bool is_about_content(const Failure& failure) {
 }  // namespace
 
 // A proxy, a quota or the timeout of a confirmation may not allow larger batches.
-Importer::Importer(const CommandLine& line, Source source)
+Importer::Importer(const CommandLine& line, Source source, SignalNotice& notice)
     : line_(line),
       source_(source),
+      notice_(notice),
       run_bytes_(import_bytes),
       client_(line),
       may_grow_(!line.has("url") && !line.has("confirm") && !is_agreed(line.argument(0))),
@@ -212,6 +213,7 @@ Json Importer::present_form(const Entry& entry) {
 }
 
 void Importer::send(std::string update) {
+  update_notice(true);
   if (send_update(client_, line_, std::move(update), whole_key_patience).contains("version"))
     is_judged_ = true;
 }
@@ -225,7 +227,23 @@ void Importer::note_written(Entries entries) {
     last_written_ = "the key " + shown_key(last.key);
     if (source_ == Source::records) last_written_ += fmt::format(" in line {}", last.line);
   }
+  update_notice(false);
   show_progress({});
+}
+
+std::string Importer::progress(bool is_uncertain) const {
+  std::string text =
+      fmt::format("{} {} were imported", written_, source_ == Source::records ? "records" : "keys");
+  if (written_ > 0) text += ", up to " + last_written_;
+  if (ahead_ > 0) text += fmt::format(", and {} later ones", ahead_);
+  if (is_uncertain) text += ", and perhaps some more";
+  if (partial_key_)
+    text += fmt::format("; the key {} has only a part of its new value", shown_key(*partial_key_));
+  return text;
+}
+
+void Importer::update_notice(bool is_uncertain) {
+  notice_.set_progress(progress(is_uncertain) + "; the import is safe to repeat");
 }
 
 void Importer::show_progress(const std::string& detail) {
@@ -246,13 +264,7 @@ Failure Importer::stopped_by(const Failure& failure) {
   const bool is_untouched = written_ == 0 && !partial_key_ && failure.exit != uncertain;
   if (is_untouched)
     return {failure.exit, failure.error, fmt::format("{}; nothing was imported", failure.what())};
-  std::string text = fmt::format("{}; {} {} were imported", failure.what(), written_,
-                                 source_ == Source::records ? "records" : "keys");
-  if (written_ > 0) text += ", up to " + last_written_;
-  if (ahead_ > 0) text += fmt::format(", and {} later ones", ahead_);
-  if (failure.exit == uncertain) text += ", and perhaps some more";
-  if (partial_key_)
-    text += fmt::format("; the key {} has only a part of its new value", shown_key(*partial_key_));
+  std::string text = fmt::format("{}; {}", failure.what(), progress(failure.exit == uncertain));
   const bool needs_correction = is_about_content(failure) || failure.error == "malformed";
   text +=
       needs_correction ? "; correct the cause, and then repeat the import" : "; the import is safe to repeat";

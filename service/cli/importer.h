@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "service/cli/client.h"
+#include "service/cli/signal_notice.h"
 
 namespace syncline::service {
 
@@ -25,8 +26,8 @@ class Importer {
     std::size_t line = 0;
   };
 
-  // `line` must outlive the importer.
-  Importer(const CommandLine& line, Source source);
+  // Keeps `notice` up to date. It and `line` must outlive the importer.
+  Importer(const CommandLine& line, Source source, SignalNotice& notice);
 
   // Writes the key soon. `percent` says how much of the input is done, if that is known. Throws the Failure
   // or Refusal of an earlier key. If the daemon has refused that key's content, all keys before it are
@@ -61,10 +62,14 @@ class Importer {
   void send(std::string update);
   std::size_t place_of(const Entry& entry) const { return static_cast<std::size_t>(&entry - run_.data()); }
   void note_written(Entries entries);
+  // Says what was written. If that `is_uncertain`, the daemon may have written more.
+  std::string progress(bool is_uncertain) const;
+  void update_notice(bool is_uncertain);
   void show_progress(const std::string& detail);
 
   const CommandLine& line_;
   Source source_;
+  SignalNotice& notice_;
   std::vector<Entry> waiting_;
   std::size_t waiting_bytes_ = 0;
   std::size_t run_bytes_;

@@ -3,11 +3,13 @@
 import json
 import os
 import pty
+import re
+import signal
 import subprocess
 import unittest
 from pathlib import Path
 
-from harness import IS_SMALL, PATIENCE, Case, Daemon, syncline
+from harness import IS_SMALL, PATIENCE, Case, Daemon, eventually, syncline
 
 GOLDEN = Path(__file__).resolve().parent / "golden"
 # Each leaf repeats its key. So with this one, a few thousand values exceed the 16 MiB of a change.
@@ -279,6 +281,56 @@ class Records(ImportCase):
         self.assertRegex(os.read(terminal, 100), rb"\d+ records")
         self.assertEqual(self.daemon.value("0")["id"], 0)
         self.assertEqual(process.communicate(timeout=PATIENCE)[0], b"Imported 10 records.\n")
+
+
+class Interruptions(ImportCase):
+    LINES = [json.dumps({"id": f"{n:02}", "text": "x" * 40_000}).encode() + b"\n" for n in range(10)]
+
+    def start_import(self, keyspace, *prefix):
+        """Returns an import that has written its first batch, and waits for more input."""
+        words = f"syncline --data a import {keyspace} --key-member id --json".split()
+        process = self.spawn(*prefix, *words, stdin=subprocess.PIPE, stderr=subprocess.PIPE)
+        process.stdin.write(b"".join(self.LINES))
+        process.stdin.flush()
+        eventually(lambda: self.daemon.ask("GET", "/v1/data", keyspace=keyspace, key="00").status == 200)
+        return process
+
+    def progress_told_by(self, process):
+        output, error = process.communicate(timeout=PATIENCE)
+        told = re.search(r"; (\d+) records were imported(.*); the import is safe to repeat", error.decode())
+        self.assertTrue(told, error)
+        self.assertIn(told[0], json.loads(output)["detail"])
+        return int(told[1]), told[2]
+
+    def test_a_signal_ends_an_import_that_says_how_far_it_came(self):
+        for each in signal.SIGINT, signal.SIGTERM, signal.SIGHUP:
+            process = self.start_import(each.name, "env", "--default-signal")
+            process.send_signal(each)
+            self.assertEqual(process.wait(PATIENCE), -each)
+            count, rest = self.progress_told_by(process)
+            stored = len(self.daemon.keys(keyspace=each.name))
+            self.assertTrue(count == stored or (count < stored and "perhaps some more" in rest), rest)
+
+    def test_a_signal_before_the_first_write_says_so(self):
+        words = "syncline --data a import shop".split()
+        process = self.spawn(*words, stdin=subprocess.PIPE, stderr=subprocess.PIPE)
+        process.stdin.write(b"".join(self.LINES))  # More than a pipe holds, so the command has begun.
+        process.terminate()
+        process.wait(PATIENCE)
+        self.assertIn(b"nothing was imported", process.communicate()[1])
+
+    def test_an_import_under_nohup_outlives_its_terminal(self):
+        process = self.start_import("shop", "nohup")
+        process.send_signal(signal.SIGHUP)
+        self.assertEqual(json.loads(process.communicate(timeout=PATIENCE)[0]), {"keys": 10})
+
+    def test_an_import_that_loses_its_daemon_says_how_far_it_came(self):
+        process = self.start_import("shop")
+        self.daemon.kill()
+        count, rest = self.progress_told_by(process)
+        self.assertEqual(process.returncode, 3)
+        self.assertLess(count, 10)
+        self.assertIn("perhaps some more", rest)
 
 
 unittest.main()
