@@ -30,6 +30,11 @@ bool assign_counter(A& access, Place place, Type type, const Value& value) {
     return type == Type::bounded_counter ? bounded_create(access, place)
                                          : counter_add(access, type, place, 0, true);
   }
+  // Two replicas that each subtracted the total would take the counter below 0.
+  if (type == Type::pn_counter && *value.integer() == 0 && access.hlc() != 0) {
+    counter_reset(access, type, place);
+    return counter_add(access, type, place, 0, true);
+  }
   std::int64_t by = 0;
   if (__builtin_sub_overflow(*value.integer(), before, &by)) return misfit(access, place, type);
   if (type == Type::bounded_counter && *value.integer() < 0) return misfit(access, place, type);
@@ -54,9 +59,10 @@ bool assign_summary(A& access, Place place, Type type, const Value& value) {
 
 }  // namespace assigning
 
-// Makes an object of shape `scalar` read as `value`. Changes a counter by the difference. Returns whether a
-// row was made: an object that already reads so stays as it is. A summary takes a summary_reading(). Fails
-// with `invalid_argument` if the value doesn't fit the type, or like the write itself.
+// Makes an object of shape `scalar` read as `value`. Changes a counter by the difference, but 0 resets a
+// PnCounter. Returns whether a row was made: an object that already reads so stays as it is. A summary takes
+// a summary_reading(). Fails with `invalid_argument` if the value doesn't fit the type, or like the write
+// itself.
 template <LeafAccess A>
 bool assign_scalar(A& access, Place place, Type type, const Value& value) {
   if (scalar_reading(access, place, type) == value) return false;

@@ -1,16 +1,27 @@
 """What [] does on a key that has another type than a document."""
 
+import base64
 from collections.abc import Callable, Iterable, Mapping
 from typing import Any
 
 from . import _native
 from ._conversions import converted
 from ._copies import DictEdits, read_only
-from ._errors import InvalidArgumentError, WrongTypeError
+from ._errors import WrongTypeError
 from ._in_place import Source, remembering
 from ._native import Handle
 from ._types import Bound
-from ._values import Marked, decode_json, encode_place, encode_value, objects_of, text_bytes, value_of
+from ._values import (
+    Marked,
+    RawText,
+    decode_json,
+    encode_json,
+    encode_place,
+    encode_value,
+    objects_of,
+    text_bytes,
+    value_of,
+)
 from ._views import ends_operator, note_operator
 
 _COUNTERS = ("pn_counter", "g_counter", "bounded_counter")
@@ -71,7 +82,7 @@ def read_other(scope: Bound, key: str) -> Any:
     if not (objects := scope._objects(place)):
         raise KeyError(key)
     kind = " and ".join(objects)
-    if kind in (*_COUNTERS, "text") and not scope._is_update:
+    if kind in _COUNTERS or (kind == "text" and not scope._is_update):
         return remembering(objects_of(objects), _source_of(scope, key, kind))
     if kind != "lww_map":
         return read_only(objects_of(objects), kind)
@@ -80,15 +91,11 @@ def read_other(scope: Bound, key: str) -> Any:
     return fields
 
 
-def _assign_count(update: Handle, place: bytes, kind: str, old: int, value: int) -> None:
-    """A sum beyond 64 bits reads as the nearest limit, so it takes several steps, or raises."""
-    for _ in range(4):
-        _native.sl_add(update, place, kind, value - old)
-        if old not in (-(2**63), 2**63 - 1):
-            return
-        if (old := objects_of(decode_json(_native.sl_peek_objects(update, place)))) == value:
-            return
-    raise InvalidArgumentError("the counter's sum is too far beyond 64 bits: erase its key first")
+def _reset(update: Handle, key: str) -> None:
+    name = "$" + key if key.startswith("$") else key
+    if isinstance(key, RawText):
+        name = "$base64:" + base64.b64encode(text_bytes(key)).decode()
+    _native.sl_merge_json(update, encode_json({name: 0}))
 
 
 def assign_other(update: Handle, key: str, value: Any) -> None:
@@ -97,8 +104,13 @@ def assign_other(update: Handle, key: str, value: Any) -> None:
     objects = decode_json(_native.sl_peek_objects(update, place))
     kind, old = " and ".join(objects), objects_of(objects)
     value = converted(value.value if isinstance(value, Marked) else value)
-    if kind in _COUNTERS and type(value) is int:
-        _assign_count(update, place, kind, old, value)
+    if kind == "pn_counter" and type(value) is int and value == 0:
+        _reset(update, key)
+    elif kind in _COUNTERS and type(value) is int and value != old:
+        raise WrongTypeError(
+            f"the key {key!r} has the type {kind}, which would miscount if two replicas assigned {value}: "
+            "use += or add(), or erase the key and assign syncline.counter()"
+        )
     elif kind == "lww_register" or (kind == "text" and isinstance(value, str)):
         _native.sl_put(update, place, kind, b"", encode_value(value))
     elif kind in ("ew_flag", "dw_flag") and isinstance(value, bool):
