@@ -19,6 +19,8 @@ add_library(syncline_c SHARED
   options.cc
   options.h
   parts.h
+  pinned_json.cc
+  pinned_json.h
   querying.cc
   queue.cc
   reading.cc

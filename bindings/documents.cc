@@ -9,10 +9,12 @@
 #include "bindings/handles.h"
 #include "bindings/json.h"
 #include "bindings/object.h"
+#include "bindings/pinned_json.h"
 #include "bindings/step.h"
 #include "bindings/text_units.h"
 #include "crdt/document/json_scalars.h"
 #include "crdt/document/pointer.h"
+#include "store/operations/declaring_writer.h"
 #include "store/operations/json.h"
 #include "store/operations/operation.h"
 #include "store/reading/leaf_group.h"
@@ -21,6 +23,7 @@ namespace operations = syncline::operations;
 using syncline::Transaction;
 using syncline::bindings::call;
 using syncline::bindings::copy_out;
+using syncline::bindings::PinnedJson;
 using syncline::bindings::required;
 using syncline::bindings::step;
 using syncline::bindings::take;
@@ -28,6 +31,7 @@ using syncline::bindings::unwrap;
 using syncline::bindings::view;
 using syncline::document::append_string;
 using syncline::document::Reading;
+using syncline::document::Writing;
 
 namespace {
 
@@ -64,11 +68,15 @@ class OpenPlace {
         pointer_(checked_pointer(pointer)),
         path_(syncline::Place(view(key)).path()),
         id_member_(update.id_member),
-        integers_(update.integers) {}
+        integers_(update.integers),
+        declared_(update.declared) {}
 
   Reading reading() { return {sink_, syncline::Place::at(path_), pointer_}; }
-  syncline::document::Writing writing() {
-    return {sink_, syncline::Place::at(path_), pointer_, id_member_, integers_};
+  Writing writing() { return {sink_, syncline::Place::at(path_), pointer_, id_member_, integers_}; }
+  // Uses up what sl_doc_declare() has declared.
+  operations::DeclaringWriter declaring() {
+    return {
+        sink_, syncline::Place::at(path_), {pointer_, id_member_, integers_}, std::exchange(declared_, {})};
   }
 
  private:
@@ -77,6 +85,7 @@ class OpenPlace {
   std::string path_;
   std::string_view id_member_;
   syncline::document::Integers integers_;
+  std::string& declared_;
 };
 
 sl_code step_in_document(sl_update* update, sl_text key, sl_text pointer,
@@ -87,54 +96,45 @@ sl_code step_in_document(sl_update* update, sl_text key, sl_text pointer,
   });
 }
 
-// Returns whether sl_doc_set() writes the difference between `base` and `json`.
-bool takes_difference(const Reading& place, std::string_view json, std::string_view base) {
+// Returns whether sl_doc_set() saves `json` with its base, to keep the edits that the caller hasn't seen.
+bool needs_base(const Reading& place, std::string_view json, std::string_view base) {
   if (base.empty()) return false;
   const auto typed = place.typed_places();
-  return !typed.empty() && place.value() && (typed.front().type != syncline::Type::text || json != base);
+  if (typed.empty() || !place.value()) return false;
+  return json != base || (typed.front().type != syncline::Type::text && place.json() != base);
 }
 
-// Returns a pointer without as many steps as `prefix` has.
-std::string_view pointer_behind(std::string_view pointer, std::string_view prefix) {
-  for (const char c : prefix)
-    if (c == '/') pointer.remove_prefix(std::min(pointer.find('/', 1), pointer.size()));
-  return pointer;
+void put_with_base(OpenPlace& place, std::string_view json, std::string_view base) {
+  place.declaring().save(json, base, [&](const Writing& writing) { writing.put(json, base); });
 }
 
-// The outputs of sl_doc_get_pinned().
-struct PinnedJson {
-  std::string json, identities;
+// The arguments of sl_doc_save() and sl_doc_edit().
+struct FormSave {
+  sl_text json, base;
+  sl_rereader reread;
+  void* context;
+  bool adds;  // Counters get the difference between both numbers.
 
-  static PinnedJson read(const Reading& place) {
-    auto found = place.json();
-    if (!found) return {};
-    const std::string pinned = place.pinned().value_or("");
-    std::string text = R"({"pointer":)";
-    append_string(text, pinned);
-    if (found->front() != '[' && found->front() != '{')
-      for (const auto& typed : place.typed_places())
-        text += typed.type == syncline::Type::text ? R"(,"kind":"text")" : R"(,"kind":"counter")";
-    text += R"(,"arrays":{)";
-    if (found->find('[') != std::string::npos) {
-      for (const auto& array : place.arrays()) {
-        if (text.back() != '{') text += ',';
-        append_string(text, pointer_behind(array.pointer, pinned));
-        text += ":[";
-        for (const std::string& identity : array.steps) {
-          if (text.back() != '[') text += ',';
-          append_string(text, identity);
-        }
-        text += ']';
-      }
-    }
-    return {std::move(*found), text + "}}"};
+  syncline::Result<std::string> convert(std::string_view stored) const {
+    sl_text shown{};
+    const bool fits = reread(context, {stored.data(), stored.size()}, &shown) == 0;
+    if (!fits) return syncline::failure(syncline::Errc::wrong_type, owned(shown));
+    return owned(shown);
   }
 
-  void copy_to(sl_bytes* json_out, sl_bytes* identities_out) const {
-    sl_bytes& first = required(json_out, "json");
-    sl_bytes& second = required(identities_out, "identities");
-    first = copy_out(json);
-    second = copy_out(identities);
+  sl_code run(sl_update* update, sl_text key, sl_text pointer, int* is_saved) const {
+    return step_in_document(update, key, pointer, [&](OpenPlace& place) {
+      int& out = required(is_saved, "is_saved");
+      const auto read = view(base).empty() ? std::nullopt : std::optional(view(base));
+      const auto as_struct = [this](std::string_view stored) { return convert(stored); };
+      bool is_all_saved = false;
+      place.declaring().save(view(json), read, [&](const Writing& assigning) {
+        const Writing writing = adds ? assigning.adding() : assigning;
+        is_all_saved = reread != nullptr ? writing.save_struct(view(json), read, as_struct)
+                                         : writing.save(view(json), read);
+      });
+      if (!update->transaction.failed()) out = is_all_saved ? 1 : 0;
+    });
   }
 };
 
@@ -163,7 +163,7 @@ sl_code sl_doc_get_pinned(sl_keyspace* keyspace, sl_text key, sl_text pointer, s
     PinnedJson found;
     take(unwrap(keyspace).read([&](syncline::Reader& reader) {
       syncline::document::SourceOf source(reader);
-      found = PinnedJson::read(Reading(source, syncline::Place::at(path), place));
+      found = PinnedJson::read(source, path, place);
     }));
     found.copy_to(json, identities);
   });
@@ -171,9 +171,11 @@ sl_code sl_doc_get_pinned(sl_keyspace* keyspace, sl_text key, sl_text pointer, s
 
 sl_code sl_doc_peek_pinned(sl_update* update, sl_text key, sl_text pointer, sl_bytes* json,
                            sl_bytes* identities) {
-  return step_in_document(update, key, pointer, [&](OpenPlace& place) {
-    const PinnedJson found = PinnedJson::read(place.reading());
-    if (!update->transaction.failed()) found.copy_to(json, identities);
+  return step(update, [&](Transaction& transaction) {
+    const std::string_view place = checked_pointer(pointer);
+    syncline::document::SinkOf source(transaction);
+    const PinnedJson found = PinnedJson::read(source, syncline::Place(view(key)).path(), place);
+    if (!transaction.failed()) found.copy_to(json, identities);
   });
 }
 
@@ -213,29 +215,22 @@ sl_code sl_doc_spans(sl_keyspace* keyspace, sl_text key, sl_text pointer, sl_byt
 }
 
 sl_code sl_doc_put(sl_update* update, sl_text key, sl_text pointer, sl_text json) {
-  return step_in_document(update, key, pointer, [&](OpenPlace& place) { place.writing().put(view(json)); });
+  return step_in_document(update, key, pointer, [&](OpenPlace& place) { place.declaring().put(view(json)); });
 }
 
 sl_code sl_doc_put_with_base(sl_update* update, sl_text key, sl_text pointer, sl_text json, sl_text base) {
   return step_in_document(update, key, pointer,
-                          [&](OpenPlace& place) { place.writing().put(view(json), view(base)); });
+                          [&](OpenPlace& place) { put_with_base(place, view(json), view(base)); });
 }
 
 sl_code sl_doc_save(sl_update* update, sl_text key, sl_text pointer, sl_text json, sl_text base,
                     sl_rereader reread, void* context, int* is_saved) {
-  const auto convert = [=](std::string_view stored) -> syncline::Result<std::string> {
-    sl_text shown{};
-    const bool fits = reread(context, {stored.data(), stored.size()}, &shown) == 0;
-    if (!fits) return syncline::failure(syncline::Errc::wrong_type, owned(shown));
-    return owned(shown);
-  };
-  return step_in_document(update, key, pointer, [&](OpenPlace& place) {
-    int& out = required(is_saved, "is_saved");
-    const auto read = view(base).empty() ? std::nullopt : std::optional(view(base));
-    const bool is_whole = reread != nullptr ? place.writing().save_struct(view(json), read, convert)
-                                            : place.writing().save(view(json), read);
-    if (!update->transaction.failed()) out = is_whole ? 1 : 0;
-  });
+  return FormSave{json, base, reread, context, false}.run(update, key, pointer, is_saved);
+}
+
+sl_code sl_doc_edit(sl_update* update, sl_text key, sl_text pointer, sl_text json, sl_text base,
+                    sl_rereader reread, void* context, int* is_saved) {
+  return FormSave{json, base, reread, context, true}.run(update, key, pointer, is_saved);
 }
 
 sl_code sl_doc_try_put(sl_update* update, sl_text key, sl_text json, int* is_put) {
@@ -243,17 +238,30 @@ sl_code sl_doc_try_put(sl_update* update, sl_text key, sl_text json, int* is_put
     int& out = required(is_put, "is_put");
     const bool is_free = place.reading().exists() ||
                          syncline::types_at(update->transaction, syncline::Place(view(key))).empty();
-    if (is_free) place.writing().put(view(json));
+    auto writer = place.declaring();
+    if (is_free) writer.put(view(json));
     if (!update->transaction.failed()) out = is_free ? 1 : 0;
   });
 }
 
 sl_code sl_doc_set(sl_update* update, sl_text key, sl_text pointer, sl_text json, sl_text base) {
   return step_in_document(update, key, pointer, [&](OpenPlace& place) {
-    if (takes_difference(place.reading(), view(json), view(base)))
-      return place.writing().put(view(json), view(base));
-    place.writing().set_json(view(json));
+    if (needs_base(place.reading(), view(json), view(base)))
+      return put_with_base(place, view(json), view(base));
+    place.declaring().set(view(json));
   });
+}
+
+sl_code sl_doc_put_if_absent(sl_update* update, sl_text key, sl_text pointer, sl_text json, int* is_put) {
+  return step_in_document(update, key, pointer, [&](OpenPlace& place) {
+    int& out = required(is_put, "is_put");
+    const bool was_absent = place.declaring().put_if_absent(view(json));
+    if (!update->transaction.failed()) out = was_absent ? 1 : 0;
+  });
+}
+
+sl_code sl_doc_declare(sl_update* update, sl_text parts) {
+  return step(update, [&](Transaction&) { update->declared = view(parts); });
 }
 
 sl_code sl_doc_identified_by(sl_update* update, sl_text member) {
@@ -261,12 +269,13 @@ sl_code sl_doc_identified_by(sl_update* update, sl_text member) {
 }
 
 sl_code sl_doc_merge(sl_update* update, sl_text key, sl_text pointer, sl_text json) {
-  return step_in_document(update, key, pointer, [&](OpenPlace& place) { place.writing().merge(view(json)); });
+  return step_in_document(update, key, pointer,
+                          [&](OpenPlace& place) { place.declaring().merge(view(json), false); });
 }
 
 sl_code sl_doc_merge_existing(sl_update* update, sl_text key, sl_text pointer, sl_text json) {
   return step_in_document(update, key, pointer,
-                          [&](OpenPlace& place) { place.writing().merge_existing(view(json)); });
+                          [&](OpenPlace& place) { place.declaring().merge(view(json), true); });
 }
 
 sl_code sl_doc_patch(sl_update* update, sl_text key, sl_text pointer, sl_text json) {
@@ -278,8 +287,8 @@ sl_code sl_doc_erase(sl_update* update, sl_text key, sl_text pointer) {
 }
 
 sl_code sl_doc_insert(sl_update* update, sl_text key, sl_text pointer, size_t at, sl_text json) {
-  return edit_document(update, key, pointer, [&] {
-    return operations::InsertJson{at == SIZE_MAX ? std::nullopt : std::optional(at), owned(json)};
+  return step_in_document(update, key, pointer, [&](OpenPlace& place) {
+    place.declaring().insert(at == SIZE_MAX ? std::nullopt : std::optional(at), view(json));
   });
 }
 

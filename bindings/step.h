@@ -43,6 +43,7 @@ struct sl_update {
   syncline::bindings::FailureWork* on_failure = nullptr;  // Null if the writer may run several times.
   syncline::bindings::BegunUpdate* begun = nullptr;       // Null unless it is from sl_begin().
   std::string id_member{};                                // From sl_doc_identified_by().
+  std::string declared{};                                 // From sl_doc_declare(), for the next write.
 };
 
 namespace syncline::bindings {

@@ -204,8 +204,8 @@ sl_code sl_doc_peek(sl_update* update, sl_text key, sl_text pointer, sl_bytes* j
 // Like sl_doc_get(), but also returns the identities of elements, as {"pointer":...,"arrays":{...}}. In a
 // pointer, an identity names its element wherever that moves. "pointer" names this place with identities.
 // "arrays" maps the pointer of each array, from this place on, to the identities of its elements. An array
-// that is stored as one value has none. If the place is a text or a counter, "kind" says which. If the place
-// is absent, both outputs have 0 bytes.
+// that is stored as one value has none. If the place is a text or a counter, "kind" says which. If there are
+// counters below it, "counters" has their pointers. If the place is absent, both outputs have 0 bytes.
 sl_code sl_doc_get_pinned(sl_keyspace* keyspace, sl_text key, sl_text pointer, sl_bytes* json,
                           sl_bytes* identities);
 // Like sl_doc_get_pinned(), but sees the writes of this update.
@@ -214,13 +214,14 @@ sl_code sl_doc_peek_pinned(sl_update* update, sl_text key, sl_text pointer, sl_b
 // Finds a place without reading its content. Returns its pointer with identities as a JSON string, or 0 bytes
 // if the place is absent. Also returns the position of an element, or else SIZE_MAX.
 sl_code sl_doc_locate(sl_update* update, sl_text key, sl_text pointer, sl_bytes* pinned, size_t* position);
-// Returns a JSON array of the values that lost against a concurrent write. Each has "pointer", "value" and
-// "writer", and may have "time_ms".
+// Returns a JSON array of the writes that don't show, because of a concurrent write or erasure. Each has
+// "pointer", "value" and "writer", and may have "time_ms". An erased document can have some, too.
 sl_code sl_doc_conflicts(sl_keyspace* keyspace, sl_text key, sl_bytes* json);
 // Like sl_spans(), but for a text in a document.
 sl_code sl_doc_spans(sl_keyspace* keyspace, sl_text key, sl_text pointer, sl_bytes* json);
 
-// Makes a place read as `json`. Writes only the difference, so concurrent edits of the rest survive.
+// Makes a place read as `json`. Writes only the difference, so concurrent edits of the rest survive. A
+// number for a counter is an assignment: it replaces what this replica has seen, and other additions stay.
 sl_code sl_doc_put(sl_update* update, sl_text key, sl_text pointer, sl_text json);
 // Writes only what differs from `base`, which the caller read earlier. What peers changed since then stays.
 sl_code sl_doc_put_with_base(sl_update* update, sl_text key, sl_text pointer, sl_text json, sl_text base);
@@ -229,19 +230,30 @@ sl_code sl_doc_put_with_base(sl_update* update, sl_text key, sl_text pointer, sl
 // until its next call, or until sl_doc_save() returns.
 typedef int (*sl_rereader)(void* context, sl_text json, sl_text* shown);
 // Saves a form, like sl_doc_put_with_base(). `base` is empty if the place was absent. Returns 0 in `is_saved`
-// if the place, or a part that the caller has edited, was erased since. That stays erased.
+// if the place, or a part that the caller has edited, was erased since. That stays erased, and the edit
+// becomes a conflict.
 //
 // Pass `reread` if both texts are the JSON of a struct, and otherwise null. Then the members that the struct
 // doesn't know stay. The update fails with sl_wrong_type unless the struct would read back as `json`.
 sl_code sl_doc_save(sl_update* update, sl_text key, sl_text pointer, sl_text json, sl_text base,
                     sl_rereader reread, void* context, int* is_saved);
+// Like sl_doc_save(), for JSON that the caller has computed from `base`. A counter gets the difference
+// between both numbers as an addition, so concurrent edits all count.
+sl_code sl_doc_edit(sl_update* update, sl_text key, sl_text pointer, sl_text json, sl_text base,
+                    sl_rereader reread, void* context, int* is_saved);
+// Writes a default, unless the place exists. Returns in `is_put` whether it has written. A default yields to
+// each concurrent write, member by member.
+sl_code sl_doc_put_if_absent(sl_update* update, sl_text key, sl_text pointer, sl_text json, int* is_put);
 // Like sl_doc_put() for a whole document, but does nothing if the key has only objects of other types.
 // Returns 0 in `is_put` then, and otherwise 1.
 sl_code sl_doc_try_put(sl_update* update, sl_text key, sl_text json, int* is_put);
-// Like sl_doc_put(), but writes a string, number, boolean or null even if the place has it already. `base` is
-// empty, or the value that the caller read. A counter gets the difference from it. So does a text, if there
-// is a difference.
+// Like sl_doc_put(), but also ends the conflicts at and below the place. `base` is empty, or the value that
+// the caller read. A text or a counter then keeps the edits that have arrived since.
 sl_code sl_doc_set(sl_update* update, sl_text key, sl_text pointer, sl_text json, sl_text base);
+// Declares parts of the JSON that the next put, save, edit, set, merge or insert of this update gets. `parts`
+// is like [["/likes","counter"],["/body","text"],["/geo","whole"]], with pointers from the root of that JSON.
+// A whole part is one value, which never merges by parts. Malformed `parts` fail that next step.
+sl_code sl_doc_declare(sl_update* update, sl_text parts);
 // Makes the later steps of this update recognise the objects in arrays by this member, which is plain text.
 // An empty `member` restores the usual names, such as id.
 sl_code sl_doc_identified_by(sl_update* update, sl_text member);
@@ -253,7 +265,7 @@ sl_code sl_doc_merge_existing(sl_update* update, sl_text key, sl_text pointer, s
 // Applies a JSON Patch (RFC 6902), whose paths begin at `pointer`. A failed test fails the update with
 // sl_aborted.
 sl_code sl_doc_patch(sl_update* update, sl_text key, sl_text pointer, sl_text json);
-// Removes a place, if it exists. This wins against concurrent edits inside the place.
+// Removes a place, if it exists. Concurrent edits inside the place become conflicts.
 sl_code sl_doc_erase(sl_update* update, sl_text key, sl_text pointer);
 // Inserts `json` into an array. If `at` is SIZE_MAX, appends it.
 sl_code sl_doc_insert(sl_update* update, sl_text key, sl_text pointer, size_t at, sl_text json);

@@ -481,6 +481,8 @@ syncline_library(store UMBRELLA
     links/questions.h
     links/waker.cc
     links/waker.h
+    operations/declaring_writer.cc
+    operations/declaring_writer.h
     operations/document_actions.cc
     operations/document_actions.h
     operations/json.cc

@@ -125,6 +125,9 @@ Operations write_document(Call& call) {
   auto operation = document_operation(operations::Path(key), call.request.parameter("pointer").value_or(""),
                                       std::move(action));
   operation.identified_by = call.request.parameter("identified_by").value_or("");
+  if (const auto whole = call.request.parameter("whole"))
+    declare_whole(operation,
+                  whole->starts_with('[') ? parse_json(*whole) : Json::array({value_to_json(*whole)}));
   operations.edit(std::move(operation), call.request.parameter("ttl"));
   return operations;
 }

@@ -122,6 +122,7 @@ int run_list(const CommandLine& line) {
 int run_put(const CommandLine& line) {
   if (!Json::accept(line.argument(2)))
     throw invalid(fmt::format("{} isn't JSON: text needs quotes, like '\"Ada\"'", line.argument(2)));
+  if (line.has("if-absent") && line.option("type") == "document") return run_doc_put(line);
   return write_one(line, "put", {{"value", parse_exact(line.argument(2))}});
 }
 

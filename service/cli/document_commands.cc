@@ -32,6 +32,8 @@ int write_document(const CommandLine& line, Json operation) {
     if (!operation["pointer"].is_string()) throw invalid("--pointer must be text in UTF-8");
   }
   if (line.has("identified-by")) operation["identified_by"] = value_to_json(line.option("identified-by"));
+  for (const std::string& pointer : line.values("whole"))
+    operation["whole"].push_back(value_to_json(pointer));
   if (line.has("ttl")) operation["ttl"] = line.option("ttl");
   return write_one(line, "document", std::move(operation));
 }
@@ -56,12 +58,15 @@ int run_doc_get(const CommandLine& line) {
 
 int run_doc_put(const CommandLine& line) {
   if (line.has("replace")) {
-    for (const char* const other : {"pointer", "base", "identified-by", "ttl"})
+    for (const char* const other : {"pointer", "base", "identified-by", "whole", "ttl"})
       if (line.has(other)) throw line.wrong("replace", fmt::format("can't stand beside --{}", other));
-    return write_one(line, "put", {{"type", "document"}, {"value", given_json(line)}});
+    if (!line.has("if-absent"))
+      return write_one(line, "put", {{"type", "document"}, {"value", given_json(line)}});
   }
+  // With a ttl, the write is a claim such as a lock, which must not yield like a default.
+  const bool is_default = line.has("if-absent") && !line.has("base") && !line.has("ttl");
   Json operation;
-  operation["put"] = given_json(line);
+  operation[is_default ? "put_if_absent" : "put"] = given_json(line);
   if (line.has("base"))
     operation["base"] = line.option("base") == "{}" ? Json::object() : read_json_input(line.option("base"));
   try {
@@ -71,6 +76,12 @@ int run_doc_put(const CommandLine& line) {
     throw Failure(failure.exit, failure.error,
                   fmt::format("{}. To overwrite it, add --replace", failure.what()));
   }
+}
+
+int run_doc_set(const CommandLine& line) {
+  Json operation;
+  operation["set"] = given_json(line);
+  return write_document(line, std::move(operation));
 }
 
 int run_doc_patch(const CommandLine& line) {

@@ -77,7 +77,7 @@ int show_write(const CommandLine& line, const Json& answer) {
 
 int write_one(const CommandLine& line, const char* object, Json operation) {
   operation[object] = member_name(line.argument(1));
-  if (line.has("type")) operation["type"] = line.option("type");
+  if (line.has("type") && !operation.contains("document")) operation["type"] = line.option("type");
   Json operations = Json::array({operation});
   if (line.has("if-absent")) operations.push_back({{"expect", operation[object]}, {"tag", nullptr}});
   Client client(line);

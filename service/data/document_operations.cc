@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <array>
 #include <utility>
 
@@ -13,6 +14,8 @@ namespace syncline::service {
 namespace {
 
 Action put_json(const Json& json) { return operations::PutJson{json_text(json), std::nullopt}; }
+Action set_json(const Json& json) { return operations::SetJson{json_text(json)}; }
+Action put_json_if_absent(const Json& json) { return operations::PutJsonIfAbsent{json_text(json)}; }
 Action merge_json(const Json& json) { return operations::MergeJson{json_text(json)}; }
 Action merge_existing_json(const Json& json) { return operations::MergeJson{json_text(json), true}; }
 Action patch_json(const Json& json) { return operations::PatchJson{json_text(json)}; }
@@ -49,7 +52,9 @@ struct DocumentVerb {
   Action (*parse)(const Json& argument);
 };
 
-constexpr std::array<DocumentVerb, 12> document_verbs = {{{"put", put_json},
+constexpr std::array<DocumentVerb, 14> document_verbs = {{{"put", put_json},
+                                                          {"set", set_json},
+                                                          {"put_if_absent", put_json_if_absent},
                                                           {"merge", merge_json},
                                                           {"merge_existing", merge_existing_json},
                                                           {"patch", patch_json},
@@ -63,11 +68,11 @@ constexpr std::array<DocumentVerb, 12> document_verbs = {{{"put", put_json},
                                                           {"add", add_to_counter}}};
 
 Action document_action(const Json& json) {
-  if (has_members(json, {"document", "put", "base"}, {"pointer", "path", "identified_by", "ttl"}))
+  if (has_members(json, {"document", "put", "base"}, {"pointer", "path", "identified_by", "whole", "ttl"}))
     return operations::PutJson{json_text(json["put"]), json_text(json["base"])};
   std::string known;
   for (const DocumentVerb& verb : document_verbs) {
-    if (has_members(json, {"document", verb.name}, {"pointer", "path", "identified_by", "ttl"}))
+    if (has_members(json, {"document", verb.name}, {"pointer", "path", "identified_by", "whole", "ttl"}))
       return verb.parse(json[verb.name]);
     known += fmt::format("{}, ", verb.name);
   }
@@ -86,6 +91,23 @@ operations::Operation document_operation(operations::Path path, std::string poin
           std::move(pointer)};
 }
 
+void declare_whole(operations::Operation& operation, const Json& pointers) {
+  const bool takes_value = std::visit(
+                               [](const auto& action) {
+                                 return requires { action.json; };
+                               },
+                               operation.action) &&
+                           !std::holds_alternative<operations::PatchJson>(operation.action);
+  if (!takes_value) throw invalid("whole is for a put, a set, a merge or an insert: leave it out");
+  const auto is_string = [](const Json& each) { return each.is_string(); };
+  if (!pointers.is_array() || !std::all_of(pointers.begin(), pointers.end(), is_string))
+    throw invalid(R"(whole must be an array of pointers into the value, like ["/geo"])");
+  for (const Json& pointer : pointers) {
+    operation.whole.push_back(pointer.get<std::string>());
+    or_refuse(document::parse_pointer(operation.whole.back()));
+  }
+}
+
 operations::Operation typed_document_put(std::string key, std::string json) {
   return {operations::Path(std::move(key)),
           {Type::document},
@@ -102,6 +124,7 @@ operations::Operation document_operation(const Json& json) {
   auto operation =
       document_operation(path_of("document", json), pointer.get<std::string>(), std::move(action));
   operation.identified_by = member.get<std::string>();
+  if (json.contains("whole")) declare_whole(operation, json["whole"]);
   return operation;
 }
 

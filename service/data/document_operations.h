@@ -16,4 +16,8 @@ operations::Operation typed_document_put(std::string key, std::string json);
 // Parses an operation with the member "document", as parse_writes() returns it. Throws a Refusal.
 operations::Operation document_operation(const Json& json);
 
+// Makes the operation store these parts of its JSON as one value each. `pointers` must be an array of
+// strings.
+void declare_whole(operations::Operation& operation, const Json& pointers);
+
 }  // namespace syncline::service

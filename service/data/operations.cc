@@ -176,6 +176,12 @@ void Operations::write_value(std::string_view key, const Json& form, JsonWrite m
 
 void Operations::edit(operations::Operation operation, const std::optional<std::string>& ttl) {
   untyped_.erase(operation.path.key());
+  if (ttl && std::holds_alternative<operations::PutJsonIfAbsent>(operation.action))
+    throw invalid("put_if_absent takes no ttl: use put, and expect the tag null");
+  if (auto* const put = std::get_if<operations::PutJson>(&operation.action);
+      put != nullptr && !put->base && !ttl && operation.pointer.empty() &&
+      must_be_absent(operation.path.key()))
+    operation.action = operations::PutJsonIfAbsent{std::move(put->json)};
   Step& step = steps_.emplace_back();
   if (!std::holds_alternative<operations::EraseJson>(operation.action) || !operation.pointer.empty())
     step.key = operation.path.key();
@@ -186,6 +192,12 @@ void Operations::edit(operations::Operation operation, const std::optional<std::
 void Operations::erase(std::string key) {
   untyped_.erase(key);
   steps_.push_back({std::nullopt, [key = std::move(key)](Update& update) { update.erase(key); }});
+}
+
+bool Operations::must_be_absent(std::string_view key) const {
+  return std::any_of(conditions_.begin(), conditions_.end(), [key](const Condition& each) {
+    return each.key == key && !each.must_match && each.tags.is_any();
+  });
 }
 
 bool Operations::expects_a_key() const {

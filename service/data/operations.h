@@ -22,7 +22,8 @@ class Operations {
 
   // Requires that the key is in one of these states.
   void expect(std::string key, TagList tags);
-  // Requires that the key is in none of these states.
+  // Requires that the key is in none of these states. If that means all, a later put of its document writes a
+  // default. With a ttl it doesn't, because that is a claim such as a lock.
   void expect_none(std::string key, TagList tags);
   void write(std::string_view key, const Json& form, JsonWrite mode);
   // With a `ttl` such as "30m", only a put of a whole document may create the key.
@@ -58,6 +59,7 @@ class Operations {
   };
 
   void add(const Json& operation);
+  bool must_be_absent(std::string_view key) const;
   void write_value(std::string_view key, const Json& form, JsonWrite mode);
 
   std::vector<Condition> conditions_;

@@ -23,6 +23,8 @@ class TagList {
 
   // Returns whether the list names the state with this tag, which has no quotes.
   bool matches(std::string_view tag) const;
+  // Returns whether the list is `*`.
+  bool is_any() const { return tags_.empty(); }
 
  private:
   explicit TagList(std::vector<std::string> tags) : tags_(std::move(tags)) {}

@@ -13,12 +13,15 @@ class DocumentEditor {
         place_(place),
         writer_(Document::Writer<Transaction>(WriteHome<Transaction>(transaction, place))
                     .at(operation.pointer)
-                    .identified_by(operation.identified_by)) {}
+                    .identified_by(operation.identified_by)
+                    .with_whole(operation.whole)) {}
 
   void operator()(const PutJson& put) {
     if (!put.base) return writer_.put(put.json);
     is_saved_ = writer_.save(put.json, *put.base);
   }
+  void operator()(const SetJson& set) { writer_.set_json(set.json); }
+  void operator()(const PutJsonIfAbsent& put) { writer_.put_if_absent(put.json); }
   void operator()(const MergeJson& merge) {
     merge.needs_existing ? writer_.merge_existing(merge.json) : writer_.merge(merge.json);
   }

@@ -92,6 +92,12 @@ struct PutJson {
   std::string json{};
   std::optional<std::string> base{};  // If set, writes only what differs from this JSON.
 };
+struct SetJson {
+  std::string json{};  // It is written even if the place has it already, which ends the conflicts there.
+};
+struct PutJsonIfAbsent {
+  std::string json{};  // A default, which yields to each concurrent write.
+};
 struct MergeJson {
   std::string json{};           // A JSON Merge Patch (RFC 7396).
   bool needs_existing = false;  // Fails with `invalid_argument` if the place is absent.
@@ -114,7 +120,7 @@ struct MakeCounter {};
 using Action = std::variant<Add, SetValue, CountValue, InsertElement, EraseElement, SetFields, EraseName,
                             SpliceText, AssignText, MarkText, InsertItem, EraseItem, SetItem, MoveItem,
                             PutJson, MergeJson, PatchJson, EraseJson, InsertJson, MoveJson, MakeText,
-                            MakeCounter, GiveRights, TakeOverRights>;
+                            MakeCounter, GiveRights, TakeOverRights, SetJson, PutJsonIfAbsent>;
 
 struct Operation {
   Path path;
@@ -124,6 +130,8 @@ struct Operation {
   std::string pointer{};  // A place in a document, as a JSON Pointer (RFC 6901). Other types ignore it.
   // The member by which a put, merge or patch of a document matches elements. Empty for the usual names.
   std::string identified_by{};
+  // Pointers into the JSON of the action. Those parts are stored as one value, which never merges by parts.
+  std::vector<std::string> whole{};
 };
 
 // Writes the operation into an open change, unless the change has failed. Fails the change with `wrong_type`

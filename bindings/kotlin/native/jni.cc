@@ -299,6 +299,12 @@ sl_code saveDoc(sl_update* update, sl_text key, sl_text pointer, sl_text json, s
   return sl_doc_save(update, key, pointer, json, base, rereader.reference != nullptr ? reread : nullptr,
                      &rereading, is_saved);
 }
+sl_code editDoc(sl_update* update, sl_text key, sl_text pointer, sl_text json, sl_text base, Object rereader,
+                int* is_saved) {
+  Rereading rereading{rereader};
+  return sl_doc_edit(update, key, pointer, json, base, rereader.reference != nullptr ? reread : nullptr,
+                     &rereading, is_saved);
+}
 sl_code versionOf(sl_keyspace* keyspace, sl_bytes* version) { return sl_digest(keyspace, version, nullptr); }
 void nodeId(sl_node* node, std::uint64_t* id) { *id = sl_node_id(node); }
 void tablesId(sl_tables* tables, std::uint64_t* id) { *id = sl_tables_id(tables); }
@@ -337,6 +343,7 @@ std::vector<Method> methods() {
       OFFER(saveDoc), OFFER(sl_assign), OFFER(sl_doc_set), OFFER(sl_doc_identified_by), OFFER(sl_doc_merge),
       OFFER(sl_doc_merge_existing), OFFER(sl_doc_patch), OFFER(sl_doc_erase), OFFER(sl_doc_insert),
       OFFER(sl_doc_move), OFFER(sl_doc_make), OFFER(sl_doc_splice), OFFER(sl_doc_mark), OFFER(sl_doc_add),
+      OFFER(editDoc), OFFER(sl_doc_put_if_absent), OFFER(sl_doc_declare),
       OFFER(sl_reserve_actor), OFFER(sl_rights), OFFER(sl_rights_give),
       OFFER(sl_rights_take_over), OFFER(sl_get), OFFER(sl_anchor), OFFER(sl_anchor_find),
       OFFER(sl_history_open), OFFER(sl_history_free), OFFER(sl_history_splice), OFFER(sl_history_mark),

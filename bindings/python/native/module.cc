@@ -124,6 +124,10 @@ sl_code save_document(sl_update* update, sl_text key, sl_text pointer, sl_text j
                       int* is_saved) {
   return sl_doc_save(update, key, pointer, json, base, nullptr, nullptr, is_saved);
 }
+sl_code edit_document(sl_update* update, sl_text key, sl_text pointer, sl_text json, sl_text base,
+                      int* is_saved) {
+  return sl_doc_edit(update, key, pointer, json, base, nullptr, nullptr, is_saved);
+}
 
 // ---- the process ----
 
@@ -217,10 +221,13 @@ std::array module_methods = {
     OFFER(sl_doc_merge),
     OFFER(sl_doc_merge_existing),
     OFFER(sl_doc_identified_by),
+    OFFER(sl_doc_declare),
     OFFER(sl_doc_set),
+    OFFER(sl_doc_put_if_absent),
     OFFER(sl_doc_try_put),
     OFFER(sl_assign),
     fast("sl_doc_save", Function<save_document>::invoke),
+    fast("sl_doc_edit", Function<edit_document>::invoke),
     OFFER(sl_doc_get_pinned),
     OFFER(sl_doc_peek_pinned),
     OFFER(sl_doc_locate),
@@ -228,7 +235,6 @@ std::array module_methods = {
     OFFER(sl_doc_erase),
     OFFER(sl_doc_insert),
     OFFER(sl_doc_move),
-    OFFER(sl_doc_make),
     OFFER(sl_doc_splice),
     OFFER(sl_doc_mark),
     OFFER(sl_doc_add),

@@ -61,7 +61,7 @@ from ._rights import BoundedCounter, Rights
 from ._streams import Stream
 from ._texts import History, Span, Text
 from ._types import Counter, Item, List, Map, Register, Set
-from ._values import ItemId, Value, counter, text
+from ._values import ItemId, Value, counter, text, whole
 
 EMPTY_VERSION = "AA"  # The version of a keyspace without changes. A watch since then reports all data.
 
@@ -145,4 +145,5 @@ __all__ = [
     "register_type",
     "start_instance",
     "text",
+    "whole",
 ]

@@ -5,13 +5,12 @@ from typing import Any
 
 from . import _native
 from ._block import Block
-from ._declaring import Declarations
-from ._editing import Origin, identified_by
+from ._editing import Origin, run_step
 from ._errors import InvalidArgumentError
 from ._in_place import Remembering, save_difference
 from ._live_dict import LiveDict
 from ._live_list import LiveList
-from ._native import Handle, plain_json, sl_doc_put
+from ._native import plain_json, sl_doc_put
 from ._seeding import read_in_seed
 from ._texts import DocumentText, Text
 from ._types import Bound
@@ -70,7 +69,7 @@ class Doc(Bound):
         return bool(self._read())
 
     def conflicts(self) -> list[dict[str, Any]]:
-        """Returns the values here and below that lost against a concurrent write.
+        """Returns the writes here and below that don't show, because of a concurrent write or erasure.
 
         Each has the keys `pointer`, `value`, `writer` and `time_ms`.
         """
@@ -96,30 +95,32 @@ class Doc(Bound):
         """Saves a form: writes what differs from `base`, which get() returned earlier.
 
         Returns False if the place, or a part that you have edited, was erased since. That stays erased,
-        and the rest is written.
+        your edit of it becomes a conflict, and the rest is written.
         """
+        return bool(self._write_value(_native.sl_doc_save, value, encode_json(base, [])))
+
+    def set(self, value: Any) -> None:
+        """Like put(), but also ends the conflicts here and below, even if the value is the present one."""
+        self._write_value(_native.sl_doc_set, value, b"")
+
+    def put_if_absent(self, value: Any) -> bool:
+        """Writes a default, which yields to each concurrent write. Returns False if the place exists."""
+        return bool(self._write_value(_native.sl_doc_put_if_absent, value))
+
+    def _write_value(self, step: Callable[..., Any], value: Any, *more: Any) -> Any:
         marks: Marks = []
-        encoded = encode_json(value, marks)
-        outcomes: list[int] = []
+        return self._write(step, encode_json(value, marks), *more, marks=marks)
 
-        def step(update: Handle, key: str, pointer: str, json: bytes, read: bytes) -> None:
-            outcomes.append(_native.sl_doc_save(update, key, pointer, json, read))
-
-        self._write(step, encoded, encode_json(base, []), marks=marks)
-        return bool(outcomes[-1])
-
-    def _write(self, step: Callable[..., None], *json: Any, marks: Marks | None = None) -> None:
-        """Runs a step with its JSON, which is a value and perhaps its base."""
+    def _write(self, step: Callable[..., Any], *arguments: Any, marks: Marks | None = None) -> Any:
+        """Runs a step on this place, and returns its result."""
+        arguments = self._key, self._pointer, *arguments
         if not marks and not self._id_member:
-            return step(self._target, self._key, self._pointer, *json)
-        declarations = Declarations(self._key, self._pointer, marks or [], *json)
-
-        def write(update: Handle) -> None:
-            declarations.prepare(update)
-            identified_by(update, self._id_member, lambda: step(update, self._key, self._pointer, *json))
-            declarations.finish(update)
-
-        self._atomically(write)
+            return step(self._target, *arguments)
+        results: list[Any] = []
+        self._atomically(
+            lambda update: results.append(run_step(step, update, arguments, self._id_member, marks))
+        )
+        return results[-1]
 
     def put_json(self, json: str | bytes) -> None:
         """Like put(), but takes JSON text, and keeps all digits of its numbers."""
@@ -131,11 +132,11 @@ class Doc(Bound):
         Raises InvalidArgumentError if the document is absent. To create a record and keep the members
         that you haven't seen, call save(value, {}).
         """
-        self._write(_native.sl_doc_merge, encode_json(patch))
+        self._write_value(_native.sl_doc_merge, patch)
 
     def merge_existing(self, patch: Any) -> None:
         """Like merge(), but also raises if the place is an absent member."""
-        self._write(_native.sl_doc_merge_existing, encode_json(patch))
+        self._write_value(_native.sl_doc_merge_existing, patch)
 
     def patch(self, operations: Sequence[Mapping[str, Any]]) -> None:
         """Applies a JSON Patch. A failed test raises AbortedError."""
@@ -148,16 +149,7 @@ class Doc(Bound):
         """Inserts into the array here, which it creates if it is absent. With None, appends."""
         marks: Marks = []
         encoded = encode_json(value, marks)
-        if not marks:
-            return _native.sl_doc_insert(self._target, self._key, self._pointer, at, encoded)
-
-        def write(update: Handle) -> None:
-            size = _native.sl_peek_size(update, document_place(self._key), "document", self._pointer)
-            _native.sl_doc_insert(update, self._key, self._pointer, at, encoded)
-            element = below(self._pointer, size if at is None else at)
-            Declarations(self._key, element, marks, encoded).finish(update)
-
-        self._atomically(write)
+        self._write(_native.sl_doc_insert, at, encoded, marks=marks)
 
     def append(self, value: Any) -> None:
         self.insert(None, value)

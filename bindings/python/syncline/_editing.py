@@ -23,6 +23,8 @@ _NUMBER_STEP = re.compile(r"/\d+(?=/|$)")
 class Encoded(NamedTuple):
     json: bytes
     marks: Marks
+    is_counter: bool = False  # The place is a counter afterwards.
+    operand: bytes = b""  # The value from which an operator such as += has computed this one.
 
 
 class Stored(NamedTuple):
@@ -32,6 +34,7 @@ class Stored(NamedTuple):
     pointer: str
     arrays: dict[str, list[str]]
     kind: str = ""  # "text" or "counter" if the place is one.
+    counters: Sequence[str] = ()  # The pointers of those below it.
 
 
 @dataclass
@@ -71,7 +74,7 @@ class Origin(Bound):
 
     def encode(self, value: object) -> Encoded:
         marks: Marks = []
-        return Encoded(encode_json(value, marks, self.digits), marks)
+        return Encoded(encode_json(value, marks, self.digits), marks, marks == [("", "counter")])
 
     def decode(self, json: bytes, identities: bytes) -> Stored:
         return Stored(self.digits.decode(json), **decode_json(identities))
@@ -111,15 +114,21 @@ class Origin(Bound):
             block.is_in_view = False
 
 
-def identified_by(update: Handle, member: str, write: Callable[[], None]) -> None:
-    """Runs steps that match elements by this member."""
-    if not member:
-        return write()
+def run_step(
+    step: Callable[..., T], update: Handle, arguments: Sequence[Any], id_member: str, marks: Marks | None
+) -> T:
+    """Runs a step that matches elements by this member, and whose JSON has these marks."""
     try:
-        _native.sl_doc_identified_by(update, member)
-        write()
+        if id_member:
+            _native.sl_doc_identified_by(update, id_member)
+        if marks:
+            _native.sl_doc_declare(update, encode_json(marks).decode())
+        return step(update, *arguments)
     finally:
-        _native.sl_doc_identified_by(update, "")
+        if id_member:
+            _native.sl_doc_identified_by(update, "")
+        if marks:  # Python may have refused an argument before the step could use them up.
+            _native.sl_doc_declare(update, "")
 
 
 class Editor:
@@ -158,19 +167,20 @@ class Editor:
     def set(self, pointer: str, content: Encoded, base: bytes = b"") -> Stored:
         if content.json[0] in b"[{":
             self._complete_removals(pointer)
-        return self._finish(self._put(_native.sl_doc_set, pointer, content.json, base), content)
+        step = _native.sl_doc_edit if content.operand else _native.sl_doc_set
+        return self._finish(self._put(step, pointer, content, content.operand or base), content)
 
     def set_default(self, pointer: str, content: Encoded) -> Stored:
-        """Sets an absent place. An empty text or counter is only declared, so that concurrent writes win."""
-        is_declared = content.marks and content.json in (b'""', b"0")
-        return self._finish(pointer, content) if is_declared else self.set(pointer, content)
+        """Sets an absent place, so that concurrent writes win."""
+        self._run(_native.sl_doc_put_if_absent, content, pointer, content.json)
+        return self._finish(pointer, content)
 
     def erase(self, pointer: str) -> None:
         _native.sl_doc_erase(self._update, self._key, pointer)
 
     def insert(self, array: str, at: int | None, content: Encoded) -> Stored:
         at = self.size(array) if at is None else at
-        _native.sl_doc_insert(self._update, self._key, array, at, content.json)
+        self._run(_native.sl_doc_insert, content, array, at, content.json)
         return self._finish(self._pinned(f"{array}/{at}"), content)
 
     def position(self, array: str, step: str | None) -> int | None:
@@ -229,15 +239,17 @@ class Editor:
         pointer = f"{array}/{step}"
         if content.json != base:
             self._complete_removals(pointer)
-            pointer = self._put(_native.sl_doc_put_with_base, pointer, content.json, base)
+            pointer = self._put(_native.sl_doc_put_with_base, pointer, content, base)
         return self._finish(pointer, content)
 
-    def _put(self, write: Callable[..., None], pointer: str, json: bytes, base: bytes) -> str:
+    def _run(self, step: Callable[..., object], content: Encoded, *arguments: Any) -> None:
+        run_step(step, self._update, (self._key, *arguments), self._origin.id_member, content.marks)
+
+    def _put(self, write: Callable[..., object], pointer: str, content: Encoded, base: bytes) -> str:
         """Returns the place's pointer afterwards, because an object with another id is a new element."""
         array, _, step = pointer.rpartition("/")
-        at = self.position(array, step) if json.startswith(b"{") else None
-        update = self._update
-        identified_by(update, self._origin.id_member, lambda: write(update, self._key, pointer, json, base))
+        at = self.position(array, step) if content.json.startswith(b"{") else None
+        self._run(write, content, pointer, content.json, base)
         return pointer if at is None else self._pinned(f"{array}/{at}")
 
     def _complete_removals(self, pointer: str) -> None:
@@ -245,10 +257,8 @@ class Editor:
             self._block.complete_removals(self._update, self._key, pointer)
 
     def _finish(self, pointer: str, content: Encoded) -> Stored:
-        for inner, kind in content.marks:
-            _native.sl_doc_make(self._update, self._key, pointer + inner, kind)
         if content.json[0] not in b"[{":
-            return Stored(decode_json(content.json), pointer, {})
+            return Stored(decode_json(content.json), pointer, {}, "counter" if content.is_counter else "")
         return self._origin.decode(*_native.sl_doc_peek_pinned(self._update, self._key, pointer))
 
 

@@ -1,7 +1,7 @@
-"""The int and str that [] returns for a counter or a text that is in no view.
+"""The int and str that [] returns for a counter, and for a text that is in no view.
 
 Python runs `shop[key] += 1` as a read, an operator and an assignment. The operator's result remembers what
-was read, so that the assignment writes only the difference.
+was read, so that the assignment adds the difference. Any other number is assigned.
 """
 
 import operator
@@ -30,6 +30,17 @@ class Remembering:
     def __reduce_ex__(self, protocol: Any) -> Any:
         plain = self._plain()
         return type(plain), (plain,)
+
+    def _take_base(self, place: tuple[Any, ...] | None) -> Any:
+        """Returns once what an operator has changed into this value, if that was read at the place.
+
+        `place` begins like a Source.
+        """
+        source = self._source
+        if not source or not place or source.target is not place[0] or source[1:3] != place[1:3]:
+            return None
+        base, self._base = self._base, None
+        return base
 
 
 class ReadInt(Remembering, int):
@@ -69,11 +80,8 @@ def remembering(value: int | str, source: Source) -> Any:
 
 def save_difference(value: Remembering, scope: Bound, key: bytes, pointer: str) -> bool:
     """Returns False, and writes nothing, unless an in-place operator made the value from this place's."""
-    if value._base is None or not (source := value._source):
+    if (base := value._take_base((scope._target, key, pointer))) is None or not value._source:
         return False
-    if source.target is not scope._target or (source.key, source.pointer) != (key, pointer):
-        return False
-    if value != value._base:
-        source.save(value._base, value._plain())
-    value._base = None
+    if value != base:
+        value._source.save(base, value._plain())
     return True

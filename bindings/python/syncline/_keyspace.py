@@ -9,8 +9,8 @@ from . import _native
 from ._agreed import Lease
 from ._block import Block
 from ._calls import call, call_async, flag, in_ms, integer, named, subscribe, watch
-from ._declaring import Declarations
 from ._documents import NOTHING, Doc
+from ._editing import run_step
 from ._errors import InvalidArgumentError, WrongTypeError
 from ._events import Batch, batch_of
 from ._files import Content, File, attach, use_files
@@ -121,13 +121,8 @@ class Scope(Bound):
                 raise
             return self._atomically(lambda update: assign_other(update, key, value))
 
-        declarations = Declarations(key, "", marks, encoded)
-
         def write(update: Handle) -> None:
-            declarations.prepare(update)
-            if _native.sl_doc_try_put(update, key, encoded):
-                declarations.finish(update)
-            else:
+            if not run_step(_native.sl_doc_try_put, update, (key, encoded), "", marks):
                 assign_other(update, key, value)
 
         self._atomically(write)
@@ -282,9 +277,10 @@ class Keyspace(Scope, MutableMapping[str, Any]):
             self.erase(key)
 
     def setdefault(self, key: str, default: Any = None) -> Any:
+        """Writes a default if the key is absent. It yields to what peers have written, member by member."""
         with self.update() as tx:
             if key not in tx:
-                tx[key] = default
+                tx.doc(key).put_if_absent(default)
         return self[key]
 
     def to_json(self, prefix: str = "") -> str:

@@ -7,7 +7,7 @@ from ._copies import DictEdits
 from ._editing import Editor, Stored
 from ._live_list import LiveList
 from ._values import below, encode_json
-from ._views import Adoption, View, base_of, detach, note_operator, saving, unrounded
+from ._views import Adoption, View, base_of, detach, note_operator, replacement, saving
 
 
 class LiveDict(View, DictEdits):
@@ -35,7 +35,7 @@ class LiveDict(View, DictEdits):
 
     @saving
     def setdefault(self, name: str, default: Any = None) -> Any:
-        """Keeps a member that was written since the reading."""
+        """Keeps a member that was written since the reading. The default yields to concurrent writes."""
         if name not in self:
             pointer, content = self._member(name), self._source.encode(default)
 
@@ -62,7 +62,7 @@ class LiveDict(View, DictEdits):
         for name, value in assigned.items():
             old = self.get(name)
             if value is not old or not isinstance(old, View):
-                writes[name] = self._member(name), self._source.encode(unrounded(value, old)), base_of(old)
+                writes[name] = self._member(name), replacement(self._source, value, old), base_of(old)
 
         def write(editor: Editor) -> list[Stored]:
             self._require_object(editor, [*writes, *removed])

@@ -10,7 +10,7 @@ from ._errors import SynclineError
 from ._list_watch import ListWatch
 from ._splice import Splice
 from ._values import below
-from ._views import Adoption, View, base_of, detach, note_operator, saving, unrounded
+from ._views import Adoption, View, base_of, detach, note_operator, replacement, saving
 
 
 class LiveList(View, list[Any]):
@@ -206,7 +206,7 @@ class LiveList(View, list[Any]):
             old, pointer = self[start], below(array, start)
             if values[0] is old and isinstance(old, View):
                 return
-            content = origin.encode(unrounded(values[0], old))
+            content = replacement(origin, values[0], old)
 
             def set_one(editor: Editor) -> list[Stored]:
                 editor.require(pointer)

@@ -4,7 +4,7 @@ from typing import TYPE_CHECKING, Any
 
 from ._editing import Editor, Element, Stored, last_step
 from ._values import encode_json
-from ._views import Adoption, Departure, View, base_of, detach, unrounded
+from ._views import Adoption, Departure, View, base_of, detach, replacement
 
 if TYPE_CHECKING:
     from ._live_list import LiveList
@@ -66,7 +66,7 @@ class Splice:
 
     def _rewrite(self, index: int, at: int) -> None:
         old = self._view[at]
-        content = self._origin.encode(unrounded(self._values[index], old))
+        content = replacement(self._origin, self._values[index], old)
         self._elements[index] = Element(self._steps[at], content, base_of(old))
         self._rewritten.append(self._free.pop(self._steps[at]))
 

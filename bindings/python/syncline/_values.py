@@ -17,7 +17,7 @@ from ._native import plain_json, plain_scalar
 
 Value = None | bool | int | float | str | bytes
 DEPTH_MAX = 512
-# The places of a document that text() and counter() have marked: a pointer and a kind for each.
+# The places of a document that text(), counter() and whole() have marked: a pointer and a kind for each.
 Marks = list[tuple[str, str]]
 
 
@@ -34,7 +34,7 @@ Step = str | int | ItemId
 @dataclass(frozen=True)
 class Marked(Opaque):
     kind: str
-    value: str | int
+    value: Any
 
 
 def text(initial: str = "") -> Any:
@@ -45,6 +45,11 @@ def text(initial: str = "") -> Any:
 def counter(initial: int = 0) -> Any:
     """Marks an integer in a document, so that concurrent additions all count."""
     return Marked("counter", initial)
+
+
+def whole(value: Any) -> Any:
+    """Marks a dict or list in a document as one value. Of two concurrent edits, one becomes a conflict."""
+    return Marked("whole", value)
 
 
 class RawText(str):
@@ -158,7 +163,7 @@ def below(pointer: str, name: str | int) -> str:
 
 
 def encode_json(value: object, marks: Marks | None = None, digits: Digits | None = None) -> bytes:
-    """Returns the JSON for a document. Refuses text() and counter(), unless it can add them to `marks`."""
+    """Returns the JSON for a document. Refuses text() and its like, unless it can add them to `marks`."""
     if not digits and (plain := plain_json(value)):
         return plain
     parts: list[bytes] = []
@@ -177,7 +182,7 @@ def _add_json(
         value = converted(value)
     if isinstance(value, Marked) and marks is not None:
         marks.append((pointer, value.kind))
-        value = converted(value.value)
+        return _add_json(value.value, pointer, depth, parts, marks, digits)
     if not isinstance(value, (Mapping, list, tuple)):
         parts.append(_json_scalar(value, pointer))
         return
@@ -208,7 +213,7 @@ def _json_scalar(value: object, pointer: str) -> bytes:
             raise InvalidArgumentError(f"the value at {pointer!r} is {value}, which JSON lacks: use None")
         return str(value).encode() if isinstance(value, Decimal) else encode_value(value)
     if isinstance(value, Marked):
-        raise WrongTypeError(f"{value.kind}() at {pointer!r} only works in put(), insert() and assignments")
+        raise WrongTypeError(f"{value.kind}() at {pointer!r} only works in a value that is written to a document")
     raise WrongTypeError(
         f"the value at {pointer!r} has the type {type(value).__name__}, which JSON lacks: "
         "convert it, or call syncline.register_type()"

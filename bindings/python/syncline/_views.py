@@ -16,8 +16,8 @@ from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar, cast
 from . import _native
 from ._block import Reading
 from ._conversions import converted
-from ._editing import Editor, Origin, Stored
-from ._in_place import Source, remembering
+from ._editing import Editor, Encoded, Origin, Stored
+from ._in_place import ReadInt, Source, remembering
 from ._types import Bound
 from ._values import HasDigits, below, decode_json, encode_json
 
@@ -143,6 +143,7 @@ class Adoption:
         self._block = origin.block()
         reading = self._block.reading(origin.key) if self._block else None
         self.reading = reading if reading and reading.origin is origin else None
+        self._counters = {""} if stored.kind == "counter" else set(stored.counters)
         self._unfilled: list[tuple[Any, Any, Any, str]] = []
 
     def result(self, given: Any = None) -> Any:
@@ -159,6 +160,8 @@ class Adoption:
             kind = _VIEW_CLASSES[type(value)]
             returns = type(given) is kind and not given._origin and given._digits is self._origin.digits
             return self._attach(given if returns else kind(), value, given, pointer, path)
+        if path in self._counters:
+            return remembering(value, _source_of(self._origin, pointer, pointer))
         if type(given) is float and given == value and self._origin.digits.of(given):
             return given
         if not isinstance(given, (Decimal, enum.Enum)):
@@ -186,7 +189,7 @@ class Adoption:
             if self.reading:
                 self.reading.note_new_member(view)
         for name, member in members.items():
-            if given or isinstance(member, (dict, list)):
+            if given or self._counters or isinstance(member, (dict, list)):
                 step = below("", name)
                 members[name] = self._make(member, given.get(name), view._pointer + step, path + step)
         view._plain.clear(view)
@@ -200,7 +203,7 @@ class Adoption:
             elements, steps = [elements[at] for at in positions], [steps[at] for at in positions]
         given = given if isinstance(given, (list, tuple)) and len(given) == len(elements) else None
         for index, at in enumerate(positions):
-            if given or isinstance(elements[index], (dict, list)):
+            if given or self._counters or isinstance(elements[index], (dict, list)):
                 pointer = f"{view._pointer}/{steps[index] if steps else at}"
                 elements[index] = self._make(elements[index], given and given[index], pointer, f"{path}/{at}")
         view._show_all(elements, steps)
@@ -215,25 +218,31 @@ def detach(value: Any) -> None:
             unseen.extend(view.values() if isinstance(view, dict) else view)
 
 
-def unrounded(value: Any, old: Any) -> Any:
-    """Returns the old float if the new one is equal, because the view knows the digits of the old one."""
-    return old if type(value) is type(old) is float and value == old != 0 else value
+def replacement(origin: Origin, value: Any, old: Any) -> Encoded:
+    """Encodes a value that replaces `old` in a view."""
+    if type(value) is type(old) is float and value == old != 0:
+        return origin.encode(old)  # The view knows the digits of this one.
+    content = origin.encode(value)
+    if not isinstance(old, ReadInt) or not content.json.removeprefix(b"-").isdigit():
+        return content
+    base = value._take_base(old._source) if isinstance(value, ReadInt) else None
+    return content._replace(is_counter=True, operand=b"" if base is None else encode_json(base))
 
 
 def base_of(old: Any) -> bytes:
     """Returns the value against which an assignment edits a text or a counter."""
-    return encode_json(old) if type(old) in (int, str) else b""
+    return encode_json(old) if type(old) in (int, str, ReadInt) else b""
 
 
-def _source_of(origin: Origin, pinned: str) -> Source:
+def _source_of(origin: Origin, pinned: str, asked: str) -> Source:
     def save(base: Any, value: Any) -> None:
         def write(editor: Editor) -> None:
             editor.require(pinned)
-            editor.set(pinned, origin.encode(value), encode_json(base))
+            editor.set(pinned, origin.encode(value)._replace(operand=encode_json(base)))
 
         origin.edit(write)
 
-    return Source(origin._target, origin.key, origin.asked, save)
+    return Source(origin._target, origin.key, asked, save)
 
 
 def read_view(origin: Origin, absent: Any) -> Any:
@@ -244,8 +253,9 @@ def read_view(origin: Origin, absent: Any) -> Any:
     origin.lists().save(origin.key)
     if not (stored := origin.read()):
         return absent
-    if stored.kind and not origin._is_update:  # In a block, no peer comes between a read and a write.
-        return remembering(stored.value, _source_of(origin, stored.pointer))
+    # In a block, no peer comes between the read and the write of a text.
+    if stored.kind == "counter" or (stored.kind and not origin._is_update):
+        return remembering(stored.value, _source_of(origin, stored.pointer, origin.asked))
     if not isinstance(stored.value, (dict, list)):
         return stored.value
     reading = Reading(origin)

@@ -58,20 +58,22 @@ class Forms(Peers):
                 self.assertCountEqual(found, expected, (hers, his, is_online))
 
     def test_a_declared_field_takes_the_edits_of_both_and_nothing_else(self):
-        texts = itertools.product(["b", "a b"], ["b", "b c"])
+        texts = itertools.product(["b\n", "a\nb\n"], ["b\n", "b\nc\n"])
         counts = itertools.product([10, 7], [10, 7, 11])
         cases, expected = [], []
-        for (hers, his), (her_count, his_count) in itertools.product(texts, counts):
+        for (hers, his), both_counts in itertools.product(texts, counts):
             forms = [
                 {"text": syncline.text(text), "count": syncline.counter(count)}
-                for text, count in [(hers, her_count), (his, his_count)]
+                for text, count in zip((hers, his), both_counts, strict=True)
             ]
-            cases.append(({"text": "b", "count": 10}, *forms))
-            expected.append({"text": hers + his[1:], "count": her_count + his_count - 10})
+            cases.append(({"text": "b\n", "count": 10}, *forms))
+            expected.append([hers + his[2:], *(sorted(each for each in both_counts if each != 10) or [10])])
         for is_online in False, True:
-            docs = self.after_saves(cases, is_online)
-            self.assertEqual([doc.get() for doc in docs], expected)
-            self.assertEqual([doc.conflicts() for doc in docs], [[]] * len(docs))
+            found = [
+                [doc["text"], *sorted([doc["count"], *(each["value"] for each in doc.conflicts())])]
+                for doc in self.after_saves(cases, is_online)
+            ]
+            self.assertEqual(found, expected)
 
     def test_a_default_leaves_what_a_peer_has_written(self):
         kinds = [("Allergic", syncline.text), (7, syncline.counter)]

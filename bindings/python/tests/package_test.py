@@ -84,7 +84,8 @@ class Package(Case):
         # The package's records come from the table when it is built, and it frees its handles in order.
         # It takes no callbacks for trust and proxies, because the library's threads never run Python.
         # It opens an instance's replica itself, with the profile's options.
-        unused = {"sl_calls", "sl_shutdown", "sl_node_start_with", "sl_instance_start"}
+        # It declares texts and counters together with their write.
+        unused = {"sl_calls", "sl_shutdown", "sl_node_start_with", "sl_instance_start", "sl_doc_make"}
         self.assertEqual(set(declared) - used, unused)
         typed = re.findall(r"^def (\w+)", (PACKAGE / "_native.pyi").read_text(), re.MULTILINE)
         self.assertEqual(set(typed), {name for name in dir(syncline._native) if name[0].islower()})

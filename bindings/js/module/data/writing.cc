@@ -9,6 +9,7 @@
 #include "bindings/js/module/data/address.h"
 #include "bindings/js/module/keyspace_handle.h"
 #include "crdt/document/calls.h"
+#include "store/operations/declaring_writer.h"
 #include "store/operations/operation.h"
 
 namespace syncline::web {
@@ -40,16 +41,21 @@ int apply_typed(KeyspaceHandle& handle, Address::Kind kind,
   return apply(handle, address, std::move(types), read_action(in));
 }
 
-// Like apply(), for a put, a merge or a patch. A bigint has all digits, so no change of one is rounding.
-int write_json(KeyspaceHandle& handle, const Address& address, std::string_view identified_by,
-               absl::FunctionRef<void(const document::Writing&)> write) {
+// Like apply(), for a call that takes JSON. Reads its last two arguments. A bigint has all digits, so no
+// change of one is rounding.
+int write_json(KeyspaceHandle& handle, const Address& address, Input& in,
+               absl::FunctionRef<void(operations::DeclaringWriter&)> write) {
+  const std::string_view identified_by = in.bytes();
+  const std::string_view declared = in.bytes();
   handle.forget_type();
   return handle.write([&](Transaction& transaction) {
     std::string place;
     transaction.regardless_of_state([&] { place = address.place_to_write(transaction, Type::document); });
     document::SinkOf sink(transaction);
     if (transaction.failed()) return;
-    write({sink, Place::at(place), address.pointer(), identified_by, document::Integers::exact});
+    operations::DeclaringWriter writer(
+        sink, Place::at(place), {address.pointer(), identified_by, document::Integers::exact}, declared);
+    write(writer);
   });
 }
 
@@ -154,13 +160,32 @@ int list_delete(KeyspaceHandle* handle, Address::Kind kind, std::size_t at, std:
 }
 
 // ---- documents; each takes its JSON as a text ----
-// A put, a merge and a patch last take the member that identifies elements, which may be empty.
+// After all JSON come the member that identifies elements, and the declared parts. Both may be empty.
 
 SYNCLINE_CALL(document_put) int document_put(KeyspaceHandle* handle, Address::Kind kind) {
   Input in;
   const Address address(in, kind);
   const std::string_view json = in.bytes();
-  return write_json(*handle, address, in.bytes(), [&](const auto& place) { place.put(json); });
+  return write_json(*handle, address, in, [&](auto& writer) { writer.put(json); });
+}
+
+SYNCLINE_CALL(document_set_json) int document_set_json(KeyspaceHandle* handle, Address::Kind kind) {
+  Input in;
+  const Address address(in, kind);
+  const std::string_view json = in.bytes();
+  return write_json(*handle, address, in, [&](auto& writer) { writer.set(json); });
+}
+
+// Answers whether it has written.
+SYNCLINE_CALL(document_put_if_absent) int document_put_if_absent(KeyspaceHandle* handle, Address::Kind kind) {
+  Input in;
+  const Address address(in, kind);
+  const std::string_view json = in.bytes();
+  bool is_put = false;
+  const int written =
+      write_json(*handle, address, in, [&](auto& writer) { is_put = writer.put_if_absent(json); });
+  if (written >= 0) answer().flag(is_put);
+  return written;
 }
 
 // Also takes the JSON that the caller read earlier, which is empty if the place was absent. Answers false if
@@ -169,16 +194,17 @@ SYNCLINE_CALL(document_save) int document_save(KeyspaceHandle* handle, Address::
   Input in;
   const Address address(in, kind);
   const std::string_view json = in.bytes();
-  const std::string_view base = in.bytes();
-  bool is_whole = false;
-  const int written = write_json(*handle, address, in.bytes(), [&](const auto& place) {
-    is_whole = place.save(json, base.empty() ? std::nullopt : std::optional(base));
+  const std::string_view read = in.bytes();
+  const auto base = read.empty() ? std::nullopt : std::optional(read);
+  bool is_saved = false;
+  const int written = write_json(*handle, address, in, [&](auto& writer) {
+    writer.save(json, base, [&](const document::Writing& place) { is_saved = place.save(json, base); });
   });
-  if (written >= 0) answer().flag(is_whole);
+  if (written >= 0) answer().flag(is_saved);
   return written;
 }
 
-// Takes a value.
+// Takes a value instead of JSON, and nothing more.
 SYNCLINE_CALL(document_set) int document_set(KeyspaceHandle* handle, Address::Kind kind) {
   Input in;
   const Address address(in, kind);
@@ -195,16 +221,14 @@ int document_merge(KeyspaceHandle* handle, Address::Kind kind, bool needs_existi
   Input in;
   const Address address(in, kind);
   const std::string_view json = in.bytes();
-  return write_json(*handle, address, in.bytes(), [&](const auto& place) {
-    needs_existing ? place.merge_existing(json) : place.merge(json);
-  });
+  return write_json(*handle, address, in, [&](auto& writer) { writer.merge(json, needs_existing); });
 }
 
 SYNCLINE_CALL(document_apply) int document_apply(KeyspaceHandle* handle, Address::Kind kind) {
   Input in;
   const Address address(in, kind);
   const std::string_view json = in.bytes();
-  return write_json(*handle, address, in.bytes(), [&](const auto& place) { place.patch(json); });
+  return write_json(*handle, address, in, [&](auto& writer) { writer.patch(json); });
 }
 
 SYNCLINE_CALL(document_erase) int document_erase(KeyspaceHandle* handle, Address::Kind kind) {
@@ -215,22 +239,14 @@ SYNCLINE_CALL(document_erase) int document_erase(KeyspaceHandle* handle, Address
 SYNCLINE_CALL(document_insert) int document_insert(KeyspaceHandle* handle, Address::Kind kind, int at) {
   Input in;
   const Address address(in, kind);
-  return apply(*handle, address, {Type::document},
-               operations::InsertJson{position_or_end(at), std::string(in.bytes())});
+  const std::string_view json = in.bytes();
+  return write_json(*handle, address, in, [&](auto& writer) { writer.insert(position_or_end(at), json); });
 }
 
 SYNCLINE_CALL(document_move)
 int document_move(KeyspaceHandle* handle, Address::Kind kind, std::size_t from, std::size_t to) {
   Input in;
   return apply(*handle, Address(in, kind), {Type::document}, operations::MoveJson{from, to});
-}
-
-// Makes the place a text, or else a counter.
-SYNCLINE_CALL(document_convert)
-int document_convert(KeyspaceHandle* handle, Address::Kind kind, bool to_text) {
-  Input in;
-  return apply(*handle, Address(in, kind), {Type::document},
-               to_text ? operations::Action(operations::MakeText{}) : operations::MakeCounter{});
 }
 
 }  // namespace syncline::web

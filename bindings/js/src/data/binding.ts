@@ -7,12 +7,17 @@ import { Observer } from './observer.js';
 import { RunningUpdate } from './running-update.js';
 import type { Change } from './types.js';
 
+/** How a change stands. Of one that was taken back, a hub may have got a part or all. */
+export type Fate = 'waiting' | 'synced' | 'taken back';
+
 /** What a keyspace needs from the database that it belongs to. */
 export interface KeyspaceHost {
   /** Runs before each update and seed. Throws if the keyspace takes no writes now. */
   checkWritable(): void;
   /** Runs after each update and seed that succeeded, before its watchers. It may have `changed` nothing. */
   wrote(changed: boolean): Change;
+  /** Numbers the changes from 1, if they can be taken back. */
+  progress?: { readonly written: number; fateOf(number: number): Fate } | undefined;
   /** Returns the calls of the module that the keyspace makes, if the host follows its writes. */
   callsOf?: ((core: Core) => DataCalls) | undefined;
 }
@@ -66,6 +71,15 @@ export class Binding {
   /** Whether the running update is a seed. Its id is a hash of its writes, so these must never change. */
   get isSeeding(): boolean {
     return this.#isSeeding;
+  }
+
+  /** The number of the running change, or else of the next one. */
+  get nextChange(): number {
+    return (this.#host.progress?.written ?? 0) + 1;
+  }
+
+  fateOf(number: number): Fate {
+    return this.#host.progress?.fateOf(number) ?? 'synced';
   }
 
   // ---- the steps of a call: toRead() or toWrite(), the arguments, the call, and answer() or wrote() ----

@@ -54,12 +54,13 @@ export interface DataCalls {
   document_put(keyspace: number, at: number): number;
   document_save(keyspace: number, at: number): number;
   document_set(keyspace: number, at: number): number;
+  document_set_json(keyspace: number, at: number): number;
+  document_put_if_absent(keyspace: number, at: number): number;
   document_merge(keyspace: number, at: number, needsExisting: boolean): number;
   document_apply(keyspace: number, at: number): number;
   document_erase(keyspace: number, at: number): number;
   document_insert(keyspace: number, at: number, position: number): number;
   document_move(keyspace: number, at: number, from: number, to: number): number;
-  document_convert(keyspace: number, at: number, toText: boolean): number;
 
   text_read(keyspace: number, at: number): number;
   text_length(keyspace: number, at: number): number;
@@ -141,11 +142,6 @@ export class Address {
   /** Returns the address that a JSON Pointer names from here. */
   below(pointer: string): Address {
     return new Address(this.key, (this.pointer ?? '') + pointer, this.steps);
-  }
-
-  /** Returns the address of the array or object around this place. */
-  above(): Address {
-    return new Address(this.key, this.pointer?.slice(0, this.pointer.lastIndexOf('/')), this.steps);
   }
 
   writeTo(input: Encoder): Encoder {

@@ -4,8 +4,8 @@ import { keepRaw } from '../core/kinds.js';
 import type { Binding, Scope } from './binding.js';
 import { type Address, atEnd, position } from './calls.js';
 import { Counter } from './counter.js';
-import { Declarations } from './declarations.js';
 import { DocumentJson } from './document-json.js';
+import { type Form, openForm } from './form.js';
 import { Text } from './text.js';
 import {
   type At,
@@ -15,11 +15,10 @@ import {
   type MergePatch,
   onlyType,
   type PatchOperation,
-  type Read,
   type Written,
 } from './types.js';
 
-/** A value that readers don't see, because a concurrent write to its place won. */
+/** A write that readers don't see, because of a concurrent write or erasure. */
 export interface Conflict {
   /** The place, from the document's root. */
   readonly pointer: string;
@@ -27,14 +26,6 @@ export interface Conflict {
   readonly writer: string;
   /** The milliseconds since 1970 on the writer's clock. A seed has none. */
   readonly time?: number;
-}
-
-/** A place that a user edits and saves, perhaps many times. */
-export interface Form<T> {
-  /** What the form began with, or has saved last. It is undefined for a new record. */
-  readonly base: Frozen<T> | undefined;
-  /** Like save() of a document. The value then becomes the base. */
-  save(value: Written<T>): boolean;
 }
 
 const jsonPointer = /^(?:\/|$)/;
@@ -103,7 +94,7 @@ export class Doc<T = unknown> {
     return this.#read('document_length') as number;
   }
 
-  /** Returns the values here and below that lost against a concurrent write. set() ends a conflict. */
+  /** Returns the writes here and below that don't show, even if the place is erased. set() and erase() end them. */
   conflicts(): readonly Conflict[] {
     return this.#read('document_conflicts') as Conflict[];
   }
@@ -111,7 +102,8 @@ export class Doc<T = unknown> {
   // ---- writing ----
 
   /**
-   * Makes the place read as given. Writes only what differs, so concurrent edits of the rest survive.
+   * Makes the place read as given. Writes only what differs, so concurrent edits of the rest survive. A number
+   * for a counter is an assignment: to add, call counter().add().
    *
    * With `base`, which you read earlier, writes only what differs from that. Prefer save(), which reports an edit
    * that has lost.
@@ -121,51 +113,53 @@ export class Doc<T = unknown> {
     if (base !== undefined) return this.#save(json, base).change;
     // The module takes a bigint beside a stored double for another spelling of it, unless the base says otherwise.
     const present = json.hasBigint ? this.get() : undefined;
-    if (present !== undefined) return this.#save(json, present, false).change;
-    return this.#write(json, (to) => {
-      this.#input(to).text(json.text).text(this.#idMember);
-      return to.calls.document_put(to.handle, this.#address.kind);
-    });
+    if (present !== undefined) return this.#save(json, present).change;
+    const to = this.#prepare(json);
+    return to.wrote(to.calls.document_put(to.handle, this.#address.kind));
+  }
+
+  /** Writes a default, which yields to each concurrent write, member by member. Returns false if the place exists. */
+  putIfAbsent(value: Written<T>): boolean {
+    const to = this.#prepare(new DocumentJson(value));
+    const status = to.calls.document_put_if_absent(to.handle, this.#address.kind);
+    const isPut = to.answer(status).flag();
+    to.wrote(status);
+    return isPut;
   }
 
   /**
    * Saves a form: writes only what differs from `base`, which get() returned earlier. So what peers have changed
    * meanwhile stays. For a new record, `base` is undefined, and not the form's defaults.
    *
-   * Returns false if the place, or a part that you have edited, was erased since. That stays erased, and the rest is
-   * written. To get the Change, call this inside update().
+   * Returns false if the place, or a part that you have edited, was erased since. That stays erased, your edit of
+   * it becomes a conflict, and the rest is written. To get the Change, call this inside update().
    */
   save(value: Written<T>, base: Frozen<T> | T | undefined): boolean {
-    return this.#save(new DocumentJson(value), base).isWhole;
+    return this.#save(new DocumentJson(value), base).isSaved;
   }
 
   /** Opens a form on the present value. It keeps its own base, so no later save repeats an edit. */
   form(): Form<T> {
-    const form = {
-      base: this.get(),
-      save: (value: Written<T>) => {
-        const json = new DocumentJson(value);
-        const { isWhole } = this.#save(json, form.base);
-        form.base = parseJson(json.text) as Frozen<T>;
-        return isWhole;
-      },
-    };
-    return form;
+    return openForm<T>(this.#scope.binding, {
+      read: () => this.get(),
+      save: (json, base) => this.#save(json, base).isSaved,
+    });
   }
 
   /** Like put(), but takes JSON text, and keeps all digits of its numbers. */
   putJson(json: string): Change {
-    const to = this.#scope.toWrite();
-    this.#input(to).text(json).text(this.#idMember);
+    const to = this.#prepare({ text: json, declared: '' });
     return to.wrote(to.calls.document_put(to.handle, this.#address.kind));
   }
 
-  /** Like put(), for a scalar. It writes even if the place has this value already, which ends a conflict. */
-  set(value: unknown extends T ? Scalar : Read<Extract<T, Scalar>>): Change {
+  /** Like put(), but also ends the conflicts here and below, even if the place has this value already. */
+  set(value: Written<T>): Change {
     const given: unknown = value;
-    if (typeof given === 'object' ? given !== null : typeof given === 'number' && !Number.isFinite(given)) {
-      throw invalidArgument('a string, finite number, bigint, boolean or null', given);
+    if (typeof given === 'object' && given !== null) {
+      const to = this.#prepare(new DocumentJson(given));
+      return to.wrote(to.calls.document_set_json(to.handle, this.#address.kind));
     }
+    if (typeof given === 'number' && !Number.isFinite(given)) throw invalidArgument('JSON', given);
     const to = this.#scope.toWrite();
     this.#input(to).value(value);
     return to.wrote(to.calls.document_set(to.handle, this.#address.kind));
@@ -189,14 +183,13 @@ export class Doc<T = unknown> {
   /** Applies a JSON Patch (RFC 6902), whose paths begin here. A failed `test` throws `aborted`. */
   patch(operations: readonly PatchOperation[]): Change {
     const json = new DocumentJson(operations);
-    if (json.conversions.length > 0) {
+    if (json.declared) {
       throw new SynclineError(
         'invalid_argument',
-        'patch() takes no text() or counter(): use put() or insert()',
+        'patch() takes no text(), counter() or whole(): use put() or insert()',
       );
     }
-    const to = this.#scope.toWrite();
-    this.#input(to).text(json.text).text(this.#idMember);
+    const to = this.#prepare(json);
     return to.wrote(to.calls.document_apply(to.handle, this.#address.kind));
   }
 
@@ -244,68 +237,29 @@ export class Doc<T = unknown> {
     return from.answer(from.calls[call](from.handle, this.#address.kind)).read();
   }
 
-  #save(json: DocumentJson, base: unknown, mayBeOld = true): { change: Change; isWhole: boolean } {
-    if (mayBeOld && base !== undefined && json.conversions.some(({ isInArray }) => isInArray)) {
-      throw new SynclineError(
-        'invalid_argument',
-        'a save with a base takes no text() or counter() inside an array, whose elements may have moved: use insert()',
-      );
-    }
-    const before = base === undefined ? '' : new DocumentJson(base, { isBase: true }).text;
-    let isWhole = true;
-    const save = (to: Binding) => {
-      this.#input(to).text(json.text).text(before).text(this.#idMember);
-      const status = to.calls.document_save(to.handle, this.#address.kind);
-      isWhole = to.answer(status).flag();
-      return status;
-    };
-    return { change: this.#write(json, save, mayBeOld ? { base: before } : {}), isWhole };
+  // Passes the arguments of a call that writes JSON.
+  #prepare({ text, declared }: Pick<DocumentJson, 'text' | 'declared'>, base?: string): Binding {
+    const to = this.#scope.toWrite();
+    const input = this.#input(to).text(text);
+    if (base !== undefined) input.text(base);
+    input.text(this.#idMember).text(declared);
+    return to;
+  }
+
+  #save(json: DocumentJson, base: unknown): { change: Change; isSaved: boolean } {
+    const to = this.#prepare(json, base === undefined ? '' : new DocumentJson(base, { isBase: true }).text);
+    const status = to.calls.document_save(to.handle, this.#address.kind);
+    const isSaved = to.answer(status).flag();
+    return { change: to.wrote(status), isSaved };
   }
 
   #merge(patch: unknown, needsExisting: boolean): Change {
-    const json = new DocumentJson(patch);
-    return this.#write(json, (to) => {
-      this.#input(to).text(json.text).text(this.#idMember);
-      return to.calls.document_merge(to.handle, this.#address.kind, needsExisting);
-    });
+    const to = this.#prepare(new DocumentJson(patch));
+    return to.wrote(to.calls.document_merge(to.handle, this.#address.kind, needsExisting));
   }
 
   #insert(at: number, element: unknown): Change {
-    const json = new DocumentJson(element);
-    return this.#write(
-      json,
-      (to) => {
-        this.#input(to).text(json.text);
-        return to.calls.document_insert(to.handle, this.#address.kind, at);
-      },
-      { inserted: () => this.#address.below(`/${at === atEnd ? this.length - 1 : at}`) },
-    );
-  }
-
-  // Makes the call that writes the JSON, and converts its texts and counters in the same change. `base` is the JSON
-  // that a save began with. `inserted` finds a new element afterwards.
-  #write(
-    json: DocumentJson,
-    call: (to: Binding) => number,
-    { base, inserted }: { base?: string; inserted?: () => Address } = {},
-  ): Change {
-    const to = this.#scope.toWrite();
-    if (json.conversions.length === 0) return to.wrote(call(to));
-    return to.update(() => {
-      const declarations = new Declarations(this.#scope, json.conversions, base);
-      if (!inserted) declarations.prepare(this.#address);
-      to.wrote(call(to));
-      declarations.finish(inserted?.() ?? this.#writtenPlace());
-    });
-  }
-
-  // In an array, a write to the last step "-" has appended an element.
-  #writtenPlace(): Address {
-    if (!this.#address.pointer?.endsWith('/-')) return this.#address;
-    const parent = this.#address.above();
-    const { length } = new Doc(this.#scope, parent);
-    return length > 0 ? parent.below(`/${length - 1}`) : this.#address;
+    const to = this.#prepare(new DocumentJson(element));
+    return to.wrote(to.calls.document_insert(to.handle, this.#address.kind, at));
   }
 }
-
-type Scalar = string | number | bigint | boolean | null;

@@ -39,6 +39,31 @@ export class NewCounter {
   }
 }
 
+/** An object or array that is stored as one value. See whole(). */
+export class NewWhole<T> {
+  static {
+    keepRaw(this);
+  }
+
+  readonly #value: T;
+
+  constructor(value: T) {
+    this.#value = value;
+  }
+
+  toJSON(): T {
+    return this.#value;
+  }
+}
+
+/**
+ * Makes an object or array in a document one value, which never merges by parts: `put({ geo: whole({ lat, lng }) })`.
+ * Of two concurrent edits, one becomes a conflict.
+ */
+export function whole<T>(value: T): NewWhole<T> {
+  return new NewWhole(value);
+}
+
 /** Makes a string in a document a text, in which concurrent edits all count: `put({ title: text('Pay') })`. */
 export function text(content = ''): NewText {
   return new NewText(content);
@@ -61,15 +86,6 @@ export function integer(value: number | bigint): number | bigint {
   throw invalidArgument('a whole number below 2^53, or a bigint', value);
 }
 
-/** @internal A place that must become a text or a counter after its JSON was written. */
-export interface Conversion {
-  readonly pointer: string;
-  readonly steps: readonly (string | number)[];
-  readonly value: string | number | bigint;
-  readonly toText: boolean;
-  readonly isInArray: boolean;
-}
-
 /**
  * @internal
  * Like JSON.stringify(), calls toJSON() and leaves out undefined members. But it writes bigints, and refuses
@@ -77,8 +93,8 @@ export interface Conversion {
  */
 export class DocumentJson {
   readonly text: string;
-  readonly conversions: Conversion[] = [];
   hasBigint = false;
+  readonly #declared: [pointer: string, kind: string][] = [];
   readonly #steps: (string | number)[] = [];
   readonly #isBase: boolean;
 
@@ -86,6 +102,11 @@ export class DocumentJson {
   constructor(value: unknown, { isBase = false } = {}) {
     this.#isBase = isBase;
     this.text = this.#write(value);
+  }
+
+  /** The parts that text(), counter() and whole() have marked, as the module takes them. It is empty for none. */
+  get declared(): string {
+    return this.#declared.length === 0 ? '' : JSON.stringify(this.#declared);
   }
 
   #write(value: unknown): string {
@@ -111,15 +132,10 @@ export class DocumentJson {
 
   #writeObject(value: object): string {
     if (Array.isArray(value)) return `[${Array.from(value, (each, at) => this.#writeAt(at, each)).join()}]`;
-    if (value instanceof NewText || value instanceof NewCounter) {
-      const isInArray = this.#steps.some((step) => typeof step === 'number');
-      this.conversions.push({
-        pointer: pointer(...this.#steps),
-        steps: [...this.#steps],
-        value: value.toJSON(),
-        toText: value instanceof NewText,
-        isInArray,
-      });
+    if (value instanceof NewText || value instanceof NewCounter || value instanceof NewWhole) {
+      const kind = value instanceof NewText ? 'text' : value instanceof NewCounter ? 'counter' : 'whole';
+      this.#declared.push([pointer(...this.#steps), kind]);
+      return this.#write(value.toJSON());
     }
     // An invalid date would become null.
     if (ArrayBuffer.isView(value) || (hasTag(value, 'Date') && Number.isNaN(Number(value))))

@@ -1,7 +1,7 @@
 // The types of data: what reads return, and what writes take.
 import type { Value } from '../core/items.js';
 import type * as records from '../core/records.js';
-import type { NewCounter, NewText } from './document-json.js';
+import type { NewCounter, NewText, NewWhole } from './document-json.js';
 
 /** The types of objects, in the order of their numbers in crdt/leaf_key.h. */
 export const typeNames = [
@@ -84,13 +84,13 @@ export type Frozen<T> = T extends Value
       ? { readonly [K in keyof T]: Frozen<T[K]> }
       : T;
 
-/** Data as a document takes it: each string may be a text(), and each number a counter(). */
+/** Data as a document takes it: a string may be a text(), a number a counter(), and an object or array a whole(). */
 export type Written<T> = T extends string
   ? T | NewText
   : T extends number | bigint
     ? Read<T> | NewCounter
     : T extends object
-      ? { readonly [K in keyof T]: Written<T[K]> } | JsonOf<T>
+      ? { readonly [K in keyof T]: Written<T[K]> } | JsonOf<T> | NewWhole<T | Frozen<T>>
       : T;
 
 type JsonOf<T> = T extends { toJSON(): infer Json } ? Frozen<Json> : never;
@@ -99,7 +99,7 @@ type JsonOf<T> = T extends { toJSON(): infer Json } ? Frozen<Json> : never;
 export type MergePatch<T> = T extends readonly unknown[]
   ? Written<T>
   : T extends object
-    ? { readonly [K in keyof T]?: MergePatch<T[K]> | null } | JsonOf<T>
+    ? { readonly [K in keyof T]?: MergePatch<T[K]> | null } | JsonOf<T> | NewWhole<T | Frozen<T>>
     : Written<T>;
 
 /** One operation of a JSON Patch (RFC 6902). */

@@ -2,6 +2,7 @@
 import type { Dot } from '../core/delivery.js';
 import type { SynclineError } from '../core/errors.js';
 import { keepRaw } from '../core/kinds.js';
+import type { Fate } from '../data/binding.js';
 import type { Change, Rejection } from '../data/index.js';
 import type { WaitOptions } from '../linked/waits.js';
 import { Deferred } from './deferred.js';
@@ -113,6 +114,11 @@ export class Progress {
     if (error) this.#rejectWaits(error);
   }
 
+  fateOf(number: number): Fate {
+    if (this.#wasTakenBack(number) || this.#lossOf(number)) return 'taken back';
+    return number <= this.#synced ? 'synced' : 'waiting';
+  }
+
   whenSaved(number: number): Promise<void> {
     const error = this.#lossOf(number) ?? (number > this.#saved ? this.#obstacle : undefined);
     if (error) return Promise.reject(error);
@@ -124,12 +130,15 @@ export class Progress {
 
   async whenSynced(number: number, dot?: Dot): Promise<void> {
     await this.whenSaved(number);
-    const wasTakenBack = this.#takenBack.some(({ after, last }) => number > after && number <= last);
-    if (number <= this.#synced && !wasTakenBack) return;
+    if (number <= this.#synced && !this.#wasTakenBack(number)) return;
     await this.#askHub(dot);
     const loss = this.#lossOf(number);
     if (loss) throw loss;
     this.#synced = Math.max(this.#synced, number);
+  }
+
+  #wasTakenBack(number: number): boolean {
+    return this.#takenBack.some(({ after, last }) => number > after && number <= last);
   }
 
   #lossOf(number: number): SynclineError | undefined {

@@ -101,6 +101,7 @@ export class Workspace {
     const firstSync = new FirstSync();
     const writes = backend.newUnsavedWrites?.();
     const keyspace: LinkedKeyspace = new LinkedKeyspace(backend.replica, name, {
+      progress,
       callsOf: writes?.record.bind(writes),
       checkWritable: () => {
         writes?.begin();

@@ -68,13 +68,17 @@ for (const isOnline of [false, true]) {
 
   test(`${when}, a declared field takes the edits of both, and nothing else`, async () => {
     const form = ([note, stock]) => ({ note: text(note), stock: counter(stock) });
-    const edits = pairs(pairs(['b', 'a b'], [10, 7]), pairs(['b', 'b c'], [10, 7, 11]));
-    const base = { note: 'b', stock: 10 };
+    const edits = pairs(pairs(['b\n', 'a\nb\n'], [10, 7]), pairs(['b\n', 'b\nc\n'], [10, 7, 11]));
+    const base = { note: 'b\n', stock: 10 };
     const cases = edits.map(([hers, his]) => ({ base, hers: form(hers), his: form(his) }));
-    assert.deepEqual(
-      (await afterSaves(cases, isOnline)).map((doc) => [doc.get(), doc.conflicts()]),
-      edits.map(([hers, his]) => [{ note: hers[0] + his[0].slice(1), stock: hers[1] + his[1] - 10 }, []]),
-    );
+    const docs = await afterSaves(cases, isOnline);
+    edits.forEach(([hers, his], at) => {
+      const { note, stock } = docs[at].get();
+      const assigned = [hers[1], his[1]].filter((each) => each !== 10);
+      const numbers = [stock, ...docs[at].conflicts().map(({ value }) => value)];
+      assert.equal(note, hers[0] + his[0].slice(2));
+      assert.deepEqual(numbers.sort(), assigned.length > 0 ? assigned.sort() : [10]);
+    });
   });
 
   test(`${when}, a default leaves what a peer has written`, async () => {

@@ -89,7 +89,7 @@ test('what is not JSON is refused with its place, and nothing is written', async
     assert.throws(() => doc.put({ lines: [bad] }), { code: 'invalid_argument', message: /at \/lines\/0/ });
   }
   assert.throws(() => doc.put({ half: '\ud83c' }), { code: 'invalid_argument' });
-  assert.throws(() => doc.set({}), { code: 'invalid_argument' });
+  assert.throws(() => doc.set(new Map()), { code: 'invalid_argument' });
   const cycle = {};
   cycle.self = cycle;
   assert.throws(() => doc.put(cycle), { code: 'too_large' });

@@ -5,7 +5,7 @@ import kotlinx.serialization.SerialName
 import kotlinx.serialization.Serializable
 import kotlinx.serialization.json.JsonElement
 
-/** A value that has lost against a concurrent write. */
+/** A write that doesn't show, because of a concurrent write or erasure. */
 @Serializable
 data class Conflict(
     val pointer: String,
@@ -29,18 +29,23 @@ class Doc<T : Any> internal constructor(
     /** Creates or replaces the value. This also removes the members that [T] lacks, so prefer [edit]. */
     suspend fun put(value: T) = update { put(value) }
 
+    /** Writes a default, which yields to each concurrent write. Returns false if the place exists. */
+    suspend fun putIfAbsent(value: T): Boolean = update { putIfAbsent(value) }
+
     /** Like [save], but doesn't tell whether the edit has lost to an erasure. */
     suspend fun put(value: T, base: T) = update { put(value, base) }
 
     /**
      * Saves a form: writes only what differs from [base], which [get] returned earlier. Returns false if the
-     * place, or a part that you have edited, was erased since. That stays erased, and the rest is written.
+     * place, or a part that you have edited, was erased since. That stays erased, your edit of it becomes a
+     * conflict, and the rest is written. A number for a counter is an assignment.
      */
     suspend fun save(value: T, base: T?): Boolean = update { save(value, base) }
 
     /**
      * Writes only what [change] changes, and returns its result. Returns null if the place is absent. Like
-     * [save], throws a [WrongTypeException] if the result wouldn't read back.
+     * [save], throws a [WrongTypeException] if the result wouldn't read back. A counter gets the difference
+     * as an addition, so concurrent edits all count.
      */
     suspend fun edit(change: (T) -> T): T? = update { edit(change) }
 
@@ -50,7 +55,7 @@ class Doc<T : Any> internal constructor(
     suspend fun <R> update(write: DocWriter<T>.() -> R): R =
         keyspace.write { DocWriter(this, key, pointer, codec).write() }
 
-    /** Returns the losing values of the whole document. */
+    /** Returns the conflicts of the whole document. */
     suspend fun conflicts(): List<Conflict> = keyspace.direct { Native.sl_doc_conflicts(it, key.utf8()).decoded() }
 
     /** Names a string inside this place as a text, in which concurrent edits all count. */

@@ -17,7 +17,11 @@ class DocWriter<T : Any> internal constructor(
     fun get(): T? = codec.read(peek(), key)
 
     /** Like [Doc.put]. */
-    fun put(value: T) = tx.step { Native.sl_doc_put(it, name, placeOf(""), codec.encode(value).utf8()) }
+    fun put(value: T) = writeTyped(value) { update, json -> Native.sl_doc_put(update, name, placeOf(""), json) }
+
+    /** Like [Doc.putIfAbsent]. */
+    fun putIfAbsent(value: T): Boolean =
+        writeTyped(value) { update, json -> Native.sl_doc_put_if_absent(update, name, placeOf(""), json) } != 0L
 
     fun put(value: T, base: T) {
         save(value, base)
@@ -26,7 +30,11 @@ class DocWriter<T : Any> internal constructor(
     /** Like [Doc.save]. */
     fun save(value: T, base: T?): Boolean {
         val stored = peek()
-        return write(value, base?.let(codec::encode), stored, codec.read(stored, key)?.let(codec::encode))
+        val rereader = rereaderOf(stored, codec.read(stored, key)?.let(codec::encode))
+        val read = base?.let(codec::encode)?.utf8()
+        return writeTyped(value) { update, json ->
+            Native.saveDoc(update, name, placeOf(""), json, read, rereader) != 0L
+        }
     }
 
     /** Like [Doc.edit]. */
@@ -34,31 +42,36 @@ class DocWriter<T : Any> internal constructor(
         val stored = peek()
         val old = codec.read(stored, key) ?: return null
         val base = codec.encode(old) // Before `change` can mutate it.
-        return change(old).also { write(it, base, stored, base) }
+        val changed = change(old)
+        writeTyped(changed) { update, json ->
+            Native.editDoc(update, name, placeOf(""), json, base.utf8(), rereaderOf(stored, base))
+        }
+        return changed
     }
 
-    /** Sets a place, even if it has this value already. That ends a conflict. */
-    fun set(pointer: String, value: Any?) =
-        tx.step { Native.sl_doc_set(it, name, placeOf(pointer), jsonOf(value), null) }
+    /** Sets a place, even if it has this value already. That ends the conflicts there and below. */
+    fun set(pointer: String, value: Any?) {
+        val place = placeOf(pointer)
+        writePlain(value) { update, json -> Native.sl_doc_set(update, name, place, json, null) }
+    }
 
-    /** Removes a place. This wins against concurrent edits inside it. */
+    /** Removes a place. Concurrent edits inside it become conflicts. */
     @JvmOverloads
     fun erase(pointer: String = "") = tx.step { Native.sl_doc_erase(it, name, placeOf(pointer)) }
 
     /** Applies a JSON Merge Patch: maps merge by key, and null erases one. Fails if the document is absent. */
-    fun merge(patch: Any?) = tx.step { Native.sl_doc_merge(it, name, placeOf(""), jsonOf(patch)) }
+    fun merge(patch: Any?) = writePlain(patch) { update, json -> Native.sl_doc_merge(update, name, placeOf(""), json) }
 
     /** Like [merge], but also fails if the place is an absent member. */
-    fun mergeExisting(patch: Any?) = tx.step { Native.sl_doc_merge_existing(it, name, placeOf(""), jsonOf(patch)) }
+    fun mergeExisting(patch: Any?) =
+        writePlain(patch) { update, json -> Native.sl_doc_merge_existing(update, name, placeOf(""), json) }
 
     /** Applies a JSON Patch. If a test in it fails, throws an [AbortedException]. */
     fun patch(operations: List<Any>) = tx.step { Native.sl_doc_patch(it, name, placeOf(""), jsonOf(operations)) }
 
-    fun append(pointer: String, value: Any?) =
-        tx.step { Native.sl_doc_insert(it, name, placeOf(pointer), Native.MAX, jsonOf(value)) }
+    fun append(pointer: String, value: Any?) = insertAt(placeOf(pointer), Native.MAX, value)
 
-    fun insert(pointer: String, at: Int, value: Any?) =
-        tx.step { Native.sl_doc_insert(it, name, placeOf(pointer), at.toLong(), jsonOf(value)) }
+    fun insert(pointer: String, at: Int, value: Any?) = insertAt(placeOf(pointer), at.toLong(), value)
 
     /** Moves an element of an array, so that its position is [to] afterwards. */
     fun move(pointer: String, from: Int, to: Int) =
@@ -87,11 +100,24 @@ class DocWriter<T : Any> internal constructor(
 
     private fun peek() = tx.step { Native.sl_doc_peek(it, name, placeOf("")) }
 
-    /** Saves a value. The class has [shown] the JSON that is [stored]. */
-    private fun write(value: T, base: String?, stored: Utf8, shown: String?): Boolean {
-        val json = codec.encode(value).utf8()
-        val rereader = if (codec === TextCodec) null else Rereader(codec, key, stored, shown)
-        return tx.step { Native.saveDoc(it, name, placeOf(""), json, base?.utf8(), rereader) } != 0L
+    private fun insertAt(place: Utf8?, at: Long, value: Any?) =
+        writePlain(value) { update, json -> Native.sl_doc_insert(update, name, place, at, json) }
+
+    /** The class has [shown] the JSON that is [stored]. */
+    private fun rereaderOf(stored: Utf8, shown: String?) =
+        if (codec === TextCodec) null else Rereader(codec, key, stored, shown)
+
+    private fun <R> writeTyped(value: T, call: (update: Long, json: Utf8) -> R): R {
+        val json = codec.encode(value)
+        return write(json.utf8(), codec.wholeParts(json), call)
+    }
+
+    private fun writePlain(value: Any?, call: (update: Long, json: Utf8) -> Unit) =
+        write(jsonOf(value), wholeParts(value), call)
+
+    private fun <R> write(json: Utf8, whole: List<String>, call: (update: Long, json: Utf8) -> R): R = tx.step {
+        if (whole.isNotEmpty()) Native.sl_doc_declare(it, jsonOf(whole.map { pointer -> listOf(pointer, "whole") }))
+        call(it, json)
     }
 }
 

@@ -58,6 +58,9 @@ internal object Native {
     external fun sl_doc_put(update: Long, key: Utf8, pointer: Utf8?, json: Utf8)
     external fun saveDoc(update: Long, key: Utf8, pointer: Utf8?, json: Utf8, base: Utf8?, rereader: Any?): Long
     external fun sl_assign(update: Long, place: Utf8, text: Utf8, base: Utf8)
+    external fun editDoc(update: Long, key: Utf8, pointer: Utf8?, json: Utf8, base: Utf8?, rereader: Any?): Long
+    external fun sl_doc_put_if_absent(update: Long, key: Utf8, pointer: Utf8?, json: Utf8): Long
+    external fun sl_doc_declare(update: Long, parts: Utf8)
     external fun sl_doc_set(update: Long, key: Utf8, pointer: Utf8?, json: Utf8, base: Utf8?)
     external fun sl_doc_identified_by(update: Long, member: Utf8)
     external fun sl_doc_merge(update: Long, key: Utf8, pointer: Utf8?, json: Utf8)

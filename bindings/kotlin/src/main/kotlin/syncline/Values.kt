@@ -34,6 +34,7 @@ internal fun elementOf(value: Any?, depth: Int = 0): JsonElement = when {
     depth > DEPTH_MAX -> refuse("a value has more than $DEPTH_MAX levels, or contains itself")
     value == null -> JsonNull
     value is JsonElement -> value
+    value is WholeValue -> elementOf(value.value, depth + 1)
     value is String -> JsonPrimitive(value)
     value is Number -> JsonPrimitive(value)
     value is Boolean -> JsonPrimitive(value)
@@ -69,6 +70,9 @@ internal interface Codec<T : Any> {
 
     fun decode(json: String, key: String): T?
 
+    /** Returns the pointers of the parts that are one value each, in JSON from [encode]. */
+    fun wholeParts(json: String): List<String> = emptyList()
+
     /** Returns null for an absent place. */
     fun read(json: Utf8, key: String): T? = if (json.isEmpty()) null else decode(json.text(), key)
 }
@@ -86,6 +90,8 @@ internal class SerialCodec<T : Any>(private val format: Json, private val type: 
     } catch (error: IllegalArgumentException) {
         refuse("can't write a ${type.descriptor.serialName}: ${error.message}", error)
     }
+
+    override fun wholeParts(json: String) = AnnotatedParts(format, type.descriptor).of(json)
 
     override fun decode(json: String, key: String): T? = try {
         format.decodeFromString(type.nullable, json)
