@@ -115,6 +115,10 @@ STEPS = {
         (*BESIDE_CPP, *tests_except("bridges", "service"), *DAEMON_TESTS)
         + ("!tests/service/kafka_test.py", "!tests/service/keycloak_test.py")
     ),
+    "save-search-all": Step(
+        (*NEVER_BUILT, *JAVASCRIPT_TESTS, "bench/*", "packaging/*", *tests_except("scenarios")),
+        not_run=("bindings/*",),
+    ),
     "damage": Step((*BESIDE_CPP, *tests_except("service"), *DAEMON_TESTS)),
     "lives": Step((*BESIDE_CPP, *tests_except("net", "demos", "support"), "tests/*_test.py")),
     # The site also shows the few sources that pages link to. CI builds it with those.

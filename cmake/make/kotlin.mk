@@ -20,7 +20,7 @@ kotlin-checked: kotlin-native
 kotlin-format:
 	@$(KOTLIN_MAVEN) ktlint:format
 
-# ARGS names parts: classes, programs or scenarios. The other packages are partners in these tests.
+# ARGS names parts: classes, programs, scenarios or saves. The other packages are partners in these tests.
 kotlin-test: deps-test kotlin-checked wheel web-build
 	@$(BUILD) --preset release -j $(JOBS) --target syncline_program syncline-keys scenario_driver
 	@bindings/js/toolchain/with-node $(abspath $(WEB_TOOLS)) /usr/bin/python3 -B bindings/kotlin/tests/run.py $(ARGS)

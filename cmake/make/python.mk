@@ -22,4 +22,14 @@ scenarios: wheel web-build
 	@bindings/js/toolchain/with-node $(abspath $(WEB_TOOLS)) python3 -B tests/scenarios/run.py javascript python \
 	  --partners cpp c http --wheel build/wheel/*.whl $(ARGS)
 
-.PHONY: wheel python-test python-test-git python-bench scenarios
+# A sample of the search for wrong saves, in JavaScript and Python. CTest and kotlin-test have the others.
+SAVE_SEARCH = bindings/js/toolchain/with-node $(abspath $(WEB_TOOLS)) python3 -B tests/scenarios/save_search.py \
+  --wheel build/wheel/*.whl
+save-search: wheel web-build
+	@$(BUILD) --preset release -j $(JOBS) --target syncline_program
+	@$(SAVE_SEARCH) javascript python $(ARGS)
+save-search-all: kotlin-checked wheel web-build
+	@$(BUILD) --preset release -j $(JOBS) --target syncline_program scenario_driver
+	@$(SAVE_SEARCH) cpp c http javascript python kotlin --all $(ARGS)
+
+.PHONY: wheel python-test python-test-git python-bench scenarios save-search save-search-all

@@ -21,7 +21,7 @@ class Count(ScratchCase):
         installers = ("cmake/install-packages", "cmake/install-java-server", ".ci/install-linters")
         for program in (*installers, "bindings/js/toolchain/install", "bin/micromamba"):
             self.write(program, "#!/bin/sh\n")
-        packages = ("python-test", "web-test", "kotlin-test", "scenarios", "site-test")
+        packages = ("python-test", "web-test", "kotlin-test", "scenarios", "save-search", "site-test")
         builds = ("partners-build", "tests-build", "asan-core-build", "tsan-quick-build", "web-build")
         for step in (*builds, "tsan-quick", *packages, "lint", "warnings"):
             self.write(f"steps/{step}", "#!/bin/sh\n")

@@ -12,7 +12,7 @@ DEVICES = ("ada", "bob")
 CALLERS = {"ada": ["ada"], "bob": ["bob"], "both": DEVICES, "hub": ["hub"]}
 # A misspelt member must not turn a check off.
 MEMBERS = set(
-    "user role code "
+    "user role code declared "
     "call is becomes fails as online key type parent child pointer value base identified_by text name at to "
     "file erase begin end by amount actor timeout_ms ttl_ms token writes prefix sql declaration".split()
 )

@@ -3,7 +3,7 @@ import { EventEmitter, on } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 
-import { open, SynclineError } from 'syncline';
+import { counter, open, SynclineError, text, whole } from 'syncline';
 import { openTables } from 'syncline/sql';
 
 import { parseJson } from '../dist/core/json.js';
@@ -31,6 +31,12 @@ function at(tx, kind, { key, parent, child, type }) {
 const doc = (tx, s) =>
   (s.identified_by ? tx.doc(s.key).identifiedBy(s.identified_by) : tx.doc(s.key)).at(s.pointer);
 
+function declared({ value, declared: kinds }) {
+  if (!kinds) return value;
+  const marked = Object.entries(kinds).map(([name, kind]) => [name, { counter, text, whole }[kind](value[name])]);
+  return { ...value, ...Object.fromEntries(marked) };
+}
+
 // Scenarios count code points, and JavaScript counts UTF-16.
 function splice(text, s) {
   const offset = (count) => count + [...text.toString()].slice(0, count).filter((c) => c.length > 1).length;
@@ -56,7 +62,9 @@ const writes = {
   'list.set': (tx, s) => at(tx, 'list', s).set(s.at, s.value),
   'list.move': (tx, s) => at(tx, 'list', s).move(s.at, s.to),
   'list.erase': (tx, s) => at(tx, 'list', s).erase(s.at),
-  'doc.put': (tx, s) => doc(tx, s).put(s.value, s.base),
+  'doc.put': (tx, s) => doc(tx, s).put(declared(s), s.base),
+  'doc.set': (tx, s) => doc(tx, s).set(s.value),
+  'doc.put_if_absent': (tx, s) => doc(tx, s).putIfAbsent(s.value),
   'doc.put_json': (tx, s) => doc(tx, s).putJson(s.text),
   'doc.merge': (tx, s) => doc(tx, s).merge(s.value),
   'doc.merge_existing': (tx, s) => doc(tx, s).mergeExisting(s.value),
@@ -87,6 +95,11 @@ const calls = {
     doc(shop, s)
       .conflicts()
       .map((lost) => lost.pointer),
+  'doc.lost': (s) =>
+    doc(shop, s)
+      .conflicts()
+      .map((lost) => lost.value),
+  'doc.save': (s) => doc(shop, s).save(s.value, s.base),
   'summary.median': (s) => Math.round(shop.histogram(s.key).quantile(0.5)),
   'text.spans': (s) => shop.text(s.key).spans(),
   'text.anchor': (s) => (kept.anchor = shop.text(s.key).anchor(s.at)),

@@ -57,15 +57,22 @@ def programs() -> Counts:
 def scenarios() -> Counts:
     partners = ["--partners", "cpp", "c", "http", "javascript", "python"]
     wheel = ["--wheel", *(ROOT / "build/wheel").glob("*.whl")]
-    player = [sys.executable, "-B", ROOT / "tests/scenarios/run.py"]
-    output, is_clean = shown(*player, "kotlin", *partners, *wheel)
+    return played("run.py", *partners, *wheel)
+
+
+def saves() -> Counts:
+    return played("save_search.py")
+
+
+def played(script: str, *options: object) -> Counts:
+    output, is_clean = shown(sys.executable, "-B", ROOT / "tests/scenarios" / script, "kotlin", *options)
     summary = re.search(r"^(\d+) passed, (\d+) failed, (\d+) skipped$", output, re.MULTILINE)
     passed, failed, skipped = map(int, summary.groups()) if summary else (0, 0, 0)
     return passed, max(failed, not is_clean), skipped
 
 
 def main() -> int:
-    parts = {part.__name__: part for part in (classes, programs, scenarios)}
+    parts = {part.__name__: part for part in (classes, programs, scenarios, saves)}
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("parts", nargs="*", help=f"some of {', '.join(parts)}; all by default")
     chosen = parser.parse_args().parts or list(parts)

@@ -68,16 +68,21 @@ def place(s: Step) -> str:
     return dumps([s.key, *s.path])
 
 
-def doc(name: str, tx: Any, s: Step, *more: Any) -> None:
+def doc(name: str, tx: Any, s: Step, *more: Any) -> Any:
     sl("doc_identified_by", tx, s.identified_by or "")
-    sl("doc_" + name, tx, s.key, s.pointer, *more)
+    return sl("doc_" + name, tx, s.key, s.pointer, *more)
 
 
 def put_document(tx: Any, s: Step) -> None:
+    sl("doc_declare", tx, dumps([["/" + name, kind] for name, kind in (s.declared or {}).items()]))
     if "base" in s:
         doc("put_with_base", tx, s, dumps(s.value), dumps(s.base))
     else:
         doc("put", tx, s, dumps(s.value))
+
+
+def save_document(tx: Any, s: Step) -> None:
+    kept["answer"] = doc("save", tx, s, dumps(s.value), dumps(s.base), None, None)
 
 
 def put_value(tx: Any, s: Step) -> None:
@@ -109,6 +114,9 @@ WRITES = {
     "list.erase": lambda tx, s: sl("remove", tx, place(s), "list", dumps(s.at)),
     "doc.put": put_document,
     "doc.put_json": lambda tx, s: doc("put", tx, s, s.text),
+    "doc.save": save_document,
+    "doc.set": lambda tx, s: doc("set", tx, s, dumps(s.value), ""),
+    "doc.put_if_absent": lambda tx, s: doc("put_if_absent", tx, s, dumps(s.value)),
     "doc.merge": lambda tx, s: doc("merge", tx, s, dumps(s.value)),
     "doc.merge_existing": lambda tx, s: doc("merge_existing", tx, s, dumps(s.value)),
     "doc.patch": lambda tx, s: doc("patch", tx, s, dumps(s.value)),
@@ -121,7 +129,7 @@ WRITES = {
     "rights.give": lambda tx, s: sl("rights_give", tx, place(s), s.actor, s.amount),
     "rights.take_over": lambda tx, s: sl("rights_take_over", tx, place(s), s.actor),
     "expiry.put": lambda tx, s: sl("expiry_put", tx, s.key, expiry, dumps(s.value), s.ttl_ms),
-    "expiry.renew": lambda tx, s: kept.update(renewed=sl("expiry_renew", tx, s.key, expiry, s.ttl_ms)),
+    "expiry.renew": lambda tx, s: kept.update(answer=sl("expiry_renew", tx, s.key, expiry, s.ttl_ms)),
     "text.type": lambda tx, s: sl("history_splice", tx, kept["history"], s.at, 0, s.text),
     "text.undo": lambda tx, s: sl("undo", tx, kept["history"]),
 }
@@ -153,9 +161,9 @@ def type_undoably(s: Step) -> None:
     write_alone(s)
 
 
-def renew(s: Step) -> bool:
+def write_and_answer(s: Step) -> bool:
     write_alone(s)
-    return bool(kept["renewed"])
+    return bool(kept["answer"])
 
 
 def watch(s: Step) -> None:
@@ -191,6 +199,8 @@ CALLS = dict.fromkeys(WRITES, write_alone) | {
     "doc.get": lambda s: read("doc_get", shop(), s.key, s.pointer),
     "doc.json": lambda s: read("doc_get", shop(), s.key, s.pointer),
     "doc.conflicts": lambda s: [lost["pointer"] for lost in read("doc_conflicts", shop(), s.key)],
+    "doc.lost": lambda s: [lost["value"] for lost in read("doc_conflicts", shop(), s.key)],
+    "doc.save": write_and_answer,
     "text.spans": lambda s: read("spans", shop(), place(s)),
     "text.anchor": lambda s: kept.update(anchor=sl("anchor", shop(), place(s), "text", "", s.at, "left")),
     "text.find": lambda s: sl("anchor_find", shop(), place(s), "text", "", kept["anchor"]).value,
@@ -214,7 +224,7 @@ CALLS = dict.fromkeys(WRITES, write_alone) | {
     "presence": lambda s: [loads(other["value"]) for other in read("presence", shop())],
     "hold": lambda s: kept.update(lease=sl("hold", shop(), s.key, dumps(s.value), 60_000, s.timeout_ms)),
     "release": lambda s: library.sl_release(kept.pop("lease")),
-    "expiry.renew": renew,
+    "expiry.renew": write_and_answer,
     "may_write": lambda s: bool(sl("may_write", shop(), s.key)),
     "may_remove": lambda s: bool(sl("may_remove", shop(), s.key)),
     "edits.put": put_edit,

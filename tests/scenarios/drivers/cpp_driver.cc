@@ -198,6 +198,17 @@ const std::map<std::string, std::string (*)(Player&, Step)> questions = {
        return joined(take(p.shop->doc(s.key()).conflicts()),
                      [](const DocumentConflict& lost) { return json_of(lost.pointer); });
      }},
+    {"doc.lost",
+     [](Player& p, Step s) {
+       return joined(take(p.shop->doc(s.key()).conflicts()),
+                     [](const DocumentConflict& lost) { return lost.json; });
+     }},
+    {"doc.save",
+     [](Player& p, Step s) {
+       bool is_saved = false;
+       take(p.shop->update([&](Update& tx) { is_saved = doc(tx, s).save(s.json("value"), s.json("base")); }));
+       return json_of(is_saved);
+     }},
     {"summary.median",
      [](Player& p, Step s) {
        return std::to_string(std::lround(take(p.shop->at<Histogram>(s.key()).quantile(0.5)).value()));

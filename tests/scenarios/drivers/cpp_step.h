@@ -34,6 +34,9 @@ class Step {
   std::span<const document::JsonNode> writes() const {
     return has("writes") ? member("writes").children() : std::span(&json_, 1);
   }
+  std::span<const document::JsonNode> declared() const {
+    return has("declared") ? member("declared").children() : std::span<const document::JsonNode>();
+  }
   Value value() const {
     const document::JsonNode& given = member("value");
     if (given.kind() == document::JsonKind::null) return {};

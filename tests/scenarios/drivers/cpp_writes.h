@@ -3,6 +3,7 @@
 
 #include <map>
 #include <string>
+#include <vector>
 
 #include "crdt/reading.h"
 #include "store/update.h"
@@ -27,6 +28,19 @@ void typed(Update& tx, Step s, const Write& write) {
 
 inline DocumentWriter doc(Update& tx, Step s) {
   return tx.doc(s.key()).identified_by(s.text("identified_by")).at(s.text("pointer"));
+}
+
+inline void put_document(Update& tx, Step s) {
+  std::vector<std::string> whole;
+  for (const document::JsonNode& member : s.declared())
+    if (member.string() == "whole") whole.push_back("/" + std::string(member.name()));
+  DocumentWriter place = doc(tx, s).with_whole(whole);
+  s.has("base") ? place.put(s.json("value"), s.json("base")) : place.put(s.json("value"));
+  for (const document::JsonNode& member : s.declared()) {
+    DocumentWriter part = doc(tx, s).at("/" + std::string(member.name()));
+    if (member.string() == "text") part.declare_text();
+    if (member.string() == "counter") part.declare_counter();
+  }
 }
 
 inline void splice(TextWriter text, Step s) {
@@ -82,10 +96,9 @@ inline const std::map<std::string, void (*)(Update&, Step)> writes = {
     {"list.set", [](Update& tx, Step s) { at<List>(tx, s).set(s.position("at"), s.value()); }},
     {"list.move", [](Update& tx, Step s) { at<List>(tx, s).move(s.position("at"), s.position("to")); }},
     {"list.erase", [](Update& tx, Step s) { at<List>(tx, s).erase(s.position("at")); }},
-    {"doc.put",
-     [](Update& tx, Step s) {
-       s.has("base") ? doc(tx, s).put(s.json("value"), s.json("base")) : doc(tx, s).put(s.json("value"));
-     }},
+    {"doc.put", put_document},
+    {"doc.set", [](Update& tx, Step s) { doc(tx, s).set_json(s.json("value")); }},
+    {"doc.put_if_absent", [](Update& tx, Step s) { doc(tx, s).put_if_absent(s.json("value")); }},
     {"doc.put_json", [](Update& tx, Step s) { doc(tx, s).put(s.text("text")); }},
     {"doc.merge", [](Update& tx, Step s) { doc(tx, s).merge(s.json("value")); }},
     {"doc.merge_existing", [](Update& tx, Step s) { doc(tx, s).merge_existing(s.json("value")); }},

@@ -65,6 +65,8 @@ OPERATIONS = {
     "list.move": lambda s: on("list", s, move={"from": s.at, "to": s.to}),
     "list.erase": lambda s: on("list", s, erase=s.at),
     "doc.put": lambda s: doc(s, put=s.value),
+    "doc.set": lambda s: doc(s, set=s.value),
+    "doc.put_if_absent": lambda s: doc(s, put_if_absent=s.value),
     "doc.merge": lambda s: doc(s, merge=s.value),
     "doc.merge_existing": lambda s: doc(s, merge_existing=s.value),
     "doc.patch": lambda s: doc(s, patch=s.value),
@@ -88,9 +90,22 @@ def document(s: Step, method: str, body: str | None = None, **query: Any) -> Any
     return ask(s, method, "documents", body, **query)
 
 
+def save_document(s: Step) -> bool:
+    return document(s, "PUT", dumps({"base": s.base, "value": s.value}), base="").get("saved", True)
+
+
+def put_declared(s: Step) -> None:
+    kinds = {f"/{name}": kind for name, kind in s.declared.items()}
+    whole = [pointer for pointer in kinds if kinds[pointer] == "whole"]
+    typed = [doc(Step(s, pointer=s.pointer + each), make=kinds[each]) for each in kinds if each not in whole]
+    ask(s, "POST", "update", dumps([doc(s, put=s.value, whole=whole), *typed]))
+
+
 def put_document(s: Step) -> None:
     if "base" in s:
-        document(s, "PUT", dumps({"base": s.base, "value": s.value}), base="")
+        save_document(s)
+    elif s.declared:
+        put_declared(s)
     else:
         document(s, "PUT", dumps(s.value))
 
@@ -177,6 +192,8 @@ CALLS = dict.fromkeys(OPERATIONS, update) | {
     "doc.get": lambda s: document(s, "GET"),
     "doc.json": lambda s: document(s, "GET"),
     "doc.conflicts": lambda s: [lost["pointer"] for lost in document(s, "GET", conflicts="")["conflicts"]],
+    "doc.lost": lambda s: [lost["value"] for lost in document(s, "GET", conflicts="")["conflicts"]],
+    "doc.save": save_document,
     "text.spans": lambda s: ask(s, "GET", "data", key=s.key, spans="")["spans"],
     "actor": lambda s: ask(s, "POST", "actor")["actor"],
     "rights": lambda s: rights(s, "GET", "rights"),

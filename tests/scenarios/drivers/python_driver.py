@@ -28,6 +28,11 @@ def doc(tx: Any, s: Step) -> syncline.Doc:
     return place.identified_by(s.identified_by) if s.identified_by else place
 
 
+def declared(s: Step) -> Any:
+    marked = {name: getattr(syncline, kind)(s.value[name]) for name, kind in (s.declared or {}).items()}
+    return s.value | marked if marked else s.value
+
+
 WRITES = {
     "erase": lambda tx, s: tx.erase(s.key),
     "counter.add": lambda tx, s: at(tx.counter, s).add(s.by),
@@ -47,8 +52,10 @@ WRITES = {
     "list.set": lambda tx, s: at(tx.list, s).__setitem__(s.at, s.value),
     "list.move": lambda tx, s: at(tx.list, s).move(s.at, s.to),
     "list.erase": lambda tx, s: at(tx.list, s).__delitem__(s.at),
-    "doc.put": lambda tx, s: doc(tx, s).put(s.value, **({"base": s.base} if "base" in s else {})),
+    "doc.put": lambda tx, s: doc(tx, s).put(declared(s), **({"base": s.base} if "base" in s else {})),
     "doc.put_json": lambda tx, s: doc(tx, s).put_json(s.text),
+    "doc.set": lambda tx, s: doc(tx, s).set(s.value),
+    "doc.put_if_absent": lambda tx, s: doc(tx, s).put_if_absent(s.value),
     "doc.merge": lambda tx, s: doc(tx, s).merge(s.value),
     "doc.merge_existing": lambda tx, s: doc(tx, s).merge_existing(s.value),
     "doc.patch": lambda tx, s: doc(tx, s).patch(s.value),
@@ -89,6 +96,8 @@ CALLS = {
     "doc.get": lambda s: doc(shop(s), s).get(),
     "doc.json": lambda s: exact.loads(doc(shop(s), s).json() or "null"),
     "doc.conflicts": lambda s: [lost["pointer"] for lost in doc(shop(s), s).conflicts()],
+    "doc.lost": lambda s: [lost["value"] for lost in doc(shop(s), s).conflicts()],
+    "doc.save": lambda s: doc(shop(s), s).save(s.value, s.base),
     "text.spans": lambda s: [span._asdict() for span in shop(s).text(s.key).spans()],
     "text.anchor": lambda s: kept.update(anchor=shop(s).text(s.key).anchor(s.at)),
     "text.find": lambda s: shop(s).text(s.key).find(kept["anchor"]),

@@ -31,6 +31,7 @@ import syncline.Type
 import syncline.Update
 import syncline.Writer
 import syncline.elementOf
+import syncline.whole
 import java.io.File
 import kotlin.time.Duration.Companion.minutes
 
@@ -52,6 +53,20 @@ private class Step(val members: JsonObject) {
 private fun Update.doc(s: Step) = doc<JsonElement>(s.key, s["pointer"]).also { identifyBy(s["identified_by"]) }
 
 private fun Update.write(s: Step) = writes.getValue(s["call"])(s)
+
+private fun Update.put(s: Step) {
+    s.members["base"]?.let { doc(s).put(s.value, it) } ?: doc(s).put(s.value)
+    for ((name, kind) in s.members["declared"]?.jsonObject.orEmpty()) {
+        when (kind.jsonPrimitive.content) {
+            "text" -> doc(s).makeText("/$name")
+            "counter" -> doc(s).makeCounter("/$name")
+            else -> doc(s).run {
+                erase("/$name")
+                set("/$name", whole(s.value.jsonObject[name]))
+            }
+        }
+    }
+}
 
 /** Scenarios count code points, and Kotlin counts UTF-16. */
 private fun splice(text: JsonElement?, s: Step, edit: (Int, Int, String) -> Unit) {
@@ -81,7 +96,9 @@ private val writes: Map<String, Update.(Step) -> Unit> = mapOf(
     "list.set" to { s -> list(s.key, *s.path).set(s.int("at"), s.value) },
     "list.move" to { s -> list(s.key, *s.path).move(s.int("at"), s.int("to")) },
     "list.erase" to { s -> list(s.key, *s.path).removeAt(s.int("at")) },
-    "doc.put" to { s -> s.members["base"]?.let { doc(s).put(s.value, it) } ?: doc(s).put(s.value) },
+    "doc.put" to { s -> put(s) },
+    "doc.set" to { s -> doc(s).set("", s.value) },
+    "doc.put_if_absent" to { s -> doc(s).putIfAbsent(s.value) },
     "doc.put_json" to { s -> json(s.key, s["pointer"]).put(s["text"]) },
     "doc.merge" to { s -> doc(s).merge(s.value) },
     "doc.merge_existing" to { s -> doc(s).mergeExisting(s.value) },
@@ -127,6 +144,8 @@ private class Driver(private val db: Database, private val expiry: Expiry) {
         "doc.get" to { s -> shop.doc<JsonElement>(s.key, s["pointer"]).get() },
         "doc.json" to { s -> shop.json(s.key, s["pointer"]).get()?.let(Json.Default::parseToJsonElement) },
         "doc.conflicts" to { s -> shop.json(s.key).conflicts().map { it.pointer } },
+        "doc.lost" to { s -> shop.json(s.key).conflicts().map { it.value } },
+        "doc.save" to { s -> shop.doc<JsonElement>(s.key, s["pointer"]).save(s.value, s.members["base"]) },
         "text.spans" to { s -> Json.encodeToJsonElement(shop.text(s.key).spans()) },
         "text.anchor" to { s -> anchor = shop.text(s.key).anchor(s.int("at")) },
         "text.find" to { s -> shop.text(s.key).find(anchor) },
