@@ -43,7 +43,7 @@ Response get_document(const Call& call, const std::string& key) {
       return;
     }
     read.tag = key_tag(reader, key);
-    if (has_tag(call, read.tag)) {
+    if (!read.tag.empty() && has_tag(call, read.tag)) {
       read.body.emplace();
     } else if (call.has("conflicts")) {
       read.body = json_text({{"conflicts", conflicts_to_json(conflicts, operations::Dialect::http)}});
@@ -53,6 +53,7 @@ Response get_document(const Call& call, const std::string& key) {
       read.body = place.json();
     }
   }));
+  if (read.body && read.tag.empty()) return {.body = *read.body + "\n"};  // An erased document has no tag.
   if (read.body) return tagged(call, read.tag, [&] { return *std::move(read.body); });
   if (read.types.empty()) throw not_found(fmt::format("document \"{}\"", key));
   if (std::ranges::count(read.types, Type::document) > 0)

@@ -82,11 +82,13 @@ export class Browser {
     }
   }
 
-  // Returns the form of a key with its writes, and with the conflicts of a document.
+  // Returns the form of a key with its writes, and with the conflicts of a document, which may be erased.
   async #readKey(key) {
     const query = `keyspace=${encodeURIComponent(this.#place.keyspace)}&key=${escapedKey(key)}`;
-    const form = await askJson(`v1/data?${query}&writes`);
-    const more = form.type === 'document' ? await askJson(`v1/documents?${query}&conflicts`) : {};
+    const askConflicts = () => askJson(`v1/documents?${query}&conflicts`);
+    const orErased = (absent) => askConflicts().catch(() => Promise.reject(absent));
+    const form = await askJson(`v1/data?${query}&writes`).catch(orErased);
+    const more = form.type === 'document' ? await askConflicts() : {};
     return { ...form, ...more, query };
   }
 
@@ -125,13 +127,14 @@ function showChanges(changes, place) {
 }
 
 function showKey(key, form) {
-  const isDocument = form.type === 'document';
+  const isDocument = form.conflicts !== undefined;
   fill($('key'), key);
   $('document').hidden = !isDocument;
   $('other-type').hidden = isDocument;
   showWrites(form);
   if (!isDocument) return;
-  tree.show(form.value);
+  if (form.type) tree.show(form.value);
+  else fill($('tree'), 'This document is erased.');
   const rowOf = ({ pointer, value, writer, time }) => [pointer || '(whole)', preview(value), writer.slice(0, 8), moment(time)];
   fillTable('conflicts', ['Place', 'Lost value', 'Writer', 'Time'], (form.conflicts ?? []).map(rowOf),
     'No value has lost against a concurrent write.');

@@ -1,8 +1,10 @@
 #include "store/watch/document_events.h"
 
+#include <algorithm>
 #include <vector>
 
 #include "crdt/document/differences.h"
+#include "crdt/document/line_notes.h"
 #include "store/reading/past.h"
 
 namespace syncline {
@@ -24,15 +26,24 @@ class PastSource final : public document::SourceOf<Past> {
   std::optional<sequence::Index> built_;
 };
 
+bool has_only_formats(std::string_view leaf) {
+  return !sequence::object_of_page(leaf, sequence::LeafKind::spans).empty() && !document::is_line_note(leaf);
+}
+
 }  // namespace
 
-std::string document_patch(Place document, std::span<const ChangedLeaf> leaves, Past& before, Past& after,
-                           bool is_one_change) {
+// Conflicts cost a walk over the whole document. An ordinary edit has an event anyway, so it needs none.
+void add_document_patch(Event& event, Place document, std::span<const ChangedLeaf> leaves, Past& before,
+                        Past& after, bool is_one_change) {
   std::vector<std::string_view> keys;
   keys.reserve(leaves.size());
   for (const ChangedLeaf& leaf : leaves) keys.emplace_back(leaf.leaf);
   PastSource old_state(before), new_state(after);
-  return document::patch_between(document, {old_state, new_state, keys, is_one_change});
+  event.patch = document::patch_between(document, {old_state, new_state, keys, is_one_change});
+  if (!event.patch.empty() || std::ranges::all_of(keys, has_only_formats)) return;
+  const document::Reading was(old_state, document), is(new_state, document);
+  event.only_conflicts = was.conflicts() != is.conflicts();
+  if (event.only_conflicts) event.patch = is.exists() ? "[]" : document::patch_to_whole(new_state, document);
 }
 
 std::string whole_document_patch(Place document, Past& now) {

@@ -11,9 +11,10 @@ namespace syncline {
 
 class Past;
 
-// Returns the JSON Patch for these changed leaves of a document, or an empty text if it reads as before.
-std::string document_patch(Place document, std::span<const ChangedLeaf> leaves, Past& before, Past& after,
-                           bool is_one_change);
+// Sets what an event says about these changed leaves of a document. Its patch stays empty if the document
+// reads as before, and has the same conflicts.
+void add_document_patch(Event& event, Place document, std::span<const ChangedLeaf> leaves, Past& before,
+                        Past& after, bool is_one_change);
 // Returns the JSON Patch that gives a replayed document what it has now.
 std::string whole_document_patch(Place document, Past& now);
 

@@ -162,9 +162,11 @@ class Teller {
 
   void tell_document(Event event, Place place, std::span<const ChangedLeaf> leaves) {
     attribute(event, leaves);
-    event.patch = basis_.since != nullptr
-                      ? whole_document_patch(place, after_)
-                      : document_patch(place, leaves, before_, after_, change_.origin.has_value());
+    if (basis_.since != nullptr) {
+      event.patch = whole_document_patch(place, after_);
+    } else {
+      add_document_patch(event, place, leaves, before_, after_, change_.origin.has_value());
+    }
     if (!event.patch.empty() && !before_.error() && !after_.error()) events_.push_back(std::move(event));
   }
 
