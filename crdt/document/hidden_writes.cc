@@ -20,8 +20,13 @@ bool is_as_seen(const Sink& sink, const JsonNode& base, const JsonNode& current)
              current.text();
 }
 
+// A write would erase an expired record, although another hub may have renewed it.
+bool takes_hidden_writes(const Sink& sink, const Spot& spot) {
+  return sink.has_concurrent_writes() && !sink.hides(spot.path());
+}
+
 bool has_room_for_content(const Sink& sink, const Spot& spot) {
-  return sink.has_concurrent_writes() && spot.depth() + 2 <= place_depth_max;
+  return takes_hidden_writes(sink, spot) && spot.depth() + 2 <= place_depth_max;
 }
 
 }  // namespace
@@ -60,7 +65,7 @@ void remove_seen_element(Sink& sink, const Spot& array, std::size_t position, co
 
 void write_hidden(Sink& sink, const Spot& gone, const JsonNode& base, const JsonNode& wanted) {
   sink.note_dropped_edit();
-  if (!sink.has_concurrent_writes()) return;
+  if (!takes_hidden_writes(sink, gone)) return;
   if (wanted.is_array()) {
     const Alignment mine = align(sink, base.children(), wanted.children(), wanted.name());
     for (std::size_t at = 0; at < wanted.children().size() && !sink.failed(); ++at) {

@@ -18,6 +18,7 @@
 #include "crdt/document/json_scalars.h"
 #include "fmt/core.h"
 #include "store/expiry/expiry_rules.h"
+#include "store/reader.h"
 #include "store/update.h"
 #include "sync/names/expiry_marks.h"
 
@@ -35,6 +36,9 @@ inline std::optional<seconds> time_in(const Value& value) {
   return seconds(static_cast<std::int64_t>(std::clamp(time, 0.0, static_cast<double>(time_max))));
 }
 
+inline Reader& leaves_of(Reader& reader) { return reader; }
+inline Transaction& leaves_of(Update& update) { return update.leaves(); }
+
 // Returns the deadline of a key under its rule: of concurrent ones, the greatest. To save work, it may return
 // any of them that is after `enough`. `Source` is a Reader or an Update.
 template <class Source>
@@ -45,9 +49,14 @@ std::optional<seconds> deadline_of(Source& source, const ExpiryRule& rule, std::
   const std::optional<seconds> shown = time_in(place.value().value_or(Value()));
   if (!shown || *shown > enough) return shown;
   seconds greatest = *shown;
-  for (const DocumentConflict& lost : place.conflicts())
-    greatest =
-        std::max(greatest, time_in(document::value_of(lost.json).value_or(Value())).value_or(greatest));
+  document::SourceOf leaves(leaves_of(source));
+  // Unlike conflicts(), writes() has no hidden edits, except for those of a former record under this key.
+  const Place record(key);
+  const document::Reading reading(leaves, record, rule.at);
+  for (const document::Write& write : reading.writes()) {
+    const auto lost = write.is_lost ? time_in(document::value_of(write.json).value_or(Value())) : std::nullopt;
+    if (lost > greatest && std::ranges::count(reading.hidden_edits(), write.dot) == 0) greatest = *lost;
+  }
   return greatest;
 }
 

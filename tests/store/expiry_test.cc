@@ -102,6 +102,47 @@ TEST_F(LoneExpiry, ANewDocumentNeedsADeadline) {
   EXPECT_EQ(hub.shop.version(), before);
 }
 
+TEST_F(LoneExpiry, ASaveOfAnErasedOrExpiredSessionReturnsFalse) {
+  hub.put("session/over", 1s);
+  hub.put("session/erased", 1s);
+  const std::string base = json("session/over");
+  must(hub.shop.update([](Update& tx) { tx.erase("session/erased"); }));
+  hub.wall = 2s;
+  const auto save = [&](const char* key) {
+    must(hub.shop.update(
+        [&](Update& tx) { EXPECT_FALSE(tx.doc(key).save(R"({"until":1800009999,"user":"bob"})", base)); }));
+  };
+  const Version before = hub.shop.version();
+  save("session/over");
+  save("rate/1799999000/form");
+  EXPECT_EQ(hub.shop.version(), before);  // Another hub may have renewed the session.
+  save("session/erased");
+  EXPECT_EQ(must(hub.shop.to_json()), "{}");
+  must(hub.shop.for_each_key({}, [](std::string_view key, Type) {
+    ADD_FAILURE() << key;
+    return true;
+  }));
+  EXPECT_THAT(must(hub.shop.keys_with_conflicts()), testing::ElementsAre("session/erased"));
+  sweep_at(hub, 3s);
+  EXPECT_EQ(data_leaves(hub.shop), 0U);
+}
+
+TEST_F(ExpiringHubs, ARenewalOfAFormerSessionIsNoDeadlineOfTheNextOne) {
+  ExpiringHub &one = add_hub(), &other = add_hub();
+  one.put("session/1", 99s);
+  meet(one, other);
+  EXPECT_TRUE(other.renew("session/1", 1h));
+  must(one.shop.update([](Update& tx) { tx.erase("session/1"); }));
+  one.wall = 1s;
+  one.put("session/1", 9s, R"({"user":"eve"})");
+  meet(one, other);
+  EXPECT_EQ(one.shows("session/1"), "eve");
+  EXPECT_THAT(must(one.shop.keys_with_conflicts()), testing::ElementsAre("session/1"));
+  one.wall = 20s;
+  EXPECT_EQ(one.shows("session/1"), "hidden");
+  EXPECT_THAT(must(one.shop.keys_with_conflicts()), testing::IsEmpty());
+}
+
 class HiddenKeys : public ExpiringHubs {
  protected:
   template <class Source>
