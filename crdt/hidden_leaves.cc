@@ -8,7 +8,7 @@
 namespace syncline {
 
 bool HiddenLeaves::may_contain(std::string_view leaf) {
-  if (enclosing_document(leaf)) return true;
+  if (const auto document = enclosing_document(leaf)) return document->depth > 1;
   const auto object = object_leaf(leaf);
   return object && (object->depth > 1 || object->type == Type::list) && is_known(object->type) &&
          !is_map(object->type) && !is_resettable_counter(object->type) &&
@@ -16,7 +16,8 @@ bool HiddenLeaves::may_contain(std::string_view leaf) {
 }
 
 bool HiddenLeaves::contains(std::string_view leaf) {
-  return may_contain(leaf) && (documents_.is_garbage(leaf) || is_in_erased_element(leaf));
+  const auto document = enclosing_document(leaf);
+  return may_contain(leaf) && is_in_erased_element(document ? document->place : leaf);
 }
 
 bool HiddenLeaves::is_in_erased_element(std::string_view leaf) {

@@ -520,6 +520,7 @@ syncline_library(store UMBRELLA
     slots/collecting_schedule.h
     slots/collecting_walk.cc
     slots/collecting_walk.h
+    slots/hidden_edit_ages.h
     slots/keyspace_slot.cc
     slots/keyspace_slot.h
     slots/lease_terms.h

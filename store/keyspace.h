@@ -284,7 +284,8 @@ class SYNCLINE_EXPORT Keyspace {
   // Removes what edits have left in documents, texts and lists, once all members have it. That is the garbage
   // of this replica, and, on the first member of the list, that of writers that are gone. Checks the next
   // `leaves_max` leaves after those of the last call, and makes an ordinary change. Fails like update(). A
-  // replica with links does this by itself; see ReplicaOptions::collect_leaves.
+  // replica with links does this by itself; see ReplicaOptions::collect_leaves. The hidden edits of a
+  // document go only 30 days after such a walk first met them.
   //
   // Also removes what is left of this replica's share in a counter that a peer has erased. That needs no
   // members.

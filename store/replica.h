@@ -479,7 +479,7 @@ class SYNCLINE_EXPORT Replica {
   // Removes erased and overwritten values from the store: drops the recent logs and unfinished passes, and
   // rewrites the file. Peers keep their own copies; docs/operate/operations.md lists what else remains.
   // Afterwards, older versions may be `version_too_old`, and links may have to connect again. The tables of
-  // queries are built again. Edits inside erased documents and elements are removed by ordinary changes.
+  // queries are built again. Hidden edits and overwritten elements are removed by ordinary changes.
   //
   // All other calls wait meanwhile. Needs room for two more copies of the data. Fails with `disk_full`,
   // `damaged` or `storage`, and loses no data then.

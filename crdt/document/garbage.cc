@@ -1,6 +1,8 @@
 #include "crdt/document/garbage.h"
 
+#include "crdt/document/calls.h"
 #include "crdt/document/layout.h"
+#include "crdt/document/positions.h"
 
 namespace syncline::document {
 namespace {
@@ -38,6 +40,17 @@ bool GarbageFinder::is_garbage(std::string_view leaf) {
   }
   held_ = leaf;
   return false;
+}
+
+bool has_erased_data(Source& source, Place document) {
+  const Reading reading(source, document);
+  for (const PinnedArray& pinned : reading.arrays()) {
+    const Spot array = reach(source, document, *parse_pointer(pinned.pointer)).spot;
+    const std::size_t size = array.form() == Form::array ? array.elements(source).size() : 0;
+    for (std::size_t at = 0; at < size; ++at)
+      if (carries_old_value(source, array, at)) return true;
+  }
+  return !reading.hidden_edits().empty();
 }
 
 }  // namespace syncline::document

@@ -25,4 +25,7 @@ class SYNCLINE_EXPORT GarbageFinder {
   std::string held_;  // The last leaf that wasn't garbage.
 };
 
+// Returns whether Writing::purge() would remove a value. O(leaves of the document).
+SYNCLINE_EXPORT bool has_erased_data(Source& source, Place document);
+
 }  // namespace syncline::document

@@ -243,7 +243,7 @@ int run_purge(const CommandLine& line) {
         file_count_text(files_kept));
   if (answer.contains("hidden_kept")) {
     show(line, answer,
-         fmt::format("Purged this store, except for {} edits inside erased documents or elements, where it "
+         fmt::format("Purged this store, except for {} edits inside erased or overwritten data, where it "
                      "can't write: purge a hub, let this daemon sync, and purge again.\n",
                      answer["hidden_kept"].dump()));
     return answer_is_no;

@@ -10,6 +10,17 @@
 
 namespace syncline {
 
+void settle_conflicts(const std::shared_ptr<ReplicaState>& state) {
+  for (bool is_settled = false; !is_settled;) {
+    CallTurn turn(state);
+    auto access = turn.access();
+    is_settled = !access || turn->chores.conflicts().settle(*access);
+    if (is_settled && access)
+      static_cast<void>(turn->chores.save_conflicts(std::move(*access), ConflictIndex::Notes::changed));
+    turn.finish();
+  }
+}
+
 Result<std::vector<std::string>> Keyspace::keys_with_conflicts(std::string_view prefix) const {
   const Keyspace kept = *this;  // A watcher may destroy this handle at the end of a turn.
   if (const Result<void> readable = read([](Reader&) {}); !readable) return tl::unexpected(readable.error());

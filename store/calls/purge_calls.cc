@@ -8,8 +8,9 @@ namespace syncline {
 Result<Purged> Replica::purge() {
   if (state_->gate.is_barred()) return tl::unexpected(state_->gate.refusal());
   const Result<std::uint64_t> hidden =
-      sweep_hidden_leaves(turns_of(state_), state_->committer, state_->links, state_->log);
+      sweep_hidden_leaves(turns_of(state_), state_->committer, state_->links, state_->log, SweepFor::purge);
   if (!hidden) return tl::unexpected(hidden.error());
+  settle_conflicts(state_);
   CallTurn turn(state_);
   if (!turn.is_open()) return turn.fail(turn.lock().refusal());
   Result<Purged> purged = turn->chores.purge(turn.lock());

@@ -117,6 +117,9 @@ inline void write_gathered(const std::shared_ptr<ReplicaState>& state, const Key
     if (state->gathered.has_sum_in(slot)) write_gathered(state);
 }
 
+// Stores a current ConflictIndex, so that its notes name no key that is gone. Call it without the lock.
+void settle_conflicts(const std::shared_ptr<ReplicaState>& state);
+
 // Returns a watcher whose calls run where the user of this handle needs them.
 std::shared_ptr<Watcher> watcher_for(const detail::ReplicaHandle& state, std::function<void()> signal = {});
 // Returns what ends a watch, on any thread and in any callback. `remove` takes the watcher off its list.

@@ -1,7 +1,9 @@
-// Garbage collection: removes markers that all members have, and the shares of erased counters.
+// Garbage collection: removes markers that all members have, old hidden edits, and the shares of erased
+// counters.
 #include <utility>
 
 #include "store/chores/chores.h"
+#include "store/commit/told_store.h"
 #include "store/keyspace.h"
 #include "sync/engine/engine_internals.h"
 #include "sync/names/names.h"
@@ -20,9 +22,14 @@ Result<std::size_t> remove_due(const WriteAccess& access, KeyspaceState& keyspac
       return tl::unexpected(done.error());
     removed += leaves.size();
   }
-  if (due.leaves.empty() && due.sequences.empty()) return removed;
+  if (!due.has_own_change()) return removed;
   Transaction transaction = engine.begin(keyspace, access.now());
   transaction.make_no_edit_record();
+  document::SinkOf sink(transaction);
+  for (const auto& [path, edits] : due.hidden_edits) {
+    document::Writing(sink, Place::at(path)).remove_hidden(edits);
+    removed += edits.size();
+  }
   for (const std::string& leaf : due.leaves) transaction.remove(transaction.open(leaf));
   for (const auto& [object, garbage] : due.sequences)
     removed += sequence::remove_garbage(transaction, object, garbage);
@@ -56,14 +63,19 @@ Result<Collected> Chores::collect(WriteAccess access, KeyspaceSlot& slot, std::s
   if (const auto why = committer_.refusal(access)) return tl::unexpected(*why);
   if (is_agreed(slot.name)) return Collected{0, true};  // Its changes are decided by voters only.
   KeyspaceState& keyspace = slot.keyspace(access);
-  if (slot.collecting == nullptr) slot.collecting = std::make_unique<CollectingWalk>();
+  if (slot.collecting == nullptr)
+    slot.collecting = std::make_unique<CollectingWalk>(
+        HiddenEditAges(load_note(access.engine(), hidden_edit_notes, slot.name)));
   const std::chrono::milliseconds wall = access.now().wall;
   const Version spare_ids = EngineInternals::spare_ids(access.engine()).writable(keyspace, wall);
-  const auto due = slot.collecting->next(access.engine(), keyspace, spare_ids, leaves_max);
+  const auto due = slot.collecting->next(access.engine(), keyspace, spare_ids, leaves_max,
+ std::chrono::floor<std::chrono::seconds>(wall));
   if (!due) return tl::unexpected(due.error());
   const bool finished = slot.collecting->finished();
-  if (due->leaves.empty() && due->sequences.empty() && due->of_spare_ids.empty())
-    return Collected{0, finished};
+  // A long walk may not end before a restart, so each slice stores what it has found.
+  const bool has_note = slot.collecting->ages().take_change() && committer_.has_store();
+  if (has_note) save_note(access.engine(), hidden_edit_notes, slot.name, slot.collecting->ages().to_bytes());
+  if (!has_note && !due->has_own_change() && due->of_spare_ids.empty()) return Collected{0, finished};
   const Result<std::size_t> removed = remove_due(access, keyspace, *due, wall);
   const Result<void> stored = committer_.commit(std::move(access), Need::when_due).stored;
   links_.wake_later();

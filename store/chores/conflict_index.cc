@@ -136,11 +136,16 @@ std::vector<std::string> ConflictIndex::paths(const std::string& keyspace, std::
           std::find_if(first, found.end(), [&](const auto& path) { return !path.starts_with(escaped); })};
 }
 
-std::vector<std::string> ConflictIndex::followed(const WriteAccess& access) const {
-  std::vector<std::string> names;
-  for (const auto& [name, index] : indexes_)
-    if (!index.scan_from && has_complete_list(access.engine().find_keyspace(name))) names.push_back(name);
-  return names;
+bool ConflictIndex::settle(const WriteAccess& access) {
+  bool are_current = true;
+  for (auto& [name, index] : indexes_) {
+    KeyspaceState* const keyspace = access.engine().find_keyspace(name);
+    if (keyspace == nullptr || index.scan_from || !take_changes(access, *keyspace, index)) continue;
+    const Result<bool> is_current = advance(access, *keyspace);
+    if (!is_current) keyspace->changed_documents()->note_all();
+    are_current = are_current && is_current.value_or(true);
+  }
+  return are_current;
 }
 
 bool ConflictIndex::is_due(const KeyspaceState& keyspace, const Index& index, Notes which) {

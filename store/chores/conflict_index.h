@@ -35,8 +35,9 @@ class ConflictIndex {
   // Returns the Place::path() of the keys with conflicts that begin with `prefix`, sorted. Call it when
   // advance() has returned true.
   std::vector<std::string> paths(const std::string& keyspace, std::string_view prefix) const;
-  // Returns the keyspaces whose indexes can become current without a scan.
-  std::vector<std::string> followed(const WriteAccess& access) const;
+  // Advances the indexes that need no scan by one slice each, and gives up those that it can't read. Returns
+  // whether they are current.
+  bool settle(const WriteAccess& access);
 
   // Which notes save() writes.
   enum class Notes {

@@ -1,10 +1,12 @@
 #include "store/chores/hidden_sweep.h"
 
 #include <algorithm>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "crdt/document/garbage.h"
 #include "crdt/hidden_leaves.h"
 #include "store/reader.h"
 #include "sync/names/names.h"
@@ -18,8 +20,8 @@ namespace {
 // The walk over one keyspace.
 class HiddenSweep {
  public:
-  HiddenSweep(Committer& committer, Links& links, ReplicaLog& log, std::string name)
-      : committer_(committer), links_(links), log_(log), name_(std::move(name)) {}
+  HiddenSweep(Committer& committer, Links& links, ReplicaLog& log, std::string name, SweepFor purpose)
+      : committer_(committer), links_(links), log_(log), name_(std::move(name)), purpose_(purpose) {}
 
   // Sweeps the next slice, or the loss marks.
   Result<void> step(WriteAccess access) {
@@ -31,10 +33,16 @@ class HiddenSweep {
     if (!hidden && hidden.error().code != Errc::damaged) return tl::unexpected(hidden.error());
     if (!hidden) {
       warn(hidden.error());
-    } else if (const auto removed = remove(std::move(access), *keyspace, *hidden); !removed) {
-      kept_ += hidden->size();
-      warn(removed.error());
+      documents_.clear();
+      return {};
     }
+    if (!hidden->empty()) {
+      write(access, *keyspace, hidden->size(), [&](Transaction& transaction) {
+        for (const std::string& leaf : *hidden) transaction.remove(transaction.open(leaf));
+      });
+    }
+    for (const std::string& path : std::exchange(documents_, {})) purge(access, *keyspace, Place::at(path));
+    commit(std::move(access));
     return {};
   }
   bool is_finished() const { return stage_ == Stage::finished; }
@@ -64,10 +72,13 @@ class HiddenSweep {
           bytes += leaf.size();
           if (++seen > 1 && (seen > leaves_max || bytes > engine.options().change_bytes_max / 4)) {
             next_ = leaf;
-          } else if (HiddenLeaves::may_contain(leaf)) {
-            leaves.emplace_back(leaf);
+            return false;
           }
-          return next_.empty();
+          if (HiddenLeaves::may_contain(leaf)) leaves.emplace_back(leaf);
+          const auto document = purpose_ == SweepFor::purge ? enclosing_document(leaf) : std::nullopt;
+          if (document && document->place != last_document_)
+            documents_.push_back(last_document_ = document->place);
+          return true;
         });
     if (!scanned) return tl::unexpected(scanned.error());
     if (!next_.empty()) stage_ = Stage::leaves;
@@ -87,16 +98,51 @@ class HiddenSweep {
     if (spared > 0) warn({Errc::denied, "the rules don't let this device remove them: purge a hub first"});
   }
 
-  Result<void> remove(WriteAccess access, KeyspaceState& keyspace, const std::vector<std::string>& leaves) {
-    if (leaves.empty()) return {};
-    if (const auto refused = committer_.admit_removal(access)) return tl::unexpected(*refused);
-    Transaction transaction = access.engine().begin(keyspace, access.now());
-    transaction.make_no_edit_record();
-    for (const std::string& leaf : leaves) transaction.remove(transaction.open(leaf));
-    if (const auto written = access.engine().commit(std::move(transaction)); !written)
-      return tl::unexpected(written.error());
+  // Two changes, because the rules may let a device remove, but not give elements new positions.
+  void purge(const WriteAccess& access, KeyspaceState& keyspace, Place document) {
+    Reader reader(access.engine(), keyspace);
+    document::SourceOf source(reader);
+    const bool has_erased_data = document::has_erased_data(source, document);
+    const auto edits =
+        has_erased_data ? document::Reading(source, document).hidden_edits() : std::vector<Dot>();
+    if (reader.error()) return warn(*reader.error());
+    if (!has_erased_data) return;
+    const auto remove_edits = [&](Transaction& transaction) {
+      document::SinkOf sink(transaction);
+      document::Writing(sink, document).remove_hidden(edits);
+    };
+    if (!edits.empty() && !write(access, keyspace, edits.size(), remove_edits)) return;
+    if (!edits.empty() && !document::has_erased_data(source, document)) return;
+    write(access, keyspace, 1, [&](Transaction& transaction) {
+      document::SinkOf sink(transaction);
+      document::Writing(sink, document).purge();
+    });
+  }
+
+  // Makes a change that removes so many edits. Returns false if they stay.
+  bool write(const WriteAccess& access, KeyspaceState& keyspace, std::size_t edits,
+             absl::FunctionRef<void(Transaction&)> remove) {
+    std::optional<Error> refused = committer_.admit_removal(access);
+    if (!refused) {
+      Transaction transaction = access.engine().begin(keyspace, access.now());
+      transaction.make_no_edit_record();
+      remove(transaction);
+      if (const auto written = access.engine().commit(std::move(transaction)); !written)
+        refused = written.error();
+    }
+    (refused ? kept_ : uncommitted_) += edits;
+    if (refused) warn(*refused);
+    return !refused;
+  }
+
+  void commit(WriteAccess access) {
+    const std::uint64_t edits = std::exchange(uncommitted_, 0);
+    if (edits == 0) return;
     links_.wake_later();
-    return committer_.commit(std::move(access), Need::durable).stored;
+    if (const auto stored = committer_.commit(std::move(access), Need::durable).stored; !stored) {
+      kept_ += edits;
+      warn(stored.error());
+    }
   }
 
   void warn(const Error& why) {
@@ -109,7 +155,11 @@ class HiddenSweep {
   Links& links_;
   ReplicaLog& log_;
   std::string name_;
+  SweepFor purpose_;
   std::string next_;  // The first leaf of the next slice.
+  std::vector<std::string> documents_;  // The paths of those that begin in this slice.
+  std::string last_document_;
+  std::uint64_t uncommitted_ = 0;  // Edits that this slice has removed.
   std::uint64_t kept_ = 0;
   Stage stage_ = Stage::leaves;
   bool has_warned_ = false;
@@ -127,10 +177,10 @@ std::vector<std::string> keyspaces_to_sweep(ReplicaGate& gate) {
 }  // namespace
 
 Result<std::uint64_t> sweep_hidden_leaves(const std::shared_ptr<Turns>& turns, Committer& committer,
-                                          Links& links, ReplicaLog& log) {
+                                          Links& links, ReplicaLog& log, SweepFor purpose) {
   std::uint64_t kept = 0;
   for (std::string& name : keyspaces_to_sweep(turns->gate())) {
-    HiddenSweep sweep(committer, links, log, std::move(name));
+    HiddenSweep sweep(committer, links, log, std::move(name), purpose);
     while (!sweep.is_finished()) {
       Turn turn(turns);
       auto access = turn.access();

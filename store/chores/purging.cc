@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "store/chores/chores.h"
+#include "store/commit/told_store.h"
 #include "store/file/sqlite_store.h"
 
 namespace syncline {
@@ -14,6 +15,9 @@ Result<void> Chores::commit_purged(WriteAccess access) {
 Result<Purged> Chores::purge(ReplicaLock& lock) {
   if (!lock.is_open()) return tl::unexpected(closed_error());
   Engine& engine = lock.open_access().engine();  // No other thread can close the replica meanwhile.
+  // No hidden edit is left, and a note may name a keyspace that was dropped.
+  for (const auto& [name, note] : load_notes(engine, hidden_edit_notes).value_or(StoredNotes()))
+    if (!committer_.admit_removal(lock.open_access())) save_note(engine, hidden_edit_notes, name, {});
   auto done = commit_purged(lock.open_access());
   if (!done) return tl::unexpected(done.error());
   const Purged purged{.changes_kept = engine.purge()};

@@ -17,12 +17,16 @@ namespace {
 constexpr std::string_view told_map = "facts";
 constexpr std::size_t told_digits = 6;
 
+std::string piece_name(std::size_t number, const std::string& key) {
+  return fmt::format("{:06x}{}", number, key);
+}
+
 Result<void> save_pieces(Engine& engine, KeyspaceState& keyspace, std::string_view map,
                          const std::string& key, std::string_view rest) {
   const std::size_t room = std::min(engine.options().value_bytes_max, engine.options().change_bytes_max);
   const std::size_t piece_bytes = std::clamp<std::size_t>(room / 2, 1, 32 * 1024);
   for (std::size_t number = 0;; ++number) {
-    const std::string field = fmt::format("{:06x}{}", number, key);
+    const std::string field = piece_name(number, key);
     const std::string_view piece = rest.substr(0, piece_bytes);
     rest.remove_prefix(piece.size());
     Transaction transaction = engine.begin(keyspace, {});
@@ -50,6 +54,18 @@ Result<StoredNotes> load_notes(Engine& engine, std::string_view kind) {
   });
   if (reader.error()) return tl::unexpected(*reader.error());
   return facts;
+}
+
+std::string load_note(Engine& engine, std::string_view kind, const std::string& keyspace) {
+  std::string note;
+  const KeyspaceState* const told = engine.find_keyspace(told_keyspace);
+  if (told == nullptr) return note;
+  Reader reader(engine, *told);
+  for (std::size_t number = 0;; ++number) {
+    const std::optional<Value> piece = reader.map(kind).find(piece_name(number, keyspace));
+    if (!piece || piece->blob() == nullptr) return reader.error() ? std::string() : note;
+    note += piece->blob()->bytes;
+  }
 }
 
 void save_note(Engine& engine, std::string_view kind, const std::string& keyspace, std::string_view bytes) {

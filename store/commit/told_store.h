@@ -25,6 +25,8 @@ void save_trail(Engine& engine);
 // it. `kind` names the part.
 using StoredNotes = std::map<std::string, std::string, std::less<>>;
 Result<StoredNotes> load_notes(Engine& engine, std::string_view kind);
+// Returns empty bytes if there is no such note, or if it can't be read.
+std::string load_note(Engine& engine, std::string_view kind, const std::string& keyspace);
 // Empty bytes remove the note, and so does an error. The caller commits.
 void save_note(Engine& engine, std::string_view kind, const std::string& keyspace, std::string_view bytes);
 

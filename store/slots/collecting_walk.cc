@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "crdt/counter_logic.h"
+#include "crdt/document/calls.h"
 #include "crdt/document/garbage.h"
 #include "crdt/reading.h"
 #include "store/reading/past.h"
@@ -75,15 +76,17 @@ bool CollectingWalk::may_find_erased_counters(const KeyspaceState& keyspace, con
 }
 
 CollectingWalk::Walk CollectingWalk::begin(const Engine& engine, const KeyspaceState& keyspace,
-                                           const Version& owned) {
+                                           const Version& owned, HiddenEditAges::Time wall) {
   const bool has_counters = may_find_erased_counters(keyspace, owned);
   Version stable = engine.collectable_version(keyspace);
-  const bool has_markers = !stable.empty() && (stable != stable_ || stable_ != before_);
+  const bool has_markers = !stable.empty() && (stable != stable_ || stable_ != before_ || ages_.has_ended_between(began_at_, wall));
   if (!has_counters && !has_markers) return Walk::none;
   from_.clear();
   has_shares_ = false;
   if (!has_markers) return Walk::counters;
   before_ = std::exchange(stable_, std::move(stable));
+  began_at_ = wall;
+  document_.clear();
   sequence_.clear();
   noted_before_ = std::exchange(noted_, {});
   return Walk::everything;
@@ -112,12 +115,12 @@ sequence::Garbage CollectingWalk::due_in(const std::string& object, const Engine
 }
 
 Result<CollectingWalk::Due> CollectingWalk::next(Engine& engine, const KeyspaceState& keyspace,
-                                                 const Version& spare_ids, std::size_t leaves_max) {
+                                                 const Version& spare_ids, std::size_t leaves_max, HiddenEditAges::Time wall) {
   Due due;
   const auto own = engine.own_actor(keyspace);
   Version owned = spare_ids;
   if (own) owned.raise(*own, keyspace.version()[keyspace.actors().find(*own)]);
-  if (walk_ == Walk::none) walk_ = begin(engine, keyspace, owned);
+  if (walk_ == Walk::none) walk_ = begin(engine, keyspace, owned, wall);
   if (walk_ == Walk::none) return due;
   const bool first = engine.members_of(keyspace).own() == std::size_t{0};
   const auto collects = [&](const Dot& marker) {
@@ -125,7 +128,7 @@ Result<CollectingWalk::Due> CollectingWalk::next(Engine& engine, const KeyspaceS
   };
   std::size_t seen = 0;
   std::string next;
-  std::vector<std::string> of_documents;
+  std::vector<std::string> met_documents;
   std::vector<std::pair<ActorId, std::string>> floors;
   const rules::WriteCheck* const write_check = engine.rules_desk().check_for(keyspace);
   Past reader(engine, keyspace);
@@ -139,8 +142,9 @@ Result<CollectingWalk::Due> CollectingWalk::next(Engine& engine, const KeyspaceS
     }
     if (walk_ == Walk::counters) return true;
     const auto is_ours = [&](const LiveDotView& each) { return collects(each.dot); };
-    if (enclosing_document(leaf) && std::any_of(live.begin(), live.end(), is_ours))
-      of_documents.emplace_back(leaf);
+    const auto document = enclosing_document(leaf);
+    if (document && document->place != document_ && (first || std::any_of(live.begin(), live.end(), is_ours)))
+      met_documents.push_back(document_ = document->place);
     const std::string_view object = sequence::object_of_page(leaf);
     if (!object.empty() && object != sequence_)
       due.sequences.emplace_back(sequence_ = object, sequence::Garbage());
@@ -151,14 +155,17 @@ Result<CollectingWalk::Due> CollectingWalk::next(Engine& engine, const KeyspaceS
   std::erase_if(due.of_spare_ids, [](const auto& each) { return each.second.empty(); });
   document::SourceOf source(reader);
   document::GarbageFinder documents(source);
-  for (std::string& leaf : of_documents)
-    if (documents.is_garbage(leaf)) due.leaves.push_back(std::move(leaf));
+  for (const std::string& path : met_documents)
+    for (const Dot& edit : document::Reading(source, Place::at(path)).hidden_edits())
+      if (ages_.meet(edit, wall) && collects(edit)) due.hidden_edits[path].push_back(edit);
   for (auto& [object, garbage] : due.sequences) {
     const std::string any_leaf = leaf_key(sequence::place_of(object), sequence::type_of(object), {});
     if (!documents.is_garbage(any_leaf)) garbage = due_in(object, engine, keyspace, reader);
+    if (enclosing_document(any_leaf)) garbage.elements.clear();  // They are hidden edits.
   }
   std::erase_if(due.sequences, [](const SequenceGarbage& each) { return each.second.empty(); });
   if (reader.error()) return tl::unexpected(*reader.error());
+  if (next.empty() && walk_ == Walk::everything) ages_.end_walk();
   if (next.empty()) walk_ = Walk::none;
   from_ = std::move(next);
   return due;

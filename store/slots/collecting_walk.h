@@ -8,10 +8,13 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <string_view>
+#include <utility>
 #include <vector>
 
 #include "crdt/sequence/garbage.h"
 #include "crdt/version.h"
+#include "store/slots/hidden_edit_ages.h"
 #include "sync/engine.h"
 
 namespace syncline {
@@ -26,15 +29,21 @@ class CollectingWalk {
     std::vector<std::string> leaves;
     std::vector<SequenceGarbage> sequences;
     std::map<ActorId, std::vector<std::string>> of_spare_ids;  // Leaves that only these ids may remove.
+    std::map<std::string, std::vector<Dot>> hidden_edits;      // By the path of their document.
+
+    bool has_own_change() const { return !leaves.empty() || !sequences.empty() || !hidden_edits.empty(); }
   };
 
+  explicit CollectingWalk(HiddenEditAges ages) : ages_(std::move(ages)) {}
+
   // Reads the next `leaves_max` leaves, and returns what to remove. Begins a new walk if the last one is
-  // finished, and more is stable than before or a counter may have been erased. `spare_ids` are those of
-  // SpareIds::writable(). Fails if the disk does.
+  // finished, and more is stable than before, a counter may have been erased, or a hidden edit has become old
+  // enough. `spare_ids` are those of SpareIds::writable(). Fails if the disk does.
   Result<Due> next(Engine& engine, const KeyspaceState& keyspace, const Version& spare_ids,
-                   std::size_t leaves_max);
+                   std::size_t leaves_max, HiddenEditAges::Time wall);
   // Returns whether the last leaf was reached.
   bool finished() const { return walk_ == Walk::none; }
+  HiddenEditAges& ages() { return ages_; }
 
  private:
   enum class Walk : std::uint8_t {
@@ -43,7 +52,7 @@ class CollectingWalk {
     everything,  // Also finds what is stable.
   };
 
-  Walk begin(const Engine& engine, const KeyspaceState& keyspace, const Version& owned);
+  Walk begin(const Engine& engine, const KeyspaceState& keyspace, const Version& owned, HiddenEditAges::Time wall);
   bool may_find_erased_counters(const KeyspaceState& keyspace, const Version& owned);
   sequence::Garbage due_in(const std::string& object, const Engine& engine, const KeyspaceState& keyspace,
                            Past& now);
@@ -63,6 +72,10 @@ class CollectingWalk {
   std::string sequence_;  // The last text or list that this walk came to.
   std::map<std::string, Noted> noted_;
   std::map<std::string, Noted> noted_before_;  // By the walk before.
+
+  HiddenEditAges ages_;
+  HiddenEditAges::Time began_at_{0};  // When the last walk over everything began.
+  std::string document_;              // The last document whose hidden edits this walk has met.
 
   // A keyspace in which this replica's ids have no share needs no walk for counters.
   bool has_shares_ = false;

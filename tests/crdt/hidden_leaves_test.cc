@@ -1,7 +1,5 @@
 // Searches the histories in which one replica removes hidden leaves while a third writer's edit is on its
 // way.
-#include "crdt/hidden_leaves.h"
-
 #include <gtest/gtest.h>
 
 #include <array>
@@ -35,10 +33,8 @@ class SweptDocument {
   SweptDocument swept() const {
     SweptDocument next = *this;
     LeafEdit edit(next.state_, actor_of('s'), 's');
-    document::SourceOf source(state_);
-    HiddenLeaves hidden(source);
-    for (const auto& [leaf, dots] : state_.leaves())
-      if (hidden.contains(leaf)) edit.remove(edit.open(leaf));
+    document::SinkOf sink(edit);
+    document::Writing(sink, {}).remove_hidden(document::Reading(sink, {}).hidden_edits());
     return next;
   }
 

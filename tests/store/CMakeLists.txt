@@ -199,7 +199,8 @@ add_executable(sample_store sample_store.cc sample_store.h)
 target_link_libraries(sample_store PRIVATE syncline::store)
 syncline_private_flags(sample_store)
 syncline_compile_quickly(sample_store)
-syncline_test(stored_document_test SOURCES document_page_test.cc document_size_test.cc document_test.cc harness.h
+syncline_test(stored_document_test
+  SOURCES conflicts_test.cc document_page_test.cc document_size_test.cc document_test.cc file_fixture.h harness.h
   LINKS syncline::store)
 syncline_test(records_test SOURCES file_fixture.h harness.h key_loops_test.cc records_page_test.cc
   LINKS syncline::store syncline_dep::fmt nlohmann_json::nlohmann_json)

@@ -195,6 +195,8 @@ TEST_F(Documents, EditsOfAnErasedDocumentAreCollected) {
     return count;
   };
   EXPECT_GT(leaves(), 0U);
+  must(adas.collect());
+  clock.advance(30 * 24h);
   for (int walk = 0; walk < 3; ++walk) must(adas.collect());
   EXPECT_EQ(leaves(), 0U);
   EXPECT_EQ(must(adas.to_json()), R"({"kept":{"a":{"x":1},"l":[{"y":1},[2]]}})");

@@ -31,6 +31,14 @@ class MembersTest : public testing::Test {
         for (Wire* wire : wires) ASSERT_TRUE(wire->drain());
     }
   }
+  // Lets both replicas see their hidden edits, and connects them again when those are old enough.
+  void outwait_hidden_edits(Replica& ada, Replica& bob) {
+    for (const std::chrono::hours pause : {0h, 30 * 24h}) {
+      clock.advance(pause);
+      Wire wire(clock, ada, bob);
+      run({&wire}, 10s);
+    }
+  }
   static void write(Keyspace keyspace, std::string_view key) {
     ASSERT_TRUE(keyspace.update([&](Update& tx) { tx.counter(key).add(1); }));
   }
@@ -337,16 +345,15 @@ TEST_F(MembersTest, GarbageGoesOnceAllMembersHaveIt) {
   hide_edits(clock, ada, bob, 2);
   const Keyspace shop = ada.keyspace("shop");
   Keyspace other = bob.keyspace("shop");
-  Wire wire(clock, ada, bob);
-  run({&wire}, 3s);
-  EXPECT_EQ(stored_leaves(shop, "order"), 2U);  // There are no members, so it stays.
-  std::size_t events = 0;
-  const auto watch = other.watch("", [&](const EventBatch&) { ++events; });
+  outwait_hidden_edits(ada, bob);
+  EXPECT_THAT(must(shop.doc("order").conflicts()), SizeIs(2));  // There are no members, so they stay.
+  const auto watch = other.watch("", [&](const EventBatch& batch) {
+    for (const Event& event : batch.events) EXPECT_TRUE(event.only_conflicts);
+  });
   ASSERT_TRUE(ada.add_member(ada.member_id()));
   ASSERT_TRUE(ada.add_member(bob.member_id()));
-  run({&wire}, 10s);
+  outwait_hidden_edits(ada, bob);
   EXPECT_EQ(stored_leaves(shop, "order"), 0U);
-  EXPECT_EQ(events, 0U);  // Readers don't notice.
   EXPECT_EQ(shop.digests(), other.digests());
 }
 
@@ -358,12 +365,11 @@ TEST_F(MembersTest, GarbageStaysWhileAMemberIsAway) {
   ASSERT_TRUE(ada.add_member(std::string(16, '7'), "on a ship"));
   hide_edits(clock, ada, bob, 1);
   Keyspace shop = ada.keyspace("shop");
-  Wire wire(clock, ada, bob);
-  run({&wire}, 10s);
-  EXPECT_EQ(stored_leaves(shop, "order"), 1U);
+  outwait_hidden_edits(ada, bob);
+  EXPECT_THAT(must(shop.doc("order").conflicts()), SizeIs(1));
   EXPECT_EQ(must(shop.collect()).leaves, 0U);
   ASSERT_TRUE(ada.remove_member(std::string(16, '7')));
-  run({&wire}, 10s);
+  outwait_hidden_edits(ada, bob);
   EXPECT_EQ(stored_leaves(shop, "order"), 0U);
 }
 
@@ -377,11 +383,10 @@ TEST_F(MembersTest, GarbageOfAnActorThatIsGoneIsCollectedByTheFirstMember) {
     Replica gone = open(3);
     hide_edits(clock, gone, ada, 1);
   }
-  ASSERT_EQ(stored_leaves(shop, "order"), 1U);
-  Wire wire(clock, ada, bob);
+  ASSERT_THAT(must(shop.doc("order").conflicts()), SizeIs(1));
   ASSERT_TRUE(ada.add_member(ada.member_id()));
   ASSERT_TRUE(ada.add_member(bob.member_id()));
-  run({&wire}, 10s);
+  outwait_hidden_edits(ada, bob);
   EXPECT_EQ(stored_leaves(shop, "order"), 0U);
   EXPECT_EQ(stored_leaves(bob.keyspace("shop"), "order"), 0U);
 }
@@ -399,11 +404,14 @@ TEST_F(MembersTest, EachCallToCollectContinuesAfterTheLastLeaf) {
     for (int i = 0; i < 12; ++i) tx.at<RwSet<Value>>("admins").insert(i);
   }));
   EXPECT_EQ(shop.stable_version(), shop.version());
-  for (const std::size_t expected : {0U, 8U, 10U, 7U}) {
+  EXPECT_EQ(must(shop.collect()).leaves, 0U);
+  clock.advance(30 * 24h);
+  // The hidden edits of a document go together, with the slice that has its first leaf.
+  for (const auto& [expected, is_last] : {std::pair(0U, false), {25U, false}, {0U, true}}) {
     const auto collected = shop.collect(10);
     ASSERT_TRUE(collected);
     EXPECT_EQ(collected->leaves, expected);
-    EXPECT_EQ(collected->finished, expected == 7);
+    EXPECT_EQ(collected->finished, is_last);
   }
   EXPECT_EQ(leaves(shop, "admins"), 12U);
 }

@@ -145,10 +145,11 @@ void store_readiness(const detail::ReplicaHandle& state) {
 Result<MadeBackup> back_up_store(const detail::ReplicaHandle& state, const std::string& path) {
   store_readiness(state);
   // A backup must rescue the data even if this fails.
-  if (const auto swept = sweep_hidden_leaves(turns_of(state), state->committer, state->links, state->log);
+  if (const auto swept = sweep_hidden_leaves(turns_of(state), state->committer, state->links, state->log, SweepFor::backup);
       !swept)
-    state->log.write_now(LogLevel::warning, "the backup may have edits inside erased documents or elements",
+    state->log.write_now(LogLevel::warning, "the backup may have edits inside erased elements of lists",
                          {{"detail", swept.error().detail}});
+  settle_conflicts(state);
   bool in_file = false;
   bool may_be_mixed = false;
   {

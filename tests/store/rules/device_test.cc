@@ -295,6 +295,11 @@ TEST_F(RuledGarbage, APurgeSkipsForbiddenKeys) {
 
 TEST_F(RuledGarbage, CollectingSkipsForbiddenKeys) {
   must(hub->add_member(hub->member_id()));
+  run(10s);
+  must(shop().collect());
+  line.reset();
+  clock.advance(30 * 24h);
+  connect(as("guest"));
   for (int step = 0; step < 100 && keys_with_leaves() == "free/1issue/4"; ++step) {
     run(100ms);
     must(shop().collect());
