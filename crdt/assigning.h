@@ -102,6 +102,8 @@ void assign_elements(A& access, Place place, Type type, std::vector<Value> value
     return;
   }
   for (const Value& value : values) {
+    if constexpr (requires { access.failed(); })
+      if (access.failed()) return;
     const std::string bytes = value.to_bytes();
     if (!set_contains(access, type, place, bytes)) set_insert(access, type, place, bytes);
   }

@@ -74,7 +74,8 @@ PieceWrite put_fields(const Json& piece) {
   std::vector<std::pair<std::string, Value>> fields;
   for (const auto& field : given.items()) fields.emplace_back(name_in(field.key()), value_in(field.value()));
   return [fields = std::move(fields)](Transaction& leaves, Place place) {
-    for (const auto& [name, value] : fields) map_set(leaves, place, name, value);
+    for (const auto& [name, value] : fields)
+      if (!leaves.failed()) map_set(leaves, place, name, value);
   };
 }
 
@@ -82,7 +83,8 @@ PieceWrite remove_fields(const Json& piece) {
   std::vector<std::string> names;
   for (const Json& name : array_in(piece)) names.push_back(name_in(name));
   return [names = std::move(names)](Transaction& leaves, Place place) {
-    for (const std::string& name : names) map_remove(leaves, place, name);
+    for (const std::string& name : names)
+      if (!leaves.failed()) map_remove(leaves, place, name);
   };
 }
 
@@ -150,7 +152,8 @@ PieceWrite piece_write(const Json& piece, Type type, const std::string& how) {
   }
   if (how == "remove" && operations::is_set(type) && type != Type::g_set) {
     return [type, values = values_in(piece)](Transaction& leaves, Place place) {
-      for (const Value& value : values) set_erase(leaves, type, place, value.to_bytes());
+      for (const Value& value : values)
+        if (!leaves.failed()) set_erase(leaves, type, place, value.to_bytes());
     };
   }
   if (how == "splice" && type == Type::list) return splice_list(piece);

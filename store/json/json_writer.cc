@@ -20,11 +20,18 @@ class JsonWriter {
   template <class PathOf>
   void write_members(const Json& json, PathOf&& path_of) {
     for (const auto& [member, inner] : json.items()) {
+      if (transaction_.failed()) return;
       const auto name = name_of(member);
       if (!name) return fail({}, "an invalid name: " + member);
       const std::string path = path_of(*name);
       if (path_depth(path) >= leaf_depth_max)
         return fail(Place::at(path), "maps nest at most " + std::to_string(leaf_depth_max - 1) + " deep",
+                    Errc::too_large);
+      // Children that write nothing would otherwise each take the time of their parent's key.
+      if (const std::size_t most = transaction_.leaf_limits().key_bytes_max;
+          path_depth(path) > 0 && path.size() > most)
+        return fail(Place::at(path),
+                    "a key of " + std::to_string(path.size()) + " bytes; at most " + std::to_string(most),
                     Errc::too_large);
       write(Place::at(path), inner);
     }
@@ -282,6 +289,7 @@ class JsonWriter {
   }
 
   void write_field(Place place, const std::string& member, const Json& json) {
+    if (transaction_.failed()) return;
     const auto field = name_of(member);
     if (!field) return fail(place, "an invalid name: " + member);
     with_value(place, json, [&](const Value& value) {

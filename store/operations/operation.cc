@@ -70,7 +70,8 @@ class ObjectWriter {
 
   void operator()(const SetFields& set) const {
     if (!is(Type::lww_map, "set a field of")) return;
-    for (const auto& [name, value] : set.fields) map_set(transaction_, place_, name, value);
+    for (const auto& [name, value] : set.fields)
+      if (!transaction_.failed()) map_set(transaction_, place_, name, value);
   }
 
   void operator()(const EraseName& erase) const {

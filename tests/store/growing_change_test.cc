@@ -78,6 +78,22 @@ TEST_F(GrowingChange, FailsAtOnceWithAValueThatNoChangeHolds) {
   EXPECT_EQ(written.error().detail, R"(set lww_register "photo": a value of 100001 bytes; at most 65536)");
 }
 
+// Without an early end, each of these would copy 200 GB of keys.
+TEST_F(GrowingChange, EndsJsonWithManyPartsUnderAHugeKey) {
+  std::string elements = "[0", members = R"({"0":{})", fields = R"({"0":0)";
+  for (int i = 1; i < 50'000; ++i) {
+    elements += "," + std::to_string(i);
+    members += ",\"" + std::to_string(i) + "\":{}";
+    fields += ",\"" + std::to_string(i) + "\":0";
+  }
+  const std::string begin = "{\"" + std::string(4'000'000, 'k') + R"(":{"$types":{)";
+  for (const std::string& typed :
+       {R"("or_set":)" + elements + "]", R"("or_map":)" + members + "}", R"("lww_map":)" + fields + "}"}) {
+    const auto written = shop.update([&](Update& tx) { tx.write_json(begin + typed + "}}}"); });
+    EXPECT_EQ(code_of(written), "too_large") << typed.substr(0, 10);
+  }
+}
+
 TEST_F(GrowingChange, DoesNotCountWritesThatLaterOnesReplace) {
   must(shop.update([](Update& tx) {
     for (std::size_t i = 1; i <= 5'000; ++i) {
