@@ -248,8 +248,8 @@ class BasicDocumentWriter : public BasicDocumentView<WriteHome<A>> {
   void move(std::size_t from, std::size_t to) { Call(*this)->move(from, to); }
 
   // Make a string a Text, or an integer a counter, unless it is one already. Then concurrent edits all count.
-  // An absent place or a null begins empty, or at 0. If two replicas convert one place at the same time, the
-  // edits of both count.
+  // An absent place begins empty or at 0. A null becomes an empty text, but no number. If two replicas
+  // convert one place at the same time, the edits of both count.
   BasicTextWriter<A> text() { return writer<BasicTextWriter<A>>(Call(*this)->make_text()); }
   PnCounter::Writer<A> counter() { return writer<PnCounter::Writer<A>>(Call(*this)->make_counter()); }
   // Like text(), but is no edit. Unless this change has put the string, a concurrent write to the place wins.

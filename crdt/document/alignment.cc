@@ -53,7 +53,9 @@ Shape shape_of(Nodes from, Nodes to) {
   const std::unordered_set<std::string_view> before(olds.begin(), olds.end()),
       after(news.begin(), news.end());
   for (const auto* const values : {&before, &after})
-    if (values->size() < to.size() || values->contains(R"("")")) return Shape::row;
+    if (values->size() < to.size() || values->contains(R"("")") || values->contains("true") ||
+        values->contains("false"))
+      return Shape::row;
   std::size_t displaced = 0;
   for (std::size_t at = 0; at < to.size(); ++at)
     displaced += olds[at] != news[at] && after.contains(olds[at]) ? 1U : 0U;
@@ -209,9 +211,14 @@ class ListAligner {
   Alignment result_;
 };
 
-// The rows of a grid and the objects with equal ids continue. Each other changed cell is a new value.
+// The rows of a grid continue, and so do arrays that differ only at their ends, and objects with equal ids.
+// Each other changed cell is a new value.
 bool continues_cell(const JsonNode& was, const JsonNode& is, const ElementIds& ids) {
-  if (was.is_array() && is.is_array()) return was.children().size() == is.children().size() && !is_named(is);
+  if (was.is_array() && is.is_array()) {
+    const Nodes olds = was.children(), news = is.children();
+    const auto [old, fresh] = std::ranges::mismatch(olds, news, {}, &JsonNode::text, &JsonNode::text);
+    return old == olds.end() || fresh == news.end() || (olds.size() == news.size() && !is_named(is));
+  }
   return ids.of(was) != nullptr && ids.of(is) != nullptr && !ids.tell_apart(was, is);
 }
 

@@ -260,8 +260,13 @@ class ArrayUpdate {
 
   // The first replacement in a list may be a new element, which must outlive an erasure of the old one. Later
   // ones aren't renewed, because each renewal leaves a header.
-  void replace(const Spot& element, const Revision& part, std::size_t in_current) {
-    if (part.current->text() == part.wanted->text() && mine_.shape != Alignment::Shape::tuple) return;
+  void replace(const Spot& element, Revision part, std::size_t in_current) {
+    const bool is_cell_of_tuple = mine_.shape == Alignment::Shape::tuple;
+    if (part.current->text() == part.wanted->text() && !is_cell_of_tuple) return;
+    // A peer that has changed the tuple has written this cell, too.
+    if (is_cell_of_tuple && element.write().counter != 0 &&
+        revision_.base->text() != revision_.current->text())
+      part.base = nullptr;
     replace_whole(sink_, element, part);
     if (mine_.shape == Alignment::Shape::list && element.write().counter == 0 &&
         part.wanted->text().size() <= piece_bytes_max)

@@ -386,7 +386,7 @@ std::string convert_spot(Sink& sink, const Spot& spot, Form form, const JsonNode
                          const Dot* unfolded) {
   if (!check_depth(sink, spot.depth())) return Place().path();
   std::optional<Replaced> origin = shared_origin(sink, spot);
-  if (!origin && unfolded != nullptr && unfolded->counter != pending_counter)
+  if (unfolded != nullptr && !sink.has_written(*unfolded) && !(origin && origin->bytes.empty()))
     origin = Replaced{*unfolded, spot.held().bytes};
   const bool is_shared = origin.has_value();
   const std::string marker = is_shared ? derived_marker(sink, *origin, form)

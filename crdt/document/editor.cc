@@ -125,7 +125,8 @@ void Editor::end_conflicts(Steps steps) {
   if (!reached.rest.empty() && !reached.spot.is_one_value()) return;
   const std::vector<Conflict> conflicts =
       conflicts_at(sink_, reached.spot, pointer_of(steps.first(steps.size() - reached.rest.size())));
-  for (const Conflict& conflict : conflicts) remove_conflict(sink_, conflict);
+  for (const Conflict& conflict : conflicts)
+    if (!sink_.has_written(conflict.dot)) remove_conflict(sink_, conflict);
   for (const Conflict& conflict : conflicts) {
     if (conflict.kind != Conflict::Kind::wrong_element) continue;
     const auto element = parse_pointer(conflict.write.pointer);
@@ -210,6 +211,9 @@ std::string Editor::convert(Steps steps, Form form, Conversion reason, const Dot
              (form == Form::text ? value->kind() != JsonKind::string : !value->integer())) {
     refuse(Errc::wrong_type, steps,
            form == Form::text ? "there is no string" : "there is no integer of 64 bits");
+  } else if (value != nullptr && value->kind() == JsonKind::null && form == Form::counter &&
+             reason == Conversion::edit) {
+    refuse(Errc::wrong_type, steps, "the number is null, so its sum is unknown: set a number first");
   } else {
     return convert_spot(sink_, spot, form, value, has_edited(spot, steps) ? Conversion::edit : reason,
                         unfolded);

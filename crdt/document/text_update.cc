@@ -51,6 +51,7 @@ class TextUpdate {
     NotedLines::Name name;
     bool stays_beside = false;  // A peer has changed the line since the base.
     std::string_view moved{};   // What a moved line reads now.
+    bool is_done = false;       // The line reads as wanted already.
   };
 
   std::string object() const { return content_ + static_cast<char>(Type::text); }
@@ -94,9 +95,12 @@ class TextUpdate {
     if (!found_[x].line) return;
     const NotedLines::Name name = lines.name_of(*found_[x].line);
     if (moves) return plan_note({Kind::moved, name, found_[x].is_changed, wanted_lines_[*y]});
-    for (const std::string_view known : {base_lines_[x], current_lines_[*found_[x].line]})
-      if (y && without_feed(wanted_lines_[*y]) == without_feed(known)) return;
-    plan_note({Kind::changed, name, found_[x].is_changed});
+    if (y && without_feed(wanted_lines_[*y]) == without_feed(base_lines_[x])) return;
+    plan_note({Kind::changed,
+               name,
+               found_[x].is_changed,
+               {},
+               y && wanted_lines_[*y] == current_lines_[*found_[x].line]});
     plan_note({Kind::first_word, name});
     if (name == NotedLines::last_line) plan_note({Kind::first_word, NotedLines::end});
   }
@@ -149,7 +153,10 @@ class TextUpdate {
                  ? std::optional(LineNote())
                  : std::nullopt;
     const TextRange range = lines.range_of(*line);
-    if (planned.kind == Kind::changed) return note_of_line(lines, Kind::changed, range);
+    if (planned.kind == Kind::changed) {
+      const LineNote note = note_of_line(lines, Kind::changed, range);
+      return planned.is_done && note.count == 0 ? std::nullopt : std::optional(note);
+    }
     if (planned.kind == Kind::first_word) return note_of_character(lines, planned.kind, range.begin);
     return range.begin > 0 ? note_of_character(lines, planned.kind, range.begin - 1) : std::nullopt;
   }

@@ -53,7 +53,7 @@ syncline_test(sequence_search_test
 syncline_test(wrong_clock_search_test SOURCES wrong_clock_search_test.cc LINKS syncline::crdt LABELS full DEEP)
 syncline_test(document_test
   SOURCES document_golden_test.cc document_lies_test.cc document_merge_test.cc document_values_test.cc
-    first_edits_test.cc hidden_leaves_test.cc random_json.h writers.h
+    first_edits_test.cc hidden_leaves_test.cc offline_edit.h random_json.h record_notes_test.cc saving_test.cc writers.h
   LINKS syncline::crdt nlohmann_json::nlohmann_json
   MAY_SKIP)
 syncline_test(document_search_test SOURCES document_search_test.cc first_edits_search_test.cc saving_search_test.cc

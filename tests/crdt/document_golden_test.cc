@@ -6,15 +6,16 @@
 #include <sstream>
 
 #include "crdt/document.h"
+#include "tests/crdt/offline_edit.h"
 #include "tests/crdt/writers.h"
 #include "tests/support/source_path.h"
 
 namespace syncline {
 namespace {
 
-std::string golden_document_bytes() {
+std::string golden_document_bytes(const std::string& name = "document.bin") {
   std::ostringstream bytes;
-  bytes << std::ifstream(source_path("tests/crdt/golden/document.bin"), std::ios::binary).rdbuf();
+  bytes << std::ifstream(source_path("tests/crdt/golden/" + name), std::ios::binary).rdbuf();
   return bytes.str();
 }
 
@@ -42,6 +43,41 @@ TEST(GoldenDocument, IsWhatTheseCallsWrite) {
   const std::string path = testing::TempDir() + "document.bin";
   std::ofstream(path, std::ios::binary) << made.to_bytes();
   ADD_FAILURE() << "the layout has changed: compare with " << path;
+}
+
+// Has assignments, notes of lines and of records, a default, derived ids, and hidden edits.
+LeafMap document_with_conflicts() {
+  const std::string base = R"({"body":"one\ntwo\n","gone":[1],"lines":[{"t":"tea"}],"stock":10})";
+  LeafMap ada;
+  write_offline(ada, a, 10, [](const auto& at) { at("").put("{}"); });
+  LeafMap former = ada;
+  write_offline(former, c, 60, [](const auto& at) { at("/card").set(1); });
+  write_offline(ada, a, 20, [&](const auto& at) {
+    at("").erase(), at("").put(base), at("/body").make_text(), at("/stock").make_counter();
+    at("/pins").put_if_absent("[1]");
+  });
+  LeafMap bob = ada;
+  write_offline(ada, a, 30, [&](const auto& at) {
+    at("").save(R"({"body":"one\nsix\n","lines":[{"t":"jam"},{"id":1}],"stock":8})", base);
+  });
+  write_offline(bob, b, 40, [&](const auto& at) {
+    at("").save(R"({"body":"new\none\nlap\n","gone":[1,2],"lines":[{"t":"tea"},{"id":1}],"stock":-3})", base);
+  });
+  ada.merge(bob), ada.merge(former);
+  return ada;
+}
+
+TEST(GoldenDocument, KeepsItsConflicts) {
+  const auto stored = LeafMap::from_bytes(golden_document_bytes("document-with-conflicts.bin"));
+  const std::string made = bytes_of(document_with_conflicts());
+  if (!stored || bytes_of(*stored) != made) {
+    const std::string path = testing::TempDir() + "document-with-conflicts.bin";
+    std::ofstream(path, std::ios::binary) << made;
+    FAIL() << "the layout has changed: compare with " << path;
+  }
+  EXPECT_EQ(read_with_conflicts(*stored),
+            R"({"body":"new\none\nsixlap\n","lines":[{"t":"jam"},{"id":1}],"pins":[1],"stock":-3})"
+            R"( /body="six" /body="lap" /card=1 /gone/-=2 /stock=8)");
 }
 
 }  // namespace

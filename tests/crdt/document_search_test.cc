@@ -199,11 +199,11 @@ Document after_two_saves(const std::string& base, const std::string& hers, const
   return ada;
 }
 
-std::set<std::string> lost_values(const Document& document) {
-  std::set<std::string> lost;
-  for (const DocumentConflict& conflict : document.view().conflicts())
-    lost.insert(conflict.pointer + conflict.json);
-  return lost;
+// Returns whether a conflict has this value, at its place or inside the value of a place above it.
+bool is_among(const DocumentConflict& sought, const std::vector<DocumentConflict>& conflicts) {
+  return std::ranges::any_of(conflicts, [&](const DocumentConflict& each) {
+    return sought.pointer.starts_with(each.pointer) && each.json.find(sought.json) != std::string::npos;
+  });
 }
 
 TEST(DocumentSearch, AFormLosesNoMoreOnlineThanOffline) {
@@ -219,9 +219,9 @@ TEST(DocumentSearch, AFormLosesNoMoreOnlineThanOffline) {
         SCOPED_TRACE(base.substr(0, 20) + hers.substr(0, 20) + his.substr(0, 20));
         const Document offline = after_two_saves(base, hers, his, false);
         const Document online = after_two_saves(base, hers, his, true);
-        const std::set<std::string> lost = lost_values(online);
+        const std::vector<DocumentConflict> lost = online.view().conflicts();
         ASSERT_EQ(online.json(), offline.json());
-        ASSERT_TRUE(std::ranges::includes(lost, lost_values(offline)));
+        for (const DocumentConflict& each : offline.view().conflicts()) ASSERT_TRUE(is_among(each, lost));
         ASSERT_TRUE(lost.empty() || (hers != base && his != base && hers != his));
         clashes += lost.empty() ? 0 : 1;
       }

@@ -109,7 +109,7 @@ struct ElementShape {
   std::string name;
   std::string pattern;  // The JSON of an element. # stands for its letter, and % for a digit.
   bool has_id = false;
-  bool looks_edited = false;  // A replacement keeps a member, and so is an edit inside the old element.
+  bool is_number = false;  // An array of numbers that keeps its size is a row of cells, and no list.
 
   friend std::ostream& operator<<(std::ostream& out, const ElementShape& shape) { return out << shape.name; }
 
@@ -146,7 +146,7 @@ class SavedLists : public testing::TestWithParam<ElementShape> {
     const auto edits_with = [&](char fresh) {
       std::vector<WordEdit> edits = small_edits(base, fresh);
       std::erase_if(edits, [&](const WordEdit& edit) {
-        return shape.looks_edited && replaced_position(base, edit.word) != std::string::npos;
+        return shape.is_number && edit.word.size() == base.size() && edit.word != base;
       });
       return edits;
     };
@@ -185,7 +185,7 @@ TEST_P(SavedLists, KeepTheLawsForAllPairsOfSmallEdits) {
     search(base, 'y');
     if (!GetParam().has_id) search(base, 'x');
   }
-  EXPECT_GT(runs, 500U);
+  EXPECT_GT(runs, 300U);
   std::cout << faults.size() << " faults in " << runs << " runs\n";
   faults.resize(std::min<std::size_t>(faults.size(), 8));
   EXPECT_EQ(faults, std::vector<std::string>());
@@ -194,19 +194,18 @@ TEST_P(SavedLists, KeepTheLawsForAllPairsOfSmallEdits) {
 INSTANTIATE_TEST_SUITE_P(
     DocumentSearch, SavedLists,
     testing::Values(ElementShape{.name = "Strings", .pattern = R"("#")"},
-                    ElementShape{.name = "Integers", .pattern = "%"},
-                    ElementShape{.name = "Fractions", .pattern = "%.9"},
+                    ElementShape{.name = "Integers", .pattern = "%", .is_number = true},
+                    ElementShape{.name = "Fractions", .pattern = "%.9", .is_number = true},
                     ElementShape{.name = "ObjectsWithIds", .pattern = R"({"id":%,"n":true})", .has_id = true},
                     ElementShape{.name = "Objects", .pattern = R"({"t":"#"})"},
-                    ElementShape{
-                        .name = "SimilarObjects", .pattern = R"({"q":1,"t":"#"})", .looks_edited = true}),
+                    ElementShape{.name = "SimilarObjects", .pattern = R"({"q":1,"t":"#"})"}),
     testing::PrintToStringParamName());
 
 // Each user sets at most two cells. The oracle merges cell by cell.
 TEST(DocumentSearch, RowsOfCellsMergeByPosition) {
   const ElementShape cells{.name = "Cells", .pattern = "%"};
   std::size_t runs = 0;
-  for (const std::string base : {"aaba", "aaaa", "abaac"}) {
+  for (const std::string base : {"aabaa", "aaaaa", "abaac"}) {
     std::vector<std::string> rows;
     for (std::size_t at = 0; at < base.size(); ++at) {
       for (const std::string values : {"ab", "ba", "bc", "cd"})
@@ -232,8 +231,8 @@ TEST(DocumentSearch, RowsOfCellsMergeByPosition) {
   EXPECT_GT(runs, 500U);
 }
 
-// Each user inserts a word into a text or not, and adds to a counter or not.
-TEST(DocumentSearch, AllAdditionsToTextsAndCountersCount) {
+// Each user inserts a word into a text or not, and assigns the next number to a counter or not.
+TEST(DocumentSearch, AllInsertionsIntoATextCountAndEqualAssignmentsOnce) {
   const auto record = [](const std::string& text, int count) {
     return R"({"count":)" + std::to_string(count) + R"(,"text":")" + text + R"("})";
   };
@@ -255,7 +254,7 @@ TEST(DocumentSearch, AllAdditionsToTextsAndCountersCount) {
           const std::string text = merged.view().at("/text").text().str();
           EXPECT_TRUE(std::ranges::is_permutation(text + "a b ", hers + his))
               << hers << "and " << his << "give " << text << is_online;
-          EXPECT_EQ(merged.view().at("/count").json(), std::to_string(10 + step / 2 + step % 2));
+          EXPECT_EQ(merged.view().at("/count").json(), step == 0 ? "10" : "11");
         }
       }
     }

@@ -153,7 +153,7 @@ TEST(StructEdit, ErasesFromMapsAndSets) {
 }
 
 TEST(StructEdit, MergesWithAConcurrentOneAndKeepsCounters) {
-  Document ada = document_of(R"({"lines":[{"item":"tea","x":1}]})");
+  Document ada = document_of(R"({"lines":[{"id":1,"item":"tea"}]})");
   ASSERT_TRUE(ada.update({{1}}, 2, [](Writer& doc) { doc.at("/serial").counter(); }));
   Document bob = ada;
   ASSERT_TRUE(ada.update(
@@ -161,7 +161,7 @@ TEST(StructEdit, MergesWithAConcurrentOneAndKeepsCounters) {
   ASSERT_TRUE(bob.update(
       {{2}}, 4, [](Writer& doc) { doc.edit<Order>([](Order& o) { ++o.serial, o.lines[0].item = "jam"; }); }));
   ada.merge(bob);
-  EXPECT_EQ(ada.json(), R"({"lines":[{"count":2,"item":"jam","x":1}],"serial":2})");
+  EXPECT_EQ(ada.json(), R"({"lines":[{"count":2,"id":1,"item":"jam"}],"serial":2})");
 }
 
 TEST(StructEdit, NamesWhatItRefuses) {

@@ -1,0 +1,104 @@
+// An edit of an erased record stays out of a new record under the same key.
+#include <gtest/gtest.h>
+
+#include <array>
+#include <string>
+#include <vector>
+
+#include "crdt/document/json_tree.h"
+#include "sim/rng.h"
+#include "tests/crdt/offline_edit.h"
+#include "tests/crdt/writers.h"
+
+namespace syncline {
+namespace {
+
+class ReusedKey : public testing::Test {
+ protected:
+  // The tablet edits Ada's record after the desk has given the key to Eve.
+  ReusedKey() {
+    write_offline(desk, a, 10, [](const auto& at) { at("").put(R"({"guest":"Ada","tags":[]})"); });
+    tablet = desk;
+    write_offline(desk, a, 20, [](const auto& at) { at("").erase(); });
+    write_offline(desk, a, 30, [](const auto& at) { at("").put(R"({"guest":"Eve","tags":[]})"); });
+    write_offline(tablet, b, 40,
+                  [](const auto& at) { at("/card").put(R"({"n":1})"), at("/guest").set("Ada L."); });
+    meet();
+  }
+  void meet() { desk.merge(tablet), tablet.merge(desk); }
+
+  LeafMap desk, tablet;
+};
+
+TEST_F(ReusedKey, HidesTheEditsOfTheFormerRecord) {
+  EXPECT_EQ(read_with_conflicts(desk), R"({"guest":"Eve","tags":[]} /card={"n":1} /guest="Ada L.")");
+  document::SourceOf source(desk);
+  EXPECT_FALSE(document::Reading(source, {}, "/card/n").exists());
+}
+
+TEST_F(ReusedKey, ShowsWhatTheSameWriterWritesAfterwards) {
+  for (const std::uint64_t now : {50U, 51U})
+    write_offline(tablet, b, now, [&](const auto& at) { at(now == 50 ? "/room" : "/guest").set(7); });
+  meet();
+  EXPECT_EQ(read_with_conflicts(desk), R"({"guest":7,"room":7,"tags":[]} /card={"n":1})");
+}
+
+TEST_F(ReusedKey, LosesThemAndTheirNotesInAPurge) {
+  write_offline(desk, a, 50, [](const auto& at) { at("").purge(); });
+  EXPECT_EQ(read_with_conflicts(desk), R"({"guest":"Eve","tags":[]})");
+  EXPECT_EQ(bytes_of(desk).find("Ada"), std::string::npos);
+  const LeafMap purged = desk;
+  write_offline(desk, a, 60, [](const auto& at) { at("").purge(); });
+  EXPECT_EQ(desk, purged);
+}
+
+// Both records have the same empty array, as two concurrent creations must.
+TEST(FormerRecord, AnInsertionIntoAnEmptyArrayShowsButIsAConflict) {
+  LeafMap desk;
+  write_offline(desk, a, 10, [](const auto& at) { at("").put(R"({"tags":[]})"); });
+  LeafMap tablet = desk;
+  write_offline(desk, a, 20, [](const auto& at) { at("").erase(), at("").put(R"({"tags":[]})"); });
+  write_offline(tablet, b, 40, [](const auto& at) { at("/tags").insert({}, "1"); });
+  desk.merge(tablet);
+  EXPECT_EQ(read_with_conflicts(desk), R"({"tags":[1]} /tags/0=1)");
+  write_offline(desk, a, 50, [](const auto& at) { at("/tags").set_json("[1]"); });
+  EXPECT_EQ(read_with_conflicts(desk), R"({"tags":[1]})");
+}
+
+// One writer gives the key to new records. Each edit writes the number of the record that its writer sees.
+TEST(FormerRecord, NoHistoryShowsItsEditsOrHidesThoseOfThePresentOne) {
+  for (std::uint64_t seed = 0; seed < 300; ++seed) {
+    sim::Rng rng(seed);
+    std::array<LeafMap, 3> copies;
+    std::string present;  // The number of the last record.
+    std::vector<std::string> its_members;
+    for (std::uint64_t now = 10; now < 26; ++now) {
+      const auto who = static_cast<std::uint8_t>(now == 10 ? 0 : rng.below(3));
+      LeafMap& copy = copies.at(who);
+      if (rng.one_in(2)) copy.merge(LeafMap(copies.at(static_cast<std::size_t>(rng.below(3)))));
+      document::SourceOf source(copy);
+      const auto seen = document::Reading(source, {}, "/record").json();
+      const std::string member = "/m" + std::to_string(now);
+      write_offline(copy, actor(static_cast<std::uint8_t>(who + 1)), now, [&](const auto& at) {
+        if (who == 0 && (!seen || rng.one_in(2))) {
+          present = std::to_string(now), its_members.clear();
+          at("").erase(), at("").put(R"({"record":)" + present + "}");
+        } else if (seen && rng.one_in(8)) {
+          at("").purge();
+        } else if (seen) {
+          at(member).put(*seen);
+          if (seen == present) its_members.push_back(member);
+        }
+      });
+    }
+    copies[0].merge(copies[1]), copies[0].merge(copies[2]);
+    document::SourceOf source(copies[0]);
+    const auto record = document::JsonTree::parse(document::Reading(source, {}).json().value()).value();
+    for (const document::JsonNode& member : record.root().children())
+      ASSERT_EQ(member.text(), present) << seed;
+    ASSERT_EQ(record.root().children().size(), its_members.size() + 1) << seed;
+  }
+}
+
+}  // namespace
+}  // namespace syncline

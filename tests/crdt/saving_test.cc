@@ -1,0 +1,314 @@
+// A save is right, or shows a conflict: one example for each rule. tests/saving/ searches all pairs of edits.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "crdt/document.h"
+#include "sim/rng.h"
+#include "tests/crdt/writers.h"
+
+namespace syncline {
+namespace {
+
+using testing::ElementsAre;
+using testing::IsEmpty;
+using testing::UnorderedElementsAre;
+using Saver = Document::Writer<LeafEdit>;
+using Saving = std::function<void(Saver&)>;
+
+// Returns each conflict as its pointer and its JSON. The step of an erased element is cut to "@".
+std::vector<std::string> listed(const Document& document) {
+  std::vector<std::string> all;
+  for (DocumentConflict& each : document.view().conflicts()) {
+    if (const std::size_t at = each.pointer.find('@'); at != std::string::npos)
+      each.pointer.erase(at + 1, 16);
+    all.push_back(each.pointer + ' ' + each.json);
+  }
+  return all;
+}
+
+Saving putting(const std::string& json) {
+  return [json](Saver& doc) { doc.put(json); };
+}
+
+Saving with_text(const std::string& json) {
+  return [json](Saver& doc) { doc.put(json), doc.text(); };
+}
+
+// The parameter says whether Bob has Ada's change before he writes.
+class TwoSaves : public testing::TestWithParam<bool> {
+ protected:
+  void begin(const Saving& first) {
+    ada = Document();
+    ASSERT_TRUE(ada.update(c, 5, first));
+    base = ada.json().value_or("null");
+  }
+  void race(const Saving& hers, const Saving& his) {
+    Document bob = ada;
+    ASSERT_TRUE(ada.update(a, 10, hers));
+    if (GetParam()) bob.merge(ada);
+    ASSERT_TRUE(bob.update(b, 20, his));
+    ada.merge(bob), bob.merge(ada);
+    EXPECT_EQ(ada.json(), bob.json());
+    EXPECT_EQ(listed(ada), listed(bob));
+  }
+  void race(const std::string& hers, const std::string& his) { race(saves(hers), saves(his)); }
+  Saving saves(const std::string& json) {
+    return [this, json](Saver& doc) { is_saved = doc.save(json, base); };
+  }
+  // Sets what the document reads, which must end all conflicts and change nothing.
+  void accept() {
+    const std::string json = ada.json().value();
+    ASSERT_TRUE(ada.update(a, 30, [&](Saver& doc) { doc.set_json(json); }));
+    EXPECT_EQ(ada.json(), json);
+    EXPECT_THAT(listed(ada), IsEmpty());
+  }
+
+  Document ada;
+  std::string base;
+  bool is_saved = false;
+};
+
+INSTANTIATE_TEST_SUITE_P(Saving, TwoSaves, testing::Bool(),
+                         [](const auto& each) { return each.param ? "Online" : "Offline"; });
+
+TEST_P(TwoSaves, AnEditOfAnErasedRecordIsAConflict) {
+  begin(putting(R"({"guest":"Ada","nights":1})"));
+  race([](Saver& doc) { doc.erase(); }, saves(R"({"guest":"Ada","nights":2})"));
+  EXPECT_EQ(is_saved, !GetParam());
+  EXPECT_EQ(ada.json(), std::nullopt);
+  EXPECT_THAT(listed(ada), ElementsAre("/nights 2"));
+  EXPECT_EQ(ada.view().at("/nights").conflicts().size(), 1U);
+  EXPECT_THAT(ada.view().at("/guest").conflicts(), IsEmpty());
+  ASSERT_TRUE(ada.update(a, 30, [](Saver& doc) { EXPECT_FALSE(doc.erase()); }));
+  EXPECT_THAT(listed(ada), IsEmpty());
+}
+
+TEST_P(TwoSaves, AnErasureLeavesTheEditsThatItHasNotSeen) {
+  begin(putting(R"({"a":{"l":["x"],"n":1,"o":1},"l":[{"id":1,"n":1}]})"));
+  race(R"({"a":{"l":["x","y"],"n":2,"o":1},"l":[{"id":1,"n":3}]})", R"({"l":[]})");
+  EXPECT_EQ(ada.json(), R"({"l":[]})");
+  EXPECT_THAT(listed(ada), ElementsAre(R"(/a/l/- "y")", "/a/n 2", "/l/@/n 3"));
+  accept();
+}
+
+TEST_P(TwoSaves, NothingLandsInAReplacedElement) {
+  begin(putting(R"([{"done":false,"text":"milk"}])"));
+  race(R"([{"done":true,"text":"milk"}])", R"([{"done":false,"text":"soap"}])");
+  EXPECT_EQ(ada.json(), R"([{"done":false,"text":"soap"}])");
+  EXPECT_THAT(listed(ada), ElementsAre("/0/done true"));
+  accept();
+}
+
+TEST_P(TwoSaves, AnElementContinuesByItsNamesOrByTheIdOfItsArray) {
+  begin(putting(R"([{"n":1,"t":"milk"},{"n":1,"t":"eggs"}])"));
+  race(R"([{"n":1,"t":"eggs"},{"done":true,"n":1,"t":"milk"}])",
+       R"([{"n":3,"t":"milk"},{"n":1,"t":"eggs"}])");
+  EXPECT_EQ(ada.json(), R"([{"n":1,"t":"eggs"},{"done":true,"n":3,"t":"milk"}])");
+  begin(putting(R"({"entries":[{"entryId":1,"n":1,"t":"tea"}]})"));
+  race(R"({"entries":[{"entryId":1,"n":1,"t":"jam"}]})", R"({"entries":[{"entryId":1,"n":4,"t":"tea"}]})");
+  EXPECT_EQ(ada.json(), R"({"entries":[{"entryId":1,"n":4,"t":"jam"}]})");
+  EXPECT_THAT(listed(ada), IsEmpty());
+}
+
+TEST_P(TwoSaves, AnElementThatWasRenamedByItsPointerTakesEdits) {
+  begin(putting(R"([{"done":false,"text":"mlik"}])"));
+  race([](Saver& doc) { doc.at("/0/text").set("milk"); }, saves(R"([{"done":true,"text":"mlik"}])"));
+  EXPECT_EQ(ada.json(), R"([{"done":true,"text":"milk"}])");
+}
+
+TEST_P(TwoSaves, AReplacedElementCanStillCount) {
+  begin(
+      [](Saver& doc) { doc.put(R"([{"text":"tea","votes":1}])"), doc.put(R"([{"text":"jam","votes":1}])"); });
+  const Saving votes = [](Saver& doc) { doc.at("/0/votes").counter().add(1); };
+  race(votes, votes);
+  EXPECT_EQ(ada.json(), R"([{"text":"jam","votes":3}])");
+  EXPECT_THAT(listed(ada), IsEmpty());
+}
+
+TEST_P(TwoSaves, OneWritersPairWins) {
+  begin(putting("[3,4]"));
+  race("[2,4]", "[3,6]");
+  EXPECT_EQ(ada.json(), "[3,6]");
+  EXPECT_THAT(listed(ada), ElementsAre("/0 2", "/1 4"));
+  accept();
+}
+
+TEST_P(TwoSaves, AWholeValueNeverMergesAndStaysWhole) {
+  begin([](Saver& doc) { doc.with_whole({"/geo"}).put(R"({"geo":{"lat":1.0,"lng":1}})"); });
+  race(R"({"geo":{"lat":2,"lng":1}})", R"({"geo":{"lat":1,"lng":2}})");
+  EXPECT_EQ(ada.json(), R"({"geo":{"lat":1.0,"lng":2}})");
+  EXPECT_THAT(listed(ada), ElementsAre(R"(/geo {"lat":2,"lng":1})"));
+  accept();
+}
+
+TEST_P(TwoSaves, EqualInsertionsWithAnIdAreOneAndOthersBothStay) {
+  begin(putting("[]"));
+  race(R"([{"id":1,"t":"tea"},{"id":2,"t":"jam"}])", R"([{"id":1,"t":"tea"},{"id":2,"t":"soap"}])");
+  EXPECT_EQ(ada.view().size(), 3U);
+  EXPECT_THAT(listed(ada), IsEmpty());
+}
+
+TEST_P(TwoSaves, ACardInTwoArraysIsAConflict) {
+  begin(putting(R"({"a":[{"id":1}],"b":[],"c":[]})"));
+  race(R"({"a":[],"b":[{"id":1}],"c":[]})", R"({"a":[],"b":[],"c":[{"id":1}]})");
+  EXPECT_THAT(listed(ada), ElementsAre(R"(/c/0 {"id":1})"));
+  accept();
+}
+
+TEST_P(TwoSaves, AnAssignmentKeepsTheAdditionsThatItHasNotSeen) {
+  const Saving ten = [](Saver& doc) { doc.put("10"), doc.counter(); };
+  begin(ten);
+  race([](Saver& doc) { doc.counter().add(24); }, saves("8"));
+  EXPECT_EQ(ada.json(), "32");
+  EXPECT_THAT(listed(ada), IsEmpty());
+  begin(ten);
+  race("8", "8");
+  EXPECT_EQ(ada.json(), "8");
+  EXPECT_THAT(listed(ada), ElementsAre(" 8"));
+  accept();
+  begin(ten);
+  race(saves("3"), [](Saver& doc) { doc.counter().reset(); });
+  EXPECT_EQ(ada.json(), "0");
+}
+
+TEST_P(TwoSaves, AnAssignmentAfterAnAdditionIsNoAddition) {
+  begin([](Saver& doc) { doc.put("10"), doc.counter(); });
+  race([](Saver& doc) { doc.counter().add(24), doc.put("30"); }, saves("8"));
+  EXPECT_EQ(ada.json(), "32");
+  EXPECT_THAT(listed(ada), ElementsAre(" 30"));
+}
+
+TEST_P(TwoSaves, ADefaultYieldsInSilenceUnlessItWasEdited) {
+  const Saving defaults = [](Saver& doc) { doc.put_if_absent(R"({"pins":["help"],"theme":"light"})"); };
+  const std::string chosen = R"({"pins":["tea"],"theme":"dark"})";
+  begin([](Saver&) {});
+  race(putting(chosen), defaults);
+  EXPECT_EQ(ada.json(), chosen);
+  EXPECT_THAT(listed(ada), IsEmpty());
+  begin([](Saver&) {});
+  race(putting(chosen), [&](Saver& doc) { defaults(doc), doc.at("/pins").push_back(R"("jam")"); });
+  EXPECT_EQ(listed(ada).size(), GetParam() ? 0U : 1U);
+}
+
+TEST_P(TwoSaves, AnEditStaysInItsLine) {
+  begin(with_text(R"("- [ ] milk\n- [ ] eggs")"));
+  race(R"("- [x] milk\n- [ ] eggs")", R"("- [ ] bread\n- [ ] milk\n- [ ] eggs\n- [ ] tea")");
+  EXPECT_EQ(ada.json(), R"("- [ ] bread\n- [x] milk\n- [ ] eggs\n- [ ] tea")");
+  EXPECT_THAT(listed(ada), IsEmpty());
+}
+
+TEST_P(TwoSaves, ALineThatBothChangeIsAConflict) {
+  for (const std::string end : {"", "\\n"}) {
+    begin(with_text("\"Order 10 boxes" + end + '"'));
+    race("\"Order 20 boxes" + end + '"', "\"Order 30 boxes" + end + '"');
+    EXPECT_THAT(listed(ada), UnorderedElementsAre(R"( "Order 20 boxes")", R"( "Order 30 boxes")"));
+    accept();
+  }
+}
+
+TEST_P(TwoSaves, AnEditOfAnErasedLineIsAConflict) {
+  for (const bool erases_first : {false, true}) {
+    begin(with_text(R"("milk\neggs\ntea\n")"));
+    const std::string erased = R"("milk\ntea\n")", edited = R"("milk\n12 eggs\ntea\n")";
+    erases_first ? race(erased, edited) : race(edited, erased);
+    EXPECT_THAT(listed(ada), ElementsAre(testing::HasSubstr("12 ")));
+    accept();
+  }
+}
+
+TEST_P(TwoSaves, TwoFirstEditsOfAStringMeetInTheirLine) {
+  begin(putting(R"("one\ntwo\n")"));
+  const auto converts = [&](const std::string& json) -> Saving {
+    return [&, json](Saver& doc) { doc.declare_text(), doc.save(json, base); };
+  };
+  race(converts(R"("one\nsix\n")"), converts(R"("one\nten\n")"));
+  EXPECT_EQ(listed(ada).size(), 2U);
+}
+
+TEST(Saving, TypingAfterASaveIsNoConflict) {
+  Document note;
+  ASSERT_TRUE(note.update(a, 5, with_text(R"("milk\neggs\n")")));
+  ASSERT_TRUE(note.update(a, 6, putting(R"("oat milk\neggs\n")")));
+  ASSERT_TRUE(note.update(b, 7, [](Saver& doc) { doc.text().erase(8, 1); }));
+  EXPECT_EQ(note.json(), R"("oat milkeggs\n")");
+  EXPECT_THAT(listed(note), IsEmpty());
+}
+
+TEST(Saving, TwoPlainZeroesBecomeOneCounter) {
+  Document ada, bob;
+  for (const auto& [each, writer] : {std::pair(&ada, a), std::pair(&bob, b)}) {
+    ASSERT_TRUE(each->update(writer, 10, putting(R"({"votes":0})")));
+    ASSERT_TRUE(each->update(writer, 11, [](Saver& doc) { doc.at("/votes").counter().add(1); }));
+  }
+  ada.merge(bob);
+  EXPECT_EQ(ada.json(), R"({"votes":2})");
+}
+
+TEST(Saving, ANullIsNoNumberToAddTo) {
+  Document stock;
+  ASSERT_TRUE(stock.update(a, 5, putting("null")));
+  EXPECT_EQ(stock.update(a, 6, [](Saver& doc) { doc.counter().add(-1); }).error().code, Errc::wrong_type);
+}
+
+TEST(Saving, ARecordDoesNotGrowWithItsSaves) {
+  Document record;
+  const auto bytes_after = [&](std::uint64_t first, std::uint64_t last) {
+    for (std::uint64_t now = first; now <= last; ++now) {
+      const std::string n = std::to_string(now);
+      EXPECT_TRUE(record.update(a, now, [&](Saver& doc) {
+        doc.put(R"({"count":)" + n + R"(,"log":[{"at":")" + n + R"("}],"pair":[)" + n + R"(,1],"status":[")" +
+                n + R"("]})");
+        doc.at("/count").declare_counter();
+      }));
+    }
+    return record.to_bytes().size();
+  };
+  const std::size_t early = bytes_after(200, 400);
+  EXPECT_LE(bytes_after(401, 999), early + 8);
+}
+
+// Three writers assign, add, reset and meet. An event counts unless the latest assignment has seen it.
+TEST(Saving, ACounterReadsTheLatestAssignmentAndWhatThatHasNotSeen) {
+  struct Event {
+    bool assigns;
+    std::int64_t number;
+    std::uint64_t seen;  // A bit for each earlier event.
+  };
+  for (std::uint64_t seed = 0; seed < 150; ++seed) {
+    sim::Rng rng(seed);
+    Document first;
+    ASSERT_TRUE(first.update(
+        c, 5, seed % 2 == 0 ? putting("10") : [](Saver& doc) { doc.put("10"), doc.counter(); }));
+    std::vector copies(3, std::pair(first, std::uint64_t{0}));
+    std::vector<Event> events;
+    while (events.size() < 10) {
+      const auto who = static_cast<std::uint8_t>(rng.below(3));
+      auto& [copy, seen] = copies.at(who);
+      if (const auto& [other, its] = copies.at(static_cast<std::size_t>(rng.below(3))); rng.one_in(2))
+        copy.merge(Document(other)), seen |= its;
+      const Event event{rng.one_in(2), static_cast<std::int64_t>(rng.below(40)) - 20, seen};
+      if (event.assigns && copy.json() == std::to_string(event.number)) continue;
+      ASSERT_TRUE(copy.update(actor(static_cast<std::uint8_t>(who + 4)), 10 + events.size(), [&](Saver& doc) {
+        doc.counter().add(event.assigns ? 0 : event.number);
+        if (event.assigns)
+          event.number == 0 ? void(doc.counter().reset()) : doc.put(std::to_string(event.number));
+      }));
+      seen |= std::uint64_t{1} << events.size();
+      events.push_back(event);
+    }
+    Event latest{true, 10, 0};
+    for (const Event& event : events)
+      if (event.assigns) latest = event;
+    for (std::size_t at = 0; at < events.size(); ++at)
+      if (!events[at].assigns && (latest.seen >> at & 1U) == 0) latest.number += events[at].number;
+    for (const auto& [copy, seen] : copies) first.merge(copy);
+    EXPECT_EQ(first.json(), std::to_string(latest.number)) << seed;
+  }
+}
+
+}  // namespace
+}  // namespace syncline
