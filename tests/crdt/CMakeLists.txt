@@ -50,6 +50,7 @@ syncline_test(sequence_search_test
   TIMEOUT 900
   LABELS full
   DEEP)
+syncline_test(year_of_saves_test SOURCES year_of_saves_test.cc LINKS syncline::crdt)
 syncline_test(wrong_clock_search_test SOURCES wrong_clock_search_test.cc LINKS syncline::crdt LABELS full DEEP)
 syncline_test(document_test
   SOURCES document_golden_test.cc document_lies_test.cc document_merge_test.cc document_values_test.cc
