@@ -100,8 +100,9 @@ paths:
       x-needs: write
       summary: Write a document, or a place in it
       description: >-
-        Writes only the difference. The first write creates the keyspace. A key of another type
-        gets `wrong_type`: erase it, or name the type in a `PUT` to `/v1/data`.
+        Writes only the difference. A number for a counter is an assignment. The first write creates
+        the keyspace. A key of another type gets `wrong_type`: erase it,
+        or name the type in a `PUT` to `/v1/data`.
       parameters:
         - $ref: '#/components/parameters/keyspace'
         - $ref: '#/components/parameters/key'
@@ -114,6 +115,7 @@ paths:
             differs between these two, and keeps the edits of others.
           schema: {$ref: '#/components/schemas/Flag'}
         - $ref: '#/components/parameters/identifiedBy'
+        - $ref: '#/components/parameters/whole'
         - $ref: '#/components/parameters/documentTtl'
         - $ref: '#/components/parameters/once'
         - $ref: '#/components/parameters/confirm'
@@ -150,6 +152,7 @@ paths:
           description: Lets a merge patch also fail if `pointer` names an absent member.
           schema: {$ref: '#/components/schemas/Flag'}
         - $ref: '#/components/parameters/identifiedBy'
+        - $ref: '#/components/parameters/whole'
         - $ref: '#/components/parameters/documentTtl'
         - $ref: '#/components/parameters/once'
         - $ref: '#/components/parameters/confirm'
@@ -2300,6 +2303,14 @@ components:
       in: query
       description: Recognises the objects in arrays by this member, such as `sku`.
       schema: {type: string}
+    whole:
+      name: whole
+      in: query
+      allowEmptyValue: true
+      description: >-
+        Stores a part of the value as one value, which never merges by parts. It is a JSON Pointer
+        into the value, or a JSON array of several.
+      schema: {type: string}
     documentTtl:
       name: ttl
       in: query
@@ -2315,7 +2326,8 @@ components:
       in: header
       description: >-
         If the data has one of these `ETag`s, a read gets 304 and a write gets 412. With `*`, that
-        happens if it exists.
+        happens if it exists, and a `PUT` of a document without a `ttl` writes a default, which
+        yields to the concurrent writes of other replicas.
       schema: {type: string}
     file:
       name: file
@@ -2717,9 +2729,15 @@ components:
         pointer: {type: string}
         path: {$ref: '#/components/schemas/Path'}
         identified_by: {type: string}
+        whole:
+          type: array
+          items: {type: string}
+          description: Pointers into the value. Each of these parts never merges by parts.
         ttl: {$ref: '#/components/schemas/Duration'}
         base: {description: 'Beside `put`, the copy that you have changed.'}
         put: {$ref: '#/components/schemas/Json'}
+        set: {description: 'Like `put`, but also ends the conflicts at and below the place.'}
+        put_if_absent: {description: 'Writes a default, which yields to concurrent writes, unless the place exists.'}
         merge: {description: A JSON Merge Patch. It fails if the document is absent.}
         merge_existing: {description: 'Like `merge`, but also fails if the place is an absent member.'}
         patch: {$ref: '#/components/schemas/JsonPatch'}
