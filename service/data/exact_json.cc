@@ -63,8 +63,8 @@ bool names_a_document(const JsonNode& write) {
 bool may_have_document(const JsonNode& write, const JsonNode& member) {
   const std::string_view name = member.name();
   if (write.member("document") != nullptr)
-    return name == "put" || name == "base" || name == "merge" || name == "merge_existing" ||
-           name == "patch" || name == "insert";
+    return name == "put" || name == "base" || name == "set" || name == "put_if_absent" || name == "merge" ||
+           name == "merge_existing" || name == "patch" || name == "insert";
   // A map or a list can contain a document, which then has its type beside it.
   return name == "value" && (write.member("type") == nullptr || names_a_document(write) ||
                              member.text().find(R"("$types":{)") != std::string_view::npos);

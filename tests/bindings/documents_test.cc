@@ -81,13 +81,58 @@ TEST(CDocuments, ElementsThatDifferInTheNamedMemberAreDifferent) {
   EXPECT_EQ(order_in(ada), R"([{"ean":2,"n":1}])");
 }
 
-TEST(CDocuments, SetWritesItsDigitsAndAddsItsDifferenceToACounter) {
+TEST(CDocuments, SetWritesItsDigitsAndKeepsTheUnseenAdditionsOfACounter) {
   const CReplica shop;
   ASSERT_EQ(edit_order(shop, sl_doc_put, none, R"({"n":1,"price":1.5})"_t), sl_ok);
   EXPECT_EQ(edit_order(shop, sl_doc_add, "/n"_t, 10), sl_ok);
   EXPECT_EQ(edit_order(shop, sl_doc_set, "/n"_t, "3"_t, "1"_t), sl_ok);
   EXPECT_EQ(edit_order(shop, sl_doc_set, "/price"_t, "1.50"_t, none), sl_ok);
   EXPECT_EQ(order_in(shop), R"({"n":13,"price":1.50})");
+}
+
+TEST(CDocuments, TwoSavedSumsCountOnceAndTwoEditsTwice) {
+  const CReplica ada, bob;
+  const Steps create = [](sl_update* tx) {
+    sl_doc_declare(tx, R"([["/saved","counter"],["/edited","counter"]])"_t);
+    sl_doc_put(tx, order, none, R"({"edited":1,"saved":1})"_t);
+  };
+  ASSERT_EQ(ada.write(create), sl_ok);
+  exchange_orders(ada, bob);
+  const Steps count = [](sl_update* tx) {
+    EXPECT_EQ(output_of<int>(sl_doc_save, tx, order, "/saved"_t, "2"_t, "1"_t, nullptr, nullptr), 1);
+    EXPECT_EQ(output_of<int>(sl_doc_edit, tx, order, "/edited"_t, "2"_t, "1"_t, nullptr, nullptr), 1);
+  };
+  EXPECT_EQ(ada.write(count), sl_ok);
+  EXPECT_EQ(bob.write(count), sl_ok);
+  exchange_orders(ada, bob);
+  EXPECT_EQ(order_in(ada), R"({"edited":3,"saved":2})");
+}
+
+TEST(CDocuments, ADeclarationHoldsForOneWrite) {
+  const CReplica shop;
+  const Steps put_two = [](sl_update* tx) {
+    sl_doc_declare(tx, R"([["/n","counter"]])"_t);
+    EXPECT_EQ(output_of<int>(sl_doc_put_if_absent, tx, order, none, R"({"n":1})"_t), 1);
+    sl_doc_put(tx, order, "/inner"_t, R"({"n":1})"_t);
+    EXPECT_EQ(output_of<int>(sl_doc_put_if_absent, tx, order, none, "7"_t), 0);
+  };
+  EXPECT_EQ(shop.write(put_two), sl_ok);
+  sl_bytes json{};
+  const std::string identities = fetch(sl_doc_get_pinned, shop.keyspace, order, none, &json);
+  EXPECT_EQ(text_of_output(json), R"({"inner":{"n":1},"n":1})");
+  EXPECT_EQ(Json::parse(identities)["counters"], Json::array({"/n"}));
+}
+
+TEST(CDocuments, AMalformedDeclarationFailsItsWrite) {
+  const CReplica shop;
+  for (const sl_text parts : {"["_t, "{}"_t, R"(["/n"])"_t, R"([["n","text"]])"_t, R"([["/n","set"]])"_t}) {
+    const Steps put = [&](sl_update* tx) {
+      sl_doc_declare(tx, parts);
+      sl_doc_put(tx, order, none, R"({"n":""})"_t);
+    };
+    EXPECT_EQ(shop.write(put), sl_invalid_argument);
+  }
+  EXPECT_EQ(order_in(shop), "");
 }
 
 TEST(CDocuments, CarefulWritesNeitherCreateARecordNorHideACounter) {

@@ -320,6 +320,59 @@ class OtherResources(DocumentCase):
         self.assertEqual(event["edited"][0]["patch"], [{"op": "replace", "path": "/a", "value": 2}])
 
 
+class Meetings(DocumentCase):
+    """Two daemons write before they have met."""
+
+    def meet(self, other):
+        for daemon, key in (self.daemon, "from a"), (other, "from b"):
+            daemon.update({"document": key, "put": 1})
+        other.cli("join", self.daemon.address)
+        eventually(lambda: self.ask("GET", key="from b").status == 200)
+
+    def lost(self, key):
+        return [(each["pointer"], each["value"]) for each in self.get(key=key, conflicts="")["conflicts"]]
+
+    def test_each_write_if_absent_yields_but_an_expectation_claims(self):
+        other, default, absent = Daemon(self, "b"), {"theme": "light", "size": 12}, {"If-None-Match": "*"}
+        keys = "header", "data", "verb", "doc put", "put"
+        for key in *keys, "claim":
+            other.update({"document": key, "put": {"theme": "dark"}})
+        self.assertEqual(self.ask("PUT", default, absent, key="header").status, 200)
+        form = {"type": "document", "value": default}
+        self.daemon.ask("PUT", "/v1/data", form, absent, keyspace="shop", key="data")
+        self.daemon.update({"document": "verb", "put_if_absent": default})
+        self.daemon.cli("doc", "put", "shop", "doc put", json.dumps(default), "--if-absent")
+        self.daemon.cli("put", "shop", "put", json.dumps(default), "--if-absent", "--type", "document")
+        self.daemon.update({"expect": "claim", "tag": None}, {"document": "claim", "put": default})
+        self.meet(other)
+        for key in keys:
+            self.assertEqual((self.get(key=key), self.lost(key)), ({"theme": "dark", "size": 12}, []), key)
+        self.assertEqual([pointer for pointer, _ in self.lost("claim")], ["/theme"])
+
+    def test_a_whole_value_is_one_conflict_which_set_ends(self):
+        other, ours, theirs = Daemon(self, "b"), {"geo": {"lat": 1}}, {"geo": {"lng": 2}}
+        keys = "one", "several", "command"
+        for key in keys:
+            other.update({"document": key, "put": theirs, "whole": ["/geo"]})
+        self.put(ours, key="one", whole="/geo")
+        self.put(ours, key="several", whole='["/size","/geo"]')
+        self.daemon.cli("doc", "put", "shop", "command", json.dumps(ours), "--whole", "/geo", "--whole", "/x")
+        self.meet(other)
+        for key in keys:
+            [(pointer, lost)] = self.lost(key)
+            self.assertCountEqual([self.get(key=key), {pointer[1:]: lost}], [ours, theirs])
+            self.daemon.cli("doc", "set", "shop", key, json.dumps(self.get(key=key)))
+            self.assertEqual(self.lost(key), [])
+        for wrong in "geo", "[1]", '["geo"]':
+            self.assertEqual(self.ask("PUT", ours, whole=wrong).status, 400)
+
+    def test_set_and_a_default_keep_all_digits(self):
+        for verb in "set", "put_if_absent":
+            body = '[{"document":"%s","%s":%s}]' % (verb, verb, EXACT)
+            self.daemon.ask("POST", "/v1/update", body, keyspace="shop")
+            self.assertEqual(self.text(key=verb), EXACT)
+
+
 class Commands(DocumentCase):
     def doc(self, verb, *words, **more):
         return self.daemon.cli("doc", verb, "shop", *words, **more)
@@ -380,7 +433,7 @@ class Commands(DocumentCase):
 
     def test_help_and_the_manual_have_each_command(self):
         for words in ("help", "help doc", "doc --help", "manual"):
-            for verb in ("get", "put", "patch", "list"):
+            for verb in ("get", "put", "set", "patch", "list"):
                 self.assertIn(f"doc {verb}", syncline(*words.split()).stdout)
         for words in ("help doc put", "doc put --help"):
             self.assertIn("--base FILE", syncline(*words.split()).stdout)

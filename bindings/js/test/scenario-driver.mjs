@@ -33,7 +33,10 @@ const doc = (tx, s) =>
 
 function declared({ value, declared: kinds }) {
   if (!kinds) return value;
-  const marked = Object.entries(kinds).map(([name, kind]) => [name, { counter, text, whole }[kind](value[name])]);
+  const marked = Object.entries(kinds).map(([name, kind]) => [
+    name,
+    { counter, text, whole }[kind](value[name]),
+  ]);
   return { ...value, ...Object.fromEntries(marked) };
 }
 

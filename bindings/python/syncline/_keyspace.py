@@ -277,7 +277,7 @@ class Keyspace(Scope, MutableMapping[str, Any]):
             self.erase(key)
 
     def setdefault(self, key: str, default: Any = None) -> Any:
-        """Writes a default if the key is absent. It yields to what peers have written, member by member."""
+        """Writes a default if the key is absent. It yields to the writes of peers, member by member."""
         with self.update() as tx:
             if key not in tx:
                 tx.doc(key).put_if_absent(default)

@@ -213,7 +213,7 @@ def _json_scalar(value: object, pointer: str) -> bytes:
             raise InvalidArgumentError(f"the value at {pointer!r} is {value}, which JSON lacks: use None")
         return str(value).encode() if isinstance(value, Decimal) else encode_value(value)
     if isinstance(value, Marked):
-        raise WrongTypeError(f"{value.kind}() at {pointer!r} only works in a value that is written to a document")
+        raise WrongTypeError(f"{value.kind}() at {pointer!r} only works in a value for a document")
     raise WrongTypeError(
         f"the value at {pointer!r} has the type {type(value).__name__}, which JSON lacks: "
         "convert it, or call syncline.register_type()"

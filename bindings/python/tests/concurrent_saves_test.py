@@ -103,6 +103,54 @@ class Forms(Peers):
         self.assertEqual(self.adas.version, version)
 
 
+class Declarations(Peers):
+    def test_a_default_for_a_key_or_a_member_yields_to_an_earlier_choice(self):
+        self.adas["user"] = {"view": {}}
+        self.sync()
+        chosen, default = {"theme": "dark", "pins": ["tea"]}, {"theme": "light", "pins": ["help"], "size": 12}
+        self.adas["key"] = self.adas["user"]["view"]["member"] = chosen
+        self.assertEqual(self.bobs.setdefault("key", default), default)
+        self.assertEqual(self.bobs["user"]["view"].setdefault("member", default), default)
+        self.sync()
+        for doc in self.bobs.doc("key"), self.bobs.doc("user").at("/view/member"):
+            self.assertEqual((doc.get(), doc.conflicts()), (default | chosen, []))
+            self.assertFalse(doc.put_if_absent(1))
+
+    def test_each_way_to_write_a_whole_value_keeps_it_whole(self):
+        geo = syncline.whole({"lat": 1, "lng": 2})
+        writes = {
+            "assign": lambda key: self.adas.__setitem__(key, {"geo": geo}),
+            "view": lambda key: self.adas[key].update(geo=geo),
+            "default": lambda key: self.adas[key].setdefault("geo", geo),
+            "save": lambda key: self.adas.doc(key).save({"geo": geo}, {}),
+            "merge": lambda key: self.adas.doc(key).merge({"geo": geo}),
+            "set": lambda key: self.adas.doc(key).at("/geo").set(geo),
+        }
+        for key, write in writes.items():
+            self.adas[key] = {}
+            write(key)
+        self.sync()
+        for key in writes:
+            self.adas[key]["geo"]["lat"] = 5
+            self.bobs[key]["geo"]["lng"] = 6
+        self.sync()
+        for key in writes:
+            doc = self.adas.doc(key).at("/geo")
+            found = [doc.get(), *(each["value"] for each in doc.conflicts())]
+            self.assertCountEqual(found, [{"lat": 5, "lng": 2}, {"lat": 1, "lng": 6}], key)
+
+    def test_a_save_declares_a_new_element_that_a_peer_has_shifted(self):
+        base = self.adas["k"] = {"lines": [{"id": 1, "qty": 1}]}
+        self.adas["k"]["lines"].insert(0, {"id": 2, "qty": 1})
+        self.adas.doc("k").save({"lines": [*base["lines"], {"id": 3, "qty": syncline.counter(1)}]}, base)
+        self.sync()
+        for shop in self.adas, self.bobs:
+            for line in shop["k"]["lines"]:
+                line["qty"] += 1
+        self.sync()
+        self.assertEqual([line["qty"] for line in self.adas["k"]["lines"]], [2, 2, 3])
+
+
 class Swaps(Peers):
     def test_a_swap_in_a_view_loses_nothing_that_a_peer_has_kept(self):
         base = ["a", "b", "c", "d"]
@@ -159,7 +207,10 @@ class InPlaceOperators(Peers):
         parents = [(reach(self.adas), step) for reach, step in places]
         reads = [parent[step] for parent, step in parents]
         for reach, step in places:
-            reach(self.bobs)[step] = peers_value
+            if isinstance(value, str):
+                reach(self.bobs)[step] = peers_value
+            else:
+                reach(self.bobs)[step] += peers_value - value
         self.sync()
         for (parent, step), read in zip(parents, reads, strict=True):
             parent[step] = getattr(operator, name)(read, operand)
@@ -169,6 +220,30 @@ class InPlaceOperators(Peers):
         for name in INT_OPERATORS:
             expected = getattr(operator, name)(13, 3) + 100
             self.assertEqual(self.interleaved(name, 13, 3, 113), [expected] * 5, name)
+
+    def test_offline_additions_all_count_inside_and_outside_of_blocks(self):
+        places = self.places("n", 10)
+        self.sync()
+        for shop, (reach, step) in itertools.product((self.adas, self.bobs), places):
+            parent = reach(shop)
+            parent[step] += 1
+            parent[step] += 2
+            with shop.update() as tx:
+                reach(tx)[step] -= 13
+        self.sync()
+        self.assertEqual([reach(self.adas)[step] for reach, step in places], [-10] * 5)
+        self.assertEqual(self.adas.doc("n").conflicts(), [])
+
+    def test_two_assignments_count_once(self):
+        for number in 0, 8:
+            places = [each for each in self.places(str(number), 10) if each[1] != "8 type"]
+            self.sync()
+            for shop, (reach, step) in itertools.product((self.adas, self.bobs), places):
+                reach(shop)[step] = number
+            self.sync()
+            self.assertEqual([reach(self.adas)[step] for reach, step in places], [number] * len(places))
+        with self.assertRaisesRegex(syncline.WrongTypeError, r"use \+= or add"):
+            self.adas["8 type"] = 8
 
     def test_a_text_keeps_what_a_peer_typed(self):
         for name, operand, expected in ("iadd", "!", "tea %s!"), ("imod", "pot", "tea pot"):
@@ -217,11 +292,11 @@ class InPlaceOperators(Peers):
     def test_a_read_value_works_like_a_plain_one(self):
         self.shop.counter("count").add(5)
         self.shop.text("note").append("é")
-        self.shop.counter("other").add(1)
+        self.shop["other"] = syncline.counter(1)
         for key, plain in ("count", 5), ("note", "é"):
             read = self.shop[key]
             self.assertEqual((repr(read), json.dumps(read)), (repr(plain), json.dumps(plain)))
             for made in copy.deepcopy(read), pickle.loads(pickle.dumps(read)), self.shop.get(key):
                 self.assertEqual((type(made), made), (type(plain), plain))
         self.shop["other"] = self.shop["count"]
-        self.assertEqual(self.shop.counter("other").get(), 5)
+        self.assertEqual(self.shop.get("other"), 5)

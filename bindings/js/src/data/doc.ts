@@ -1,4 +1,5 @@
 import { invalidArgument, SynclineError } from '../core/errors.js';
+import type { Value } from '../core/items.js';
 import { parseJson } from '../core/json.js';
 import { keepRaw } from '../core/kinds.js';
 import type { Binding, Scope } from './binding.js';
@@ -161,7 +162,7 @@ export class Doc<T = unknown> {
     }
     if (typeof given === 'number' && !Number.isFinite(given)) throw invalidArgument('JSON', given);
     const to = this.#scope.toWrite();
-    this.#input(to).value(value);
+    this.#input(to).value(given as Value);
     return to.wrote(to.calls.document_set(to.handle, this.#address.kind));
   }
 

@@ -5,7 +5,15 @@ export type { BoundedCounter, Rights } from './bounded-counter.js';
 export type { FieldMap, ValueSet } from './collections.js';
 export type { Counter } from './counter.js';
 export type { Conflict, Doc } from './doc.js';
-export { counter, type NewCounter, type NewText, type NewWhole, pointer, text, whole } from './document-json.js';
+export {
+  counter,
+  type NewCounter,
+  type NewText,
+  type NewWhole,
+  pointer,
+  text,
+  whole,
+} from './document-json.js';
 export type { Form } from './form.js';
 export type { Handles, ObjectMap, RegisterOptions, TypeOption } from './handles.js';
 export type { AnySchema, Keyspace, Transaction } from './keyspace.js';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
 import { Front, Keeper } from '../../dist/core/replication.js';
-import { counter, text } from '../../dist/data/index.js';
+import { counter, text, whole } from '../../dist/data/index.js';
 import { Keyspace } from '../../dist/data/keyspace.js';
 import { newCore } from '../support/module.mjs';
 
@@ -134,4 +134,68 @@ test('a form keeps its own base, so its second save repeats no edit', async () =
   edited.note = 'Ok. Bites.';
   assert.ok(form.save(edited));
   assert.deepEqual(adas.get('visit'), { note: 'Ok. Bites.', doses: 3, room: 2 });
+});
+
+test('a form writes again what a cancelled update has taken back', async () => {
+  const { adas } = await newPeers();
+  adas.doc('k').put({ title: 'Old', note: text('a') });
+  const form = adas.doc('k').form();
+  const cancelled = () => {
+    form.save({ title: 'New', note: 'a b' });
+    form.save({ title: 'New', note: 'a b c' });
+    throw new RangeError();
+  };
+  assert.throws(() => adas.update(cancelled), RangeError);
+  assert.deepEqual(form.base, { title: 'Old', note: 'a' });
+  assert.ok(form.save({ title: 'New', note: 'a b c' }));
+  assert.deepEqual(adas.get('k'), { title: 'New', note: 'a b c' });
+});
+
+test('after a save that returned false, a form repeats only the edits of what was erased', async () => {
+  const { adas } = await newPeers();
+  const [doc, start] = [adas.doc('k'), { note: text('a'), address: { city: 'Bern' } }];
+  const edited = { note: 'a b', address: { city: 'Basel' } };
+  for (const erased of ['/address', '']) {
+    doc.put(start);
+    const form = doc.form();
+    doc.at(erased).erase();
+    assert.equal(form.save(edited), false);
+    assert.equal(form.save(edited), false);
+    doc.at(erased).put(erased ? start.address : start);
+    assert.equal(form.save(edited), true);
+    assert.deepEqual(doc.get(), edited);
+  }
+});
+
+test('a save declares a new element that a peer has shifted', async () => {
+  const { adas, bobs, sync } = await newPeers();
+  const base = { lines: [{ id: 1, note: 'a' }] };
+  adas.doc('k').put({ lines: [{ id: 2, note: 'b' }, ...base.lines] });
+  assert.ok(adas.doc('k').save({ lines: [...base.lines, { id: 3, note: text('c\nd\n') }] }, base));
+  sync();
+  adas.doc('k').at('/lines/2/note').put('c!\nd\n');
+  bobs.doc('k').at('/lines/2/note').put('c\nd!\n');
+  sync();
+  assert.equal(adas.get('k').lines[2].note, 'c!\nd!\n');
+});
+
+test('each way to write a whole value keeps it whole', async () => {
+  const { adas, bobs, sync } = await newPeers();
+  const geo = whole({ lat: 1, lng: 2 });
+  const doc = adas.doc('k');
+  doc.put({ put: geo });
+  doc.save({ save: geo }, {});
+  doc.merge({ merge: geo });
+  doc.at('/set').set(geo);
+  assert.ok(doc.at('/default').putIfAbsent(geo));
+  doc.at('/list').push(geo);
+  sync();
+  const places = ['/put', '/save', '/merge', '/set', '/default', '/list/0'];
+  for (const place of places) {
+    doc.at(`${place}/lat`).set(5);
+    bobs.doc('k').at(`${place}/lng`).set(6);
+  }
+  sync();
+  const conflicts = doc.conflicts().map(({ pointer }) => pointer);
+  assert.deepEqual(conflicts.sort(), places.sort());
 });

@@ -76,6 +76,22 @@ test('no watcher finds a keyspace loaded and empty while it starts over', async 
   );
 });
 
+test('a form writes again what startOver() has taken back, and no more', async (t) => {
+  const [db, shop] = await connect(t, 'ada', 'forms');
+  shop.doc('k').put({ title: 'Old', tags: [] });
+  const form = shop.doc('k').form();
+  form.save({ title: 'Old', tags: ['a'] });
+  await db.synced();
+  db.setOnline(false);
+  form.save({ title: 'New', tags: ['a', 'b'] });
+  await db.startOver('forms');
+  db.setOnline(true);
+  await shop.loaded();
+  assert.deepEqual(form.base, { title: 'Old', tags: ['a'] });
+  assert.ok(form.save({ title: 'New', tags: ['a', 'b', 'c'] }));
+  assert.deepEqual(shop.get('k'), { title: 'New', tags: ['a', 'b', 'c'] });
+});
+
 test('loaded() rejects if the first sync cannot come', async (t) => {
   for (const user of ['guest', 'stranger']) {
     const [, secret] = await connect(t, user, 'secret');

@@ -39,6 +39,21 @@ class SavesTest : Case() {
         val visits: List<Visit> = emptyList(),
     )
 
+    @Serializable
+    @Whole
+    data class Geo(val lat: Int = 1, val lng: Int = 2)
+
+    @Serializable
+    data class Size(val width: Int = 1, val height: Int = 2)
+
+    @Serializable
+    data class Shelf(
+        val geos: Map<String, List<Geo>> = mapOf("a/b" to listOf(Geo())),
+        @Whole val size: Size = Size(),
+        val free: Size = Size(),
+        val stock: Int = 10,
+    )
+
     private fun Random.number() = 1790123456789012000 + nextInt(3) * 10
 
     private fun Random.day() = "2026-05-0${nextInt(1, 4)}T10:00:00"
@@ -106,6 +121,27 @@ class SavesTest : Case() {
         assertNull(shop.json("order").get())
         assertTrue(shop.doc<Order>("order").save(Order("paid"), null))
         assertEquals(Order("paid"), shop.doc<Order>("order").get())
+    }
+
+    @Test fun `offline edits add to a counter, and mix no whole values`() = test {
+        val hub = hub("--dev")
+        val devices = listOf("ada", "bob").map { device(hub, it) }
+        val (adas, bobs) = devices.map { it.keyspace("shop").doc<Shelf>("shelf") }
+        adas.update {
+            put(Shelf())
+            makeCounter("/stock")
+        }
+        eventually { bobs.get() != null }
+        assertFalse(bobs.putIfAbsent(Shelf(stock = 0)))
+
+        devices.forEach { it.node!!.pause() }
+        adas.edit { Shelf(mapOf("a/b" to listOf(Geo(lat = 5))), Size(width = 5), Size(width = 5), it.stock - 1) }
+        bobs.edit { Shelf(mapOf("a/b" to listOf(Geo(lng = 6))), Size(height = 6), Size(height = 6), it.stock - 1) }
+        devices.forEach { it.node!!.resume() }
+
+        eventually { adas.get()?.free == Size(5, 6) }
+        assertEquals(8, adas.get()?.stock)
+        assertEquals(listOf("/geos/a~1b/0", "/size"), adas.conflicts().map { it.pointer }.sorted())
     }
 
     @Test fun `a text field keeps what was typed since its base`() = test {
