@@ -201,6 +201,7 @@ syncline_private_flags(sample_store)
 syncline_compile_quickly(sample_store)
 syncline_test(stored_document_test
   SOURCES conflicts_test.cc document_page_test.cc document_size_test.cc document_test.cc file_fixture.h harness.h
+    reused_keys_test.cc
   LINKS syncline::store)
 syncline_test(records_test SOURCES file_fixture.h harness.h key_loops_test.cc records_page_test.cc
   LINKS syncline::store syncline_dep::fmt nlohmann_json::nlohmann_json)

@@ -41,9 +41,12 @@ TEST(FileOfRules, ADeviceGetsOnlyWhatConcernsIt) {
                                              "payroll":{"keys":{}}})")),
       "a/b");
   terms.set_role("p/bob/1", "guest");
-  EXPECT_EQ(terms.to_json(AccessRules({{"p/*", Access::write}}, {})) + "\n", golden_of_rules("terms.json"));
+  EXPECT_EQ(terms.to_json(AccessRules({{"p/*", Access::write}}, {})) + "\n",
+            golden_of_rules("terms-with-notes.json"));
   EXPECT_EQ(terms.to_json(AccessRules({{"p/*", Access::carry}}, {})), "");
   const WriteTerms read = must(WriteTerms::from_json(golden_of_rules("terms.json")));
+  EXPECT_FALSE(read.takes_notes());
+  EXPECT_TRUE(must(WriteTerms::from_json(golden_of_rules("terms-with-notes.json"))).takes_notes());
   EXPECT_EQ(read.role_in("p/bob/1"), "guest");
   EXPECT_EQ(read.role_in("p/a%2Fb/1"), "owner");
   EXPECT_EQ(read.role_in("p/a/b/1"), "none");

@@ -1,0 +1,103 @@
+// When an edit names its record, and what replicas read after its key was used again.
+#include <gmock/gmock.h>
+
+#include <string>
+#include <vector>
+
+#include "crdt/document/record_notes.h"
+#include "tests/store/harness.h"
+
+namespace syncline {
+namespace {
+
+class ReusedKeys : public TwoReplicas {
+ protected:
+  ReusedKeys() {
+    must(adas.update([](Update& tx) { tx.doc("room").put(R"({"guest":"Ada"})"); }));
+    meet();
+  }
+
+  void meet() { EXPECT_TRUE(Wire(clock, ada, bob).sync()); }
+  void reuse_key() {
+    must(adas.update([](Update& tx) { tx.erase("room"); }));
+    must(adas.update([](Update& tx) { tx.doc("room").put(R"({"guest":"Eve"})"); }));
+  }
+  void bob_sets(const char* pointer, int value) {
+    must(bobs.update([&](Update& tx) { tx.doc("room").at(pointer).set(value); }));
+  }
+  std::string adas_room() { return must(adas.doc("room").json()).value_or("absent"); }
+  std::vector<Dot> bobs_notes() {
+    std::vector<Dot> notes;
+    must(bobs.read([&](Reader& reader) {
+      reader.for_each_live(leaf_key(Place("room"), Type::document, {}), [&](const LiveDotView& live) {
+        if (document::is_record_note(live.bytes)) notes.push_back(live.dot);
+      });
+    }));
+    return notes;
+  }
+};
+
+TEST_F(ReusedKeys, AnOfflineEditStaysOutOfTheNewRecordAndOutOfItsEvents) {
+  reuse_key();
+  clock.advance(1h);
+  bob_sets("/card", 4111);
+  std::string patches;
+  const Subscription watching = adas.watch("room", [&](const EventBatch& batch) {
+    for (const Event& event : batch.events) patches += event.patch;
+  });
+  meet();
+  EXPECT_EQ(must(bobs.to_json()), R"({"room":{"guest":"Eve"}})");
+  EXPECT_EQ(adas_room(), R"({"guest":"Eve"})");
+  EXPECT_THAT(patches, testing::Not(testing::HasSubstr("4111")));
+  EXPECT_EQ(must(adas.doc("room").conflicts()).at(0).json, "4111");
+
+  Wire wire(clock, ada, bob);
+  ASSERT_TRUE(wire.sync());
+  bob_sets("/nights", 2);
+  ASSERT_TRUE(wire.sync());
+  EXPECT_EQ(adas_room(), R"({"guest":"Eve","nights":2})");
+}
+
+TEST_F(ReusedKeys, OneNoteServesUntilItIsSent) {
+  bob_sets("/a", 1);
+  const std::vector<Dot> first = bobs_notes();
+  ASSERT_EQ(first.size(), 1U);
+  bob_sets("/b", 1);
+  EXPECT_EQ(bobs_notes(), first);
+  meet();
+  EXPECT_EQ(adas_room(), R"({"a":1,"b":1,"guest":"Ada"})");
+  reuse_key();
+  bob_sets("/c", 1);
+  EXPECT_THAT(bobs_notes(), testing::ElementsAre(testing::Ne(first[0])));
+  meet();
+  EXPECT_EQ(adas_room(), R"({"guest":"Eve"})");
+}
+
+TEST_F(ReusedKeys, ASaveOfAnErasedRecordStaysOutOfTheNextOne) {
+  must(adas.update([](Update& tx) { tx.erase("room"); }));
+  meet();
+  must(bobs.update([](Update& tx) {
+    EXPECT_FALSE(tx.doc("room").save(R"({"card":1,"guest":"Ada"})", R"({"guest":"Ada"})"));
+  }));
+  EXPECT_EQ(must(bobs.to_json()), "{}");
+  must(adas.update([](Update& tx) { tx.doc("room").put(R"({"guest":"Eve"})"); }));
+  meet();
+  EXPECT_EQ(adas_room(), R"({"guest":"Eve"})");
+}
+
+TEST_F(ReusedKeys, AChangeMayEndAConflictAndThenWriteItsPlace) {
+  must(adas.update([](Update& tx) { tx.doc("room").at("/keys").put("[1]"); }));
+  must(bobs.update([](Update& tx) { tx.doc("room").at("/keys").put("[2]"); }));
+  meet();
+  must(bobs.update([](Update& tx) {
+    auto keys = tx.doc("room").at("/keys");
+    keys.set_json(keys.json().value());
+    EXPECT_THAT(keys.conflicts(), testing::IsEmpty());
+    keys.set(3);
+  }));
+  meet();
+  EXPECT_EQ(adas_room(), R"({"guest":"Ada","keys":3})");
+}
+
+}  // namespace
+}  // namespace syncline
