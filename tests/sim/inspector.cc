@@ -205,6 +205,16 @@ Finding FrameInspector::inspect_row(const RowView& row, const Dot& first, const 
   return finding;
 }
 
+// Returns whether the chunk keeps the version of the one before, although the sender's may have grown. The
+// receiver's oracle then checks the leaves.
+bool FrameInspector::is_of_snapshot(const Chunk& chunk, Keyspace& keyspace, const Sender& sender) {
+  if (chunk.number != 0 && chunk.version.empty() && keyspace.read_version != sender.persisted) return true;
+  keyspace.read_version = sender.just_made ? std::optional(sender.persisted) : std::nullopt;
+  const KeyspaceHead* head = sender.disk != nullptr ? sender.disk->keyspace(sender.name) : nullptr;
+  keyspace.read_digests = sender.just_made && head != nullptr ? std::optional(head->digests) : std::nullopt;
+  return false;
+}
+
 Finding FrameInspector::inspect_chunk(const Chunk& chunk, Keyspace& keyspace, const Sender& sender) const {
   if (chunk.number == 0) {
     keyspace.chunk = Version();
@@ -214,7 +224,8 @@ Finding FrameInspector::inspect_chunk(const Chunk& chunk, Keyspace& keyspace, co
     return finding;
   for (const auto& [actor, counter] : keyspace.chunk.entries()) keyspace.chunk_named.insert(actor);
   // The digests in the closing chunk check the other entries.
-  if (sender.just_made && keyspace.chunk != part_of(sender.persisted, keyspace.chunk_named, true))
+  const bool is_present = !is_of_snapshot(chunk, keyspace, sender) && sender.just_made;
+  if (is_present && keyspace.chunk != part_of(sender.persisted, keyspace.chunk_named, true))
     return "a chunk's version isn't that of the state it was read from";
   const auto* state = const_cast<Engine&>(sender.engine).find_keyspace(sender.name);  // Only to read.
   for (const LeafView& leaf : chunk.leaves) {
@@ -235,7 +246,7 @@ Finding FrameInspector::inspect_chunk(const Chunk& chunk, Keyspace& keyspace, co
       if (!sender.persisted.contains(live.dot))
         return to_string(live.dot) + " was sent before it was on disk";
     }
-    if (!sender.just_made) continue;
+    if (!is_present) continue;
     LiveDots stored;
     std::optional<std::string_view> value;
     if (sender.disk != nullptr) {
@@ -262,7 +273,9 @@ Finding FrameInspector::inspect_chunk(const Chunk& chunk, Keyspace& keyspace, co
     for (; dot->counter >= name.dot.counter; --dot->counter)
       if (Finding finding = sender.oracle->check_row_name(*dot, name.leaf); !finding.empty()) return finding;
   }
-  return chunk.closing ? inspect_digests(chunk.digests, sender) : Finding();
+  if (chunk.closing && keyspace.read_digests && chunk.digests != *keyspace.read_digests)
+    return "the digests aren't those of the state that the chunk was read from";
+  return {};
 }
 
 }  // namespace syncline::sim

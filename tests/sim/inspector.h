@@ -43,6 +43,9 @@ class FrameInspector {
     std::optional<Version> rest;    // ...and the entries that it summarized, if they are known.
     Version chunk;                  // The version that the current pass has sent...
     std::set<ActorId> chunk_named;  // ...for these actors. The entries of others are those of the asker.
+    // The sender's version and stored digests when it last read its present state, as far as they are known.
+    std::optional<Version> read_version;
+    std::optional<DigestPair> read_digests;
   };
   struct Sender {
     const Engine& engine;
@@ -62,6 +65,7 @@ class FrameInspector {
   Finding inspect_push(const Push& push, const Keyspace& keyspace, const Sender& sender) const;
   Finding inspect_row(const RowView& row, const Dot& first, const Keyspace& keyspace,
                       const Oracle& oracle) const;
+  static bool is_of_snapshot(const Chunk& chunk, Keyspace& keyspace, const Sender& sender);
   Finding inspect_chunk(const Chunk& chunk, Keyspace& keyspace, const Sender& sender) const;
 
   Decoder decoder_;

@@ -67,6 +67,7 @@ syncline_test(engine_test
     session_test.cc
     stability_test.cc
     strangers_test.cc
+    suspension_test.cc
     talk.h
     traces_test.cc
   LINKS syncline_sim syncline::store
@@ -78,7 +79,8 @@ syncline_test(engine_search_test
   LABELS full
   DEEP)
 syncline_test(sliced_merge_test
-  SOURCES given_up_test.cc lost_range_test.cc peers.h resumed_pass_test.cc sliced_merge_test.cc slices.h
+  SOURCES given_up_test.cc lost_range_test.cc outpaced_pass_test.cc peers.h resumed_pass_test.cc sliced_merge_test.cc
+    slices.h
   LINKS syncline_sim TIMEOUT 600 DEEP)
 syncline_test(adoption_test SOURCES adoption_test.cc border.h peers.h search_worlds.h LINKS syncline_sim LABELS full DEEP)
 syncline_test(own_work_search_test SOURCES border.h own_work_search_test.cc peers.h search_worlds.h LINKS syncline_sim TIMEOUT 900 LABELS full DEEP)
