@@ -9,10 +9,12 @@ syncline_test(lives_test
     disk_faults.cc disk_faults.h
     drawn_options.cc drawn_options.h drawn_options_test.cc
     ending.cc ending.h
+    heap_count.cc heap_count.h
     host.cc host.h
     keyring.cc keyring.h
     ledger.cc ledger.h
     life.cc life.h
+    load.cc load.h load_author.cc load_test.cc
     main.cc
     oracle.cc oracle.h oracle_copies.cc oracle_health.cc oracle_ready.cc
     remedies.cc remedies.h

@@ -13,6 +13,7 @@
 #include "tests/net/lives/alarms.h"
 #include "tests/net/lives/counting.h"
 #include "tests/net/lives/drawn_options.h"
+#include "tests/net/lives/load.h"
 #include "tests/net/lives/registry.h"
 #include "tests/net/lives/spread.h"
 #include "tests/support/random.h"
@@ -489,10 +490,12 @@ class Author {
 };
 
 bool has_costly_steps(std::uint64_t seed) { return seed < 1'000'000 ? seed >= 100'000 : seed % 20 == 0; }
+bool is_under_load(std::uint64_t seed) { return seed < 1'000'000 ? seed / 10'000 == 9 : seed % 100 == 10; }
 
 }  // namespace
 
 Story make_story(std::uint64_t seed) {
+  if (is_under_load(seed)) return make_load_story(seed);
   const bool takes_defaults = seed % 2 == 1;
   Story story = Author(seed, takes_defaults).write();
   if (takes_defaults) return story;

@@ -9,6 +9,7 @@
 #include "tests/net/lives/counting.h"
 #include "tests/net/lives/disk_faults.h"
 #include "tests/net/lives/ending.h"
+#include "tests/net/lives/load.h"
 #include "tests/net/lives/registry.h"
 #include "tests/net/lives/spread.h"
 
@@ -21,7 +22,10 @@ class Life {
       : site_(story, folder, prints_log), counting_(story, site_, oracle_) {
     if (setting(story, "writes", "single") == "steady") write_steadily();
   }
-  ~Life() { is_over_ = true; }
+  ~Life() {
+    is_over_ = true;
+    load_.stop_writers();
+  }
   Life(const Life&) = delete;
   Life& operator=(const Life&) = delete;
 
@@ -31,7 +35,8 @@ class Life {
     site_.tell("== " + text_of(step));
     if (step.verb != "start" && step.verb != "option") crew_.begin_first_cluster();
     const std::size_t hubs = hubs_on();
-    if (!take_pause(step) && !take_request(step) && !take_plan(step) && !registry_.take(step)) {
+    if (!take_pause(step) && !take_request(step) && !take_plan(step) && !registry_.take(step) &&
+        !load_.take(step)) {
       const bool is_hiccup = take_hiccup(step);
       if (!is_hiccup && !take_operation(step) && !take_fault(step))
         throw std::invalid_argument("a story can't have the step \"" + text_of(step) + "\"");
@@ -85,6 +90,7 @@ class Life {
         oracle_.report("story/loaded", host.name() + " hasn't loaded its data from another hub");
     } else if (step.verb == "calm") {
       is_over_ = true;
+      load_.stop_writers();
       Ending(site_, ledger_, oracle_, crew_).run(has_successor_);
     } else {
       return step.verb == "set";
@@ -332,6 +338,7 @@ class Life {
   Alarms alarms_{site_, oracle_};
   Crew crew_{site_, oracle_};
   Counting counting_;
+  Load load_{site_, oracle_, crew_};
   DiskFaults disks_{site_, ledger_, oracle_, crew_};
   Registry registry_{site_, ledger_, oracle_, [this](const Step& step) { take(step); }};
   bool has_successor_ = false;  // A new hub has started since the last one has ended.

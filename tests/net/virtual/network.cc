@@ -18,6 +18,7 @@ void Network::heal() {
   sides_.clear();
   cuts_.clear();
   rates_.clear();
+  widths_.clear();
 }
 
 void Network::interrupt(const Machine& machine, Micros length) {
@@ -29,9 +30,22 @@ std::size_t Network::rate(const Machine& machine) const {
   return found == rates_.end() ? 0 : found->second;
 }
 
+std::size_t Network::width(const Machine& machine) const {
+  const auto found = widths_.find(machine.number());
+  return found == widths_.end() ? 0 : found->second;
+}
+
+Micros Network::take_turn(const Machine& machine, std::size_t bytes) {
+  Micros& until = slow_until_[machine.number()];
+  until = std::max(until, Scheduler::get().now()) +
+          Micros(static_cast<Micros::rep>(bytes * 1'000'000 / width(machine)));
+  return until;
+}
+
 bool Network::is_slow(const Machine& machine) const {
   const auto until = slow_until_.find(machine.number());
-  return rate(machine) > 0 || (until != slow_until_.end() && Scheduler::get().now() < until->second);
+  return rate(machine) > 0 || width(machine) > 0 ||
+         (until != slow_until_.end() && Scheduler::get().now() < until->second);
 }
 
 void Network::note_slow_arrival(const Machine& machine, Micros arrival) {

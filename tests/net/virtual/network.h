@@ -35,7 +35,7 @@ class Network {
   int side(const Machine& machine) const;
   // Drops the packets of one direction.
   void cut(const Machine& from, const Machine& to) { cuts_.emplace(from.number(), to.number()); }
-  // Ends all cuts and rates, and puts all machines on side 0.
+  // Ends all cuts, rates and widths, and puts all machines on side 0.
   void heal();
   // Drops all packets of this family between machines.
   void set_dead_family(std::optional<Family> family) { dead_family_ = family; }
@@ -44,7 +44,13 @@ class Network {
   // Lets the machine receive only so many bytes a second on each connection. With 0, there is no limit.
   void set_rate(const Machine& machine, std::size_t bytes) { rates_[machine.number()] = bytes; }
   std::size_t rate(const Machine& machine) const;
-  // Returns whether the machine has a rate, or bytes that were sent at a rate are still on their way to it.
+  // Like set_rate(), but all connections of the machine share these bytes, in turns.
+  void set_width(const Machine& machine, std::size_t bytes) { widths_[machine.number()] = bytes; }
+  std::size_t width(const Machine& machine) const;
+  // Puts a packet on the link of a machine that has a width. Returns when it arrives.
+  Micros take_turn(const Machine& machine, std::size_t bytes);
+  // Returns whether the machine has a rate or a width, or bytes that were sent at a rate are still on their
+  // way to it.
   bool is_slow(const Machine& machine) const;
   void note_slow_arrival(const Machine& machine, Micros arrival);
   // Adds this to the delay of the bytes that the machine sends.
@@ -84,6 +90,7 @@ class Network {
   std::map<unsigned, int> sides_;  // By the numbers of the machines, like the cuts.
   std::set<std::pair<unsigned, unsigned>> cuts_;
   std::map<unsigned, std::size_t> rates_;
+  std::map<unsigned, std::size_t> widths_;
   std::map<unsigned, Micros> slow_until_;
   std::map<unsigned, Micros> distances_;
   std::map<unsigned, Micros> interrupted_until_;

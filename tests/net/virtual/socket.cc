@@ -109,7 +109,9 @@ std::shared_ptr<Socket> Socket::admit(Socket& client) {
 std::size_t Socket::send(std::string_view bytes) {
   bytes = bytes.substr(0, window_bytes - unread_);
   unread_ += bytes.size();
-  const std::size_t step = bytes.empty() || network_.rate(*peer_machine_) == 0 ? window_bytes : packet_bytes;
+  const bool is_narrow =
+      !bytes.empty() && (network_.rate(*peer_machine_) > 0 || network_.width(*peer_machine_) > 0);
+  const std::size_t step = is_narrow ? packet_bytes : window_bytes;
   for (std::size_t at = 0; at < bytes.size(); at += step)
     transmit({Segment::Kind::data, std::string(bytes.substr(at, step))});
   return bytes.size();
@@ -163,7 +165,14 @@ void Socket::deliver(Micros pause) {
   scheduler.note(remote_.ip);
   const auto peer = peer_.lock();
   for (; !wire_.empty() && wire_.front().arrival <= scheduler.now(); wire_.pop_front()) {
-    if (peer && peer->state_ != State::closed) {
+    // A closed peer answers with a reset, so the rest takes no room on its link.
+    const bool is_wanted = peer && peer->state_ != State::closed;
+    if (Segment& next = wire_.front(); is_wanted && network_.width(*peer_machine_) > 0 && !next.has_turn) {
+      next.has_turn = true;
+      next.arrival = network_.take_turn(*peer_machine_, next.bytes.size());
+      break;
+    }
+    if (is_wanted) {
       peer->handle_segment(wire_.front());
     } else if (wire_.front().kind == Segment::Kind::data &&
                network_.passes(*peer_machine_, process_.machine(), family_)) {

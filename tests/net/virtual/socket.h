@@ -53,6 +53,7 @@ class Socket : public std::enable_shared_from_this<Socket> {
     Kind kind;
     std::string bytes{};
     Micros arrival{0};
+    bool has_turn = false;  // On a link with a width.
   };
 
   void notify() const;

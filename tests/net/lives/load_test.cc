@@ -1,0 +1,47 @@
+// Stories of narrow links, of writers that never pause, and of many keyspaces; see load.h.
+#include <gmock/gmock.h>
+
+#include "tests/net/lives/search.h"
+#include "tests/support/scale.h"
+
+namespace syncline::lives {
+namespace {
+
+// The instance `a` receives 100 kB a second.
+void expect_true_under_load(std::string_view others, std::string_view steps) {
+  std::string story = "set profile instances; start a ephemeral; ";
+  for (const char name : others) story += std::string("start ") + name + " ephemeral; ";
+  story += "wait 100ms; bootstrap b; settle; write a; narrow a 100000; ";
+  for (const Violation& each : play_apart(parse_story(story.append(steps))).violations)
+    ADD_FAILURE() << each.check << " fails " << each.detail;
+}
+
+TEST(LoadStories, AnInstanceCatchesUpAfterAFreezeAlthoughFourWritersFillMostOfItsLink) {
+  expect_true_under_load("bcde",
+                         "stream b 17500 99999 4000; stream c 17500 99999 4000; stream d 17500 99999 4000; "
+                         "stream e 17500 99999 4000; wait 4s; freeze a; wait 15s; thaw a; catch-up a");
+}
+
+TEST(LoadStories, TheGiverOfAPassStaysSuspendedUntilTheNextOne) {
+  expect_true_under_load("bc",
+                         "stream b 35000 2001 2000; stream c 35000 2001 2000; wait 4s; isolate a; wait 15s; "
+                         "heal; narrow a 100000; catch-up a");
+}
+
+TEST(LoadStories, AnOverloadedInstanceAdvancesAndKeepsItsSize) {
+  expect_true_under_load("b", "stream b 300000 200 4000; watch 100s; calm");
+}
+
+TEST(LoadStories, AnInstanceWarnsOfDataThatWaitsInItsLink) {
+  expect_true_under_load("b",
+                         "narrow a 10000; stream b 20000 200 4000; watch 40s; expect-healthy a; watch 50s; "
+                         "expect-warning a; narrow a 0; watch 6s; expect-healthy a");
+}
+
+TEST(LoadStories, KeepEachPromise) {
+  const std::string failures = search({.first_seed = 90'000, .lives = 1 + scaled(12)});
+  EXPECT_TRUE(failures.empty()) << failures;
+}
+
+}  // namespace
+}  // namespace syncline::lives
