@@ -96,7 +96,8 @@ void Uplink::tend_deliveries(Time now) {
   const LocalVersion& hub = peer_.version().known;
   const auto lacking = keyspace_.state.deliveries.note_received(link_.peer.store(), hub);
   if (!lacking) link_.reports.queue_events(keyspace_.state);  // The log may drop them now.
-  if (lacking && access < Access::write)
+  // A keeper lets its front only read while it can't save, which is no refusal by a hub.
+  if (lacking && access < Access::write && !keyspace_.state.own_work.borrowed_at())
     report_refusal(*lacking,
                    link_.lacks_judged(keyspace_.state.name()) ? Obstacle::needs_judged : Obstacle::read_only);
   if (access != Access::write || !gate_.is_open()) return;

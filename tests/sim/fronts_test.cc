@@ -207,6 +207,24 @@ TEST_F(InnerLinks, AKeeperRefusesOtherActors) {
   EXPECT_TRUE(keeper.keyspace("shop").version().empty());
 }
 
+TEST_F(InnerLinks, AFrontThatOnlyReadsKeepsItsChangesForTheNextLink) {
+  ASSERT_TRUE(count_one(keeper));
+  {
+    TwoLinks links{keeper.connect({.ack_delay = {}, .front = 0, .front_only_reads = true}, [] {}),
+                   front.connect({.attached = true}, [] {})};
+    ASSERT_TRUE(front.borrow("shop", *links.a().lend("shop")));
+    ASSERT_TRUE(links.settle());
+    ASSERT_TRUE(count_one(front));
+    links.b().tick_now();
+    ASSERT_TRUE(links.settle());
+    EXPECT_EQ(front.keyspace("shop").counter("counter").total(), 2);
+    EXPECT_EQ(keeper.keyspace("shop").counter("counter").total(), 1);
+    for (const Notice& notice : front.notices()) EXPECT_NE(notice.kind, Notice::Kind::change_refused);
+  }
+  ASSERT_TRUE(InnerLink(keeper, front).settle());
+  EXPECT_EQ(keeper.keyspace("shop").counter("counter").total(), 2);
+}
+
 TEST_F(InnerLinks, WrongCallsFail) {
   EXPECT_EQ(keeper.connect({}, [] {})->lend("shop").error().code, Errc::invalid_argument);
   EXPECT_EQ(keeper.connect({.front = Loan::slots_max}, [] {})->lend("shop").error().code, Errc::limit);

@@ -36,9 +36,11 @@ SYNCLINE_CALL(link_to_hub) Replica::Link* link_to_hub(Replica* keeper, std::uint
 }
 
 // Input: the name that the front's presence gets.
-SYNCLINE_CALL(link_to_front) Replica::Link* link_to_front(Replica* keeper, std::uint32_t slot) {
+SYNCLINE_CALL(link_to_front)
+Replica::Link* link_to_front(Replica* keeper, std::uint32_t slot, bool only_reads) {
   SessionOptions options = near_options();
   options.front = slot;
+  options.front_only_reads = only_reads;
   options.ack_delay = {};  // The front waits to hear that its change is saved.
   Replica::Link* const link = open_link(*keeper, std::move(options));
   link->name_peer(std::string(Input().bytes()));

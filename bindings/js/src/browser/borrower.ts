@@ -23,6 +23,8 @@ interface Borrowed {
   readonly ifStored: boolean;
   /** The actor of the last loan. */
   actor?: string | undefined;
+  /** Says that the storage was full at the last loan. The next keeper may know neither its actor nor the keyspace. */
+  isLoanUnsaved?: boolean;
   /** The newest change whose saving is watched, with the version that includes it. */
   mark: { number: number; version: Uint8Array } | undefined;
   /** The keeper's version after the first sync, until this front has it. */
@@ -68,7 +70,8 @@ export class Borrower {
     for (const [id, { question }] of this.#questions) line.post({ ...question, id });
     const keyspaces = [...this.#keyspaces.keys()];
     const lent = keyspaces.filter((name) => this.#keyspaces.get(name)?.state !== 'asked');
-    const held = [...new Set([...lent, ...keyspaces.filter((name) => this.#keyspaces.get(name)?.ifStored)])];
+    const saved = lent.filter((name) => !this.#keyspaces.get(name)?.isLoanUnsaved);
+    const held = [...new Set([...saved, ...keyspaces.filter((name) => this.#keyspaces.get(name)?.ifStored)])];
     const actorOf = (name: string) => (this.#wasAway ? undefined : this.#keyspaces.get(name)?.actor);
     const actors = new Map(lent.map((name) => [name, actorOf(name)]));
     return { line: line.name, keyspaces, held: { store: this.#store, keyspaces: held }, actors };
@@ -157,7 +160,11 @@ export class Borrower {
   handleNews(news: News): void {
     const isOtherStore = this.#noteStore(news);
     if (news.setAside !== undefined) this.#workspace.setAside.replace(news.setAside);
-    for (const loan of news.loans) this.#borrow(loan, isOtherStore);
+    for (const loan of news.loans) {
+      this.#borrow(loan, isOtherStore);
+      const borrowed = this.#keyspaces.get(loan.keyspace);
+      if (borrowed) borrowed.isLoanUnsaved = news.full !== undefined;
+    }
     if (news.grants !== undefined) this.#workspace.handleGrants(news.grants);
     for (const { keyspace, reference } of this.#workspace.handleFiles(news.files))
       this.ask({ type: 'file', command: { kind: 'fetch', keyspace, reference } }).catch(() => undefined);
@@ -236,11 +243,17 @@ export class Borrower {
   #take(loan: Lent, isOtherStore: boolean): void {
     const borrowed = this.#keyspaces.get(loan.keyspace);
     const open = this.#workspace.keyspaces.get(loan.keyspace);
+    const isLoanUnsaved = borrowed?.isLoanUnsaved ?? false;
     const values =
-      loan.wasGivenUp && open?.progress.unsaved ? this.#front.unsavedValues(loan.keyspace) : '{}';
+      (loan.wasGivenUp || isLoanUnsaved) && open?.progress.unsaved
+        ? this.#front.unsavedValues(loan.keyspace)
+        : '{}';
     // The verdict on a judged change names its dot, which a second call wouldn't have.
     const mayRepeat =
-      loan.wasMoved && loan.copy && open && !(open.keyspace.isJudged && open.progress.unsaved);
+      (loan.wasMoved || isLoanUnsaved) &&
+      loan.copy &&
+      open &&
+      !(open.keyspace.isJudged && open.progress.unsaved);
     const repeat = mayRepeat ? open.writes?.prepare(open.keyspace, open.progress.saved) : undefined;
     const hasStartedOver = this.#front.borrow(loan.keyspace, loan.bytes, loan.copy);
     if (!borrowed) return;
@@ -254,7 +267,8 @@ export class Borrower {
     if (hasRepeated) this.#workspace.handleGivenUp(loan.keyspace, 'move');
     if (isOtherStore || hasRepeated) return;
     // The list also tells of earlier keepers.
-    if (loan.wasGivenUp || this.#workspace.setAside.list().some((item) => item.keyspace === loan.keyspace)) {
+    const hasItem = this.#workspace.setAside.list().some((item) => item.keyspace === loan.keyspace);
+    if (loan.wasGivenUp || isLoanUnsaved || hasItem) {
       this.#workspace.handleGivenUp(loan.keyspace, 'start-over');
       this.#keepUnsaved(loan.keyspace, values);
       return;

@@ -131,6 +131,7 @@ export class Election {
       if (data.keeper !== this.#term?.keeper) return;
       if (data.type === 'ready') clearInterval(this.#term.vouching);
       if (data.type === 'grown') this.#successor ??= this.#startWorker();
+      if (data.type === 'full') void this.#beginTerm(this.#term.over);
       if (data.type === 'failed') this.#endTerm(data.problem);
     };
     worker.onerror = (event: Event) => {

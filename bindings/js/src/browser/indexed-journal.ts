@@ -14,6 +14,7 @@ import { countHolders, hold, lockNames, type Release } from './locks.js';
 const LAYOUT = 1;
 export const STORE = 'journal';
 export const FENCE = 'fence';
+const TRIAL = 'trial';
 
 export const NO_STORAGE_ADVICE =
   "this window doesn't let the page store data, perhaps because it is private: allow it, or use `storage: 'memory'`";
@@ -49,6 +50,12 @@ export function storageError(thrown: unknown): SynclineError {
     default:
       return new SynclineError('storage', `the browser's storage failed: ${messageOf(thrown)}`, options);
   }
+}
+
+function withStorageErrors<T>(work: () => Promise<T>): Promise<T> {
+  return work().catch((thrown: unknown) => {
+    throw storageError(thrown);
+  });
 }
 
 export function resultOf<T>(request: IDBRequest<T>): Promise<T> {
@@ -105,6 +112,7 @@ export class IndexedJournal implements Journal {
   readonly #release: Release;
   #next = 0;
   #fences: number[] = [];
+  #hasFence = false;
 
   private constructor(key: string, database: IDBDatabase, release: Release) {
     this.#key = key;
@@ -129,39 +137,43 @@ export class IndexedJournal implements Journal {
   }
 
   /** Shuts out all earlier keepers, and returns the entries. Throws `locked` if another keeper was faster. */
-  async takeOver(): Promise<Uint8Array[]> {
-    try {
-      const last = await resultOf(this.#reader().openKeyCursor(numbered(), 'prev'));
-      const fence = Number(last?.key ?? 0) + 1;
-      await commit(this.#database, (store) => store.add(FENCE, fence));
-      const values = await this.#readValues();
-      // The numbers are read last. If the fence is still the highest, nothing was written since it.
-      const numbers = (await resultOf(this.#reader().getAllKeys(numbered()))) as number[];
-      if (numbers.at(-1) !== fence || numbers.length !== values.length) throw fencedOut();
-      this.#next = fence + 1;
-      this.#fences = numbers.filter((_, at) => values[at] === FENCE);
-      const entries: Uint8Array[] = [];
-      values.forEach((value, at) => {
-        if (entries.length > 0 && numbers[at] !== Number(numbers[at - 1]) + 1) entries.push(DAMAGED_ENTRY);
-        if (value !== FENCE)
-          entries.push(value instanceof Uint8Array && value.length > 0 ? value : DAMAGED_ENTRY);
-      });
-      return entries;
-    } catch (thrown) {
-      throw storageError(thrown);
-    }
+  takeOver(): Promise<Uint8Array[]> {
+    return withStorageErrors(async () => {
+      this.#next = (await this.#lastNumber()) + 1;
+      await this.fence();
+      return this.#readEntries();
+    });
   }
 
-  async write({ bytes, replaces }: JournalEntry): Promise<void> {
-    const attempt = () => (replaces ? this.#replaceAll(bytes) : this.#append(bytes));
-    try {
-      await attempt().catch((thrown: unknown) => {
-        if (nameOf(thrown) !== 'QuotaExceededError') throw thrown;
-        return this.removeTables().then(attempt); // Tables can be built again.
-      });
-    } catch (thrown) {
-      throw storageError(thrown);
-    }
+  /** Like takeOver(), but writes nothing. Call fence() before the first write. */
+  read(): Promise<Uint8Array[]> {
+    return withStorageErrors(async () => {
+      this.#next = (await this.#lastNumber()) + 1;
+      return this.#readEntries();
+    });
+  }
+
+  /** Shuts out all earlier keepers, once. Throws `locked` if another keeper has written since read(). */
+  fence(): Promise<void> {
+    return withStorageErrors(async () => {
+      if (this.#hasFence) return;
+      await commit(this.#database, (store) => store.add(FENCE, this.#next));
+      // The number is also free if another keeper has used it, and has compacted the journal since.
+      if ((await this.#lastNumber()) !== this.#next) throw fencedOut();
+      this.#fences.push(this.#next++);
+      this.#hasFence = true;
+    });
+  }
+
+  write({ bytes, replaces }: JournalEntry): Promise<void> {
+    return withStorageErrors(() => (replaces ? this.#replaceAll(bytes) : this.#append(bytes)));
+  }
+
+  /** Throws `disk_full` unless the browser would store these bytes. Leaves nothing behind. */
+  checkRoomFor(bytes: Uint8Array): Promise<void> {
+    return withStorageErrors(() =>
+      commit(this.#database, (store) => [store.put(bytes, TRIAL), store.delete(TRIAL)]),
+    );
   }
 
   /** Removes all entries, and leaves only fences. Call takeOver() first. */
@@ -171,7 +183,11 @@ export class IndexedJournal implements Journal {
   }
 
   removeTables(): Promise<void> {
-    return commit(this.#database, (store) => store.delete(storedTables()));
+    return withStorageErrors(async () => {
+      // Even a deletion of nothing takes some of the quota.
+      if ((await resultOf(this.#reader().count(storedTables()))) > 0)
+        await commit(this.#database, (store) => store.delete(storedTables()));
+    });
   }
 
   async close(): Promise<void> {
@@ -181,6 +197,25 @@ export class IndexedJournal implements Journal {
 
   #reader(): IDBObjectStore {
     return this.#database.transaction(STORE).objectStore(STORE);
+  }
+
+  async #lastNumber(): Promise<number> {
+    return Number((await resultOf(this.#reader().openKeyCursor(numbered(), 'prev')))?.key ?? 0);
+  }
+
+  async #readEntries(): Promise<Uint8Array[]> {
+    const values = await this.#readValues();
+    // The numbers are read last. If the highest is still the same, nothing was written meanwhile.
+    const numbers = (await resultOf(this.#reader().getAllKeys(numbered()))) as number[];
+    if ((numbers.at(-1) ?? 0) !== this.#next - 1 || numbers.length !== values.length) throw fencedOut();
+    this.#fences = numbers.filter((_, at) => values[at] === FENCE);
+    const entries: Uint8Array[] = [];
+    values.forEach((value, at) => {
+      if (entries.length > 0 && numbers[at] !== Number(numbers[at - 1]) + 1) entries.push(DAMAGED_ENTRY);
+      if (value !== FENCE)
+        entries.push(value instanceof Uint8Array && value.length > 0 ? value : DAMAGED_ENTRY);
+    });
+    return entries;
   }
 
   async #readValues(): Promise<unknown[]> {

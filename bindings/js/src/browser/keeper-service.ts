@@ -1,4 +1,5 @@
 // The keeper at work: it serves the fronts of all tabs, saves their changes, and is a device of the hub.
+import type { Command } from '../core/delivery.js';
 import { SynclineError } from '../core/errors.js';
 import type { Keeper } from '../core/replication.js';
 import type { KeeperFiles } from '../files/keeper-files.js';
@@ -7,7 +8,6 @@ import { type Problem, problemOf } from '../link/problem.js';
 import { Uplink } from '../link/uplink.js';
 import { Commands } from './commands.js';
 import { dialFromBrowser } from './dial.js';
-import type { IndexedJournal } from './indexed-journal.js';
 import {
   Channel,
   type Hello,
@@ -16,8 +16,10 @@ import {
   type ToKeeper,
   type Wish,
 } from './messages.js';
+import type { QuotaGuard } from './quota-guard.js';
 import { PROTOCOL, RELEASE } from './release.js';
 import { withRenewal } from './renewal.js';
+import { SavedWork } from './saved-work.js';
 import { ServedFront } from './served-front.js';
 import { TokenRelay } from './token-relay.js';
 
@@ -29,7 +31,7 @@ export interface ServiceParts {
   readonly id: string;
   readonly settings: KeeperSettings;
   readonly keeper: Keeper;
-  readonly journal: IndexedJournal;
+  readonly journal: QuotaGuard;
   readonly files: KeeperFiles;
   /** Asks the tab to go on with a keeper in a new worker. */
   readonly renew: () => void;
@@ -45,6 +47,10 @@ export class KeeperService {
   readonly #tokens: TokenRelay;
   readonly #commands: Commands;
   readonly #fronts = new Map<number, ServedFront>();
+  /** Exists while the storage is full. */
+  #savedWork: SavedWork | undefined;
+  /** Says that the keeper stays offline until the storage has room, because it has an unsaved change to send. */
+  #awaitsRoom = false;
   #wish: Wish;
   #lastReport = '';
   #beatAt = 0;
@@ -54,6 +60,7 @@ export class KeeperService {
     const { settings, keeper, journal, files, renew, fail } = parts;
     this.#parts = parts;
     this.#wish = settings.wish;
+    this.#savedWork = journal.problem && new SavedWork(keeper);
     this.#lobby = new Channel(settings.key, (message) => {
       this.#guard(this.#handleLobby.bind(this, message));
     });
@@ -62,13 +69,10 @@ export class KeeperService {
       // Stored tables may have rows of the keyspace. If they stay, the next start removes those rows.
       journal.removeTables().catch(() => undefined);
       files.handleDrop();
-      for (const front of this.#fronts.values()) this.#drop(front);
+      this.#endLines();
     });
     this.#gate = new Gate(keeper, withRenewal(journal, keeper, this.#isBusy.bind(this), renew), {
       collect: this.#collect.bind(this),
-      handleFull: (problem) => {
-        if (problem) this.#lobby.post({ type: 'full', problem });
-      },
       handleFailure: fail,
     });
     const access = {
@@ -80,6 +84,11 @@ export class KeeperService {
       this.#commands.followRoles(),
     );
     files.wake = this.#gate.wake.bind(this.#gate);
+    journal.onRoom = () => {
+      [this.#savedWork, this.#awaitsRoom] = [undefined, false];
+      this.#endLines(); // Fronts send their changes on their next lines.
+      this.#followWish(this.#wish);
+    };
     this.#lobby.post({ type: 'ready' });
   }
 
@@ -92,9 +101,10 @@ export class KeeperService {
     this.#uplink.stop(new SynclineError('closed', 'the keeper has stopped'));
   }
 
-  // A new keeper would run a command twice, and would fetch arriving data again.
+  // A new keeper would run a command twice, and would fetch arriving or unsaved data again.
   #isBusy(): boolean {
-    return performance.now() < this.#commandEndsAt || this.#uplink.work.isReceiving;
+    const isFull = this.#parts.journal.problem !== undefined;
+    return performance.now() < this.#commandEndsAt || this.#uplink.work.isReceiving || isFull;
   }
 
   #guard(work: () => void): void {
@@ -118,7 +128,8 @@ export class KeeperService {
     if (hello.protocol !== PROTOCOL) return;
     const former = this.#fronts.get(hello.slot);
     if (former) this.#drop(former);
-    const front = new ServedFront(hello, this.#parts.keeper.connectFront(hello.slot), {
+    const onlyReads = this.#parts.journal.problem !== undefined;
+    const front = new ServedFront(hello, this.#parts.keeper.connectFront(hello.slot, { onlyReads }), {
       key: this.#parts.settings.key,
       keeper: this.#parts.id,
       replica: this.#parts.keeper,
@@ -149,7 +160,7 @@ export class KeeperService {
         break;
       case 'command':
         this.#commandEndsAt = performance.now() + COMMAND_MS;
-        front.answer(message.id, this.#commands.run(`${front.tab}/${String(message.id)}`, message.command));
+        front.answer(message.id, this.#run(`${front.tab}/${String(message.id)}`, message.command));
         break;
       case 'file':
         void this.#parts.files
@@ -178,10 +189,20 @@ export class KeeperService {
     this.#gate.wake();
   }
 
+  // A tab has no other place for its unsaved values, so these wait here even if the storage is full.
+  #run(token: string, command: Command): Problem | undefined {
+    const refusal = command.kind === 'keep-unsaved' ? undefined : this.#parts.journal.problem;
+    return refusal ?? this.#commands.run(token, command);
+  }
+
   #followWish(wish: Wish): void {
     if (wish.at > this.#wish.at) this.#wish = wish;
-    this.#uplink.setOnline(this.#wish.online);
+    this.#uplink.setOnline(this.#wish.online && !this.#awaitsRoom);
     this.#gate.wake();
+  }
+
+  #endLines(): void {
+    for (const front of this.#fronts.values()) this.#drop(front);
   }
 
   #drop(front: ServedFront): void {
@@ -197,18 +218,30 @@ export class KeeperService {
     return this.#tokens.fetch([...tabs], this.#uplink.problem !== null);
   }
 
+  // The outbox has only frames for the hub so far.
+  #holdUnsavedChanges(outbox: Outbox): void {
+    const saved = this.#savedWork;
+    if (!saved || this.#awaitsRoom) return;
+    if (this.#uplink.work.unsynced.every(({ keyspace }) => saved.covers(keyspace))) return;
+    outbox.length = 0;
+    this.#awaitsRoom = true;
+    this.#followWish(this.#wish);
+  }
+
   #collect(outbox: Outbox): number {
     const { storeId: store, wasSalvaged } = this.#parts.keeper;
     let dueIn = Math.min(this.#uplink.collect(outbox), this.#parts.files.collect());
     this.#commands.followRoles();
     const report = this.#uplink.takeReport();
+    this.#holdUnsavedChanges(outbox);
     const [now, text] = [
       performance.now(),
       JSON.stringify([report.connection, report.problem, report.summary]),
     ];
     const isDue = now >= this.#beatAt || text !== this.#lastReport;
     if (isDue) [this.#beatAt, this.#lastReport] = [now + BEAT_MS, text];
-    const common = { type: 'news', store, wasSalvaged, report, wish: this.#wish } as const;
+    const full = this.#parts.journal.problem;
+    const common = { type: 'news', store, wasSalvaged, full, report, wish: this.#wish } as const;
     for (const front of this.#fronts.values()) dueIn = Math.min(dueIn, front.collect(outbox, common, isDue));
     this.#uplink.collectAnswers(outbox);
     return Math.min(dueIn, this.#beatAt - now);

@@ -37,7 +37,6 @@ export type LobbyMessage =
   | { type: 'starting' } // A keeper is reading the journal.
   | { type: 'ready' } // A new keeper waits for hellos.
   | { type: 'release'; protocol: number; release: string; wish: Wish } // Answers a hello of another release.
-  | { type: 'full'; problem: Problem }
   | { type: 'ended'; keeper: string; problem: Problem | undefined }
   | { type: 'wish'; wish: Wish }
   | { type: 'want-token'; id: string; tab: string }
@@ -70,6 +69,8 @@ export interface News {
   readonly type: 'news';
   readonly store: string;
   readonly wasSalvaged: boolean;
+  /** Exists while the storage is full. The keeper then takes no changes, and its loans may not be on disk. */
+  readonly full?: Problem | undefined;
   readonly loans: readonly Loan[];
   readonly frames: readonly Uint8Array[];
   readonly report: Report;
@@ -131,6 +132,7 @@ export type ToWorker = { type: 'start'; keeper: string; settings: KeeperSettings
 
 export type FromWorker =
   | { type: 'loaded' | 'ready' | 'grown'; keeper: string }
+  | { type: 'full'; keeper: string } // The keeper has ended. The worker's next one can work without room.
   | { type: 'failed'; keeper: string; problem: Problem };
 
 /** A BroadcastChannel with typed messages. It doesn't receive its own, and ignores calls after close(). */

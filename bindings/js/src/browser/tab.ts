@@ -250,7 +250,8 @@ export class Tab implements Backend {
     const { unsaved, storage } = this.#workspace.board.status;
     // A keeper may start well and still fail at each attempt to save our changes.
     if (unsaved === 0) this.#failures = 0;
-    if (storage !== 'ok' && this.#failures < 2) this.#workspace.setStorage('ok');
+    const state = message.full ? 'full' : 'ok';
+    if (storage !== state && this.#failures < 2) this.#workspace.setStorage(state, message.full);
     this.#served.resolve();
     this.wake();
   }
@@ -267,10 +268,6 @@ export class Tab implements Backend {
       case 'release':
         this.#adoptWish(message.wish);
         this.#handleRelease(message.release, message.protocol);
-        break;
-      case 'full':
-        this.#visit?.watchdog.noteHeard();
-        this.#showProblem('full', message.problem);
         break;
       case 'ended':
         if (message.keeper === this.#borrower.keeper) this.#sayHello();

@@ -48,13 +48,14 @@ interface ReplicationCalls {
   device_pending(device: number): number;
   device_drop(device: number): number;
   link_to_hub(keeper: number, idleMs: number): number;
-  link_to_front(keeper: number, slot: number): number;
+  link_to_front(keeper: number, slot: number, onlyReads: boolean): number;
   link_to_keeper(front: number): number;
 }
 
 /** How many fronts a keeper can have at once. Their slots are numbered from 0 on. */
 export const SLOTS_MAX = 48;
 
+const ACTOR_BYTES = 16;
 const journalBytesMax = 2 ** 29;
 /** The copies of one message may have so many bytes, because browsers limit its size. */
 export const COPY_BYTES_MAX = 96 << 20;
@@ -109,6 +110,20 @@ abstract class Device {
   version(keyspace: string): Uint8Array {
     this.calls.device_version(this.about(keyspace));
     return this.core.answer().bytes();
+  }
+
+  /** Returns the entries of version(). Version::to_bytes() in crdt/version.cc has their format. */
+  lastDots(keyspace: string): Dot[] {
+    const bytes = this.version(keyspace);
+    let at = 0;
+    const varint = (): number => {
+      const byte = bytes[at++] ?? 0;
+      return byte < 128 ? byte : byte - 128 + 128 * varint();
+    };
+    return Array.from({ length: varint() }, () => ({
+      actor: bytes.slice(at, (at += ACTOR_BYTES)),
+      counter: varint(),
+    }));
   }
 
   /** Returns whether the keyspace has no change. A version begins with the number of its writers. */
@@ -233,12 +248,15 @@ export class Keeper extends Device {
     return this.adopt(Link, this.calls.link_to_hub(this.handle, idleMs));
   }
 
-  /** Ends the slot's former link. The new one serves only the keyspaces that are lent on it. */
-  connectFront(slot: number): FrontLink {
+  /**
+   * Ends the slot's former link. The new one serves only the keyspaces that are lent on it. A front that `onlyReads`
+   * keeps its changes for a later link.
+   */
+  connectFront(slot: number, { onlyReads = false } = {}): FrontLink {
     if (!Number.isInteger(slot) || slot < 0 || slot >= SLOTS_MAX)
       throw invalidArgument(`a slot from 0 to ${String(SLOTS_MAX - 1)}`, slot);
     this.core.input().text(this.#name);
-    return this.adopt(FrontLink, this.calls.link_to_front(this.handle, slot));
+    return this.adopt(FrontLink, this.calls.link_to_front(this.handle, slot, onlyReads));
   }
 
   /**

@@ -100,6 +100,16 @@ export class KeeperFiles {
     if (kind === 'attach') await this.#queues.get(name); // The record follows the job.
   }
 
+  /** Deletes the files that aren't pinned. The core spares those that are safe nowhere else. */
+  async evictCache(): Promise<void> {
+    const cached = [...this.#known.values()].filter(
+      ({ status }) => status.state === 'here' && !status.pinned,
+    );
+    await Promise.allSettled(
+      cached.map(({ keyspace, reference }) => this.run({ kind: 'evict', keyspace, reference })),
+    );
+  }
+
   /** Starts the work that is due. Returns the milliseconds until the next call is due. */
   collect(): number {
     const { dueIn } = this.#take();

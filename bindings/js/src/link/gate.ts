@@ -14,7 +14,7 @@ export interface GateHost {
   /** Adds all that should leave now. Returns the milliseconds after which it wants the next call. */
   collect(outbox: Outbox): number;
   /** Reports that the disk is full, or without a problem that it has room again. */
-  handleFull(problem: Problem | undefined): void;
+  handleFull?(problem: Problem | undefined): void;
   /** Reports that the gate has stopped for good. The keeper's memory is then ahead of its disk. */
   handleFailure(problem: Problem): void;
 }
@@ -80,12 +80,12 @@ export class Gate {
     for (let wasFull = false; !this.#isStopped(); wasFull = true) {
       try {
         await this.#journal.write(entry);
-        if (wasFull) this.#host.handleFull(undefined);
+        if (wasFull) this.#host.handleFull?.(undefined);
         return;
       } catch (thrown) {
         const problem = problemOf(thrown, 'storage');
         if (problem.code !== 'disk_full' || this.#isStopped()) throw thrown;
-        this.#host.handleFull(problem);
+        this.#host.handleFull?.(problem);
         await new Promise((retry) => (this.#timer = setTimeout(retry, RETRY_MS)));
       }
     }
