@@ -11,6 +11,18 @@ const shortText = 64;
 const usualBytes = 1 << 16;
 /** The most bytes that the arguments of one call may have. */
 const argumentBytesMax = 1 << 29;
+/** The most UTF-16 units that one text among them may have. */
+export const textLengthMax = Math.floor(argumentBytesMax / 3);
+/** The most bytes that one change may have. */
+export const changeBytesMax = 16 << 20;
+// The module has the exact limits of names and values. It never frees memory, so far larger ones don't reach it.
+const itemBytesMax = 1 << 20;
+
+function checkSize(size: number, bytesMax: number): void {
+  if (size <= bytesMax) return;
+  const limits = 'a key may have 16 KiB, a value outside of documents 64 KiB, and a change 16 MiB';
+  throw new SynclineError('too_large', `an argument has ${size} bytes or more, but ${limits}: split it`);
+}
 
 /** Writes the arguments of the next call into the module's memory. */
 export class Encoder {
@@ -47,8 +59,9 @@ export class Encoder {
   }
 
   /** Fails with `invalid_argument` for half of a surrogate pair, which UTF-8 can't hold. */
-  text(text: string): this {
+  text(text: string, bytesMax = Infinity): this {
     if (typeof text !== 'string') throw invalidArgument('a string', text);
+    checkSize(text.length, bytesMax);
     const at = this.#reserve(headBytes + 3 * text.length);
     const bytes = this.#heap.bytes;
     const content = at + headBytes;
@@ -67,17 +80,23 @@ export class Encoder {
     return this.#finish(at, Tag.text, size);
   }
 
-  bytes(content: Uint8Array): this {
+  /** Like text(), for a key, a field or another name that the app has chosen. */
+  name(name: string): this {
+    return this.text(name, itemBytesMax);
+  }
+
+  bytes(content: Uint8Array, bytesMax = Infinity): this {
+    checkSize(content.length, bytesMax);
     const at = this.#reserve(headBytes + content.length);
     this.#heap.bytes.set(content, at + headBytes);
     return this.#finish(at, Tag.bytes, content.length);
   }
 
   /** Writes a whole number as an integer, and any other one as a double. */
-  value(value: Value): this {
+  value(value: Value, bytesMax = itemBytesMax): this {
     switch (typeof value) {
       case 'string':
-        return this.text(value);
+        return this.text(value, bytesMax);
       case 'boolean':
         return this.#tag(value ? Tag.yes : Tag.no);
       case 'number':
@@ -88,7 +107,7 @@ export class Encoder {
         return this.#bigint(value);
     }
     if (value === null) return this.#tag(Tag.null);
-    if (isBytes(value)) return this.bytes(value);
+    if (isBytes(value)) return this.bytes(value, bytesMax);
     throw invalidArgument('a string, number, bigint, boolean, Uint8Array or null', value);
   }
 

@@ -137,7 +137,7 @@ export class FrontLink extends Link {
   /** Like lend(), but also names the actor. A front that had another one will start over. */
   lendActor(keyspace: string): { bytes: Uint8Array; actor: string } {
     const handle = this.handle;
-    this.core.input().text(keyspace);
+    this.core.input().name(keyspace);
     this.core.check(this.calls.link_lend(handle));
     const answer = this.core.answer();
     return { bytes: answer.bytes(), actor: answer.text() };

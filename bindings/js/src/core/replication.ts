@@ -150,7 +150,7 @@ abstract class Device {
 
   /** Makes the keyspace the input of the next call, and returns the replica's handle. */
   protected about(keyspace: string): number {
-    this.core.input().text(keyspace);
+    this.core.input().name(keyspace);
     return this.handle;
   }
 

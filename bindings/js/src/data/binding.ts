@@ -218,7 +218,7 @@ export class Binding {
     if (core.isUpdating)
       throw invalidArgument('no update to be running when a keyspace is opened', this.name);
     return this.observer.attach(core, (id) => {
-      core.input().text(this.name);
+      core.input().name(this.name);
       return this.#calls.keyspace_open(handle, id);
     });
   }

@@ -51,7 +51,7 @@ export class BoundedCounter extends Counter {
 
   #move(actor: string, amount: number | bigint | null): Change {
     const to = this.#scope.toWrite();
-    this.#address.writeTo(to.core.input()).text(actor).value(amount);
+    this.#address.writeTo(to.core.input()).name(actor).value(amount);
     return to.wrote(to.calls.rights_move(to.handle, this.#address.kind));
   }
 }

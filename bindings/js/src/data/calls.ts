@@ -145,11 +145,11 @@ export class Address {
   }
 
   writeTo(input: Encoder): Encoder {
-    input.text(this.key);
+    input.name(this.key);
     if (this.steps.length > 0) {
       input.bytes(typeNumbers(...this.steps.map(({ container }) => container)));
-      for (const { name } of this.steps) input.text(name);
+      for (const { name } of this.steps) input.name(name);
     }
-    return this.pointer === undefined ? input : input.text(this.pointer);
+    return this.pointer === undefined ? input : input.name(this.pointer);
   }
 }

@@ -65,7 +65,7 @@ export class FieldMap<V extends Value = Value> {
 
   get(field: string): Read<V> | undefined {
     const from = this.#place.scope.toRead();
-    this.#place.address.writeTo(from.core.input()).text(field);
+    this.#place.address.writeTo(from.core.input()).name(field);
     return from.answer(from.calls.map_find(from.handle, this.#place.address.kind)).read() as V | undefined;
   }
 
@@ -85,7 +85,7 @@ export class FieldMap<V extends Value = Value> {
 
   set(field: string, value: Read<V>): Change {
     const to = this.#place.scope.toWrite();
-    this.#place.address.writeTo(to.core.input()).text(field).value(value);
+    this.#place.address.writeTo(to.core.input()).name(field).value(value);
     return to.wrote(to.calls.map_write(to.handle, this.#place.address.kind));
   }
 

@@ -1,3 +1,4 @@
+import { changeBytesMax } from '../core/encoder.js';
 import { invalidArgument, SynclineError } from '../core/errors.js';
 import type { Value } from '../core/items.js';
 import { parseJson } from '../core/json.js';
@@ -162,7 +163,7 @@ export class Doc<T = unknown> {
     }
     if (typeof given === 'number' && !Number.isFinite(given)) throw invalidArgument('JSON', given);
     const to = this.#scope.toWrite();
-    this.#input(to).value(given as Value);
+    this.#input(to).value(given as Value, changeBytesMax);
     return to.wrote(to.calls.document_set(to.handle, this.#address.kind));
   }
 

@@ -1,8 +1,10 @@
 // Turns the values that an app writes to a document into JSON.
+import { textLengthMax } from '../core/encoder.js';
 import { invalidArgument, SynclineError } from '../core/errors.js';
 import { hasTag, keepRaw } from '../core/kinds.js';
 
 const depthMax = 512;
+const valuesMax = 4_000_000;
 
 /** A string that becomes a text when it is written. See text(). */
 export class NewText {
@@ -97,6 +99,9 @@ export class DocumentJson {
   readonly #declared: [pointer: string, kind: string][] = [];
   readonly #steps: (string | number)[] = [];
   readonly #isBase: boolean;
+  #values = 0;
+  /** The length of all strings and names so far. */
+  #length = 0;
 
   /** A base has large numbers with all their digits, so that a bigint beside one counts as a change. */
   constructor(value: unknown, { isBase = false } = {}) {
@@ -112,6 +117,7 @@ export class DocumentJson {
   #write(value: unknown): string {
     switch (typeof value) {
       case 'string':
+        this.#count(0, value.length);
         return JSON.stringify(value);
       case 'boolean':
         return String(value);
@@ -158,9 +164,21 @@ export class DocumentJson {
         `a document has at most ${depthMax} levels: does it contain itself?`,
       );
     }
+    this.#count(1, typeof step === 'string' ? step.length : 0);
     const json = this.#write(value);
     this.#steps.pop();
     return json;
+  }
+
+  // A small object may contain one part many times, so its JSON can outgrow the memory.
+  #count(values: number, length: number): void {
+    this.#values += values;
+    this.#length += length;
+    if (this.#values <= valuesMax && this.#length <= textLengthMax) return;
+    throw new SynclineError(
+      'too_large',
+      `the JSON of one call may have ${valuesMax} values, and must fit into a change: split it`,
+    );
   }
 
   #refusal(value: unknown): SynclineError {

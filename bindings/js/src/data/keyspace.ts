@@ -48,7 +48,7 @@ export class Transaction<Schema = AnySchema> extends Handles {
   get(key: string): unknown {
     const from = this.#scope.toRead();
     return from.cached(key, 'key', () => {
-      from.core.input().text(key);
+      from.core.input().name(key);
       return from.answer(from.calls.read_key(from.handle)).read();
     });
   }
@@ -57,7 +57,7 @@ export class Transaction<Schema = AnySchema> extends Handles {
   keys(prefix = ''): readonly string[] {
     const from = this.#scope.toRead();
     const list = () => {
-      from.core.input().text(prefix);
+      from.core.input().name(prefix);
       return from.answer(from.calls.read_keys(from.handle)).read() as string[];
     };
     if (from.runningUpdate) return list();
@@ -73,14 +73,14 @@ export class Transaction<Schema = AnySchema> extends Handles {
   /** Returns the types of the objects under a key. Usually there is one. */
   types(key: string): readonly TypeName[] {
     const from = this.#scope.toRead();
-    from.core.input().text(key);
+    from.core.input().name(key);
     return (from.answer(from.calls.read_types(from.handle)).read() as number[]).map(typeNamed);
   }
 
   /** Removes all that is under the key. */
   erase(key: string): Change {
     const to = this.#scope.toWrite();
-    to.core.input().text(key);
+    to.core.input().name(key);
     return to.wrote(to.calls.erase_key(to.handle));
   }
 
@@ -155,14 +155,14 @@ export class Keyspace<Schema = AnySchema> extends Transaction<Schema> {
   /** Returns all keys that begin with `prefix` as JSON, exactly as the native library and the daemon write it. */
   toJson(prefix = ''): string {
     const from = this.#binding.outsideUpdate('toJson()');
-    from.core.input().text(prefix);
+    from.core.input().name(prefix);
     return from.answer(from.calls.keyspace_json(from.handle)).text();
   }
 
   /** Returns the keys whose documents have conflicts(), even erased ones. It reads only what has changed. */
   keysWithConflicts(prefix = ''): readonly string[] {
     const from = this.#binding.outsideUpdate('keysWithConflicts()');
-    from.core.input().text(prefix);
+    from.core.input().name(prefix);
     return from.answer(from.calls.keyspace_conflicts(from.handle)).read() as string[];
   }
 

@@ -103,7 +103,7 @@ export class Observer {
 
   #wantDetails({ prefix, needsDetails }: Watcher, isWanted: boolean): void {
     const { core, handle } = this.#source;
-    core.input().text(prefix); // Also checks the prefix.
+    core.input().name(prefix); // Also checks the prefix.
     if (needsDetails) core.calls<DataCalls>().keyspace_want_details(handle, isWanted);
   }
 

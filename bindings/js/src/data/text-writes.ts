@@ -1,4 +1,5 @@
 // The writes that a text and its history share. `history` is the handle of a history, or `noHistory`.
+import { changeBytesMax } from '../core/encoder.js';
 import { SynclineError } from '../core/errors.js';
 import type { Value } from '../core/items.js';
 import type { Binding } from './binding.js';
@@ -20,7 +21,7 @@ export function spliceText(
   erased: number,
   inserted: string,
 ): number {
-  address.writeTo(to.core.input()).text(inserted);
+  address.writeTo(to.core.input()).text(inserted, changeBytesMax);
   return to.calls.text_replace(to.handle, address.kind, history, position(at), at + position(erased));
 }
 
@@ -39,6 +40,6 @@ export function formatText(to: Binding, address: Address, history: number, forma
   if (position(begin) > position(end)) {
     throw new SynclineError('invalid_argument', `the range from ${begin} to ${end} ends before it begins`);
   }
-  address.writeTo(to.core.input()).text(attribute).value(value);
+  address.writeTo(to.core.input()).name(attribute).value(value);
   return to.calls.text_format(to.handle, address.kind, history, begin, end, choice(expansions, expand));
 }

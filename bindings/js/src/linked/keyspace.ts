@@ -345,7 +345,7 @@ export class LinkedKeyspace<Schema = AnySchema> extends Keyspace<Schema> {
 
   #allows(call: 'mayWrite()' | 'mayRemove()', key: string): boolean {
     const { core, calls, handle } = this.binding.outsideUpdate(call);
-    core.input().text(key);
+    core.input().name(key);
     const isAllowed = core.check(calls.rules_allow(handle, Number(call === 'mayRemove()'))) !== 0;
     // A tab's replica knows only what its keeper allows.
     const { access } = this.delivery;

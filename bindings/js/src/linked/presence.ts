@@ -76,10 +76,7 @@ export class KeyspacePresence implements Presence {
     if (this.#ended) throw this.#ended;
     const json = toJson(value);
     const bytes = new TextEncoder().encode(json).length;
-    if (bytes > BYTES_MAX) {
-      const sizes = `at most ${String(BYTES_MAX)} bytes as JSON, not ${String(bytes)}`;
-      throw new SynclineError('too_large', `a presence has ${sizes}: write larger values to the keyspace`);
-    }
+    if (bytes > BYTES_MAX) throw tooLarge(bytes);
     if (json === this.#own?.json) return;
     this.#show(json);
     this.#own = { json, value: parseFrozen(json) };
@@ -178,11 +175,26 @@ export class KeyspacePresence implements Presence {
   }
 }
 
+function tooLarge(bytes: number): SynclineError {
+  const sizes = `at most ${String(BYTES_MAX)} bytes as JSON, not ${String(bytes)} or more`;
+  return new SynclineError('too_large', `a presence has ${sizes}: write larger values to the keyspace`);
+}
+
+/** Stops early at a value that is far too large. */
 function toJson(value: unknown): string {
   let json: string | undefined;
+  let leastBytes = 0;
+  function count(this: unknown, name: string, member: unknown): unknown {
+    if (Array.isArray(this)) ++leastBytes;
+    else if (!['undefined', 'function', 'symbol'].includes(typeof member)) leastBytes += name.length + 1;
+    if (typeof member === 'string') leastBytes += member.length;
+    if (leastBytes > BYTES_MAX) throw tooLarge(leastBytes);
+    return member;
+  }
   try {
-    json = JSON.stringify(value);
-  } catch {
+    json = JSON.stringify(value, count);
+  } catch (thrown) {
+    if (leastBytes > BYTES_MAX) throw thrown;
     json = undefined; // It has a cycle or a bigint.
   }
   if (json === undefined) throw invalidArgument('a value that JSON can hold', value);
