@@ -101,7 +101,7 @@ JsonRecords::JsonRecords(ImportText& text, const ImportOptions& options, ImportN
   if (reader.peek_token() != '{') return;
   const std::optional<JsonOutline> outline = reader.outline();
   if (options.format != ImportFormat::json_lines) recognise(options, outline, reader);
-  is_couch_dump_ = outline && !wrapper_ && CouchDump::begins(text_, *outline);
+  is_couch_dump_ = outline && !wrapper_ && !has_only_forms(*outline) && CouchDump::begins(text_, *outline);
 }
 
 // `reader` stands behind the first object.

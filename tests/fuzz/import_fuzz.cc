@@ -163,12 +163,12 @@ std::string some_import_file(sim::Rng& rng) {
       "Report;;\n;;\nid;a;b\n1;1.234,5;12.000\n2;-0,5;3\n",
       "sep=\t\nid\ta\t\n1\t.097\t\n2\t1.5E+03\t\n",
       R"({"total_rows":2,"rows":[{"id":"a","key":"a","doc":{"_id":"a"}},{"key":"b","error":"not_found"}]})",
-      R"({"db_type":"","db_info":{"doc_count":1}} {"docs":[{"_id":"a","_rev":"1-a"},{"_id":"a","_rev":"1-b"}]} )"
-      R"({"seq":1})",
+      R"({"db_type":"","db_info":{"doc_count":1}} {"docs":[{"_id":"a","_rev":"1-a"},)"
+      R"({"_id":"a","_rev":"1-b"}]} {"seq":1})",
       R"({"name":"@cloudant/couchbackup","mode":"full"} [{"_id":"a","_rev":"1-a"}] )"
       R"([{"_id":"a","_rev":"2-b","_deleted":true,"_revisions":{"ids":["b","a"]}},{"_id":"_local/a"}])",
-      R"({"results":[{"seq":1,"changes":[{"rev":"1-a"}],"doc":{"_id":"a","_rev":"1-a","_revisions":{"ids":[]},)"
-      R"("_attachments":{"f":{"data":""}}}}]})",
+      R"({"results":[{"seq":1,"changes":[{"rev":"1-a"}],"doc":{"_id":"a","_rev":"1-a",)"
+      R"("_revisions":{"ids":[]},"_attachments":{"f":{"data":""}}}}]})",
       R"({"rows":[null,{"a":{"id":1.50e1}},null,[null,{"a":1}]]})",
       R"({"type":"FeatureCollection","features":[{"type":"Feature","properties":{"id":1}}],"bbox":[1]})",
       R"({"id":{"$oid":"5f"}} {"id":{"$binary":{"base64":"AA=="}}} {"id":{"a":1,"b":2}})"};

@@ -351,7 +351,7 @@ class CouchBackups(Files):
     def test_each_kind_of_backup_gives_the_live_documents_under_their_ids(self):
         batches = {"docs": self.FIRST}, {"seq": 2}, {"docs": self.SECOND}, {"seq": "3-g1AAA"}
         docs = self.FIRST + self.SECOND
-        changes = [{"seq": 1, "id": doc["_id"], "changes": [{"rev": doc["_rev"]}], "doc": doc} for doc in docs]
+        changes = [dict(seq=1, id=doc["_id"], changes=[{"rev": doc["_rev"]}], doc=doc) for doc in docs]
         for lines in [
             (self.FIRST, self.SECOND),
             (self.HEADER, self.FIRST, [], self.SECOND),
@@ -382,7 +382,8 @@ class CouchBackups(Files):
         first, second, rival = revision("k", "a"), revision("k", "b", "a"), revision("k", "c", "a")
         self.assertEqual(self.revisions_shown(first, second), ["2-b"])
         self.assertEqual(self.revisions_shown(second, rival, note="several live revisions"), ["2-c"])
-        self.assertEqual(self.revisions_shown(revision("k", *"ihgfedcba"), revision("k", *"0123456789")), ["10-0"])
+        ninth, tenth = revision("k", *"ihgfedcba"), revision("k", *"0123456789")
+        self.assertEqual(self.revisions_shown(ninth, tenth), ["10-0"])
         self.assertEqual(self.revisions_shown(first, revision("k", "d", "b", "a", _deleted=True)), [])
         self.assertEqual(self.revisions_shown(second, revision("k", "d", "c", "a", _deleted=True)), ["2-b"])
 
@@ -392,7 +393,8 @@ class CouchBackups(Files):
 
     def test_design_documents_and_attachments_stay_and_local_documents_go(self):
         files = {"a.txt": {"content_type": "text/plain", "data": "dGVh"}, "b.txt": {"stub": True}}
-        docs = [{"_id": "_local/1", "_rev": "0-1"}, revision("_design/v", "a"), revision("k", "a", _attachments=files)]
+        docs = [{"_id": "_local/1", "_rev": "0-1"}, revision("_design/v", "a")]
+        docs.append(revision("k", "a", _attachments=files))
         read = self.read(json_lines(docs), note="(?s)local doc.*design doc.*as Base64.*only the names")
         self.assertEqual((list(read), read["k"]["_attachments"]), (["_design/v", "k"], files))
 
@@ -411,7 +413,8 @@ class CouchBackups(Files):
             {"docs": [{"title": "Manual"}]},
             {"_id": "a", "_rev": "_hV2oH--", "_revisions": {"ids": []}},
         ]:
-            self.assertEqual(list(self.read(json_lines(record, record), "--generate-keys").values()), [record] * 2)
+            read = self.read(json_lines(record, record), "--generate-keys")
+            self.assertEqual(list(read.values()), [record, record])
 
 
 class Keys(Files):
