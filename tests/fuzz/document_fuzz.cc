@@ -101,6 +101,12 @@ class ScriptStep {
         return place.put(first_);
       case 'b':
         return place.put(first_, second_);
+      case 'x':
+        return place.set_json(first_);
+      case 'h':
+        return place.with_whole({""}).put(first_);
+      case 'd':
+        return static_cast<void>(place.put_if_absent(first_));
       case 'm':
         return place.merge(first_);
       case 'j':
@@ -202,12 +208,22 @@ class DocumentScript {
       if (finder.is_garbage(leaf.first)) sweep.remove(sweep.open(leaf.first));
     document::SourceOf swept_source(std::as_const(swept));
     EXPECT_TRUE(has_lies_ || document::Reading(swept_source, {}).json() == here_.json());
+    check_purge();
   }
 
   // A patch can double a document with each copy.
   bool is_small() const { return here_.state().leaves().size() < 300; }
 
  private:
+  void check_purge() const {
+    LeafMap purged = here_.state();
+    LeafEdit edit(purged, ActorId{{4}}, now_ + 1);
+    document::SinkOf sink(edit);
+    document::Writing(sink, {}).purge();
+    EXPECT_TRUE(has_lies_ || document::Reading(sink, {}).json() == here_.json());
+    EXPECT_TRUE(has_lies_ || document::Reading(sink, {}).hidden_edits().empty());
+  }
+
   void read(std::string_view pointer) const {
     const MaybeJson whole = here_.json();
     if (whole) {
@@ -267,7 +283,13 @@ class DocumentScript {
 
   void check_result(const ScriptStep& step, const MaybeJson& was, const MaybeJson& given) const {
     const MaybeJson is = here_.view().at(step.pointer()).json();
-    if (step.letter() == 'p' || (step.letter() == 'b' && was == canonical_text(step.second()))) {
+    if (step.letter() == 'x') {
+      EXPECT_TRUE(here_.view().at(step.pointer()).conflicts().empty());
+    }
+    if (step.letter() == 'd') {
+      EXPECT_EQ(by_value(is), by_value(was ? was : given));
+    } else if (step.letter() == 'p' || step.letter() == 'x' || step.letter() == 'h' ||
+               (step.letter() == 'b' && was == canonical_text(step.second()))) {
       EXPECT_EQ(by_value(is), by_value(given));
     } else if (const auto patch = JsonTree::parse(step.first()); patch && step.letter() == 'm') {
       const auto target = JsonTree::parse(was.value_or(""));
@@ -304,6 +326,8 @@ std::string some_json(sim::Rng& rng, std::uint64_t levels) {
                                          "9223372036854775807",
                                          R"("tea")",
                                          R"("green tea")",
+                                         R"("tea\njam\nfigs")",
+                                         R"("figs\ngreen tea\njam 2\n")",
                                          R"("é\n\ud83d\ude00\u0000")"};
   if (levels == 0 || rng.one_in(5)) return rng.pick(scalars);
   if (rng.one_in(60)) return std::string(17, '[') + some_json(rng, 1) + std::string(17, ']');
@@ -323,7 +347,7 @@ std::string some_pointer(sim::Rng& rng) {
 }
 
 std::string some_script_line(sim::Rng& rng) {
-  static constexpr std::string_view letters = "ppbbbmjjeivtcwwssACKRPP";
+  static constexpr std::string_view letters = "ppbbbxhdmjjeivttcwwwssACKRPP";
   static constexpr std::array operations = {"add", "remove", "replace", "move", "copy", "test"};
   const char letter = letters[rng.below(letters.size())];
   std::string line = letter + some_pointer(rng) + '\t';
