@@ -24,7 +24,8 @@ std::string_view page_name_of(std::string_view leaf) {
 
 NotedLines::Name line_name_in(std::string_view leaf) {
   NotedLines::Name name = 0;
-  for (const char digit : std::string(page_name_of(leaf)).erase(note_mark_at, 1))
+  std::string digits(page_name_of(leaf));
+  for (const char digit : digits.erase(note_mark_at, 1))
     name = name * line_name_base + (static_cast<std::uint8_t>(digit) - 1U);
   return name;
 }

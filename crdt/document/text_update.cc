@@ -54,6 +54,11 @@ class TextUpdate {
     bool is_done = false;       // The line reads as wanted already.
   };
 
+  struct NoteRow {
+    std::string payload;  // Empty for a removal.
+    std::vector<Dot> kept;
+  };
+
   std::string object() const { return content_ + static_cast<char>(Type::text); }
 
   void follow_peers() {
@@ -115,30 +120,36 @@ class TextUpdate {
     return line.substr(0, line.size() - (line.ends_with('\n') ? 1 : 0));
   }
 
+  // All is read before the first write, because that may drop the text's index.
   void write_notes() {
     constexpr std::size_t notes_max = 1'000;  // A save that changes more lines is a new text.
     const NotedLines lines(sink_, object());
-    const std::vector<std::string> outdated = lines.outdated_leaves();
-    std::vector<std::pair<const Planned*, LineNote>> notes;
-    for (const auto& [place, planned] : planned_)
-      if (const auto note = notes.size() < notes_max ? note_for(lines, planned) : std::nullopt)
-        notes.emplace_back(&planned, *note);
-    for (const std::string& leaf : outdated)
-      if (std::ranges::none_of(notes, [&](const auto& each) {
-            return each.first->stays_beside && leaf == lines.leaf_for(each.first->name, false);
-          }))
-        sink_.remove(leaf);
-    for (auto& [planned, note] : notes) {
-      const std::string leaf = lines.leaf_for(planned->name, note.is_at_start());
-      std::vector<Dot> kept;
-      for (const LineNote& earlier : lines.notes_at(leaf)) {
-        const bool is_own = earlier.dot.actor == sink_.self();
-        if (!is_own && planned->stays_beside) kept.push_back(earlier.dot);
-        if (is_own && note.count == 0 && lines.first_inserted(earlier))
-          note.first = earlier.first, note.count = earlier.count;
-      }
-      sink_.put_beside(leaf, sink_.hlc(), NotedLines::payload_of(note), kept);
+    std::map<std::string, NoteRow> rows;
+    for (std::string& leaf : lines.outdated_leaves()) rows[std::move(leaf)];
+    std::size_t count = 0;
+    for (auto each = planned_.begin(); each != planned_.end() && count < notes_max; ++each) {
+      const auto note = note_for(lines, each->second);
+      if (!note) continue;
+      const std::string leaf = lines.leaf_for(each->second.name, note->is_at_start());
+      rows[leaf] = row_for(lines, leaf, *note, each->second.stays_beside);
+      ++count;
     }
+    for (const auto& [leaf, row] : rows)
+      row.payload.empty() ? void(sink_.remove(leaf))
+                          : sink_.put_beside(leaf, sink_.hlc(), row.payload, row.kept);
+  }
+
+  // A note without characters takes over those of its writer's last one.
+  NoteRow row_for(const NotedLines& lines, std::string_view leaf, LineNote note, bool stays_beside) const {
+    NoteRow row;
+    for (const LineNote& earlier : lines.notes_at(leaf)) {
+      const bool is_own = earlier.dot.actor == sink_.self();
+      if (!is_own && stays_beside) row.kept.push_back(earlier.dot);
+      if (is_own && note.count == 0 && lines.first_inserted(earlier))
+        note.first = earlier.first, note.count = earlier.count;
+    }
+    row.payload = NotedLines::payload_of(note);
+    return row;
   }
 
   std::optional<LineNote> note_for(const NotedLines& lines, const Planned& planned) const {

@@ -220,6 +220,12 @@ TEST_P(TwoSaves, AnEditOfAnErasedLineIsAConflict) {
   }
 }
 
+TEST_P(TwoSaves, ARewrittenLineThatAPeerErasesIsAConflict) {
+  begin(with_text(R"("- milk\n- mint\n- mace\n")"));
+  race(R"("- milk\n- malt\n- mace\n")", R"("- milk\n- mace\n")");
+  EXPECT_THAT(listed(ada), ElementsAre(R"( "al")"));
+}
+
 TEST_P(TwoSaves, TwoFirstEditsOfAStringMeetInTheirLine) {
   begin(putting(R"("one\ntwo\n")"));
   const auto converts = [&](const std::string& json) -> Saving {
