@@ -239,7 +239,6 @@ class WithOtherFeatures(PostgresCase):
         self.assertIsNone(hubs[0].verdict(hubs[0].edit({"line/1": {"quantity": 5}})))
         self.assertEqual(self.quantity(), 5)
 
-    @unittest.skipIf(IS_SMALL, "the scale is small")
     def test_a_silent_stream_shows_in_the_doctor_and_restarts_nothing(self):
         """The sender of WAL is as silent while it decodes a large transaction of other tables."""
         hub = self.running_hub(more='timeout = "1s"')
@@ -258,6 +257,7 @@ class WithOtherFeatures(PostgresCase):
         self.assertEqual((self.sql(senders), hub.bridge()["counts"]["failures"]), ([(sender,)], failures))
         eventually(lambda: "unproven" not in hub.everything_said())
 
+    @unittest.skipIf(IS_SMALL, "the scale is small")
     def test_a_frozen_hub_loses_its_slot_even_if_the_database_sets_no_timeout(self):
         self.sql(f"ALTER DATABASE {self.database} SET wal_sender_timeout = 0")
         hub = self.running_hub()
