@@ -59,6 +59,12 @@ bool edits_typed_place(Source& source, const Spot& spot, const JsonNode& was, co
   return edits;
 }
 
+// The first replacement in a list may be a new element, which must outlive an erasure of the old one. Later
+// ones aren't renewed, because each renewal leaves a header.
+bool needs_renewal(const Spot& replaced, const JsonNode& wanted) {
+  return replaced.write().counter == 0 && wanted.text().size() <= piece_bytes_max;
+}
+
 class ArrayUpdate {
  public:
   ArrayUpdate(Sink& sink, const Spot& array, const Revision& revision)
@@ -258,8 +264,6 @@ class ArrayUpdate {
     update(sink_, element, part);
   }
 
-  // The first replacement in a list may be a new element, which must outlive an erasure of the old one. Later
-  // ones aren't renewed, because each renewal leaves a header.
   void replace(const Spot& element, Revision part, std::size_t in_current) {
     const bool is_cell_of_tuple = mine_.shape == Alignment::Shape::tuple;
     if (part.current->text() == part.wanted->text() && !is_cell_of_tuple) return;
@@ -268,8 +272,7 @@ class ArrayUpdate {
         revision_.base->text() != revision_.current->text())
       part.base = nullptr;
     replace_whole(sink_, element, part);
-    if (mine_.shape == Alignment::Shape::list && element.write().counter == 0 &&
-        part.wanted->text().size() <= piece_bytes_max)
+    if (mine_.shape == Alignment::Shape::list && needs_renewal(element, *part.wanted))
       renewed_.push_back(in_current);
   }
 
@@ -293,6 +296,19 @@ class ArrayUpdate {
 };
 
 }  // namespace
+
+bool replace_renamed(Sink& sink, const Spot& array, std::size_t position, const JsonNode& current,
+                     const JsonNode& wanted) {
+  const Spot element = array.element(sink, position);
+  if (std::ranges::none_of(current.children(), may_name) ||
+      !align_list(sink, {&current, 1}, {&wanted, 1}, array.name()).replaces.front() ||
+      edits_typed_place(sink, element, current, wanted))
+    return false;
+  overwrite_whole(sink, element, wanted);
+  if (needs_renewal(element, wanted) && can_renew(sink, array, position))
+    renew_element(sink, array, position);
+  return true;
+}
 
 void update_array(Sink& sink, const Spot& array, const Revision& revision) {
   ArrayUpdate edits(sink, array, revision);

@@ -260,8 +260,8 @@ bool Editor::check_levels(Steps steps, const JsonNode& json) {
   return !failed();
 }
 
-// An object with another id is another element, which must not get concurrent edits of the old one. Returns
-// false, and does nothing, in all other cases.
+// An object with another id is another element, which must not get concurrent edits of the old one. So may be
+// one with another name, unless it comes from a form. Returns false, and does nothing, in all other cases.
 bool Editor::replace_element(const Spot& spot, Steps steps, const JsonNode& json, const JsonNode* base) {
   if (!spot.is_element() || spot.form() != Form::object || !json.is_object() || sink_.is_seed()) return false;
   const auto current = tree_of(render(sink_, spot));
@@ -269,7 +269,10 @@ bool Editor::replace_element(const Spot& spot, Steps steps, const JsonNode& json
   const Respelled spelled(sink_, {root_of(current), base != nullptr ? base : root_of(current), &json},
                           integers_);
   const JsonNode *const was = spelled.revision().base, *const wanted = spelled.revision().wanted;
-  if (!ElementIds(sink_, {was, 1}, {wanted, 1}).tell_apart(*was, *wanted)) return false;
+  const Spot array = reach(sink_, document_, steps.first(steps.size() - 1)).spot;
+  if (!ElementIds(sink_, {was, 1}, {wanted, 1}, array.name()).tell_apart(*was, *wanted))
+    return base == nullptr &&
+           replace_renamed(sink_, array, position_of(steps.back(), 0).value_or(0), *was, *wanted);
   erase(steps);
   add(steps, *wanted);
   return true;

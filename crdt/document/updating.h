@@ -3,6 +3,7 @@
 // A save with a base leaves what it would have left if its writer had been offline since it read that base.
 #pragma once
 
+#include <cstddef>
 #include <optional>
 #include <string>
 
@@ -32,6 +33,9 @@ void update(Sink& sink, const Spot& spot, const Revision& revision);
 // Like update(), where all three states are arrays, or strings.
 void update_array(Sink& sink, const Spot& array, const Revision& revision);
 void update_text(Sink& sink, const Spot& text, const Revision& revision);
+// Replaces an element as update_array() would, if it has got other names. Returns whether it has.
+bool replace_renamed(Sink& sink, const Spot& array, std::size_t position, const JsonNode& current,
+                     const JsonNode& wanted);
 // Writes `wanted` as one value. What a peer has written there since the base becomes a conflict.
 void replace_whole(Sink& sink, const Spot& spot, const Revision& revision);
 

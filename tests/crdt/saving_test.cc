@@ -103,6 +103,14 @@ TEST_P(TwoSaves, NothingLandsInAReplacedElement) {
   accept();
 }
 
+TEST_P(TwoSaves, APutAtAnElementReplacesItIfItsNameDiffers) {
+  begin(putting(R"([{"done":false,"text":"milk"}])"));
+  race([](Saver& doc) { doc.at("/0").put(R"({"done":false,"text":"soap"})"); },
+       saves(R"([{"done":true,"text":"milk"}])"));
+  EXPECT_EQ(ada.json(), R"([{"done":false,"text":"soap"}])");
+  EXPECT_THAT(listed(ada), ElementsAre(testing::HasSubstr("true")));
+}
+
 TEST_P(TwoSaves, AnElementContinuesByItsNamesOrByTheIdOfItsArray) {
   begin(putting(R"([{"n":1,"t":"milk"},{"n":1,"t":"eggs"}])"));
   race(R"([{"n":1,"t":"eggs"},{"done":true,"n":1,"t":"milk"}])",
