@@ -63,7 +63,9 @@ paths:
         - name: conflicts
           in: query
           allowEmptyValue: true
-          description: Returns the values that lost against a concurrent write, instead of the JSON.
+          description: >-
+            Returns the writes that don't show because of a concurrent one, instead of the JSON, also
+            for an erased document. Without `key`, returns all keys under `prefix` that have some.
           schema: {$ref: '#/components/schemas/Flag'}
         - name: spans
           in: query
@@ -87,6 +89,7 @@ paths:
                 anyOf:
                   - {$ref: '#/components/schemas/DocumentPage'}
                   - {$ref: '#/components/schemas/Conflicts'}
+                  - {$ref: '#/components/schemas/KeysWithConflicts'}
                   - {$ref: '#/components/schemas/Spans'}
                   - {$ref: '#/components/schemas/Json'}
         '304': {$ref: '#/components/responses/NotModified'}
@@ -2575,6 +2578,11 @@ components:
               value: {$ref: '#/components/schemas/Json'}
               writer: {type: string}
               time: {$ref: '#/components/schemas/Time'}
+    KeysWithConflicts:
+      type: object
+      required: [keys]
+      properties:
+        keys: {type: array, items: {type: string}}
     Spans:
       type: object
       required: [spans]

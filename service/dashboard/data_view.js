@@ -133,6 +133,7 @@ function showKey(key, form) {
   $('other-type').hidden = isDocument;
   showWrites(form);
   if (!isDocument) return;
+  $('edit').disabled = !form.type;
   if (form.type) tree.show(form.value);
   else fill($('tree'), 'This document is erased.');
   const rowOf = ({ pointer, value, writer, time }) => [pointer || '(whole)', preview(value), writer.slice(0, 8), moment(time)];

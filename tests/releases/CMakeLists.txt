@@ -61,7 +61,7 @@ foreach(name IN ITEMS calls cluster health order query sessions shop)
 endforeach()
 
 if(SYNCLINE_SYSTEM_PYTHON)
-  foreach(subject IN ITEMS programs notes commands daemons folders postgres bound_bridges)
+  foreach(subject IN ITEMS programs notes commands daemons saves folders postgres bound_bridges)
     syncline_python_test(release_${subject}_test ${subject}_test.py slow)
     set_property(TEST release_${subject}_test APPEND PROPERTY
       ENVIRONMENT "PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/service")

@@ -209,6 +209,26 @@ class Resource(DocumentCase):
         self.assertEqual(sorted(lost), ["pointer", "time", "value", "writer"])
         self.assertIn(str(lost["value"]), self.daemon.cli("doc", "get", "shop", "k", "--conflicts"))
 
+    def test_a_hidden_edit_is_found_heard_and_shown_but_brings_nothing_back(self) -> None:
+        self.put({"a": 1})
+        self.ask("DELETE")
+        events = self.daemon.events(edits="")
+        self.assertEqual(next(events)["keys"], {})
+        self.ask("PUT", {"base": {"a": 1}, "value": {"a": 2}}, base="")
+        [edit] = next(events)["edited"]
+        self.assertEqual((edit["only_conflicts"], edit["patch"]), (True, [{"op": "remove", "path": ""}]))
+        hidden = self.ask("GET", conflicts="")
+        self.assertEqual([(each["pointer"], each["value"]) for each in hidden.body["conflicts"]], [("/a", 2)])
+        self.assertNotIn("ETag", hidden.headers)
+        self.assertIn("/a", self.daemon.cli("doc", "get", "shop", "k", "--conflicts"))
+        self.assertEqual(self.text(conflicts=""), '{"keys":["k"]}')
+        self.assertEqual(self.text(conflicts="", prefix="x"), '{"keys":[]}')
+        self.assertEqual(self.daemon.cli("doc", "conflicts", "shop").split(), ["KEY", "k"])
+        self.assertRefused(self.ask("GET"), 404, "not_found")
+        self.assertRefused(self.ask("GET", key="x", conflicts=""), 404, "not_found")
+        self.assertEqual((self.daemon.keys(), json.loads(self.daemon.cli("export", "shop"))), ({}, {}))
+        self.assertEqual(self.daemon.cli("query", "shop", "SELECT count(*) FROM keys", "--csv").split()[-1], "0")
+
     def test_an_agreed_keyspace_takes_documents(self):
         agreed = {"keyspace": "agreed/pay"}
         self.assertRefused(self.ask("PUT", "1", **agreed), 404, "not_found")

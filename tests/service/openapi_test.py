@@ -188,6 +188,7 @@ class Answers(Case):
         self.call(hub, "PUT /v1/documents", {"base": {}, "value": {"tip": 2}}, base="", **order)
         self.call(hub, "GET /v1/documents", **order)
         self.call(hub, "GET /v1/documents", conflicts="", **order)
+        self.call(hub, "GET /v1/documents", conflicts="", keyspace="shop")
         self.call(hub, "GET /v1/documents", spans="", pointer="/status", **order)
         self.call(hub, "GET /v1/documents", keyspace="shop", limit=1)
         self.call(hub, "GET /v1/documents", None, {"If-None-Match": "*"}, expect=304, **order)

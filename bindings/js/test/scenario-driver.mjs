@@ -94,6 +94,7 @@ const calls = {
   keys: (s) => shop.keys(s.prefix),
   'doc.get': (s) => doc(shop, s).get(),
   'doc.json': (s) => doc(shop, s).json(),
+  keys_with_conflicts: (s) => shop.keysWithConflicts(s.prefix),
   'doc.conflicts': (s) =>
     doc(shop, s)
       .conflicts()

@@ -71,6 +71,14 @@ class Saves(Case):
             self.assertEqual(doc.get(), {"note": "All fine"})
             self.assertEqual([each["value"] for each in doc.conflicts()], ["Gas leak"])
 
+    def test_a_hidden_edit_is_heard_and_found(self) -> None:
+        with self.shop.watch() as changes:
+            self.assertFalse(self.shop.doc("order").save({"n": 2}, {"n": 1}))
+            [event] = changes.next(10).events
+        self.assertEqual((event.only_conflicts, event.patch), (True, [{"op": "remove", "path": ""}]))
+        self.assertEqual((self.shop.keys_with_conflicts(), list(self.shop)), (["order"], []))
+        self.assertEqual([each["value"] for each in self.shop.doc("order").conflicts()], [2])
+
     def test_a_text_field_keeps_what_was_typed_since_its_base(self):
         self.shop["order"] = {}
         for text in self.shop.text("note"), self.shop.doc("order").at("/note").text():

@@ -277,6 +277,17 @@ TEST_F(StoredFiles, AReferenceCountsInAFormatOfAText) {
   EXPECT_TRUE(replica->files().referenced().value() == std::vector{file_of("shop", "tea")});
 }
 
+TEST_F(StoredFiles, AHiddenEditKeepsItsFileUntilItIsRemoved) {
+  const std::string form = R"({"photo":")" + attach("tea") + R"("})";
+  ASSERT_TRUE(
+      shop().update([&](Update& tx) { EXPECT_FALSE(tx.doc("erased").save(form, R"({"photo":""})")); }));
+  run();
+  now += 40 * 24h;
+  EXPECT_EQ(replica->files().collect().value(), 0U);
+  EXPECT_TRUE(replica->files().referenced().value() == std::vector{file_of("shop", "tea")});
+  EXPECT_EQ(replica->purge().value().files_deleted, 1U);
+}
+
 TEST_F(StoredFiles, TimeCountsOnlyWhileTheReplicaRuns) {
   attach("tea");
   now += 20 * 24h;

@@ -57,6 +57,7 @@ kept: dict[str, Any] = {}  # What a later call of the scenario needs.
 def open_keyspace(s: Step) -> None:
     library.sl_keyspace_free(kept.pop("keyspace", None))
     kept["keyspace"] = sl("keyspace_open", replica, s.keyspace)
+    kept["name"] = s.keyspace
     sl("wait_loaded", shop(), WAIT_MS)
 
 
@@ -173,6 +174,11 @@ def watch(s: Step) -> None:
     kept["watch"] = sl("watch", shop(), s.prefix, "", library.sl_queue_push, kept["queue"])
 
 
+def keys_with_conflicts(s: Step) -> Any:
+    arguments = {"keyspace": kept["name"], "prefix": s.prefix}
+    return read("call", replica, "keys_with_conflicts", dumps(arguments))
+
+
 def read_file(s: Step) -> Any:
     sl("file_fetch", shop(), s.file, WAIT_MS)
     return sl("file_read", shop(), s.file, 0, SIZE_MAX)
@@ -200,6 +206,7 @@ CALLS = dict.fromkeys(WRITES, write_alone) | {
     "doc.json": lambda s: read("doc_get", shop(), s.key, s.pointer),
     "doc.conflicts": lambda s: [lost["pointer"] for lost in read("doc_conflicts", shop(), s.key)],
     "doc.lost": lambda s: [lost["value"] for lost in read("doc_conflicts", shop(), s.key)],
+    "keys_with_conflicts": keys_with_conflicts,
     "doc.save": write_and_answer,
     "text.spans": lambda s: read("spans", shop(), place(s)),
     "text.anchor": lambda s: kept.update(anchor=sl("anchor", shop(), place(s), "text", "", s.at, "left")),

@@ -193,6 +193,11 @@ const std::map<std::string, std::string (*)(Player&, Step)> questions = {
     {"keys", read_keys},
     {"doc.get", read_document},
     {"doc.json", read_document},
+    {"keys_with_conflicts",
+     [](Player& p, Step s) {
+       return joined(take(p.shop->keys_with_conflicts(s.text("prefix"))),
+                     [](const std::string& key) { return json_of(key); });
+     }},
     {"doc.conflicts",
      [](Player& p, Step s) {
        return joined(take(p.shop->doc(s.key()).conflicts()),

@@ -193,6 +193,7 @@ CALLS = dict.fromkeys(OPERATIONS, update) | {
     "doc.json": lambda s: document(s, "GET"),
     "doc.conflicts": lambda s: [lost["pointer"] for lost in document(s, "GET", conflicts="")["conflicts"]],
     "doc.lost": lambda s: [lost["value"] for lost in document(s, "GET", conflicts="")["conflicts"]],
+    "keys_with_conflicts": lambda s: ask(s, "GET", "documents", prefix=s.prefix, conflicts="")["keys"],
     "doc.save": save_document,
     "text.spans": lambda s: ask(s, "GET", "data", key=s.key, spans="")["spans"],
     "actor": lambda s: ask(s, "POST", "actor")["actor"],

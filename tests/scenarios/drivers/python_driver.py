@@ -97,6 +97,7 @@ CALLS = {
     "doc.json": lambda s: exact.loads(doc(shop(s), s).json() or "null"),
     "doc.conflicts": lambda s: [lost["pointer"] for lost in doc(shop(s), s).conflicts()],
     "doc.lost": lambda s: [lost["value"] for lost in doc(shop(s), s).conflicts()],
+    "keys_with_conflicts": lambda s: shop(s).keys_with_conflicts(s.prefix),
     "doc.save": lambda s: doc(shop(s), s).save(s.value, s.base),
     "text.spans": lambda s: [span._asdict() for span in shop(s).text(s.key).spans()],
     "text.anchor": lambda s: kept.update(anchor=shop(s).text(s.key).anchor(s.at)),

@@ -156,6 +156,17 @@ test('save() returns false if an edit has lost to an erasure, and writes the res
   assert.equal(doc.exists(), false);
 });
 
+test('a hidden edit is heard and found', async () => {
+  const keyspace = await newKeyspace();
+  const heard = [];
+  keyspace.watch('', ({ events }) => heard.push(...events));
+  assert.equal(keyspace.doc('order').save({ n: 2 }, { n: 1 }), false);
+  const patch = [{ op: 'remove', path: '' }];
+  assert.deepEqual(heard, [{ key: 'order', type: 'document', path: [], patch, onlyConflicts: true }]);
+  assert.deepEqual([keyspace.keysWithConflicts(), keyspace.keys()], [['order'], []]);
+  assert.equal(keyspace.doc('order').conflicts()[0].value, 2);
+});
+
 test('save() keeps a value that its base lacks as a conflict', async () => {
   const keyspace = await newKeyspace();
   for (const [key, note] of Object.entries({ plain: 'All fine', text: text('All fine') })) {

@@ -145,6 +145,7 @@ private class Driver(private val db: Database, private val expiry: Expiry) {
         "doc.json" to { s -> shop.json(s.key, s["pointer"]).get()?.let(Json.Default::parseToJsonElement) },
         "doc.conflicts" to { s -> shop.json(s.key).conflicts().map { it.pointer } },
         "doc.lost" to { s -> shop.json(s.key).conflicts().map { it.value } },
+        "keys_with_conflicts" to { s -> shop.keysWithConflicts(s["prefix"]) },
         "doc.save" to { s -> shop.doc<JsonElement>(s.key, s["pointer"]).save(s.value, s.members["base"]) },
         "text.spans" to { s -> Json.encodeToJsonElement(shop.text(s.key).spans()) },
         "text.anchor" to { s -> anchor = shop.text(s.key).anchor(s.int("at")) },
