@@ -1,8 +1,8 @@
 // Finds the leaves that an erasure would have removed, had it seen them.
 //
 // They come from an edit inside an element of a list that a peer erased at the same time. No read shows them.
-// Any replica may remove them at once by an ordinary change, because that only repeats the erasure. The headers
-// and positions in a list that still exists aren't among them: peers may depend on those
+// Any replica may remove them at once by an ordinary change, because that only repeats the erasure. The
+// headers and positions in a list that still exists aren't among them: peers may depend on those
 // (crdt/sequence/garbage.h), and they have no values. A document finds its own hidden edits
 // (crdt/document/conflicts.h).
 #pragma once

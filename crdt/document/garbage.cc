@@ -42,15 +42,21 @@ bool GarbageFinder::is_garbage(std::string_view leaf) {
   return false;
 }
 
+std::vector<Dot> leftovers_of(Source& source, Place document) {
+  std::vector<Dot> edits = Reading(source, document).hidden_edits();
+  if (!edits.empty()) return edits;
+  const Spot root = Spot::root(source, document);
+  return root.former_edits() != nullptr ? root.former_edits()->notes() : edits;
+}
+
 bool has_erased_data(Source& source, Place document) {
-  const Reading reading(source, document);
-  for (const PinnedArray& pinned : reading.arrays()) {
+  for (const PinnedArray& pinned : Reading(source, document).arrays()) {
     const Spot array = reach(source, document, *parse_pointer(pinned.pointer)).spot;
     const std::size_t size = array.form() == Form::array ? array.elements(source).size() : 0;
     for (std::size_t at = 0; at < size; ++at)
       if (carries_old_value(source, array, at)) return true;
   }
-  return !reading.hidden_edits().empty();
+  return !leftovers_of(source, document).empty();
 }
 
 }  // namespace syncline::document

@@ -7,6 +7,7 @@
 
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "leaves.h"
 
@@ -25,7 +26,10 @@ class SYNCLINE_EXPORT GarbageFinder {
   std::string held_;  // The last leaf that wasn't garbage.
 };
 
-// Returns whether Writing::purge() would remove a value. O(leaves of the document).
+// Returns the hidden edits of a document, or else the notes of former records that no longer hide anything.
+// Writing::remove_hidden() takes them. O(leaves of the document).
+SYNCLINE_EXPORT std::vector<Dot> leftovers_of(Source& source, Place document);
+// Returns whether Writing::purge() would remove anything. O(leaves of the document).
 SYNCLINE_EXPORT bool has_erased_data(Source& source, Place document);
 
 }  // namespace syncline::document

@@ -69,7 +69,7 @@ Result<Collected> Chores::collect(WriteAccess access, KeyspaceSlot& slot, std::s
   const std::chrono::milliseconds wall = access.now().wall;
   const Version spare_ids = EngineInternals::spare_ids(access.engine()).writable(keyspace, wall);
   const auto due = slot.collecting->next(access.engine(), keyspace, spare_ids, leaves_max,
- std::chrono::floor<std::chrono::seconds>(wall));
+                                         std::chrono::floor<std::chrono::seconds>(wall));
   if (!due) return tl::unexpected(due.error());
   const bool finished = slot.collecting->finished();
   // A long walk may not end before a restart, so each slice stores what it has found.

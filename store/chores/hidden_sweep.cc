@@ -156,7 +156,7 @@ class HiddenSweep {
   ReplicaLog& log_;
   std::string name_;
   SweepFor purpose_;
-  std::string next_;  // The first leaf of the next slice.
+  std::string next_;                    // The first leaf of the next slice.
   std::vector<std::string> documents_;  // The paths of those that begin in this slice.
   std::string last_document_;
   std::uint64_t uncommitted_ = 0;  // Edits that this slice has removed.

@@ -54,7 +54,8 @@ std::optional<seconds> deadline_of(Source& source, const ExpiryRule& rule, std::
   const Place record(key);
   const document::Reading reading(leaves, record, rule.at);
   for (const document::Write& write : reading.writes()) {
-    const auto lost = write.is_lost ? time_in(document::value_of(write.json).value_or(Value())) : std::nullopt;
+    const auto lost =
+        write.is_lost ? time_in(document::value_of(write.json).value_or(Value())) : std::nullopt;
     if (lost > greatest && std::ranges::count(reading.hidden_edits(), write.dot) == 0) greatest = *lost;
   }
   return greatest;

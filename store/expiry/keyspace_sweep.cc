@@ -16,7 +16,7 @@ constexpr std::size_t dot_bytes = 24;
 constexpr std::uint64_t walked_keys_per_ms = 10;  // On average. Keys that are erased don't count.
 constexpr seconds mark_pause{10};
 
-// The hidden edits of an erased document have no deadline. They must not outlive it, so they are over at once.
+// The hidden edits of an erased document have no deadline, so they are over at once.
 template <class Source>
 std::optional<seconds> end_of(Source& source, const ExpiryRule& rule, std::string_view key, seconds now) {
   const std::optional<seconds> deadline = deadline_of(source, rule, key, now);

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "crdt/counter_logic.h"
-#include "crdt/document/calls.h"
 #include "crdt/document/garbage.h"
 #include "crdt/reading.h"
 #include "store/reading/past.h"
@@ -79,7 +78,8 @@ CollectingWalk::Walk CollectingWalk::begin(const Engine& engine, const KeyspaceS
                                            const Version& owned, HiddenEditAges::Time wall) {
   const bool has_counters = may_find_erased_counters(keyspace, owned);
   Version stable = engine.collectable_version(keyspace);
-  const bool has_markers = !stable.empty() && (stable != stable_ || stable_ != before_ || ages_.has_ended_between(began_at_, wall));
+  const bool has_markers = !stable.empty() && (stable != stable_ || stable_ != before_ ||
+                                               ages_.has_ended_between(began_at_, wall));
   if (!has_counters && !has_markers) return Walk::none;
   from_.clear();
   has_shares_ = false;
@@ -115,7 +115,8 @@ sequence::Garbage CollectingWalk::due_in(const std::string& object, const Engine
 }
 
 Result<CollectingWalk::Due> CollectingWalk::next(Engine& engine, const KeyspaceState& keyspace,
-                                                 const Version& spare_ids, std::size_t leaves_max, HiddenEditAges::Time wall) {
+                                                 const Version& spare_ids, std::size_t leaves_max,
+                                                 HiddenEditAges::Time wall) {
   Due due;
   const auto own = engine.own_actor(keyspace);
   Version owned = spare_ids;
@@ -156,7 +157,7 @@ Result<CollectingWalk::Due> CollectingWalk::next(Engine& engine, const KeyspaceS
   document::SourceOf source(reader);
   document::GarbageFinder documents(source);
   for (const std::string& path : met_documents)
-    for (const Dot& edit : document::Reading(source, Place::at(path)).hidden_edits())
+    for (const Dot& edit : document::leftovers_of(source, Place::at(path)))
       if (ages_.meet(edit, wall) && collects(edit)) due.hidden_edits[path].push_back(edit);
   for (auto& [object, garbage] : due.sequences) {
     const std::string any_leaf = leaf_key(sequence::place_of(object), sequence::type_of(object), {});

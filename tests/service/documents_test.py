@@ -227,7 +227,8 @@ class Resource(DocumentCase):
         self.assertRefused(self.ask("GET"), 404, "not_found")
         self.assertRefused(self.ask("GET", key="x", conflicts=""), 404, "not_found")
         self.assertEqual((self.daemon.keys(), json.loads(self.daemon.cli("export", "shop"))), ({}, {}))
-        self.assertEqual(self.daemon.cli("query", "shop", "SELECT count(*) FROM keys", "--csv").split()[-1], "0")
+        rows = self.daemon.cli("query", "shop", "SELECT count(*) FROM keys", "--csv")
+        self.assertEqual(rows.split()[-1], "0")
 
     def test_an_agreed_keyspace_takes_documents(self):
         agreed = {"keyspace": "agreed/pay"}

@@ -233,6 +233,18 @@ TEST_F(Conflicts, ABackupKeepsHiddenEditsAndAPurgeRemovesThem) {
   EXPECT_EQ(must(bob.keyspace("shop").to_json()), R"({"cards":["removed","cash"]})");
 }
 
+TEST_F(Conflicts, APurgeLeavesNoKeyOfAnErasedRecordWhoseEditWasUndone) {
+  Replica ada = open(path);
+  put_at(ada, "SECRET", "{}");
+  meet(ada, bob);
+  erase_at(ada, "SECRET");
+  put_at(bob, "SECRET", "1", "/a");
+  erase_at(bob, "SECRET", "/a");
+  meet(ada, bob);
+  must(ada.purge());
+  EXPECT_THAT(read(path) + read(path + "-wal"), testing::Not(testing::HasSubstr("SECRET")));
+}
+
 // The file has both notes. "order/1" has a hidden edit, which was first seen in 2027.
 TEST_F(Conflicts, StoredNotesAreRead) {
   copy(source_path("tests/store/golden_records/conflict-notes-1.db"), path);
@@ -249,13 +261,16 @@ TEST_F(Conflicts, StoredNotesAreRead) {
 
 // Makes a random edit, which may be refused because its place is absent or of another kind.
 void edit_at_random(Replica& replica, std::mt19937& random) {
-  const auto pick = [&](std::initializer_list<const char*> all) { return all.begin()[random() % all.size()]; };
+  const auto pick = [&](std::initializer_list<const char*> all) {
+    return all.begin()[random() % all.size()];
+  };
   const std::string whole =
       R"({"n":0,"t":"a b\nc d\n","o":{"x":1,"l":[1]},"a":[{"id":1,"x":1},{"id":2,"x":1}],"b":[]})";
   const std::string number = std::to_string(random() % 3);
   static_cast<void>(replica.keyspace("shop").update([&](Update& tx) {
     auto doc = tx.doc(pick({"a", "b"}));
-    auto place = doc.at(pick({"", "/n", "/t", "/o", "/o/x", "/o/l", "/a", "/a/0", "/a/1/x", "/a/0/x", "/b/0"}));
+    auto place =
+        doc.at(pick({"", "/n", "/t", "/o", "/o/x", "/o/l", "/a", "/a/0", "/a/1/x", "/a/0/x", "/b/0"}));
     const auto card = doc.at("/a/0").json();
     switch (doc.exists() || random() % 4 == 0 ? random() % 12 : 0) {
       case 0:

@@ -328,7 +328,7 @@ class Keyspace(Scope, MutableMapping[str, Any]):
         return iter([value_of(key) for key in decode_json(_native.sl_changes_since(self._target, version))])
 
     def keys_with_conflicts(self, prefix: str = "") -> list[str]:
-        """Returns the keys whose documents have conflicts(), even erased ones. Reads only what has changed."""
+        """Returns the keys whose documents have conflicts(), even erased ones, without a scan."""
         return [value_of(key) for key in call(self._target, "keys_with_conflicts", prefix=prefix)]
 
     # ---- waiting and watching ----

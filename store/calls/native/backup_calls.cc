@@ -145,7 +145,8 @@ void store_readiness(const detail::ReplicaHandle& state) {
 Result<MadeBackup> back_up_store(const detail::ReplicaHandle& state, const std::string& path) {
   store_readiness(state);
   // A backup must rescue the data even if this fails.
-  if (const auto swept = sweep_hidden_leaves(turns_of(state), state->committer, state->links, state->log, SweepFor::backup);
+  if (const auto swept =
+          sweep_hidden_leaves(turns_of(state), state->committer, state->links, state->log, SweepFor::backup);
       !swept)
     state->log.write_now(LogLevel::warning, "the backup may have edits inside erased elements of lists",
                          {{"detail", swept.error().detail}});
