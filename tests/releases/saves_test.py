@@ -34,6 +34,10 @@ def conflicts(daemon: Daemon, key: str) -> list[Any]:
     return [each["value"] for each in answer.body["conflicts"]]
 
 
+def is_offline(daemon: Daemon) -> bool:
+    return all(peer["state"] == "away" for peer in daemon.ask("GET", "/v1/status").body["peers"])
+
+
 class Saves(Case):
     def begin(self, *hub_options: str, device_options: tuple[str, ...] = ()) -> None:
         """Starts the hub, two devices of today, and one of the hub's release."""
@@ -63,8 +67,7 @@ class Saves(Case):
     def offline(self) -> Iterator[None]:
         self.await_equal()
         self.hub.stop()
-        for device in self.ada, self.bob:
-            eventually(lambda device=device: not device.ask("GET", "/v1/status").body["peers"])
+        eventually(lambda: is_offline(self.ada) and is_offline(self.bob))
         yield
         with hubs_program():
             self.hub.start()
