@@ -141,9 +141,7 @@ void Writing::edit(std::string_view operation, const Fn& fn) const {
     return editor.refuse(steps.error().code, {}, place_text(pointer_) + ": " + steps.error().detail);
   editor.unpin(*steps);
   if (!editor.failed()) fn(editor, *steps);
-  if (sink_.has_put() && (sink_.has_former_edits() || sink_.has_dropped_edit() || sink_.is_offline()) &&
-      !editor.failed())
-    name_record(sink_, leaf_key(document_, Type::document, {}));
+  editor.finish();
 }
 
 void Writing::put(std::string_view json) const {

@@ -60,7 +60,7 @@ std::optional<std::size_t> array_size_at(Source& source, Place document, Steps s
 }
 
 std::optional<JsonKind> Editor::kind(Steps steps) const {
-  const Reach reached = reach(sink_, document_, steps);
+  const Reach reached = reach_to(steps);
   if (reached.rest.empty() && reached.spot.form() == Form::object) return JsonKind::object;
   if (reached.rest.empty() && reached.spot.form() == Form::array) return JsonKind::array;
   const auto tree = tree_of(json(steps));
@@ -69,7 +69,7 @@ std::optional<JsonKind> Editor::kind(Steps steps) const {
 
 void Editor::put(Steps steps, const JsonNode& json) {
   if (!check_levels(steps, json)) return;
-  const Reach reached = reach(sink_, document_, steps);
+  const Reach reached = reach_to(steps);
   if (!reached.rest.empty()) {
     const auto current = tree_of(this->json(steps));
     const Respelled spelled(sink_, {root_of(current), root_of(current), &json}, integers_);
@@ -87,7 +87,7 @@ void Editor::put(Steps steps, const JsonNode& json, const JsonNode& base) {
     const bool has_parent = steps.empty() || kind(steps.first(steps.size() - 1)) == JsonKind::object;
     return was_absent && has_parent ? put(steps, json) : sink_.note_dropped_edit();
   }
-  const Reach reached = reach(sink_, document_, steps);
+  const Reach reached = reach_to(steps);
   if (reached.rest.empty()) {
     if (!replace_element(reached.spot, steps, json, &base)) put_at(reached.spot, json, &base);
     return;
@@ -106,12 +106,12 @@ void Editor::put(Steps steps, const JsonNode& json, const JsonNode& base) {
 
 void Editor::put_default(Steps steps, const JsonNode& json) {
   if (!check_levels(steps, json)) return;
-  const Reach reached = reach(sink_, document_, steps);
+  const Reach reached = reach_to(steps);
   reached.rest.empty() ? write_default(sink_, reached.spot, json) : put(steps, json);
 }
 
 void Editor::assign(Steps steps, const JsonNode& json) {
-  const Reach reached = reach(sink_, document_, steps);
+  const Reach reached = reach_to(steps);
   const bool is_plain = json.levels() == 0 && reached.spot.is_one_value();
   if (is_plain && reached.rest.empty()) return overwrite_whole(sink_, reached.spot, json);
   is_plain ? void(edit_beyond(reached, steps, Edit::put, &json)) : put(steps, json);
@@ -121,7 +121,7 @@ void Editor::assign(Steps steps, const JsonNode& json) {
 // A place inside a value has the conflicts of that value. An element in the wrong place becomes a new one.
 void Editor::end_conflicts(Steps steps) {
   if (failed() || !sink_.has_concurrent_writes()) return;
-  const Reach reached = reach(sink_, document_, steps);
+  const Reach reached = reach_to(steps);
   if (!reached.rest.empty() && !reached.spot.is_one_value()) return;
   const std::vector<Conflict> conflicts =
       conflicts_at(sink_, reached.spot, pointer_of(steps.first(steps.size() - reached.rest.size())));
@@ -150,17 +150,17 @@ void Editor::write_below_erased(const Reach& reached, const JsonNode& base, cons
 
 void Editor::add(Steps steps, const JsonNode& json) {
   if (steps.empty()) return put(steps, json);
-  Reach parent = reach(sink_, document_, steps.first(steps.size() - 1));
+  Reach parent = reach_to(steps.first(steps.size() - 1));
   if (parent.rest.empty() && parent.spot.form() == Form::object) return put(steps, json);
   parent.rest = steps.last(parent.rest.size() + 1);
   if (check_levels(steps, json)) edit_beyond(parent, steps, Edit::add, &json);
 }
 
 bool Editor::erase(Steps steps) {
-  const Reach reached = reach(sink_, document_, steps);
+  const Reach reached = reach_to(steps);
   if (!reached.rest.empty()) return json(steps) && edit_beyond(reached, steps, Edit::erase, nullptr);
   if (reached.spot.is_element()) {
-    erase_element(sink_, reach(sink_, document_, steps.first(steps.size() - 1)).spot,
+    erase_element(sink_, reach_to(steps.first(steps.size() - 1)).spot,
                   position_of(steps.back(), 0).value_or(0));
   } else {
     erase_spot(sink_, reached.spot);
@@ -175,7 +175,7 @@ void Editor::move(Steps steps, std::size_t from, std::size_t to) {
     return refuse(
         Errc::invalid_argument, steps,
         "position " + std::to_string(std::max(from, to)) + " is beyond its size, " + std::to_string(*size));
-  const Reach reached = reach(sink_, document_, steps);
+  const Reach reached = reach_to(steps);
   if (reached.spot.form() == Form::array) return move_element(sink_, reached.spot, from, to);
   const auto value = tree_of(json(steps));
   if (!value || from == to || failed()) return;
@@ -187,13 +187,13 @@ void Editor::move(Steps steps, std::size_t from, std::size_t to) {
 }
 
 void Editor::begin_array(Steps steps) {
-  const Reach reached = reach(sink_, document_, steps);
+  const Reach reached = reach_to(steps);
   if (reached.rest.empty() && begin_array_at(sink_, reached.spot)) return;
   if (const auto empty = parse("[]")) put(steps, empty->root());
 }
 
 std::string Editor::convert(Steps steps, Form form, Conversion reason, const Dot* unfolded) {
-  const Reach reached = reach(sink_, document_, steps);
+  const Reach reached = reach_to(steps);
   const Spot& spot = reached.spot;
   if (reached.rest.empty() && spot.form() == form && spot.depth() <= place_depth_max) return spot.content();
   if (!reached.rest.empty() && spot.is_one_value() && spot.is_element()) {
@@ -219,6 +219,13 @@ std::string Editor::convert(Steps steps, Form form, Conversion reason, const Dot
                         unfolded);
   }
   return spot.path();
+}
+
+void Editor::finish() {
+  if (!sink_.has_put() || failed()) return;
+  const bool is_shared = naming_.counter != 0 && !sink_.has_written(naming_) && !sink_.is_unsent(naming_);
+  if (sink_.has_former_edits() || sink_.has_dropped_edit() || (is_shared && sink_.is_offline()))
+    name_record(sink_, leaf_key(document_, Type::document, {}));
 }
 
 void Editor::refuse(Errc code, Steps steps, std::string_view why) {
@@ -250,7 +257,7 @@ bool Editor::has_edited(const Spot& spot, Steps steps) const {
   if (!is_written(spot) || spot.stamp() == weakest_stamp) return false;
   const bool is_empty = spot.held().bytes == "0" || spot.held().bytes == R"("")";
   if (!is_empty || steps.empty() || spot.is_element()) return true;
-  return !is_written(reach(sink_, document_, steps.first(steps.size() - 1)).spot);
+  return !is_written(reach_to(steps.first(steps.size() - 1)).spot);
 }
 
 bool Editor::check_levels(Steps steps, const JsonNode& json) {
@@ -269,7 +276,7 @@ bool Editor::replace_element(const Spot& spot, Steps steps, const JsonNode& json
   const Respelled spelled(sink_, {root_of(current), base != nullptr ? base : root_of(current), &json},
                           integers_);
   const JsonNode *const was = spelled.revision().base, *const wanted = spelled.revision().wanted;
-  const Spot array = reach(sink_, document_, steps.first(steps.size() - 1)).spot;
+  const Spot array = reach_to(steps.first(steps.size() - 1)).spot;
   if (!ElementIds(sink_, {was, 1}, {wanted, 1}, array.name()).tell_apart(*was, *wanted))
     return base == nullptr &&
            replace_renamed(sink_, array, position_of(steps.back(), 0).value_or(0), *was, *wanted);

@@ -63,11 +63,14 @@ class Editor {
   // Fails the change and returns nothing unless the text is JSON. Marks the parts that the hints call whole.
   std::optional<JsonTree> parse(std::string_view json, std::string_view what = {});
   bool failed() const { return sink_.failed(); }
+  // Leaves a note that names the record, if the edits need one (crdt/document/record_notes.h).
+  void finish();
 
  private:
   // `put_over_unseen` replaces a part of a value that the caller never saw, so the value becomes a conflict.
   enum class Edit { put, put_over_unseen, add, erase };
 
+  Reach reach_to(Steps steps) const { return reach(sink_, document_, steps, &naming_); }
   void end_conflicts(Steps steps);
   void write_below_erased(const Reach& reached, const JsonNode& base, const JsonNode& json);
   bool has_edited(const Spot& spot, Steps steps) const;
@@ -83,6 +86,7 @@ class Editor {
   Place document_;
   std::string_view operation_;
   Integers integers_;
+  mutable Dot naming_;  // Of the last reach_to().
 };
 
 // Apply a JSON Merge Patch (RFC 7396) or a JSON Patch (RFC 6902) to the place at `steps`.

@@ -35,7 +35,7 @@ const LiveDotView* winner_of(std::span<const LiveDotView> live, Held& held, cons
 }
 
 Spot::Spot(Source& source, std::string path, std::size_t depth, Held otherwise,
-           std::shared_ptr<const FormerEdits> former)
+           std::shared_ptr<const FormerEdits> former, NoteGlance* notes)
     : path_(std::move(path)),
       depth_(depth),
       bytes_(otherwise.bytes),
@@ -44,7 +44,7 @@ Spot::Spot(Source& source, std::string path, std::size_t depth, Held otherwise,
       is_element_(otherwise.form != Form::absent) {
   std::optional<LiveDotView> winner;
   source.for_each_live(path_, [&](const LiveDotView& dot) {
-    if (dot.bytes.starts_with(record_note_mark)) return void(has_notes_ = true);
+    if (dot.bytes.starts_with(record_note_mark)) return notes != nullptr ? notes->see(dot) : void();
     const bool is_former = former_ && former_->contains(dot.dot);
     has_losers_ = has_losers_ || winner || is_former;
     if (is_former || (winner && register_less(dot, *winner))) return;
@@ -62,12 +62,14 @@ Spot::Spot(Source& source, std::string path, std::size_t depth, Held otherwise,
   has_losers_ = true;  // The next write removes the rest of the pieces.
 }
 
-Spot Spot::root(Source& source, Place document) {
+Spot Spot::root(Source& source, Place document, Dot* naming) {
   std::string path = leaf_key(document, Type::document, {});
   const std::size_t depth = path_depth(path);
-  Spot root(source, std::move(path), depth, {});
+  NoteGlance notes;
+  Spot root(source, std::move(path), depth, {}, {}, &notes);
   root.is_root_ = true;
-  if (!root.has_notes_) return root;
+  if (naming != nullptr) *naming = notes.newest().counter != 0 ? notes.newest() : root.write_;
+  if (notes.all_name(root.stamp_)) return root;
   source.scan(root.path_, [&](std::string_view /*leaf*/, std::span<const LiveDotView> live) {
     root.former_ = FormerEdits::of(live);
     return false;
@@ -156,8 +158,8 @@ std::optional<std::size_t> position_in(const sequence::Index& elements, std::str
 
 // Calls pass(steps left, position, id) for each element on the way.
 template <class Pass>
-Reach walk_steps(Source& source, Place document, Steps steps, const Pass& pass) {
-  Spot spot = Spot::root(source, document);
+Reach walk_steps(Source& source, Place document, Steps steps, const Pass& pass, Dot* naming = nullptr) {
+  Spot spot = Spot::root(source, document, naming);
   for (; !steps.empty(); steps = steps.subspan(1)) {
     if (spot.form() == Form::object && spot.depth() < place_depth_max &&
         has_room(spot.path().size(), steps.front())) {
@@ -178,8 +180,9 @@ Reach walk_steps(Source& source, Place document, Steps steps, const Pass& pass) 
 
 }  // namespace
 
-Reach reach(Source& source, Place document, Steps steps) {
-  return walk_steps(source, document, steps, [](auto...) {});
+Reach reach(Source& source, Place document, Steps steps, Dot* naming) {
+  return walk_steps(
+      source, document, steps, [](auto...) {}, naming);
 }
 
 void name_elements(Source& source, Place document, std::span<std::string> steps, ElementNames names) {

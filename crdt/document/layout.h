@@ -78,7 +78,8 @@ SYNCLINE_EXPORT const LiveDotView* winner_of(std::span<const LiveDotView> live, 
 // A place in a document, and what it held when it was read.
 class Spot {
  public:
-  static Spot root(Source& source, Place document);
+  // Sets `naming`, unless it is null, to the dot that has last named the record: a note, or else the marker.
+  static Spot root(Source& source, Place document, Dot* naming = nullptr);
   Spot member(Source& source, std::string_view name) const;
   // Returns the element of this array that has this position dot.
   Spot element(Source& source, const sequence::ElementDot& position) const;
@@ -113,7 +114,7 @@ class Spot {
 
  private:
   Spot(Source& source, std::string path, std::size_t depth, Held otherwise,
-       std::shared_ptr<const FormerEdits> former = {});
+       std::shared_ptr<const FormerEdits> former = {}, NoteGlance* notes = nullptr);
 
   std::string path_;
   std::size_t depth_;
@@ -125,7 +126,6 @@ class Spot {
   bool is_element_;
   bool is_root_ = false;
   bool has_losers_ = false;
-  bool has_notes_ = false;
 };
 
 // Append one path element.
@@ -156,7 +156,8 @@ struct Reach {
   Spot spot;
   Steps rest;  // Lead into a value, or nowhere.
 };
-SYNCLINE_EXPORT Reach reach(Source& source, Place document, Steps steps);
+// `naming` is as in Spot::root().
+SYNCLINE_EXPORT Reach reach(Source& source, Place document, Steps steps, Dot* naming = nullptr);
 
 // Returns the step of a pointer that names an element by its identity.
 std::string pinned_step(sequence::ElementId id);

@@ -14,11 +14,21 @@ namespace {
 
 constexpr std::size_t note_head_bytes = 4;
 
-// Returns the beginning of a note. The stamp names a marker, because its dot changes when unsent work moves.
-std::string note_for(const LiveDotView& marker) {
-  const std::uint64_t hash = sequence::stir(0, marker.stamp);
-  return {record_note_mark, static_cast<char>(hash | 1), static_cast<char>(hash >> 8),
-          static_cast<char>(hash >> 16)};
+// The stamp names a marker, because its dot changes when unsent work moves. No name is 0.
+std::uint32_t name_of_marker(std::uint64_t stamp) {
+  constexpr std::uint64_t three_bytes = 0xff'ffff;
+  return static_cast<std::uint32_t>((sequence::stir(0, stamp) & three_bytes) | 1U);
+}
+
+std::uint32_t name_in(std::string_view note) {
+  std::uint32_t name = 0;
+  for (std::size_t at = note_head_bytes; --at > 0;) name = name << 8 | static_cast<std::uint8_t>(note[at]);
+  return name;
+}
+
+std::string note_with(std::uint32_t name) {
+  return {record_note_mark, static_cast<char>(name), static_cast<char>(name >> 8),
+          static_cast<char>(name >> 16)};
 }
 
 bool is_object_marker(const LiveDotView& dot) {
@@ -27,7 +37,7 @@ bool is_object_marker(const LiveDotView& dot) {
 
 bool names_present_record(const LiveDotView& note, std::span<const LiveDotView> root) {
   return std::ranges::any_of(root, [&](const LiveDotView& dot) {
-    return is_object_marker(dot) && note.bytes.starts_with(note_for(dot));
+    return is_object_marker(dot) && name_in(note.bytes) == name_of_marker(dot.stamp);
   });
 }
 
@@ -48,6 +58,18 @@ void drop_oldest(std::vector<const LiveDotView*>& notes) {
 bool is_record_note(std::string_view payload) {
   return payload.size() >= note_head_bytes && payload.size() <= note_head_bytes + varint_bytes_max &&
          payload.front() == record_note_mark;
+}
+
+void NoteGlance::see(const LiveDotView& note) {
+  if (!is_record_note(note.bytes)) return;
+  const std::uint32_t name = name_in(note.bytes);
+  differ_ = differ_ || (newest_.counter != 0 && name != name_);
+  name_ = name;
+  if (note.stamp >= stamp_) newest_ = note.dot, stamp_ = note.stamp;
+}
+
+bool NoteGlance::all_name(std::uint64_t stamp) const {
+  return newest_.counter == 0 || (!differ_ && name_ == name_of_marker(stamp));
 }
 
 std::shared_ptr<const FormerEdits> FormerEdits::of(std::span<const LiveDotView> root) {
@@ -110,7 +132,7 @@ void name_record(Sink& sink, std::string_view root) {
   }
   drop_oldest(of_others);
   for (const LiveDotView* const note : of_others) kept.push_back(note->dot);
-  std::string note = is_erased ? std::string{record_note_mark, 0, 0, 0} : note_for(*marker);
+  std::string note = note_with(is_erased ? 0 : name_of_marker(marker->stamp));
   if (has_former) put_varint(note, own != nullptr ? first_counter_in(*own) : sink.call_counter());
   sink.put_beside(root, sink.hlc(), note, kept);
 }

@@ -24,6 +24,23 @@ inline constexpr char record_note_mark = 6;
 // Returns whether a payload of a document's register is a note.
 SYNCLINE_EXPORT bool is_record_note(std::string_view payload);
 
+// Takes the dots of a root's register one by one, and tells whether they need a closer look. That spares most
+// reads and edits a second lookup.
+class NoteGlance {
+ public:
+  void see(const LiveDotView& note);
+  // Returns whether all notes name the marker with this stamp.
+  bool all_name(std::uint64_t stamp) const;
+  // Returns the newest note. Its counter is 0 if there is none.
+  const Dot& newest() const { return newest_; }
+
+ private:
+  Dot newest_;
+  std::uint64_t stamp_ = 0;
+  std::uint32_t name_ = 0;
+  bool differ_ = false;
+};
+
 // The writes of members that were meant for a former record.
 class SYNCLINE_EXPORT FormerEdits {
  public:

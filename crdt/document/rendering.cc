@@ -12,6 +12,28 @@
 namespace syncline::document {
 namespace {
 
+// Reads a counter from the leaves that are copied already.
+struct CopiedLeaves {
+  Snapshot::Leaves leaves;
+
+  template <class See>
+  void for_each_live(std::string_view leaf, const See& see) const {
+    scan(leaf, [&](std::string_view key, std::span<const LiveDotView> live) {
+      if (key == leaf) std::ranges::for_each(live, see);
+      return false;
+    });
+  }
+  template <class Visit>
+  void scan(std::string_view prefix, const Visit& visit) const {
+    scan_from(prefix, prefix, visit);
+  }
+  template <class Visit>
+  void scan_from(std::string_view prefix, std::string_view from, const Visit& visit) const {
+    for (const Snapshot::Leaf& leaf : Snapshot::below(leaves, prefix))
+      if (leaf.key >= from && !visit(leaf.key, leaf.live)) return;
+  }
+};
+
 class Renderer {
  public:
   using Leaves = Snapshot::Leaves;
@@ -60,7 +82,8 @@ class Renderer {
     if (form == Form::text) {
       append_string(out_, source_.index(leaf_prefix(place, Type::text)).text());
     } else {
-      out_.append(std::to_string(counter_total(source_, Type::pn_counter, place).total));
+      const CopiedLeaves counter{below};
+      out_.append(std::to_string(counter_total(counter, Type::pn_counter, place).total));
     }
     if (survey_ != nullptr)
       survey_->typed_places.push_back(

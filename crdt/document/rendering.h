@@ -16,8 +16,7 @@ namespace syncline::document {
 std::optional<std::string> render(Source& source, const Spot& spot);
 // `root` is the leaf of the document's own register.
 std::optional<std::string> render(Source& source, std::string_view root);
-// Like render(), for a document whose leaves are copied. Reads `source` only for texts, counters and edited
-// arrays.
+// Like render(), for a document whose leaves are copied. Reads `source` only for texts and edited arrays.
 SYNCLINE_EXPORT std::optional<std::string> render(Source& source, std::string_view root,
                                                   const Snapshot& snapshot);
 // Returns what a place would read if it held this, or an empty text. `below` has the leaves below it.

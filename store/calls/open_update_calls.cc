@@ -93,7 +93,7 @@ class OpenUpdate::Writing {
   std::optional<Transaction> transaction_;  // Exists while the update is open.
   std::size_t bytes_before_ = 0;
   std::optional<Result<Version>> repeated_;  // The answer, if the token is known.
-  bool lacks_data_ = false;          // See begin_without_former_data().
+  bool lacks_data_ = false;                  // See begin_without_former_data().
 };
 
 Result<OpenUpdate> OpenUpdate::begin(Keyspace keyspace, std::optional<std::string_view> token) {
