@@ -104,8 +104,9 @@ Result<void> ImportedKeys::compare(const Offsets& nexts, Scan scan, const KafkaI
   if (!firsts) return tl::unexpected(firsts.error());
   for (const Record& record : *known) {
     if (!nexts.contains(record.partition) || is_in_topic[record.message_key]) continue;
-    if (auto settled = settle(record, record.offset >= firsts->at(record.partition), remove); !settled)
-      return settled;
+    // Retention deletes only from the front. Behind that, a message vanishes only for a later one of its key.
+    const bool is_removed = record.offset >= firsts->at(record.partition);
+    if (auto settled = settle(record, is_removed, remove); !settled) return settled;
   }
   std::vector<Record> adopted;
   adopted.reserve(unknown.size());

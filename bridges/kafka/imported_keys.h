@@ -33,8 +33,8 @@ class ImportedKeys {
   void note(Update& tx, const KafkaMessage& message) const;
   // Takes the keys from these partitions as the app's own from now on.
   Result<void> forget(const std::set<std::int32_t>& partitions);
-  // Calls `remove` with a removal for each recorded key that the topic lacks, each in an update of its own.
-  // Also records the keys of the messages before `nexts`, which an import of 0.8 has applied without a
+  // Calls `remove` with a removal for each recorded key that compaction has removed, each in an update of its
+  // own. Also records the keys of the messages before `nexts`, which an import of 0.8 has applied without a
   // record. Leaves other partitions than those of `nexts` alone. Takes memory for all keys.
   Result<void> compare(const Offsets& nexts, Scan scan, const KafkaImport::Apply& remove);
 

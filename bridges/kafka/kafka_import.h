@@ -49,9 +49,8 @@ struct KafkaImportOptions {
   // on the import's thread, also inside updates, so it must not call the replica. It must not throw. With it:
   // - An import that is new to its keyspace first reads the topic. It reports `wrong_cluster` if it would
   //   replace keys that were there before.
-  // - The import records the keys that it writes. If Kafka has discarded the unread removal of such a key,
-  // both
-  //   functions get a message with the offset -1 and without a value instead.
+  // - The import records the keys that it writes. If compaction has discarded the unread removal of such a
+  //   key, both functions get a message with the offset -1 and without a value instead.
   std::function<std::string(const KafkaMessage&)> key_of{};
   // Allows `servers` beyond loopback without TLS, which otherwise fail with `invalid_argument`.
   bool insecure_plaintext = false;

@@ -313,7 +313,7 @@ Result<void> TopicReader::apply(const rd_kafka_message_t& raw) {
 
 Result<void> TopicReader::resume_keys(const Offsets& starts) {
   const std::string cluster = Binding::tag(consumer_->cluster());
-  std::set<std::int32_t> unrelated, truncated;
+  std::set<std::int32_t> unrelated;
   Offsets changed;
   bool must_compare = false;
   for (const auto& [partition, start] : starts) {
@@ -327,15 +327,13 @@ Result<void> TopicReader::resume_keys(const Offsets& starts) {
     const std::int64_t next =
         goes_on ? std::max(place->value_or(0), static_cast<std::int64_t>(end.number)) : start;
     if (!goes_on) unrelated.insert(partition);
-    if (next < start) truncated.insert(partition);
     if (next < start || (!goes_on && end != BindingRecord{static_cast<std::uint64_t>(start), cluster}))
       changed[partition] = start;
-    must_compare = must_compare || next < start || (place->has_value() && !goes_on);
+    must_compare = must_compare || (place->has_value() && !goes_on);
     progress_.begin(partition, std::max(next, start), goes_on, replica_.now().monotonic);
   }
   if (auto forgotten = keys_.forget(unrelated); !forgotten) return forgotten;
-  // The next message would move the place, and hide the loss from a later reader.
-  if (auto compared = must_compare ? compare_keys(truncated) : Result<void>(); !compared) return compared;
+  if (auto compared = must_compare ? compare_keys() : Result<void>(); !compared) return compared;
   return store_ends(changed);
 }
 
@@ -346,12 +344,12 @@ Result<void> TopicReader::handle_end(std::int32_t partition, std::int64_t end) {
   if (auto stored = has_gap ? store_ends({{partition, end}}) : Result<void>(); !stored) return stored;
   if (!progress_.is_comparison_due()) return {};
   const auto began = replica_.now().monotonic;
-  auto compared = compare_keys({});
+  auto compared = compare_keys();
   if (compared) progress_.handle_compared(replica_.now().monotonic - began);
   return compared;
 }
 
-Result<void> TopicReader::compare_keys(const std::set<std::int32_t>& truncated) {
+Result<void> TopicReader::compare_keys() {
   const Offsets nexts = progress_.nexts();
   const auto scan = [&](absl::FunctionRef<void(const KafkaMessage&)> see) -> Result<Offsets> {
     Offsets firsts;
@@ -367,7 +365,7 @@ Result<void> TopicReader::compare_keys(const std::set<std::int32_t>& truncated) 
     for (auto& [partition, first] : firsts) {
       const auto range = consumer_->range(partition);
       if (!range) return tl::unexpected(range.error());
-      first = truncated.contains(partition) ? 0 : range->first;
+      first = range->first;
     }
     return firsts;
   };

@@ -56,13 +56,11 @@ class TopicReader {
   // Erases the places, if the options confirm that. Otherwise fails with this code.
   Result<void> start_over(Errc code, const std::string& reason);
   Result<void> apply(const rd_kafka_message_t& raw);
-  // Prepares the recorded keys for these new partitions, and erases those that expired messages may have
-  // removed.
+  // Prepares the recorded keys for these new partitions.
   Result<void> resume_keys(const Offsets& starts);
   Result<void> handle_end(std::int32_t partition, std::int64_t end);
-  // Erases the recorded keys that the topic lacks. Spares those whose message has only expired, unless their
-  // partition is among the `truncated`, which have lost unread messages.
-  Result<void> compare_keys(const std::set<std::int32_t>& truncated);
+  // Erases the recorded keys that compaction has removed from the topic.
+  Result<void> compare_keys();
   Result<void> store_ends(const Offsets& ends);
 
   const Replica& replica_;

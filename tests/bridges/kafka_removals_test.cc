@@ -76,13 +76,15 @@ TEST_F(KafkaRemovals, KeysOutlastMessagesThatExpireAfterTheImportHasReadThem) {
   EXPECT_THAT(copies(), ElementsAre("filler", "last", "old"));
 }
 
-TEST_F(KafkaRemovals, AfterUnreadMessagesHaveExpiredTheImportHasTheKeysOfTheTopic) {
+TEST_F(KafkaRemovals, KeysOutlastTheExpiryOfUnreadMessages) {
   import_through("old");
-  must(shop.update([](Update& tx) { tx.reg("copy/mine").set(1); }));
   mock.send_with("unread", "1");
   expire_all();
   import_through("new");
-  EXPECT_THAT(copies(), ElementsAre("filler", "mine", "new"));
+  import_compacted("removed", 1'000, copying_options());
+  const KafkaImport importer = start_copying();
+  ASSERT_TRUE(logs("erased keys that its topic no longer has"));
+  EXPECT_THAT(copies(), ElementsAre("filler", "new", "old"));
 }
 
 TEST_F(KafkaRemovals, ATopicInAnotherClusterErasesNothing) {
