@@ -26,6 +26,8 @@ syncline_library(kafka UMBRELLA
     topic_reader.h
     topic_table.cc
     topic_table.h
+    unread_losses.cc
+    unread_losses.h
     property_check.cc
     property_check.h
     ../awaited_progress.h

@@ -21,6 +21,7 @@ struct KafkaImport::Impl final : bridges::RunningBridge {
   const KafkaImportOptions options;
   const Apply apply;
   bridges::SharedValue<KafkaImportMetrics> metrics;
+  bridges::SharedValue<std::optional<std::string>> loss;
 };
 
 void KafkaImport::Impl::run() {
@@ -37,6 +38,11 @@ Error KafkaImport::Impl::read_until_failure(std::unique_ptr<kafka::TopicReader>&
   const auto count = [this](std::uint64_t KafkaImportMetrics::*metric, std::uint64_t by) {
     metrics.change([metric, by](KafkaImportMetrics& all) { all.*metric += by; });
   };
+  const auto show_loss = [this](const std::optional<std::string>& text) {
+    if (text && text != loss.get())
+      replica()->log(LogLevel::error, "a Kafka import has lost messages", {{"reason", *text}});
+    loss.change([&text](std::optional<std::string>& shown) { shown = text; });
+  };
   // After a failed check, only a message or the next check shows that the brokers are back.
   bool awaits_end = !reader;
   if (!reader) {
@@ -45,7 +51,8 @@ Error KafkaImport::Impl::read_until_failure(std::unique_ptr<kafka::TopicReader>&
       const std::optional<Error> why = ended(this);
       why ? tx.fail(*why) : apply(tx, message);
     };
-    auto opened = kafka::TopicReader::open(*replica(), options, apply_unless_ended, {stopping, count});
+    auto opened =
+        kafka::TopicReader::open(*replica(), options, apply_unless_ended, {stopping, count, show_loss});
     if (!opened) return opened.error();
     reader = std::move(*opened);
   }
@@ -94,6 +101,11 @@ KafkaImport& KafkaImport::operator=(KafkaImport&&) noexcept = default;
 KafkaImport::~KafkaImport() = default;
 
 std::optional<Error> KafkaImport::error() const { return Impl::error_of(impl_.get()); }
+
+std::optional<std::string> KafkaImport::loss() const {
+  if (!Dependent::find(impl_)) return std::nullopt;
+  return impl_->loss.get();
+}
 
 KafkaImportMetrics KafkaImport::metrics() const {
   if (!Dependent::find(impl_)) return {};

@@ -44,6 +44,7 @@ struct KafkaImportOptions {
   std::chrono::milliseconds retry_max = std::chrono::seconds(30);
   // The word that an error has named because the topic was recreated. It lets the import start again with the
   // first message of each partition. Another such word lets it replace earlier keys; see `key_of`.
+  // The word that KafkaImport::loss() has named accepts that loss.
   std::string confirm{};
   // Returns the key that `apply` replaces or erases for a message, or an empty text if there is none. It runs
   // on the import's thread, also inside updates, so it must not call the replica. It must not throw. With it:
@@ -93,6 +94,9 @@ class SYNCLINE_EXPORT KafkaImport {
 
   // Returns why the import doesn't work at present and what it does next, or nothing if it works.
   std::optional<Error> error() const;
+  // Returns a text with a word for `confirm` if Kafka has deleted unread messages. The import goes on
+  // meanwhile. The keyspace records the loss until an import starts with that word.
+  std::optional<std::string> loss() const;
   KafkaImportMetrics metrics() const;
 
  private:

@@ -86,6 +86,7 @@ TopicReader::TopicReader(Replica& replica, std::unique_ptr<Consumer> consumer,
       binding_(target_, "kafka/" + options.topic),
       ends_(target_, "kafka/" + options.topic + ":ends"),
       keys_(target_, options),
+      losses_(target_, options),
       progress_(std::max(options.timeout, pause_min)) {}
 
 Result<std::unique_ptr<TopicReader>> TopicReader::open(Replica& replica, const KafkaImportOptions& options,
@@ -94,6 +95,8 @@ Result<std::unique_ptr<TopicReader>> TopicReader::open(Replica& replica, const K
   if (!consumer) return tl::unexpected(consumer.error());
   std::unique_ptr<TopicReader> reader(
       new TopicReader(replica, std::move(*consumer), options, std::move(apply), std::move(hooks)));
+  // A confirmation must take effect before a further loss changes the word.
+  if (const auto reviewed = reader->review_losses(); !reviewed) return tl::unexpected(reviewed.error());
   if (const auto harmless = reader->check_first_contact(); !harmless) return tl::unexpected(harmless.error());
   const auto added = options.partitions.empty() ? reader->add_all() : reader->add(options.partitions);
   if (!added) return tl::unexpected(added.error());
@@ -153,9 +156,7 @@ Result<void> TopicReader::add(const std::vector<std::int32_t>& partitions) {
   if (added.empty()) return {};
   const auto starts = starts_of(added);
   if (!starts) return tl::unexpected(starts.error());
-  for (const auto& [partition, start] : *starts)
-    progress_.begin(partition, start, false, replica_.now().monotonic);
-  if (auto resumed = options_.key_of ? resume_keys(*starts) : Result<void>(); !resumed) return resumed;
+  if (auto resumed = resume(*starts); !resumed) return resumed;
   if (auto reads = consumer_->read_from(*starts); !reads) return reads;
   for (const auto& start : *starts) {
     partitions_.insert(start.first);
@@ -165,6 +166,7 @@ Result<void> TopicReader::add(const std::vector<std::int32_t>& partitions) {
 }
 
 Result<void> TopicReader::check() {
+  if (auto reviewed = review_losses(); !reviewed) return reviewed;  // Another replica may have changed them.
   if (auto added = options_.partitions.empty() ? add_all() : Result<void>(); !added) return added;
   const auto asked_at = replica_.now().monotonic;
   const auto ends = consumer_->ends({partitions_.begin(), partitions_.end()});
@@ -179,7 +181,6 @@ Result<void> TopicReader::check() {
 Result<Offsets> TopicReader::starts_of(const std::vector<std::int32_t>& partitions) {
   Offsets firsts, starts, places;
   std::string shortness;
-  std::uint64_t expired = 0;
   for (const std::int32_t partition : partitions) {
     const std::string key = KafkaImport::place_key(options_.topic, partition);
     const auto place = target_.at<Offset>(key).value();
@@ -193,17 +194,13 @@ Result<Offsets> TopicReader::starts_of(const std::vector<std::int32_t>& partitio
                   " was next: if the topic was deleted and created again, erase the key " + key +
                   " to import it. For all partitions";
     }
-    if (next < range->first) expired += static_cast<std::uint64_t>(range->first - next);
     if (next > range->first) places[partition] = next;
     firsts[partition] = range->first;
     starts[partition] = std::max(next, range->first);
   }
   const Result<void> fits =
       shortness.empty() ? check_binding(places) : failure(Errc::wrong_cluster, shortness);
-  if (fits) {
-    if (expired > 0) hooks_.count(&KafkaImportMetrics::expired, expired);
-    return starts;
-  }
+  if (fits) return starts;
   if (fits.error().code != Errc::wrong_cluster) return tl::unexpected(fits.error());
   // Programs know a topic that is too short by its code from earlier releases.
   const Errc code = shortness.empty() ? Errc::wrong_cluster : Errc::invalid_argument;
@@ -267,6 +264,7 @@ Result<void> TopicReader::start_over(Errc code, const std::string& reason) {
     for (const std::string& key : keys) {
       tx.erase(key);
       binding_.erase(tx, key.substr(prefix.size()));
+      ends_.erase(tx, key.substr(prefix.size()));
     }
   });
   return erased ? Result<void>() : tl::unexpected(erased.error());
@@ -309,40 +307,64 @@ Result<void> TopicReader::apply(const rd_kafka_message_t& raw) {
   return failure(written.error().code, "applying message " + place + ": " + written.error().detail);
 }
 
-// ---- removals that Kafka has discarded ----
+// ---- messages and removals that Kafka has discarded ----
 
-Result<void> TopicReader::resume_keys(const Offsets& starts) {
+Result<void> TopicReader::resume(const Offsets& starts) {
   const std::string cluster = Binding::tag(consumer_->cluster());
+  const auto ends = ends_.records();
+  if (!ends) return tl::unexpected(ends.error());
+  const auto lasts = binding_.records();
+  if (!lasts) return tl::unexpected(lasts.error());
+  // An import that has followed the whole topic owes an added partition from its offset 0 on.
+  const bool has_followed =
+      options_.partitions.empty() &&
+      std::ranges::any_of(*ends, [&cluster](const auto& each) { return each.second.source == cluster; });
   std::set<std::int32_t> unrelated;
   Offsets changed;
+  std::map<std::int32_t, OffsetRange> lost;
   bool must_compare = false;
   for (const auto& [partition, start] : starts) {
     const auto place = target_.at<Offset>(KafkaImport::place_key(options_.topic, partition)).value();
     if (!place) return tl::unexpected(place.error());
-    const auto stored = ends_.find(std::to_string(partition));
-    if (!stored) return tl::unexpected(stored.error());
-    const BindingRecord end = stored->value_or(BindingRecord());
-    // A topic that is read anew, or in another cluster, says nothing about the earlier keys.
-    const bool goes_on = place->has_value() && end.source == cluster;
+    const auto stored = ends->find(std::to_string(partition));
+    const bool has_end = stored != ends->end() && stored->second.source == cluster;
+    const std::int64_t end = has_end ? static_cast<std::int64_t>(stored->second.number) : 0;
+    // Without a place, the partition has had no message yet, or an operator wants it to be read anew.
+    const bool was_empty = !lasts->contains(std::to_string(partition)) && (has_end || has_followed);
     const std::int64_t next =
-        goes_on ? std::max(place->value_or(0), static_cast<std::int64_t>(end.number)) : start;
+        place->has_value() ? std::max(**place, end) : std::min(was_empty ? end : start, start);
+    if (next < start) lost[partition] = {next, start};
+    // A topic that is read anew, or in another cluster, says nothing about the earlier keys.
+    const bool goes_on = place->has_value() && has_end;
     if (!goes_on) unrelated.insert(partition);
-    if (next < start || (!goes_on && end != BindingRecord{static_cast<std::uint64_t>(start), cluster}))
-      changed[partition] = start;
+    const bool needs_end = !goes_on && (options_.key_of || !place->has_value());
+    if (next < start || (needs_end && (!has_end || end != start))) changed[partition] = start;
     must_compare = must_compare || (place->has_value() && !goes_on);
     progress_.begin(partition, std::max(next, start), goes_on, replica_.now().monotonic);
   }
-  if (auto forgotten = keys_.forget(unrelated); !forgotten) return forgotten;
-  if (auto compared = must_compare ? compare_keys() : Result<void>(); !compared) return compared;
-  return store_ends(changed);
+  if (options_.key_of) {
+    if (auto forgotten = keys_.forget(unrelated); !forgotten) return forgotten;
+    if (auto compared = must_compare ? compare_keys() : Result<void>(); !compared) return compared;
+  }
+  if (changed.empty()) return {};
+  if (auto written = store_ends(changed, lost); !written) return written;
+  for (const auto& [partition, range] : lost)
+    hooks_.count(&KafkaImportMetrics::expired, static_cast<std::uint64_t>(range.end - range.first));
+  return review_losses();
+}
+
+Result<void> TopicReader::review_losses() {
+  const auto loss = losses_.review();
+  if (!loss) return tl::unexpected(loss.error());
+  hooks_.show_loss(*loss);
+  return {};
 }
 
 Result<void> TopicReader::handle_end(std::int32_t partition, std::int64_t end) {
   unfinished_.erase(partition);
   const bool has_gap = progress_.handle_end(partition, end, replica_.now().monotonic);
-  if (!options_.key_of) return {};
   if (auto stored = has_gap ? store_ends({{partition, end}}) : Result<void>(); !stored) return stored;
-  if (!progress_.is_comparison_due()) return {};
+  if (!options_.key_of || !progress_.is_comparison_due()) return {};
   const auto began = replica_.now().monotonic;
   auto compared = compare_keys();
   if (compared) progress_.handle_compared(replica_.now().monotonic - began);
@@ -380,13 +402,14 @@ Result<void> TopicReader::compare_keys() {
   return compared;
 }
 
-Result<void> TopicReader::store_ends(const Offsets& ends) {
+Result<void> TopicReader::store_ends(const Offsets& ends, const std::map<std::int32_t, OffsetRange>& lost) {
   const std::string cluster = Binding::tag(consumer_->cluster());
   const auto written = target_.update([&](Update& tx) {
     tx.leaves().show_expired();
     tx.leaves().allow_several_types();  // A message may have this key.
     for (const auto& [partition, end] : ends)
       ends_.write(tx, std::to_string(partition), {static_cast<std::uint64_t>(end), cluster});
+    for (const auto& [partition, range] : lost) losses_.note(tx, partition, range);
   });
   return written ? Result<void>() : tl::unexpected(written.error());
 }

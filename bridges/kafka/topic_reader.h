@@ -5,7 +5,9 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -15,6 +17,7 @@
 #include "bridges/kafka/imported_keys.h"
 #include "bridges/kafka/kafka_import.h"
 #include "bridges/kafka/read_progress.h"
+#include "bridges/kafka/unread_losses.h"
 #include "store/keyspace.h"
 
 namespace syncline::kafka {
@@ -24,6 +27,7 @@ class TopicReader {
   struct Hooks {
     std::function<bool()> stopping;  // Ends all waits once it returns true.
     std::function<void(std::uint64_t KafkaImportMetrics::*, std::uint64_t)> count;  // Raises a metric.
+    std::function<void(const std::optional<std::string>&)> show_loss;  // See KafkaImport::loss().
   };
 
   // Finds the place of each partition, and starts there. `replica` must outlive the reader.
@@ -56,12 +60,13 @@ class TopicReader {
   // Erases the places, if the options confirm that. Otherwise fails with this code.
   Result<void> start_over(Errc code, const std::string& reason);
   Result<void> apply(const rd_kafka_message_t& raw);
-  // Prepares the recorded keys for these new partitions.
-  Result<void> resume_keys(const Offsets& starts);
+  // Records what these new partitions have lost before their starts, and prepares their recorded keys.
+  Result<void> resume(const Offsets& starts);
+  Result<void> review_losses();
   Result<void> handle_end(std::int32_t partition, std::int64_t end);
   // Erases the recorded keys that compaction has removed from the topic.
   Result<void> compare_keys();
-  Result<void> store_ends(const Offsets& ends);
+  Result<void> store_ends(const Offsets& ends, const std::map<std::int32_t, OffsetRange>& lost = {});
 
   const Replica& replica_;
   Keyspace target_;
@@ -73,7 +78,8 @@ class TopicReader {
   // Has the cluster of each partition's recorded keys, and an offset up to which nothing is unread. That
   // offset lies behind the place if a transaction has ended there.
   bridges::Binding ends_;
-  ImportedKeys keys_;  // Unused without the option `key_of`, like `ends_`.
+  ImportedKeys keys_;  // Unused without the option `key_of`.
+  UnreadLosses losses_;
   ReadProgress progress_;
   std::set<std::int32_t> partitions_;
   std::set<std::int32_t> unfinished_;  // Those whose end the reader hasn't seen yet.

@@ -127,15 +127,24 @@ Result<std::unique_ptr<Flow>> start_import(Replica& replica, const BridgeSetting
   auto trial = TopicKeys::open_trial();
   if (!trial) return tl::unexpected(trial.error());
   const auto keys = std::make_shared<TopicKeys>(bridge, std::move(*trial));
-  const auto look = [keys](const Import& running) {
+  const auto look = [keys, name = bridge.name](const Import& running) {
     const KafkaImportMetrics metrics = running.metrics();
     const std::optional<Error> obstacle = keys->obstacle();
+    // As an error of the flow, a loss would move the working bridge from hub to hub.
+    std::vector<Remark> remarks;
+    if (const std::optional<std::string> loss = running.loss()) {
+      remarks.push_back(
+          {LogLevel::error, "The bridge \"" + name + "\" has lost messages. " + *loss,
+           "Let the producer send its data again, and raise retention.ms of the topic. Then add "
+           "that line to the [[bridge]] of each hub, and restart them. Nothing was erased."});
+    }
     return FlowHealth{.has_worked = true,
                       .error = obstacle ? obstacle : running.error(),
                       .counts = {{"failures", metrics.failures},
                                  {"messages", metrics.applied},
                                  {"expired", metrics.expired},
                                  {"skipped", keys->skipped()}},
+                      .remarks = std::move(remarks),
                       .pulse = metrics.compared + metrics.checks};
   };
   auto options = options_for<KafkaImportOptions>(bridge, credentials);

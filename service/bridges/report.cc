@@ -18,7 +18,6 @@ constexpr Loss losses[] = {
      "Raise max.message.bytes of the topic, and \"message.max.bytes\" in the bridge's settings."},
     {"oversized", "values that are too large for a register",
      "The log names their keys. Shorten these values on the server."},
-    {"expired", "messages that Kafka had deleted", "Raise retention.ms of the topic."},
     {"skipped", "messages that can't be stored", "Repair the producer, or check the bridge's format."}};
 
 }  // namespace

@@ -56,6 +56,7 @@ public class KafkaRig {
       case "create" -> create(words[1], Integer.parseInt(words[2]));
       case "grow" -> grow(words[1], Integer.parseInt(words[2]));
       case "delete" -> admin.deleteTopics(List.of(words[1])).all().get();
+      case "expire" -> expire(words[1]);
       case "set" -> set(words[1], words[2], words[3]);
       case "allow" -> allow(words[1], words[2], words[3]);
       case "read" -> read(words[1], "read_committed");
@@ -101,6 +102,12 @@ public class KafkaRig {
   private void grow(String topic, int count) throws Exception {
     admin.createPartitions(Map.of(topic, NewPartitions.increaseTo(count))).all().get();
     await(() -> partitions(topic).size() == count);
+  }
+
+  // Deletes all messages, as retention does.
+  private void expire(String topic) throws Exception {
+    for (var partition : partitions(topic))
+      admin.deleteRecords(Map.of(partition, RecordsToDelete.beforeOffset(-1))).all().get();
   }
 
   private void set(String topic, String name, String value) throws Exception {

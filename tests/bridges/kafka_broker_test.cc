@@ -180,6 +180,23 @@ TEST_F(KafkaBroker, AnImportErasesAKeyWhoseRemovalWasCompactedAway) {
   EXPECT_THAT(copies(), ElementsAre("kept", "mine", "n"));
 }
 
+TEST_F(KafkaBroker, TheExpiredMarkerOfATransactionIsNoLoss) {
+  ask({"begin"});
+  send("key", "1");
+  ask({"commit"});
+  {
+    const KafkaImport importer = KafkaImport::start(replica, import_options(), count).value();
+    ASSERT_TRUE(counts(1));
+    const auto checks = importer.metrics().checks;
+    ASSERT_TRUE(becomes_true([&] { return importer.metrics().checks > checks; }));
+  }
+  ask({"expire", topic});
+  send("key", "2");
+  const KafkaImport importer = KafkaImport::start(replica, import_options(), count).value();
+  ASSERT_TRUE(counts(2));
+  EXPECT_EQ(importer.loss(), std::nullopt);
+}
+
 TEST_F(KafkaBroker, AnExportUsesTheTransactionalIdOfItsSettings) {
   write("a", 1);
   export_all(export_options({{"transactional.id", "assigned"}}));

@@ -7,6 +7,7 @@
 
 #include "bridges/binding.h"
 #include "bridges/kafka/imported_keys.h"
+#include "bridges/kafka/unread_losses.h"
 #include "tests/bridges/binding_checks.h"
 #include "tests/bridges/kafka_fixture.h"
 #include "tests/bridges/kafka_mock.h"
@@ -16,6 +17,7 @@ namespace {
 
 using std::chrono::seconds;
 using ::testing::ElementsAre;
+using ::testing::HasSubstr;
 
 class KafkaRemovals : public KafkaFixture {
  protected:
@@ -37,6 +39,16 @@ class KafkaRemovals : public KafkaFixture {
     const std::int64_t end = must(consumer->range(0)).end;
     while (must(consumer->range(0)).first < end) mock.send_with("filler", std::string(900'000, 'x'));
   }
+  // Runs a new import without `key_of` until it has a new message. Returns its loss, or an empty text.
+  std::string loss_with(const std::string& confirm = {}) {
+    const std::string key = "probe " + std::to_string(++probes);
+    mock.send_with(key, "1");
+    KafkaImportOptions options = import_options();
+    options.confirm = confirm;
+    const KafkaImport importer = KafkaImport::start(replica, options, copy).value();
+    EXPECT_TRUE(becomes_true([&] { return has_copy(key); })) << logged();
+    return importer.loss().value_or("");
+  }
   // Records a key as if an import had applied a message at this offset that the topic now lacks.
   void import_compacted(const std::string& key, std::int64_t offset, const KafkaImportOptions& options) {
     const KafkaMessage message{.offset = offset, .key = key, .value = "1"};
@@ -47,6 +59,7 @@ class KafkaRemovals : public KafkaFixture {
   }
 
   MockKafka mock{1, 1};
+  int probes = 0;
 };
 
 TEST_F(KafkaRemovals, AResumedImportErasesOnlyItsOwnKeysThatTheTopicLacks) {
@@ -87,6 +100,46 @@ TEST_F(KafkaRemovals, KeysOutlastTheExpiryOfUnreadMessages) {
   EXPECT_THAT(copies(), ElementsAre("filler", "new", "old"));
 }
 
+TEST_F(KafkaRemovals, ALossOfUnreadMessagesShowsUntilItIsConfirmed) {
+  EXPECT_EQ(loss_with(), "");
+  mock.send_with("unread", "1");
+  expire_all();
+  const std::string loss = loss_with();
+  EXPECT_THAT(loss, HasSubstr("Kafka has deleted up to"));
+  EXPECT_EQ(loss_with("0000000000000000"), loss);
+  EXPECT_EQ(loss_with(confirmation_in(loss)), "");
+  EXPECT_EQ(loss_with(), "");
+
+  mock.send_with("unread", "1");
+  expire_all();
+  EXPECT_THAT(loss_with(confirmation_in(loss)), HasSubstr("Kafka has deleted up to"));
+}
+
+TEST_F(KafkaRemovals, ALossHasTheRecordOfTheGoldenFile) {
+  must(shop.update([this](Update& tx) { UnreadLosses(shop, import_options()).note(tx, 0, {1, 2}); }));
+  EXPECT_EQ(must(shop.to_json({}, JsonTypes::always)), golden_line("kafka_losses_1.json"));
+}
+
+TEST_F(KafkaRemovals, APartitionThatWasEmptyCanLoseMessages) {
+  {
+    const KafkaImport importer = KafkaImport::start(replica, import_options(), copy).value();
+    ASSERT_TRUE(becomes_true([&] { return importer.metrics().checks > 0; }));
+  }
+  mock.send_with("unread", "1");
+  expire_all();
+  EXPECT_THAT(loss_with(), HasSubstr("Kafka has deleted up to"));
+}
+
+TEST_F(KafkaRemovals, MessagesThatExpiredBeforeAnImportBeganAreNoLoss) {
+  mock.send_with("early", "1");
+  expire_all();
+  EXPECT_EQ(loss_with(), "");
+  mock.send_with("unread", "1");
+  expire_all();
+  must(shop.update([this](Update& tx) { tx.erase(KafkaImport::place_key(topic, 0)); }));
+  EXPECT_EQ(loss_with(), "");
+}
+
 TEST_F(KafkaRemovals, ATopicInAnotherClusterErasesNothing) {
   import_through("old");
   mock = MockKafka(1, 1);
@@ -103,13 +156,14 @@ TEST_F(KafkaRemovals, AnImportOf08GoesOnAndGetsTheRecordsOfTheGoldenFile) {
     const KafkaImport earlier = KafkaImport::start(replica, import_options(), copy).value();
     ASSERT_TRUE(becomes_true([&] { return has_copy("tea"); }));
   }
+  must(shop.update([](Update& tx) { tx.erase("kafka/shop:ends"); }));  // 0.8 didn't write that.
   import_through("jam");
   const auto consumer =
       must(Consumer::open({{"bootstrap.servers", servers}}, topic, {in_time, [] { return false; }}));
   must(consumer->partitions());
   const std::string cluster = bridges::Binding::tag(consumer->cluster());
   std::string records = must(shop.to_json("kafka/shop:", JsonTypes::always));
-  ASSERT_THAT(records, testing::HasSubstr(cluster));
+  ASSERT_THAT(records, HasSubstr(cluster));
   records.replace(records.find(cluster), cluster.size(), "CLUSTER");
   EXPECT_EQ(records, golden_line("kafka_imported_keys_1.json"));
 }

@@ -160,7 +160,8 @@ class CountingImport {
       metrics_.*metric += by;
     };
     reader_.reset();
-    auto opened = TopicReader::open(replica_, options_, apply, {[] { return false; }, count});
+    auto opened =
+        TopicReader::open(replica_, options_, apply, {[] { return false; }, count, [](const auto&) {}});
     ASSERT_TRUE(opened) << to_string(opened.error());
     reader_ = std::move(*opened);
   }

@@ -1,6 +1,7 @@
 """Daemons export to Apache's broker and import from it. Apache's own clients stand at the other end."""
 
 import json
+import re
 import signal
 import subprocess
 import tempfile
@@ -93,6 +94,34 @@ class Broker(BridgeCase):
 
         eventually(is_compacted)
         self.await_values(Hub(self, "b", self.bridge("kafka-import", "copy")), kept=1, n=hub.value("n"))
+
+    def test_messages_that_expire_unread_erase_nothing_and_are_an_error_until_confirmed(self):
+        hub = Hub(self, "a", self.bridge("kafka-import", "copy"))
+
+        def start_and_import(key):
+            self.kafka("send", self.topic, 0, key, "1")
+            hub.start()
+            eventually(lambda: key in hub.keys(keyspace="copy"))
+            eventually(lambda: hub.bridge("copy")["counts"].get("messages"))
+            return " ".join(hub.doctor().split())
+
+        self.kafka("send", self.topic, 0, "old", "1")
+        eventually(lambda: "old" in hub.keys(keyspace="copy"))
+        hub.stop()
+        self.kafka("grow", self.topic, 2)
+        for partition in (0, 1):
+            self.kafka("send", self.topic, partition, "unread", "1")
+        self.kafka("expire", self.topic)
+        for key in ("first", "second"):
+            said = start_and_import(key)
+            self.assertRegex(said, "(?i)error.*Kafka has deleted up to 2 messages.*retention.ms")
+            self.assertEqual(hub.bridge("copy")["state"], "running")
+            hub.stop()
+        with open("a.toml", "a") as file:
+            print(re.search(r'confirm = "\w+"', said)[0], file=file)
+        self.assertNotIn("Kafka has deleted", start_and_import("third"))
+        keys = [key for key in hub.keys(keyspace="copy") if "/" not in key]
+        self.assertCountEqual(keys, ["old", "first", "second", "third"])
 
     def test_both_directions_report_a_killed_broker_and_go_on_later(self):
         hub = Hub(self, "a", self.there_and_back())
