@@ -53,7 +53,7 @@ Response get_document(const Call& call, const std::string& key) {
       read.body = place.json();
     }
   }));
-  if (read.body && read.tag.empty()) return {.body = *read.body + "\n"};  // An erased document has no tag.
+  if (read.body && read.tag.empty()) return tagged_by_body(call, *read.body);  // The document is erased.
   if (read.body) return tagged(call, read.tag, [&] { return *std::move(read.body); });
   if (read.types.empty()) throw not_found(fmt::format("document \"{}\"", key));
   if (std::ranges::count(read.types, Type::document) > 0)
@@ -69,7 +69,7 @@ Response get_keys_with_conflicts(const Call& call) {
   Json keys = Json::array();
   for (const std::string& key : or_refuse(keyspace_to_read(call).keys_with_conflicts(prefix)))
     keys.push_back(member_name(key));
-  return {.body = json_text({{"keys", std::move(keys)}}) + "\n"};
+  return tagged_by_body(call, json_text({{"keys", std::move(keys)}}));
 }
 
 Action put_action(const Call& call) {

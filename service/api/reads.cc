@@ -114,6 +114,11 @@ Response tagged(const Call& call, const std::string& tag, absl::FunctionRef<std:
   return {.body = body() + "\n", .headers = {{"ETag", quoted}}};
 }
 
+Response tagged_by_body(const Call& call, std::string body) {
+  return tagged(call, fmt::format("{:016x}", XXH64(body.data(), body.size(), 0)),
+                [&] { return std::move(body); });
+}
+
 Response get_page_of(const Call& call, const Keyspace& keyspace, PageOf content) {
   PageQuery query{.prefix = call.request.parameter("prefix").value_or(""),
                   .bytes_max = page_bytes_max,
@@ -137,9 +142,7 @@ Response get_page_of(const Call& call, const Keyspace& keyspace, PageOf content)
   };
   // The digest is read first. If a change comes between, the caller's next request gets the data again.
   if (query.expiry == nullptr) return tagged(call, digest_text(keyspace.digests().state), read);
-  std::string body = read();  // Keys expire without a change.
-  return tagged(call, fmt::format("{:016x}", XXH64(body.data(), body.size(), 0)),
-                [&] { return std::move(body); });
+  return tagged_by_body(call, read());  // Keys expire without a change.
 }
 
 Response get_data(Call& call) {

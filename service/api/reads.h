@@ -17,6 +17,8 @@ bool has_tag(const Call& call, const std::string& tag);
 // Answers with the body and its ETag, or with 304 if the caller has this state already. Refuses with 412
 // if the request has If-Match without this tag.
 Response tagged(const Call& call, const std::string& tag, absl::FunctionRef<std::string()> body);
+// Like tagged(), with a hash of the body as its tag.
+Response tagged_by_body(const Call& call, std::string body);
 // Answers with the page that the parameters `prefix`, `after` and `limit` name.
 Response get_page_of(const Call& call, const Keyspace& keyspace, PageOf content);
 
