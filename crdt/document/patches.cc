@@ -33,7 +33,8 @@ class PatchOperation {
     if (name == "add" || name == "replace" || name == "test") return apply_with_value(name, *path);
     if (name == "move" || name == "copy") return apply_with_source(name == "move", *path);
     if (name != "remove") return refuse_form(R"("op" must be add, remove, replace, move, copy or test)");
-    if (!editor_.erase(*path)) refuse_absent(*path);
+    // The events of an erased document may repeat its removal.
+    if (!editor_.erase(*path) && !path->empty()) refuse_absent(*path);
   }
 
  private:
