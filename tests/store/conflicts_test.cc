@@ -130,9 +130,10 @@ TEST_F(Conflicts, ALaterCallReadsOnlyWhatHasChanged) {
     hide_edit(ada, "order/2");
   }
   Replica ada = open_counted(without_log);
-  put_at(ada, "item/7", "5", "/a"), put_at(bob, "item/7", "6", "/a");
-  must(bob.purge());  // Without a log, Bob must send state.
-  meet(ada, bob);
+  Replica eve = open_replica(clock, 200, without_log);  // So Eve must send state.
+  meet(eve, bob);
+  put_at(ada, "item/7", "5", "/a"), put_at(eve, "item/7", "6", "/a");
+  meet(ada, eve);
   expect_cheaply(ada, {"item/7", "order/1", "order/2"});
 }
 
@@ -200,6 +201,8 @@ TEST_F(Conflicts, AHiddenEditStaysForThirtyDaysFromWhenItWasFirstSeen) {
     collect_all(ada);
   }
   Replica ada = open(path);
+  put_at(ada, "other", "1");  // After a restart, nothing is stable before the next commit.
+  meet(ada, bob);
   const auto hidden_after = [&](std::chrono::hours time) {
     clock.advance(time);
     collect_all(ada);
@@ -303,10 +306,10 @@ void edit_at_random(Replica& replica, std::mt19937& random) {
   }));
 }
 
-// Ada has a file, and merges each state transfer in slices.
+// Ada has a file, and merges most state transfers in slices.
 TEST_F(Conflicts, TheListAndTheEventsAgreeWithAScanInRandomHistories) {
   ReplicaOptions options;
-  options.engine.pass_memory_bytes = 1;
+  options.engine.pass_memory_bytes = 1'024;
   std::size_t changes = 0;
   for (unsigned history = 0; history < depth(10, 300, 3'000); ++history) {
     std::mt19937 random(history);

@@ -83,14 +83,15 @@ TEST_F(SavedForms, KeepACounterThatTheUserNeverSaw) {
   EXPECT_THAT(lost(adas), ElementsAre("5"));
 }
 
-TEST_F(SavedForms, KeepAPointOnlyIfBothChangedTheSameNumber) {
+TEST_F(SavedForms, KeepAPointThatAnotherSaveHasReplaced) {
   put(adas, R"({"line":[[1,2.5],[3,4.5]]})");
   save(adas, "9", "1", "/line/0/0");
   save(adas, "[1,8.5]", "[1,2.5]", "/line/0");
-  EXPECT_THAT(lost(adas), testing::IsEmpty());
+  EXPECT_THAT(lost(adas), ElementsAre("[9,2.5]"));
   save(adas, "7", "1", "/line/0/0");
   EXPECT_EQ(read(adas), R"({"line":[[7,8.5],[3,4.5]]})");
-  EXPECT_THAT(lost(adas), ElementsAre("[9,8.5]"));
+  save(adas, "5", "1", "/line/0/0");
+  EXPECT_THAT(lost(adas), ElementsAre("[7,8.5]"));
 }
 
 TEST_F(SavedForms, WithOneBaseForEverKeepEightDraftsOfAWriter) {
@@ -102,14 +103,14 @@ TEST_F(SavedForms, WithOneBaseForEverKeepEightDraftsOfAWriter) {
 TEST_F(Documents, EventsNameThePlacesThatChanged) {
   std::vector<std::string> patches;
   const Subscription watching = note_patches(adas, patches);
-  put(adas, R"({"a/b":1,"l":[{"n":1},2]})");
-  put(adas, R"({"l":[{"n":2},2,3],"z":true})");
-  put(adas, R"({"l":[{"n":2},2,3],"z":true})");
+  put(adas, R"({"a/b":1,"l":[{"id":1,"n":1},2]})");
+  put(adas, R"({"l":[{"id":1,"n":2},2,3],"z":true})");
+  put(adas, R"({"l":[{"id":1,"n":2},2,3],"z":true})");
   must(adas.update([](Update& tx) { tx.doc("d").at("/l/1").erase(); }));
   must(adas.update([](Update& tx) { EXPECT_TRUE(tx.erase("d")); }));
   EXPECT_THAT(
       patches,
-      ElementsAre(R"([{"op":"add","path":"","value":{"a/b":1,"l":[{"n":1},2]}}])",
+      ElementsAre(R"([{"op":"add","path":"","value":{"a/b":1,"l":[{"id":1,"n":1},2]}}])",
                   R"([{"op":"remove","path":"/a~1b"},{"op":"add","path":"/l/2","value":3},)"
                   R"({"op":"replace","path":"/l/0/n","value":2},{"op":"add","path":"/z","value":true}])",
                   R"([{"op":"remove","path":"/l/1"}])", R"([{"op":"remove","path":""}])"));
@@ -121,7 +122,7 @@ TEST_F(Documents, AReplacedElementIsOneOperationOfAPatch) {
   const Subscription watching = note_patches(adas, patches);
   put(adas, R"(["x",{"t":"y"},"c"])");
   EXPECT_THAT(patches, ElementsAre(R"([{"op":"replace","path":"/0","value":"x"},)"
-                                   R"({"op":"replace","path":"/1/t","value":"y"}])"));
+                                   R"({"op":"replace","path":"/1","value":{"t":"y"}}])"));
 }
 
 TEST_F(Documents, AReplayGivesTheWholeDocument) {

@@ -258,9 +258,10 @@ TEST_F(RuledDevice, MessagesKeepTheirBytes) {
       must(from_hub.carry());
     }
   }
-  EXPECT_THAT(bodies, testing::ElementsAre(testing::StartsWith("\1{\"roles\":{\"shop\":\"guest\"},"),
-                                           testing::StartsWith("\2\4shopx may not"),
-                                           "\3\xdf\xd6\xa6\x96\x9b\xe3\x85\x95\x9a\x01"));
+  EXPECT_THAT(bodies,
+              testing::ElementsAre(testing::StartsWith("\1{\"notes\":true,\"roles\":{\"shop\":\"guest\"},"),
+                                   testing::StartsWith("\2\4shopx may not"),
+                                   "\3\xdf\xd6\xa6\x96\x9b\xe3\x85\x95\x9a\x01"));
 }
 
 // Ada's edits lie inside documents that the hub has erased meanwhile. As a guest, she may remove only one.
@@ -297,9 +298,8 @@ TEST_F(RuledGarbage, CollectingSkipsForbiddenKeys) {
   must(hub->add_member(hub->member_id()));
   run(10s);
   must(shop().collect());
-  line.reset();
+  line.reset();  // Otherwise the hub would collect both.
   clock.advance(30 * 24h);
-  connect(as("guest"));
   for (int step = 0; step < 100 && keys_with_leaves() == "free/1issue/4"; ++step) {
     run(100ms);
     must(shop().collect());
