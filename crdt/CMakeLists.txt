@@ -143,6 +143,8 @@ syncline_library(crdt UMBRELLA
     document/pointer.cc
     document/positions.cc
     document/positions.h
+    document/purging.cc
+    document/purging.h
     document/record_notes.cc
     document/record_notes.h
     document/rendering.cc

@@ -87,7 +87,7 @@ struct PeerState {
   std::map<std::string, PeerCopy> copies;
   // What a hub holds, as it has announced or another hub has said. Nothing for a hub that announces nothing.
   HeldPrefixes prefixes{};
-  bool by_websocket = false;  // The peer is a device on a WebSocket of this daemon.
+  bool by_websocket = false;          // The peer is a device on a WebSocket of this daemon.
   LinkFault fault = LinkFault::none;  // The kind of `last_error`.
   // See NodeOptions::ephemeral. In a cluster with such hubs, an address that hasn't answered yet counts, too.
   bool ephemeral = false;

@@ -378,6 +378,7 @@ syncline_library(sync
     state/change_feed.h
     state/change_order.h
     state/change_writer.h
+    state/changed_documents.cc
     state/changed_documents.h
     state/counter_sums.cc
     state/counter_sums.h

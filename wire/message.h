@@ -575,7 +575,7 @@ struct FeatureMessage {
   static constexpr std::uint8_t chosen = 41;  // The keyspaces that a device syncs, also those that it lacks.
   static constexpr std::uint8_t reread = 42;  // Questions and answers about a stored copy.
   static constexpr std::uint8_t health = 43;  // Clocks, and the peers that a hub misses or reaches.
-  static constexpr std::uint8_t spare_ids = 44;  // Questions for writers' ids, and gifts.
+  static constexpr std::uint8_t spare_ids = 44;   // Questions for writers' ids, and gifts.
   static constexpr std::uint8_t suspension = 45;  // Suspends and resumes the pushes of a keyspace.
   static constexpr std::uint8_t type_max = 63;
 

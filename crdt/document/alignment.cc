@@ -17,7 +17,7 @@ using Shape = Alignment::Shape;
 using Positions = std::vector<std::size_t>;
 
 bool is_named(const JsonNode& element) {
-  return element.kind() == JsonKind::string || std::ranges::any_of(element.children(), may_name);
+  return element.kind() == JsonKind::string || std::ranges::any_of(element.children(), holds_name);
 }
 
 std::vector<std::string_view> texts_of(Nodes elements) {
@@ -62,12 +62,16 @@ Shape shape_of(Nodes from, Nodes to) {
   return displaced >= 2 || all(is_named) ? Shape::list : Shape::row;
 }
 
-// Calls fn(name, part) for the members of an object. The cells of an array are named by their positions.
+// Calls fn(name, part) for the members of an object, and for those of the objects among them. The cells of an
+// array are named by their positions.
 template <class Fn>
-void for_each_named_part(const JsonNode& element, const Fn& fn) {
+void for_each_named_part(const JsonNode& element, const Fn& fn, const std::string& outer = {}) {
   std::size_t at = 0;
-  for (const JsonNode& part : element.children())
-    fn(element.is_object() ? std::string(part.name()) : '\xff' + std::to_string(at++), part);
+  for (const JsonNode& part : element.children()) {
+    const std::string name =
+        outer + (element.is_object() ? std::string(part.name()) : '\xff' + std::to_string(at++));
+    part.is_object() && !may_name(part) ? for_each_named_part(part, fn, name + '\xff') : fn(name, part);
+  }
 }
 
 class ListAligner {
@@ -226,6 +230,10 @@ bool continues_cell(const JsonNode& was, const JsonNode& is, const ElementIds& i
 
 bool may_name(const JsonNode& part) {
   return part.kind() == JsonKind::string || (part.kind() != JsonKind::boolean && sounds_like_id(part.name()));
+}
+
+bool holds_name(const JsonNode& part) {
+  return may_name(part) || (part.is_object() && std::ranges::any_of(part.children(), holds_name));
 }
 
 Alignment align_list(const Sink& sink, Nodes from, Nodes to, std::string_view name) {

@@ -32,5 +32,7 @@ Alignment align_list(const Sink& sink, Nodes from, Nodes to, std::string_view na
 
 // Returns whether a member or a cell may say which thing its element is.
 bool may_name(const JsonNode& part);
+// Like may_name(), but also looks into objects, such as the properties of a feature in GeoJSON.
+bool holds_name(const JsonNode& part);
 
 }  // namespace syncline::document

@@ -17,6 +17,23 @@ namespace {
 
 using sequence::ElementMatches;
 
+// The least stamps of an object's members, at any depth.
+struct MemberAges {
+  std::uint64_t oldest = UINT64_MAX;
+  std::uint64_t oldest_changed = UINT64_MAX;  // Of the plain values that differ.
+
+  void add(Source& source, const Spot& object, const JsonNode* was, const JsonNode& is) {
+    for (const JsonNode& member : is.children()) {
+      const Spot spot = object.member(source, member.name());
+      const JsonNode* const before = was != nullptr ? was->member(member.name()) : nullptr;
+      oldest = std::min(oldest, spot.stamp());
+      if (before != nullptr && before->text() == member.text()) continue;
+      if (spot.form() == Form::object) add(source, spot, before, member);
+      if (spot.is_one_value()) oldest_changed = std::min(oldest_changed, spot.stamp());
+    }
+  }
+};
+
 // Returns whether the leaves of an element show that a peer has edited it, and not inserted it: each name
 // that differs is newer than the element's oldest member.
 bool was_edited_in_place(Source& source, const Spot& element, const JsonNode& was, const JsonNode& is) {
@@ -32,15 +49,9 @@ bool was_edited_in_place(Source& source, const Spot& element, const JsonNode& wa
     return was.children().size() == is.children().size();
   }
   if (element.form() != Form::object) return false;
-  std::uint64_t oldest = UINT64_MAX, oldest_changed = UINT64_MAX;
-  for (const JsonNode& member : is.children()) {
-    const Spot spot = element.member(source, member.name());
-    const JsonNode* const before = was.member(member.name());
-    oldest = std::min(oldest, spot.stamp());
-    if (spot.is_one_value() && (before == nullptr || before->text() != member.text()))
-      oldest_changed = std::min(oldest_changed, spot.stamp());
-  }
-  return oldest < oldest_changed;
+  MemberAges ages;
+  ages.add(source, element, &was, is);
+  return ages.oldest < ages.oldest_changed;
 }
 
 // Returns whether an element keeps its plain names, and differs in a text or a counter. Those take edits.
@@ -53,7 +64,7 @@ bool edits_typed_place(Source& source, const Spot& spot, const JsonNode& was, co
     if (now != nullptr && now->text() == member.text()) continue;
     const bool is_typed =
         now != nullptr && edits_typed_place(source, spot.member(source, member.name()), member, *now);
-    if (!is_typed && may_name(member)) return false;
+    if (!is_typed && holds_name(member)) return false;
     edits = edits || is_typed;
   }
   return edits;
@@ -300,7 +311,7 @@ class ArrayUpdate {
 bool replace_renamed(Sink& sink, const Spot& array, std::size_t position, const JsonNode& current,
                      const JsonNode& wanted) {
   const Spot element = array.element(sink, position);
-  if (std::ranges::none_of(current.children(), may_name) ||
+  if (std::ranges::none_of(current.children(), holds_name) ||
       !align_list(sink, {&current, 1}, {&wanted, 1}, array.name()).replaces.front() ||
       edits_typed_place(sink, element, current, wanted))
     return false;

@@ -6,7 +6,7 @@
 #include "crdt/document/conflicts.h"
 #include "crdt/document/editor.h"
 #include "crdt/document/json_scalars.h"
-#include "crdt/document/positions.h"
+#include "crdt/document/purging.h"
 #include "crdt/document/rendering.h"
 #include "crdt/document/struct_save.h"
 #include "crdt/operation.h"
@@ -40,13 +40,10 @@ std::vector<Conflict> conflicts_below(Source& source, Place document, std::strin
   if (!steps) return {};
   name_elements(source, document, *steps, ElementNames::positions);
   const Reach reached = reach(source, document, *steps);
-  std::vector<Conflict> conflicts = conflicts_at(
-      source, reached.spot, pointer_of(Steps(*steps).first(steps->size() - reached.rest.size())));
-  if (reached.rest.empty() || json_at(source, document, *steps)) return conflicts;
-  const std::string place = pointer_of(*steps) + '/';
-  std::erase_if(conflicts,
-                [&](const Conflict& each) { return !(each.write.pointer + '/').starts_with(place); });
-  return conflicts;
+  if (!reached.rest.empty() && !json_at(source, document, *steps))
+    return conflicts_of_absent(source, reached, *steps);
+  return conflicts_at(source, reached.spot,
+                      pointer_of(Steps(*steps).first(steps->size() - reached.rest.size())));
 }
 
 bool is_hidden_edit(const Conflict& conflict) {
@@ -288,12 +285,7 @@ void Writing::purge() const {
   for (const Conflict& conflict : conflicts_below(sink_, document_, {}))
     if (is_hidden_edit(conflict)) remove_conflict(sink_, conflict);
   remove_idle_notes(sink_, document_);
-  for (const PinnedArray& pinned : Reading(sink_, document_).arrays()) {
-    const Spot array = reach(sink_, document_, *parse_pointer(pinned.pointer)).spot;
-    if (array.form() != Form::array) continue;
-    for (std::size_t at = array.elements(sink_).size(); at-- > 0 && !sink_.failed();)
-      if (carries_old_value(sink_, array, at)) renew_element(sink_, array, at);
-  }
+  purge_content(sink_, document_);
 }
 
 Error error_at(std::string_view operation, Place document, std::string_view pointer, const Error& error) {

@@ -112,13 +112,18 @@ class ConflictWalk {
     const Held held = Held::from(dot.bytes);
     std::string json;
     if (winner == nullptr || dot.bytes != winner->bytes) json = render_held(source_, place.path, below, held);
-    const bool is_idle = json.empty() || is_default(dot, winner, json, below) ||
+    const bool has_yielded = !json.empty() && is_default(dot, winner, json, below);
+    const bool is_idle = json.empty() || has_yielded ||
                          (winner != nullptr && json == render_held(source_, place.path, below,
                                                                    Held::from(winner->bytes), place.former));
+    // Nobody misses a default that has yielded, so it can go like a hidden edit. An empty one has no data.
+    const bool may_count =
+        place.is_shown &&
+        (!has_yielded || (held.form != Form::value && held.bytes.starts_with(derived_id_mark)));
     const bool is_former = place.former != nullptr && place.former->contains(dot.dot);
-    add(is_former        ? Kind::former
-        : place.is_shown ? Kind::lost
-                         : Kind::hidden,
+    add(is_former   ? Kind::former
+        : may_count ? Kind::lost
+                    : Kind::hidden,
         place.pointer, is_idle ? std::string() : std::move(json), dot.dot, dot.stamp)
         .leaf = place.path;
   }
@@ -300,6 +305,15 @@ std::vector<Conflict> conflicts_at(Source& source, const Spot& spot, std::string
               spot.is_element() ? spot.held() : Held()},
              snapshot.leaves());
   return std::move(walk).take();
+}
+
+std::vector<Conflict> conflicts_of_absent(Source& source, const Reach& reached, Steps steps) {
+  std::vector<Conflict> conflicts =
+      conflicts_at(source, reached.spot, pointer_of(steps.first(steps.size() - reached.rest.size())));
+  const std::string place = pointer_of(steps) + '/';
+  std::erase_if(conflicts,
+                [&](const Conflict& each) { return !(each.write.pointer + '/').starts_with(place); });
+  return conflicts;
 }
 
 void remove_conflict(Sink& sink, const Conflict& conflict) {

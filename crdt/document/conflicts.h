@@ -33,6 +33,9 @@ struct Conflict {
 // Returns the conflicts at and below a place. `pointer` leads to it. O(leaves there).
 std::vector<Conflict> conflicts_at(Source& source, const Spot& spot, std::string_view pointer);
 
+// Returns those that were meant for a place which the steps don't reach.
+std::vector<Conflict> conflicts_of_absent(Source& source, const Reach& reached, Steps steps);
+
 // Removes the leaves of a conflict. That doesn't change what readers see.
 void remove_conflict(Sink& sink, const Conflict& conflict);
 // Removes the notes of a document's former records, if they hide nothing any more.

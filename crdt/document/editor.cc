@@ -131,7 +131,16 @@ void Editor::end_conflicts(Steps steps) {
     if (conflict.kind != Conflict::Kind::wrong_element) continue;
     const auto element = parse_pointer(conflict.write.pointer);
     const auto value = tree_of(conflict.write.json);
-    if (element && value && erase(*element)) add(*element, value->root());
+    if (!element || !value) continue;
+    // Each replica that does this gives it the same id, so that they don't double it again.
+    const Spot array = reach_to(Steps(*element).first(element->size() - 1)).spot;
+    const std::size_t position = position_of(element->back(), 0).value_or(0);
+    if (array.form() != Form::array || position >= array.elements(sink_).size()) continue;
+    const sequence::ElementId id =
+        sequence::stir(mixed(0, array.content()), array.elements(sink_).element_at(position).id);
+    erase_element(sink_, array, position);
+    const bool is_free = array.elements(sink_).elements.shown(id) == nullptr;
+    insert_element(sink_, array, position, value->root(), is_free ? std::optional(id) : std::nullopt);
   }
 }
 
@@ -158,7 +167,13 @@ void Editor::add(Steps steps, const JsonNode& json) {
 
 bool Editor::erase(Steps steps) {
   const Reach reached = reach_to(steps);
-  if (!reached.rest.empty()) return json(steps) && edit_beyond(reached, steps, Edit::erase, nullptr);
+  if (!reached.rest.empty() && json(steps)) return edit_beyond(reached, steps, Edit::erase, nullptr);
+  if (!reached.rest.empty()) {
+    if (sink_.has_concurrent_writes())
+      for (const Conflict& conflict : conflicts_of_absent(sink_, reached, steps))
+        remove_conflict(sink_, conflict);
+    return false;
+  }
   if (reached.spot.is_element()) {
     erase_element(sink_, reach_to(steps.first(steps.size() - 1)).spot,
                   position_of(steps.back(), 0).value_or(0));
@@ -277,6 +292,10 @@ bool Editor::replace_element(const Spot& spot, Steps steps, const JsonNode& json
                           integers_);
   const JsonNode *const was = spelled.revision().base, *const wanted = spelled.revision().wanted;
   const Spot array = reach_to(steps.first(steps.size() - 1)).spot;
+  // The form's element is gone, and another has taken its position.
+  if (base != nullptr &&
+      ElementIds(sink_, {was, 1}, {root_of(current), 1}, array.name()).tell_apart(*was, current->root()))
+    return write_hidden_element(sink_, array, *was, *wanted), true;
   if (!ElementIds(sink_, {was, 1}, {wanted, 1}, array.name()).tell_apart(*was, *wanted))
     return base == nullptr &&
            replace_renamed(sink_, array, position_of(steps.back(), 0).value_or(0), *was, *wanted);

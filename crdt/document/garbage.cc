@@ -2,7 +2,6 @@
 
 #include "crdt/document/calls.h"
 #include "crdt/document/layout.h"
-#include "crdt/document/positions.h"
 
 namespace syncline::document {
 namespace {
@@ -47,16 +46,6 @@ std::vector<Dot> leftovers_of(Source& source, Place document) {
   if (!edits.empty()) return edits;
   const Spot root = Spot::root(source, document);
   return root.former_edits() != nullptr ? root.former_edits()->notes() : edits;
-}
-
-bool has_erased_data(Source& source, Place document) {
-  for (const PinnedArray& pinned : Reading(source, document).arrays()) {
-    const Spot array = reach(source, document, *parse_pointer(pinned.pointer)).spot;
-    const std::size_t size = array.form() == Form::array ? array.elements(source).size() : 0;
-    for (std::size_t at = 0; at < size; ++at)
-      if (carries_old_value(source, array, at)) return true;
-  }
-  return !leftovers_of(source, document).empty();
 }
 
 }  // namespace syncline::document

@@ -29,7 +29,5 @@ class SYNCLINE_EXPORT GarbageFinder {
 // Returns the hidden edits of a document, or else the notes of former records that no longer hide anything.
 // Writing::remove_hidden() takes them. O(leaves of the document).
 SYNCLINE_EXPORT std::vector<Dot> leftovers_of(Source& source, Place document);
-// Returns whether Writing::purge() would remove anything. O(leaves of the document).
-SYNCLINE_EXPORT bool has_erased_data(Source& source, Place document);
 
 }  // namespace syncline::document

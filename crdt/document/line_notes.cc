@@ -37,7 +37,10 @@ std::optional<LineNote> line_note_from(const LiveDotView& dot) {
   ByteReader in(dot.bytes.substr(1));
   const auto first = in.varint(), count = in.varint(), kept = in.varint();
   if (!first || !count || !kept || *count > count_max || *first >= sequence::counter_end) return std::nullopt;
-  return LineNote{LineNote::Kind{dot.bytes.front()}, *first, *count, *kept, dot.dot, dot.stamp};
+  const std::string_view line = in.rest();
+  if (sequence::measure(line).utf8 != line.size()) return std::nullopt;
+  return LineNote{
+      LineNote::Kind{dot.bytes.front()}, *first, *count, *kept, std::string(line), dot.dot, dot.stamp};
 }
 
 }  // namespace
@@ -104,7 +107,7 @@ std::vector<LineNote> NotedLines::notes_at(std::string_view leaf) const {
 std::string NotedLines::payload_of(const LineNote& note) {
   std::string payload(1, static_cast<char>(note.kind));
   for (const std::uint64_t number : {note.first, note.count, note.kept}) put_varint(payload, number);
-  return payload;
+  return payload + note.line;
 }
 
 std::optional<std::size_t> NotedLines::first_inserted(const LineNote& note) const {
@@ -125,10 +128,18 @@ bool NotedLines::is_stray(const LineNote& note) const {
   return true;
 }
 
+// Like is_stray(), for the last line, which has no line feed whose absence would tell.
+bool NotedLines::stands_alone(const LineNote& note) const {
+  if (note.kept == 0 || !is_stray(note)) return false;
+  const TextRange line = range_of(line_at(*first_inserted(note)));
+  return line.end - line.begin <= note.count && note.has_inserted(order().dot_at(line.begin));
+}
+
 // Returns the notes that are in conflict. One whose characters are all erased has been dealt with.
 std::vector<LineNote> NotedLines::rivals_in(const Register& line) const {
   std::vector<LineNote> notes = line.notes;
   if (notes.size() == 1) {
+    if (line.name == last_line) return stands_alone(notes.front()) ? notes : std::vector<LineNote>();
     const bool is_gone = line.name > end && !line_named(line.name);
     return is_gone && is_stray(notes.front()) ? notes : std::vector<LineNote>();
   }
@@ -145,8 +156,9 @@ std::vector<LineNote> NotedLines::rivals_in(const Register& line) const {
   return notes;
 }
 
-// Returns the line without what the other writers have inserted.
+// A long line isn't in its note. It is returned without what the other writers have inserted.
 std::string NotedLines::version_of(const Register& line, const LineNote& note) const {
+  if (!note.line.empty()) return note.line;
   const auto own = first_inserted(note);
   const auto number = own ? line_at(*own) : line_named(line.name);
   if (!number) return {};
@@ -168,6 +180,14 @@ std::vector<LineVersion> NotedLines::conflicts() const {
   for (const auto& [leaf, line] : registers_)
     for (const LineNote& note : rivals_in(line)) versions.push_back({leaf, note, version_of(line, note)});
   return versions;
+}
+
+std::vector<std::string> NotedLines::leaves_with_erased_words() const {
+  const auto is_erased = [this](const LineNote& note) { return text_.find(note.line) == std::string::npos; };
+  std::vector<std::string> leaves;
+  for (const auto& [leaf, line] : registers_)
+    if (std::ranges::any_of(line.notes, is_erased) && rivals_in(line).empty()) leaves.push_back(leaf);
+  return leaves;
 }
 
 std::vector<std::string> NotedLines::outdated_leaves() const {

@@ -23,10 +23,13 @@ struct LineNote {
   // The first two share one register. The others have a second one, for the place before the line.
   enum class Kind : char { changed = 'c', moved = 'm', first_word = 'w', new_line = 'n' };
 
+  static constexpr std::size_t line_bytes_max = 1'000;
+
   Kind kind = Kind::changed;
   std::uint64_t first = 0;  // The writer's characters are among the `count` dots from this counter on.
   std::uint64_t count = 0;
   std::uint64_t kept = 0;  // A hash of a character of the line that the writer has kept, or 0.
+  std::string line{};      // As the writer has saved it, unless it is longer than `line_bytes_max`.
   // These are set when a note is read.
   Dot dot{};
   std::uint64_t stamp = 0;
@@ -70,6 +73,8 @@ class NotedLines {
   std::vector<LineVersion> conflicts() const;
   // Returns the leaves whose notes can show no conflict any more.
   std::vector<std::string> outdated_leaves() const;
+  // Returns the leaves that are no conflict, but whose notes have words that their line has lost.
+  std::vector<std::string> leaves_with_erased_words() const;
   static std::string payload_of(const LineNote& note);
 
  private:
@@ -80,6 +85,7 @@ class NotedLines {
 
   std::vector<LineNote> rivals_in(const Register& line) const;
   bool is_stray(const LineNote& note) const;
+  bool stands_alone(const LineNote& note) const;
   std::string version_of(const Register& line, const LineNote& note) const;
 
   std::string object_;

@@ -50,7 +50,7 @@ class TextUpdate {
     Kind kind;
     NotedLines::Name name;
     bool stays_beside = false;  // A peer has changed the line since the base.
-    std::string_view moved{};   // What a moved line reads now.
+    std::string_view line{};    // As the caller wants it.
     bool is_done = false;       // The line reads as wanted already.
   };
 
@@ -80,6 +80,7 @@ class TextUpdate {
       const std::size_t x = change.from.begin;
       if (change.inserts()) {
         const bool ends_text = x == base_lines_.size();
+        if (ends_text && !has_last_line()) plan_empty_end(wanted_lines_[change.to.begin]);
         if (ends_text || found_[x].line)
           plan_note({Kind::new_line, ends_text ? NotedLines::end : lines.name_of(*found_[x].line)});
         continue;
@@ -101,19 +102,27 @@ class TextUpdate {
     const NotedLines::Name name = lines.name_of(*found_[x].line);
     if (moves) return plan_note({Kind::moved, name, found_[x].is_changed, wanted_lines_[*y]});
     if (y && without_feed(wanted_lines_[*y]) == without_feed(base_lines_[x])) return;
-    plan_note({Kind::changed,
-               name,
-               found_[x].is_changed,
-               {},
+    plan_note({Kind::changed, name, found_[x].is_changed, y ? wanted_lines_[*y] : std::string_view(),
                y && wanted_lines_[*y] == current_lines_[*found_[x].line]});
     plan_note({Kind::first_word, name});
     if (name == NotedLines::last_line) plan_note({Kind::first_word, NotedLines::end});
   }
 
+  // Returns whether the base ends in a line without a line feed.
+  bool has_last_line() const { return !base_.empty() && !base_.ends_with('\n'); }
+
+  // Behind the last line feed stands an empty line, which the caller has filled, or put a line before.
+  void plan_empty_end(std::string_view line) {
+    if (line.ends_with('\n')) return plan_note({Kind::new_line, NotedLines::last_line});
+    const bool is_filled = !current_.empty() && !current_.ends_with('\n');
+    plan_note(
+        {Kind::changed, NotedLines::last_line, is_filled, line, is_filled && current_lines_.back() == line});
+    plan_note({Kind::first_word, NotedLines::last_line});
+  }
+
   void plan_note(const Planned& note) {
     const bool is_at_start = LineNote{note.kind}.is_at_start();
-    if (note.name != NotedLines::end || (!base_.empty() && !base_.ends_with('\n')))
-      planned_.try_emplace({note.name, is_at_start}, note);
+    if (note.name != NotedLines::end || has_last_line()) planned_.try_emplace({note.name, is_at_start}, note);
   }
 
   static std::string_view without_feed(std::string_view line) {
@@ -128,10 +137,11 @@ class TextUpdate {
     for (std::string& leaf : lines.outdated_leaves()) rows[std::move(leaf)];
     std::size_t count = 0;
     for (auto each = planned_.begin(); each != planned_.end() && count < notes_max; ++each) {
-      const auto note = note_for(lines, each->second);
+      auto note = note_for(lines, each->second);
       if (!note) continue;
+      if (each->second.line.size() <= LineNote::line_bytes_max) note->line = without_feed(each->second.line);
       const std::string leaf = lines.leaf_for(each->second.name, note->is_at_start());
-      rows[leaf] = row_for(lines, leaf, *note, each->second.stays_beside);
+      rows[leaf] = row_for(lines, leaf, std::move(*note), each->second.stays_beside);
       ++count;
     }
     for (const auto& [leaf, row] : rows)
@@ -155,9 +165,11 @@ class TextUpdate {
   std::optional<LineNote> note_for(const NotedLines& lines, const Planned& planned) const {
     if (lines.order().size() == 0) return std::nullopt;
     const std::size_t last = lines.order().size() - 1;
-    if (planned.kind == Kind::moved) return note_of_move(lines, planned.moved);
+    if (planned.kind == Kind::moved) return note_of_move(lines, planned.line);
     if (planned.name == NotedLines::end) return note_of_character(lines, planned.kind, last);
     const auto line = lines.line_named(planned.name);
+    if (!line && planned.kind == Kind::new_line && planned.name == NotedLines::last_line)
+      return note_of_character(lines, planned.kind, last);
     // The line may have got its first line feed, or have been joined with the next one.
     if (!line)
       return planned.name == NotedLines::last_line && planned.kind == Kind::changed

@@ -41,6 +41,23 @@ bool is_idle_default(const Sink& sink, const Spot& spot, const Revision& revisio
          (json == "[]" || (!spot.is_one_value() && (json == "0" || json == R"("")")));
 }
 
+// Returns whether a record was erased and created again since the base: the caller has left a string as it
+// was, but the record has had another one there from its beginning.
+bool is_another_record(Sink& sink, const Spot& root, const Revision& revision) {
+  if (!root.is_root() || root.form() != Form::object || root.has_losers() || root.stamp() <= weakest_stamp ||
+      revision.base == revision.current || !is_like(revision.base, *revision.current) ||
+      !sink.has_concurrent_writes())
+    return false;
+  return std::ranges::any_of(revision.base->children(), [&](const JsonNode& was) {
+    const JsonNode* const now = revision.current->member(was.name());
+    if (was.kind() != JsonKind::string || was.text() == R"("")" || !is_like(now, was) ||
+        are_same(now, &was) || !are_same(revision.wanted->member(was.name()), &was))
+      return false;
+    const Spot member = root.member(sink, was.name());
+    return member.is_one_value() && member.stamp() == root.stamp() && !sink.has_written(member.write());
+  });
+}
+
 bool lacks_unseen_part(const JsonNode& current, const JsonNode* base, const JsonNode* wanted) {
   if (are_same(&current, base) || are_same(&current, wanted)) return false;
   if (current.levels() == 0 || !is_like(wanted, current)) return true;
@@ -145,6 +162,7 @@ void replace_value(Sink& sink, const Spot& spot, const Revision& revision) {
 }  // namespace
 
 void update_within_budget(Sink& sink, const Spot& spot, Revision revision) {
+  if (is_another_record(sink, spot, revision)) return sink.note_dropped_edit();
   MovedCards cards(sink, revision.base, *revision.wanted, spot.name());
   revision.cards = &cards;
   if (revision.current == nullptr || (spot.form() != Form::object && spot.form() != Form::array) ||

@@ -179,7 +179,8 @@ class TextComparison {
     if (from.empty() || to.empty()) return replace(from, to);
     const std::vector<std::string_view> old_words = words_of(from), new_words = words_of(to);
     if (const auto hunks = few_hunks_between(old_words, new_words)) {
-      if (use_ == Use::edit && hunks->size() > 1 && compare_between_words(from, old_words, to, new_words)) return;
+      if (use_ == Use::edit && hunks->size() > 1 && compare_between_words(from, old_words, to, new_words))
+        return;
       for (const Hunk& hunk : *hunks)
         replace(text_of(from, old_words, hunk.from), text_of(to, new_words, hunk.to));
     } else if (split == Split::by_lines) {
@@ -237,13 +238,15 @@ class TextComparison {
   }
   // Keeps as many words as it can, and compares the stretches between them. Otherwise an equal space could
   // displace an equal word. Returns false if no word stays.
-  bool compare_between_words(std::string_view from, Tokens old_tokens, std::string_view to, Tokens new_tokens) {
+  bool compare_between_words(std::string_view from, Tokens old_tokens, std::string_view to,
+                             Tokens new_tokens) {
     const auto without_spaces = [](Tokens tokens) {
       std::vector<std::string_view> words(tokens.begin(), tokens.end());
       std::erase(words, " ");
       return words;
     };
-    const std::vector<std::string_view> old_words = without_spaces(old_tokens), new_words = without_spaces(new_tokens);
+    const std::vector<std::string_view> old_words = without_spaces(old_tokens),
+                                        new_words = without_spaces(new_tokens);
     auto hunks = few_hunks_between(old_words, new_words);
     if (!hunks) return false;
     hunks->push_back({{old_words.size(), old_words.size()}, {new_words.size(), new_words.size()}});

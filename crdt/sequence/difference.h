@@ -32,7 +32,8 @@ SYNCLINE_EXPORT std::vector<Hunk> hunks_between(const std::vector<std::string>& 
 // concurrent edits. Returns one edit if it would need more than 20,000.
 // No edit splits a visible character (graphemes.h).
 SYNCLINE_EXPORT std::vector<TextEdit> edits_between(std::string_view from, std::string_view to);
-// Like edits_between(), but returns the same edits in every release. They may split a word that both texts have.
+// Like edits_between(), but returns the same edits in every release. They may split a word that both texts
+// have.
 SYNCLINE_EXPORT std::vector<TextEdit> edits_of_seed(std::string_view from, std::string_view to);
 // Returns edits of `current` that repeat those between `base` and `wanted`, to apply in this order. What else
 // differs in `current` stays. An equal replacement isn't repeated, and neither is an insertion that the

@@ -101,7 +101,7 @@ struct Node::Impl final : Dependent, FindingSource {
   std::uint16_t port = 0;
   std::string address;
 
-  os::CallMutex reloading;  // Held while the node reads its files.
+  os::CallMutex reloading;     // Held while the node reads its files.
   mutable std::mutex warning;  // Guards the next two.
   std::vector<std::string> file_warnings;
   std::optional<std::chrono::system_clock::time_point> expires;
@@ -304,8 +304,7 @@ Result<void> Node::Impl::hand_over(Departure& departure, std::chrono::millisecon
   if (leaves && (is_ephemeral || health.is_in_memory()))
     static_cast<void>(replica()->remove_member(replica()->member_id()));
   if (is_ephemeral) health.end_writes(entrance.session.node);
-  if (departure.terms().can_wait && departure.terms().awaits_links)
-    mailbox->post([this] { mesh->hurry(); });
+  if (departure.terms().can_wait && departure.terms().awaits_links) mailbox->post([this] { mesh->hurry(); });
   const auto patience = clamped_timeout(departure.terms().can_wait ? timeout : std::chrono::milliseconds(0));
   const auto end = std::chrono::steady_clock::now() + patience;
   const auto time_left = [end] {

@@ -164,7 +164,7 @@ void HttpServer::start(HeaderHandler handler) {
     sigset_t pipe;
     sigemptyset(&pipe);
     sigaddset(&pipe, SIGPIPE);
-    ::pthread_sigmask(SIG_BLOCK, &pipe, nullptr);  // A write by OpenSSL can raise SIGPIPE.
+    ::pthread_sigmask(SIG_BLOCK, &pipe, nullptr);          // A write by OpenSSL can raise SIGPIPE.
     const auto work = asio::make_work_guard(impl_->loop);  // A reply may come after the last read.
     while (!impl_->loop.stopped()) {
       try {

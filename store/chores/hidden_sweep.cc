@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "crdt/document/garbage.h"
+#include "crdt/document/purging.h"
 #include "crdt/hidden_leaves.h"
 #include "store/reader.h"
 #include "sync/names/names.h"

@@ -52,7 +52,8 @@ class CollectingWalk {
     everything,  // Also finds what is stable.
   };
 
-  Walk begin(const Engine& engine, const KeyspaceState& keyspace, const Version& owned, HiddenEditAges::Time wall);
+  Walk begin(const Engine& engine, const KeyspaceState& keyspace, const Version& owned,
+             HiddenEditAges::Time wall);
   bool may_find_erased_counters(const KeyspaceState& keyspace, const Version& owned);
   sequence::Garbage due_in(const std::string& object, const Engine& engine, const KeyspaceState& keyspace,
                            Past& now);

@@ -96,7 +96,7 @@ struct StagedPass {
   // After spill(), `spilled` stands for all chunks, and `chunks` has only the version of the last one.
   std::vector<StagedChunk> chunks;
   std::vector<SpilledChunk> spilled;
-  std::size_t bytes = 0;  // The memory of both.
+  std::size_t bytes = 0;         // The memory of both.
   bool is_pruned = false;        // prune() has changed chunks, so they differ from those in the store.
   std::size_t pruned_bytes = 0;  // How much it has freed since they were equal.
   CountedBytes counted;

@@ -132,8 +132,8 @@ struct Session::Impl final : KeyspaceUser {
   std::shared_ptr<HealthExchange> health;     // Null until it is needed.
   RelayedRequests::Cursor relayed = parts.relayed.end();
   OpenSessions::Entry in_engine = parts.sessions.add(*this);  // Its entry in the engine's sessions.
-  std::set<std::string> disputed;  // See take_disputed().
-  std::unique_ptr<IdExchange> ids;  // Null unless this replica reuses writers' ids.
+  std::set<std::string> disputed;                             // See take_disputed().
+  std::unique_ptr<IdExchange> ids;                            // Null unless this replica reuses writers' ids.
 };
 
 }  // namespace syncline

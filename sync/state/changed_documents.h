@@ -3,13 +3,9 @@
 // Internal to sync/ and store/.
 #pragma once
 
-#include <algorithm>
 #include <cstddef>
 #include <string>
 #include <string_view>
-#include <utility>
-
-#include "crdt/leaf_access.h"
 
 namespace syncline {
 
@@ -21,30 +17,14 @@ class ChangedDocuments {
   static constexpr std::size_t bytes_min = std::size_t{256} * 1024;
 
   // `leaves` is the number of leaves in the keyspace.
-  void note(std::string_view leaf, std::size_t leaves) {
-    if (has_overflowed_ || (!paths_.empty() && leaf.starts_with(std::string_view(paths_).substr(last_))))
-      return;
-    const std::string_view path = escaped_key_of(leaf);
-    if (path.empty() || !leaf.substr(path.size()).starts_with(static_cast<char>(Type::document))) return;
-    last_ = paths_.size();
-    paths_.append(path);
-    if (paths_.size() > std::max(bytes_min, leaves)) note_all();
-  }
-  void note_all() {
-    has_overflowed_ = true;
-    std::string().swap(paths_);
-  }
-  void add(const ChangedDocuments& other) {
-    if (other.has_overflowed_) note_all();
-    if (has_overflowed_ || other.paths_.empty()) return;
-    last_ = paths_.size() + other.last_;
-    paths_.append(other.paths_);
-  }
+  void note(std::string_view leaf, std::size_t leaves);
+  void note_all();
+  void add(const ChangedDocuments& other);
 
   // Returns whether any document may have changed.
   bool has_overflowed() const { return has_overflowed_; }
   // Returns the Place::path() of each key, one after the other, and forgets them.
-  std::string take() { return std::exchange(paths_, {}); }
+  std::string take();
 
  private:
   std::string paths_;

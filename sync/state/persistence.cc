@@ -22,7 +22,9 @@ void append_writes(const LogEntry& entry, ChangeReader& reader, std::vector<Inde
   }
 }
 
-tl::unexpected<Error> entry_out_of_turn() { return failure(Errc::damaged, "a log entry of dots out of turn"); }
+tl::unexpected<Error> entry_out_of_turn() {
+  return failure(Errc::damaged, "a log entry of dots out of turn");
+}
 
 }  // namespace
 

@@ -77,8 +77,7 @@ bool RecentLog::join_older() {
   }
   for (std::uint32_t actor = 0; actor < actors_.size(); ++actor) {
     const PerActor* const older = actors_[actor] != nullptr ? older_->find_of(actor) : nullptr;
-    if (older != nullptr && actors_[actor]->logged.first() <= older->logged.last())
-      return false;
+    if (older != nullptr && actors_[actor]->logged.first() <= older->logged.last()) return false;
   }
   RecentLog all = std::move(*older_);
   all.begin_ = begin_ - all.end_;

@@ -96,8 +96,8 @@ struct TransactionScratch {
   std::uint64_t growth = 0;                 // The size of all writes, also of those that later ones replaced.
   std::uint64_t growth_checked = 0;         // Its value at the last check of the limits.
   Size size = Size::limited;
-  std::uint32_t record_begin = 0;           // The first of `ops` that writes the edit record, or 0.
-  bool is_unrecorded = false;               // Set by Transaction::make_no_edit_record().
+  std::uint32_t record_begin = 0;  // The first of `ops` that writes the edit record, or 0.
+  bool is_unrecorded = false;      // Set by Transaction::make_no_edit_record().
   // Set by Transaction::allow_several_types(). The paths of the keys are in the arena.
   bool mixes_all_keys = false;
   std::vector<std::string_view> mixed_keys;

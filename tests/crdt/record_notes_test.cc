@@ -52,6 +52,20 @@ TEST_F(ReusedKey, LosesThemAndTheirNotesInAPurge) {
   EXPECT_EQ(desk, purged);
 }
 
+TEST(Purge, LeavesNoErasedWordInANoteACopyOrADefault) {
+  LeafMap ada;
+  write_offline(ada, a, 10, [](const auto& at) { at("").put(R"({"t":"pin QQQ"})"); });
+  LeafMap bob = ada;
+  write_offline(ada, a, 20,
+                [](const auto& at) { at("/t").make_text(), at("/t").put(R"("pin")"), at("/d").put("1"); });
+  write_offline(bob, b, 30, [](const auto& at) { at("/t").make_text(), at("/d").put_if_absent(R"("Q")"); });
+  ada.merge(bob);
+  write_offline(ada, a, 40, [](const auto& at) { at("").purge(); });
+  EXPECT_EQ(read_with_conflicts(ada), R"({"d":1,"t":"pin"})");
+  for (const auto& [leaf, dots] : ada.leaves())
+    for (const LiveDot& live : dots) EXPECT_TRUE(live.payload.bytes != "Q" && live.payload.bytes != R"("Q")");
+}
+
 // Both records have the same empty array, as two concurrent creations must.
 TEST(FormerRecord, AnInsertionIntoAnEmptyArrayShowsButIsAConflict) {
   LeafMap desk;

@@ -231,7 +231,40 @@ TEST_P(TwoSaves, AnEditOfAnErasedLineIsAConflict) {
 TEST_P(TwoSaves, ARewrittenLineThatAPeerErasesIsAConflict) {
   begin(with_text(R"("- milk\n- mint\n- mace\n")"));
   race(R"("- milk\n- malt\n- mace\n")", R"("- milk\n- mace\n")");
-  EXPECT_THAT(listed(ada), ElementsAre(R"( "al")"));
+  EXPECT_THAT(listed(ada), ElementsAre(R"( "- malt")"));
+}
+
+TEST_P(TwoSaves, TheEndOfATextIsALineToo) {
+  begin(with_text(R"("")"));
+  race(R"("Leave at door")", R"("Ring twice")");
+  EXPECT_THAT(listed(ada), UnorderedElementsAre(R"( "Leave at door")", R"( "Ring twice")"));
+  begin(with_text(R"("Pay 100")"));
+  race(R"("Pay 1000")", R"("")");
+  EXPECT_THAT(listed(ada), ElementsAre(R"( "Pay 1000")"));
+}
+
+TEST_P(TwoSaves, NamesCountInsideObjects) {
+  const auto feature = [](const std::string& name, const std::string& open) {
+    return R"([{"properties":{"name":")" + name + R"(","open":)" + open + R"(},"type":"Feature"}])";
+  };
+  begin(putting(feature("Cafe", "true")));
+  race(feature("Museum", "true"), feature("Cafe", "false"));
+  EXPECT_EQ(ada.json(), feature("Museum", "true"));
+  EXPECT_EQ(listed(ada).size(), 1U);
+}
+
+TEST(Saving, AFormWritesNothingIntoTheSuccessorOfItsRecordOrElement) {
+  Document room;
+  ASSERT_TRUE(room.update(a, 5, putting(R"({"guest":"Eve","lines":[{"id":2}],"paid":false})")));
+  const auto before = room.json();
+  ASSERT_TRUE(room.update(b, 6, [](Saver& doc) {
+    EXPECT_FALSE(doc.save(R"({"guest":"Ada","paid":true})", R"({"guest":"Ada","paid":false})"));
+    EXPECT_FALSE(doc.at("/lines/0").save(R"({"id":1,"n":4})", R"({"id":1})"));
+  }));
+  EXPECT_EQ(room.json(), before);
+  const std::string pointer = room.view().conflicts().at(0).pointer;
+  ASSERT_TRUE(room.update(b, 7, [&](Saver& doc) { doc.at(pointer).erase(); }));
+  EXPECT_THAT(listed(room), IsEmpty());
 }
 
 TEST_P(TwoSaves, TwoFirstEditsOfAStringMeetInTheirLine) {

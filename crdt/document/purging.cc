@@ -1,0 +1,75 @@
+#include "crdt/document/purging.h"
+
+#include <set>
+#include <string>
+#include <vector>
+
+#include "crdt/document/calls.h"
+#include "crdt/document/garbage.h"
+#include "crdt/document/line_notes.h"
+#include "crdt/document/positions.h"
+
+namespace syncline::document {
+namespace {
+
+// Returns the characters that were erased from one copy of a base, before the copies met, and are still in
+// the others.
+std::vector<Dot> erased_twins(Source& source, const std::string& object) {
+  const std::vector<sequence::BaseCopy> copies =
+      sequence::BaseCopy::all_of(object, sequence::scan_of(source));
+  if (copies.size() < 2) return {};
+  std::set<Dot> live;
+  sequence::for_each_run(sequence::scan_of(source), object, sequence::LeafKind::content,
+                         [&](const DotRun& one) { live.insert(one.dot); });
+  std::vector<Dot> twins;
+  for (std::uint64_t at = 0; at < copies.front().count; ++at) {
+    const std::size_t before = twins.size();
+    for (const sequence::BaseCopy& copy : copies)
+      if (const Dot dot{copy.first.actor, copy.first.counter + at}; at < copy.count && live.contains(dot))
+        twins.push_back(dot);
+    if (twins.size() - before == copies.size()) twins.resize(before);
+  }
+  return twins;
+}
+
+std::vector<std::string> texts_of(Source& source, Place document) {
+  std::vector<std::string> objects;
+  for (const TypedPlace& place : Reading(source, document).typed_places())
+    if (place.type == Type::text) objects.push_back(place.path + static_cast<char>(Type::text));
+  return objects;
+}
+
+std::size_t size_of(Source& source, const Spot& array) {
+  return array.form() == Form::array ? array.elements(source).size() : 0;
+}
+
+}  // namespace
+
+bool has_erased_data(Source& source, Place document) {
+  for (const PinnedArray& pinned : Reading(source, document).arrays()) {
+    const Spot array = reach(source, document, *parse_pointer(pinned.pointer)).spot;
+    for (std::size_t at = size_of(source, array); at-- > 0;)
+      if (carries_old_value(source, array, at)) return true;
+  }
+  for (const std::string& text : texts_of(source, document))
+    if (!NotedLines(source, text).leaves_with_erased_words().empty() || !erased_twins(source, text).empty())
+      return true;
+  return !leftovers_of(source, document).empty();
+}
+
+void purge_content(Sink& sink, Place document) {
+  for (const PinnedArray& pinned : Reading(sink, document).arrays()) {
+    const Spot array = reach(sink, document, *parse_pointer(pinned.pointer)).spot;
+    for (std::size_t at = size_of(sink, array); at-- > 0 && !sink.failed();)
+      if (carries_old_value(sink, array, at)) renew_element(sink, array, at);
+  }
+  std::string page;
+  for (const std::string& text : texts_of(sink, document)) {
+    const std::vector<std::string> notes = NotedLines(sink, text).leaves_with_erased_words();
+    for (const std::string& leaf : notes) sink.remove(leaf);
+    for (const Dot& dot : erased_twins(sink, text))
+      sink.remove(sequence::page_key(page, text, sequence::LeafKind::content, dot), dot, 1);
+  }
+}
+
+}  // namespace syncline::document

@@ -1,0 +1,13 @@
+// Removes the erased values that arrays and texts keep although they show no conflict.
+#pragma once
+
+#include "crdt/document/leaves.h"
+
+namespace syncline::document {
+
+// Returns whether Writing::purge() would remove anything. O(leaves of the document).
+SYNCLINE_EXPORT bool has_erased_data(Source& source, Place document);
+// Doesn't change what readers see, and writes nothing if there is nothing to remove. O(leaves).
+void purge_content(Sink& sink, Place document);
+
+}  // namespace syncline::document
