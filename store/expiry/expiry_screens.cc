@@ -16,6 +16,9 @@
 namespace syncline::expiring {
 namespace {
 
+// The end of the year 9999. A later deadline is a time in milliseconds.
+constexpr seconds deadline_max{253'402'300'799};
+
 // What is known about the key that a read or an update has met last. All leaves of a key are neighbours, so
 // its deadline is seldom read twice.
 class MetKey {
@@ -107,6 +110,7 @@ class ExpiryInUpdate final : public UpdateScreen {
     transaction.regardless_of_state([&] {
       before.deadline = deadline_of(tx, met_.rule(), met_.key());
       before.had_document = before.deadline || tx.doc(met_.key()).exists();
+      before.existed = before.had_document || !types_at(tx.leaves(), met_.key()).empty();
     });
     written_.emplace(met_.key(), before);
   }
@@ -149,6 +153,7 @@ class ExpiryInUpdate final : public UpdateScreen {
   struct Before {
     const ExpiryRule* rule = nullptr;
     bool was_over = false;
+    bool existed = false;
     bool had_document = false;
     std::optional<seconds> deadline{};
   };
@@ -157,11 +162,17 @@ class ExpiryInUpdate final : public UpdateScreen {
 
   static void check(Update& tx, const std::string& key, const Before& before) {
     const ExpiryRule& rule = *before.rule;
-    if (deadline_of(tx, rule, key, seconds::min())) return;
-    if (!tx.doc(key).exists()) {
-      // Only a new value may replace the key, because another hub may have renewed it.
-      if (before.was_over && types_at(tx.leaves(), key).empty())
+    if (const std::optional<seconds> deadline = deadline_of(tx, rule, key, seconds::min())) {
+      if (*deadline > std::max(deadline_max, before.deadline.value_or(deadline_max)))
+        refuse_key(tx, key, fmt::format("would never expire: give seconds at {}, not milliseconds", rule.at));
+    } else if (!tx.doc(key).exists()) {
+      if (!types_at(tx.leaves(), key).empty()) {
+        if (!before.existed)
+          refuse_key(tx, key, "needs a deadline, which only a document has: put one, or use another key");
+      } else if (before.was_over) {
+        // Only a new value may replace the key, because another hub may have renewed it.
         refuse_key(tx, key, "has expired: put it again");
+      }
     } else if (before.deadline && !tx.doc(key).at(rule.at).exists()) {
       set_deadline(tx, rule, key, *before.deadline);
     } else if (before.deadline || !before.had_document) {

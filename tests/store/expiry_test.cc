@@ -102,6 +102,17 @@ TEST_F(LoneExpiry, ANewDocumentNeedsADeadline) {
   EXPECT_EQ(hub.shop.version(), before);
 }
 
+TEST_F(LoneExpiry, ANewKeyThatWouldNeverExpireIsRefused) {
+  const auto in_milliseconds =
+      hub.shop.update([](Update& tx) { tx.doc("session/new").put(R"({"until":1800000060000})"); });
+  ASSERT_FALSE(in_milliseconds);
+  EXPECT_THAT(in_milliseconds.error().detail, testing::HasSubstr("not milliseconds"));
+  const auto no_document = hub.shop.update([](Update& tx) { tx.reg("session/new").set("ada"); });
+  ASSERT_FALSE(no_document);
+  EXPECT_THAT(no_document.error().detail, testing::HasSubstr("only a document"));
+  EXPECT_TRUE(hub.shop.update([](Update& tx) { tx.doc("session/new").put(R"({"until":253402300799})"); }));
+}
+
 TEST_F(LoneExpiry, ASaveOfAnErasedOrExpiredSessionReturnsFalse) {
   hub.put("session/over", 1s);
   hub.put("session/erased", 1s);
