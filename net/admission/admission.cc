@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "net/grants/grant_generations.h"
 #include "net/names/users.h"
 #include "sync/grants/peer_roles.h"
 
@@ -33,6 +34,15 @@ PeerAdmission::PeerAdmission(Replica& replica, const NodeOptions& options)
   grant_options_ = {options.security.grants, options.cluster, !options.join.empty(), is_stopped, reach};
 }
 
+// Deleted users must stay shut out, also if the rules have lost their roles.
+bool PeerAdmission::has_grants_for_logins() const {
+  const Credentials::Files files = credentials_->files();
+  if (!files || files->logins() == nullptr) return false;
+  return std::ranges::any_of(replica_->keyspaces(), [](const std::string& name) {
+    return granting::first_generation_of(name) == default_grants_keyspace;
+  });
+}
+
 Result<void> PeerAdmission::use_roles(std::shared_ptr<const RulesFile> rules, bool roles_only) {
   const std::lock_guard lock(starting_grants_);
   if (!grant_options_ || are_grants_stopped_) return {};
@@ -40,7 +50,7 @@ Result<void> PeerAdmission::use_roles(std::shared_ptr<const RulesFile> rules, bo
     running->use(std::move(rules), roles_only);
     return {};
   }
-  if (grant_options_->keyspace.empty() && !has_any_roles(rules.get())) return {};
+  if (grant_options_->keyspace.empty() && !has_any_roles(rules.get()) && !has_grants_for_logins()) return {};
   if (grant_options_->keyspace.empty()) grant_options_->keyspace = default_grants_keyspace;
   auto started = GrantService::start(*replica_, *grant_options_, std::move(rules), roles_only);
   if (!started) return tl::unexpected(started.error());

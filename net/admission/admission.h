@@ -45,13 +45,14 @@ class PeerAdmission {
   // Forgets the quotas of quiet names, because no list bounds the names of users.
   void forget_unused();
   // Lets a hub's grants follow these rules, which may be null; see GrantService::use(). Starts the grants if
-  // the rules have roles, or if Security::grants is set.
+  // the rules have roles, if Security::grants is set, or if a hub with logins has stored grants.
   Result<void> use_roles(std::shared_ptr<const RulesFile> rules, bool roles_only = false);
   // Sets GrantService::Options::visit_hubs. Call it before use_roles().
   void set_visit_of_hubs(std::function<void()> visit);
   void stop_grants();
 
  private:
+  bool has_grants_for_logins() const;
   Milliseconds now() const { return replica_->now().monotonic; }
   Credentials::Moment wall() const { return Credentials::Moment(replica_->now().wall); }
 

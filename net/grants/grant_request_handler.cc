@@ -61,6 +61,10 @@ GrantRequestHandler::GrantRequestHandler(const Office& office, const GrantChange
 
 Result<GrantAnswer> GrantRequestHandler::answer(const GrantRequest& request) {
   if (const auto checked = check(request); !checked) return tl::unexpected(checked.error());
+  if (is_name_instead_of_id(request))
+    return failure(Errc::invalid_argument,
+                   fmt::format("nothing belongs to the id \"{}\": give the user's id without \"{}\"",
+                               request.user, user_prefix));
   switch (request.kind) {
     case RequestKind::set:
       return agree([&](GrantChange& change) { change.set(request.keyspace, request.user, request.role); });
@@ -91,6 +95,23 @@ Result<GrantAnswer> GrantRequestHandler::answer(const GrantRequest& request) {
 Result<void> GrantRequestHandler::confirm_roles() {
   const Result<GrantAnswer> agreed = agree([](GrantChange& change) { change.confirm_roles(); });
   return agreed ? Result<void>() : tl::unexpected(agreed.error());
+}
+
+// The policy and `adopt` take names such as "user:bob". A removal of that id would succeed, and remove
+// nobody.
+bool GrantRequestHandler::is_name_instead_of_id(const GrantRequest& request) const {
+  const bool removes = request.kind == RequestKind::remove || request.kind == RequestKind::delete_user ||
+                       request.kind == RequestKind::preview_user;
+  if (!removes || !asker_.is_operator || !request.user.starts_with(user_prefix)) return false;
+  bool is_known = true;
+  const Result<void> read = grants_.read([&](Reader& reader) {
+    const GrantReader<Reader> book(reader, rules_);
+    is_known = book.user_deleted_at(request.user) != 0 || !book.entries(by_user, request.user).empty();
+  });
+  if (!read || is_known) return false;
+  const Result<GrantAnswer> found = preview(request.user);
+  return found && found->deletion.deleted.empty() && found->deletion.left.empty() &&
+         found->deletion.needs_owner.empty();
 }
 
 // Checks what needs no agreed change.

@@ -119,7 +119,7 @@ int run_delete_user(const CommandLine& line) {
   add_rows("needs_owner", "needs a new owner first");
   add_rows("deleted", "deleted");
   add_rows("left", "stays, without this user");
-  const std::string rows = table.size() > 1 ? table_text(table) : "";
+  const std::string rows = table.size() > 1 ? table_text(table) : "No keyspace belongs to this id.\n";
   if (line.has("really")) {
     std::string text =
         rows +

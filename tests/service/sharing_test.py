@@ -253,6 +253,23 @@ class Tenants(LoginCase):
         again = hub.cli("delete-user", "bob", "--really", "bob", status=1)
         self.assertIn("profile/bob has this user's id", again)
 
+    def test_a_removal_refuses_the_name_of_a_user_for_the_id(self):
+        hub = self.start(RULES, "")
+        self.grant(self.token("ada"), PLANS, "bob", "editor")
+        self.grant(self.token("ada"), PLANS, "user:7", "editor")
+        for words in ("grant", PLANS, "user:bob", "none"), ("delete-user", "user:bob", "--really", "user:bob"):
+            self.assertIn('without "user:"', hub.cli(*words, status=2))
+        self.assertEqual(answer_of(hub, "delete-user", "user:7", "--really", "user:7")["left"], [PLANS])
+        hub.cli("delete-user", "user:7", "--really", "user:7")
+
+    def test_a_deleted_user_stays_shut_out_without_the_rules(self):
+        hub = self.start(RULES, "user:* notes/* write")
+        hub.cli("delete-user", "bob", "--really", "bob")
+        hub.stop()
+        self.daemon = self.hub()
+        eventually(lambda: self.write(self.token("ada"), "notes/all") == 200)
+        self.assertEqual(self.write(self.token("bob"), "notes/all"), 403)
+
     def test_the_log_names_each_change_and_a_reload_warns_of_a_renamed_role(self):
         hub = self.start(RULES, "")
         self.grant(self.token("ada"), PLANS, "bob", "editor")
