@@ -6,6 +6,7 @@
 #include "bindings/call.h"
 #include "crdt/document/calls.h"
 #include "crdt/document/json_scalars.h"
+#include "crdt/document/layout.h"
 
 namespace syncline::bindings {
 namespace {
@@ -20,8 +21,8 @@ std::string_view pointer_behind(std::string_view pointer, std::string_view prefi
   return pointer;
 }
 
-// Passes leaves on, and notes whether a reader has met those of a counter. So only a record with counters
-// pays for a second walk, which finds their places.
+// Passes leaves on, and notes whether a reader has met the marker of a counter. So only a record with
+// counters pays for a second walk, which finds their places.
 class CounterSpotter final : public document::Source {
  public:
   explicit CounterSpotter(Source& source) : source_(source) {}
@@ -34,8 +35,11 @@ class CounterSpotter final : public document::Source {
  private:
   void each_live(std::string_view leaf, const See& see) override { source_.for_each_live(leaf, see); }
   void each_leaf(std::string_view prefix, std::string_view from, const Visit& visit) override {
-    has_met_counter_ = has_met_counter_ || prefix.ends_with(static_cast<char>(Type::pn_counter));
-    source_.scan_from(prefix, from, visit);
+    source_.scan_from(prefix, from, [&](std::string_view leaf, std::span<const LiveDotView> live) {
+      for (const LiveDotView& dot : live)
+        has_met_counter_ |= dot.bytes.starts_with(static_cast<char>(document::Form::counter));
+      return visit(leaf, live);
+    });
   }
 
   Source& source_;

@@ -156,7 +156,8 @@ class Peers(Case):
         eventually(lambda: any(peer["encrypted"] for peer in nodes[0].peers()))
         nodes[1].stop()
         for shop, note in ((self.shop, "ab"), (there, "bc")):
-            shop["a"].update(note=note, likes=1)
+            shop["a"]["note"] = note
+            shop["a"]["likes"] += 1
         self.assertGreater(there.pending, 0)
         other.start_node(join=nodes[0].address, secret="secret")
         eventually(lambda: self.shop.digest == there.digest)
