@@ -284,6 +284,7 @@ class RunningGrants final : public GrantService, public std::enable_shared_from_
     follow_footing();
     cache_.forget(request.user);
     cache_.forget(asker);
+    cache_.forget(creator_of(*cache_.setting()->rules, request.keyspace));  // Its pause may have ended.
     const bool deletes_user = request.kind == GrantRequest::Kind::delete_user;
     if (!deletes_user && request.kind != GrantRequest::Kind::delete_keyspace) return;
     deletes_user ? copies_.suspect_all() : follow_deletion(request.keyspace);

@@ -64,7 +64,8 @@ bool is_exported_form(const JsonNode& form) {
   return std::all_of(form.children().begin(), form.children().end(), [](const JsonNode& member) {
     if (member.name() != "type") return is_any_of(member.name(), {"formats", "places", "value"});
     return member.kind() == document::JsonKind::string &&
-           (type_of_name(member.string()) || member.string().starts_with("type_"));
+           (type_of_name(member.string()) || member.string().starts_with("type_") ||
+            member.string() == "several");
   });
 }
 

@@ -44,8 +44,7 @@ struct HelpSection {
 
 std::vector<HelpSection> help_sections() {
   return {
-      {"commands",
-       {"serve", "status", "doctor", "doc", "watch", "query", "import", "backup", "completion", "help"}},
+      {"commands", {"serve", "status", "doctor", "doc", "watch", "query", "import", "backup", "help"}},
       {"keys of any type", {"get", "list", "put", "add", "erase", "update", "export", "hold"}},
       {"attached files", {"file"}},
       {"keyspaces", {"keyspaces", "fetch", "drop", "hand-over", "erase-by", "purge"}},
@@ -54,7 +53,8 @@ std::vector<HelpSection> help_sections() {
       {"users and roles",
        {"grant", "grants", "invite", "accept", "invitations", "uninvite", "delete-keyspace", "delete-user"}},
       {"PostgreSQL", {"postgres", "edits", "verdict", "rejections", "dismiss-rejection"}},
-      {"the program and its configuration", {"config", "rules", "reload", "convert", "manual", "version"}},
+      {"the program and its configuration",
+       {"config", "rules", "reload", "convert", "completion", "manual", "version"}},
       {"repairs and restores", {}}};
 }
 

@@ -226,8 +226,8 @@ const Expiry* Daemon::expiry_of(std::string_view keyspace) const {
 
 Result<void> Daemon::use_roles() {
   const Security& security = options.node.security;
-  if (security.rules.empty()) return {};
   PeerAdmission& admission = *Entrance::of(*node).admission;
+  if (security.rules.empty()) return admission.use_roles(nullptr);
   const Credentials::Files files = admission.credentials()->files();
   auto in_use = files && files->rules() ? files->rules() : read_rules_file(security.rules);
   if (!in_use) return tl::unexpected(in_use.error());

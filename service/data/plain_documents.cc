@@ -1,5 +1,6 @@
 #include "service/data/plain_documents.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <optional>
 #include <span>
@@ -34,6 +35,10 @@ class WithheldLeaves final : public document::Source {
   bool were_wanted_ = false;
 };
 
+bool may_mark_counter(const LiveDotView& dot) {
+  return dot.bytes.starts_with(static_cast<char>(document::Form::counter));
+}
+
 // Gathers the leaves of one document after the other.
 class PlainDocumentScan {
  public:
@@ -45,6 +50,7 @@ class PlainDocumentScan {
   bool add(std::string_view leaf, std::span<const LiveDotView> live) {
     const bool continues = leaves_ && leaf.starts_with(path_);
     if (!continues && !begin_document(leaf)) return false;
+    if (std::ranges::any_of(live, may_mark_counter)) return false;
     leaves_->add(leaf, live);
     dots_ += live.size();
     return dots_ <= dots_max;

@@ -15,7 +15,7 @@ CPP_NAME = re.compile(r"[A-Za-z]::[a-z]|\w\(\)|\b[a-z]+_[a-z_]+\b")
 # Names of data types, of members in JSON, and of errors, which operators use too.
 KNOWN_NAME = re.compile(
     r"\b(\w+_(counter|set|map|register|flag)|all_keys|jwks_uri|wrong_cluster|invalid_argument)\b|SYNCLINE_\w+"
-    r"|\b(dry_run|last_copy|without_files)\b"  # Parameters of requests.
+    r"|\b(dry_run|last_copy|without_files|put_if_absent)\b"  # Parameters of requests.
     r"|\b(all_words|include_docs)\b"  # A function of SQL, and a parameter of CouchDB.
     r"|'code': '\w+'|finding=\"\w+\""  # The code of a finding.
     r"|\bpg_stat_activity\b"  # A view of PostgreSQL.

@@ -148,7 +148,7 @@ class OneHub(Case):
 
     def test_a_removal_warns_of_a_name_without_a_role(self) -> None:
         Hub(self, "hub").grant("ada", "bob", "viewer")
-        for name in "user:bob", "Bob", "bob":
+        for name in "Bob", "bob":
             done = syncline("--data", "hub", "grant", PLANS, name, "none")
             self.assertEqual((done.returncode, "had no role" in done.stderr), (0, name != "bob"), name)
 

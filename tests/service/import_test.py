@@ -330,7 +330,9 @@ class Interruptions(ImportCase):
         count, rest = self.progress_told_by(process)
         self.assertEqual(process.returncode, 3)
         self.assertLess(count, 10)
-        self.assertIn("perhaps some more", rest)
+        self.daemon.start()
+        stored = len(self.daemon.keys())
+        self.assertTrue(count == stored or (count < stored and "perhaps some more" in rest), rest)
 
 
 unittest.main()

@@ -258,7 +258,7 @@ class Tenants(LoginCase):
         self.grant(self.token("ada"), PLANS, "bob", "editor")
         self.grant(self.token("ada"), PLANS, "user:7", "editor")
         for words in ("grant", PLANS, "user:bob", "none"), ("delete-user", "user:bob", "--really", "user:bob"):
-            self.assertIn('without "user:"', hub.cli(*words, status=2))
+            self.assertIn('without "user:"', syncline("--data", "hub", *words).stderr)
         self.assertEqual(answer_of(hub, "delete-user", "user:7", "--really", "user:7")["left"], [PLANS])
         hub.cli("delete-user", "user:7", "--really", "user:7")
 

@@ -4,6 +4,7 @@
 #include <iterator>
 #include <utility>
 
+#include "crdt/document/layout.h"
 #include "sim/rng.h"
 #include "sync/seed.h"
 #include "sync/state/keyspace_state.h"
@@ -80,16 +81,20 @@ Finding Oracle::rows_of(const ActorId& self, std::uint64_t first, const std::vec
       continue;
     }
     Row row{.leaf = change.leaf};
+    std::vector<LiveDot> added(change.after.begin(), change.after.end());
     for (const LiveDot& dot : change.before) {
-      if (std::find(change.after.begin(), change.after.end(), dot) != change.after.end())
+      if (std::erase(added, dot) > 0) {
+        // A document writes notes and unseen conflicts beside the dots of its registers.
+        if (enclosing_document(change.leaf)) continue;
         return "a write left an older dot next to its own at " + in_quotes(change.leaf);
+      }
       const auto removed = index_.find(dot.dot.actor);
       if (removed == index_.end()) return "a dot of an unknown actor was live at " + in_quotes(change.leaf);
       row.removed.emplace_back(removed->second, dot.dot.counter);
     }
-    if (change.after.size() > 1) return "a change put two dots at " + in_quotes(change.leaf);
-    if (change.after.size() == 1) {
-      const LiveDot& put = change.after.front();
+    if (added.size() > 1) return "a change put two dots at " + in_quotes(change.leaf);
+    if (added.size() == 1) {
+      const LiveDot& put = added.front();
       if (put.dot != Dot{self, first + rows.size()})
         return "row " + std::to_string(rows.size()) + " of the change from " + to_string(Dot{self, first}) +
                " is " + to_string(put.dot);

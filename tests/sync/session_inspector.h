@@ -27,7 +27,9 @@ struct SessionInspector {
       }
       const KeyspaceSession& each = shared.open(number);
       if (!is_equal(each)) ++unequal;
-      // Keyspaces that wait for a time or a tick are the business of handle_timeout().
+      // Keyspaces that wait for a time or a tick are the business of handle_timeout(). So is the end of a
+      // suspension, which has no event.
+      if (state.passes.has_suspension() && each.due() != Agenda::never) continue;
       if (each.due() > now.monotonic &&
           !state.stability.has_to_advance(state.persisted_digests().context, state.stability.members()))
         impl.link.agenda.call(number);

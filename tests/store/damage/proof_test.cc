@@ -289,6 +289,8 @@ TEST_F(ReaderOfDamagedHub, HearsOnAnOpenLinkThatDamageWasFoundAndGivenUp) {
   expect_last_copy(true);
   must(hub->give_up_damage("shop"));
   run(10s);
+  EXPECT_FALSE(device->summary().safe) << "it has set its last copy aside";
+  must(device->dismiss(must(device->set_aside()).at(0).id));
   expect_last_copy(false);
 }
 
