@@ -232,8 +232,10 @@ class TextComparison {
         continue;
       }
       // The last line gets a line feed. With the lines behind it, that is one insertion.
-      compare(erased, inserted.substr(0, inserted.size() - 1), Split::by_unique_words);
-      return replace({}, to.substr(static_cast<std::size_t>(&inserted.back() - to.data())));
+      const std::string_view line =
+          inserted.substr(0, inserted.size() - (inserted.ends_with("\r\n") ? 2 : 1));
+      compare(erased, line, Split::by_unique_words);
+      return replace({}, to.substr(static_cast<std::size_t>(line.data() - to.data()) + line.size()));
     }
   }
   // Keeps as many words as it can, and compares the stretches between them. Otherwise an equal space could

@@ -67,14 +67,13 @@ void report_origin(const StoreOrigin& origin, ReplicaLog& log) {
 }
 
 // After a failed commit, the pause lasts only until the replica closes.
-void pause_if_restored(WriteAccess access, ReplicaState& state) {
-  const FileExchange* const files = state.files.exchange();
-  if (!state.file.health().origin.begins_restore() || !state.committer.cluster().name || files == nullptr ||
-      files->stored().empty())
+void pause_if_restored(WriteAccess access, const StoreOrigin& origin, Committer& committer,
+                       const FileExchange* files) {
+  if (!origin.begins_restore() || !committer.cluster().name || files == nullptr || files->stored().empty())
     return;
   begin_restore_pause(access);
-  if (!state.committer.refusal(access) && save_told(access.engine()))
-    static_cast<void>(state.committer.commit(std::move(access), Need::durable));
+  if (!committer.refusal(access) && save_told(access.engine()))
+    static_cast<void>(committer.commit(std::move(access), Need::durable));
 }
 
 // Fails with `unsupported` if the folder of attached files is from a newer release.
@@ -183,7 +182,9 @@ Result<Replica> Replica::open(ReplicaOptions options) {
     // later, and Grants::mine() then evicts.
     CallTurn turn(state);
     turn->evictions.tend(turn.lock());
-    if (turn.is_open()) pause_if_restored(turn.open_access(), *state);
+    if (turn.is_open())
+      pause_if_restored(turn.open_access(), state->file.health().origin, state->committer,
+                        state->files.exchange());
     turn.finish();
   }
 #endif

@@ -4,7 +4,7 @@
 #include <iterator>
 #include <utility>
 
-#include "crdt/document/layout.h"
+#include "crdt/leaf_key.h"
 #include "sim/rng.h"
 #include "sync/seed.h"
 #include "sync/state/keyspace_state.h"

@@ -258,6 +258,7 @@ TEST_F(Conflicts, StoredNotesAreRead) {
   EXPECT_EQ(ada.metrics().changes_local, changes);  // A scan would have ended with a new note.
   for (const Member& member : must(ada.members())) must(ada.remove_member(member.id));
   must(ada.add_member(ada.member_id()));
+  put_at(ada, "other", "1");  // After a restart, nothing is stable before the next commit.
   collect_all(ada);
   EXPECT_THAT(conflicting(ada), IsEmpty());
 }

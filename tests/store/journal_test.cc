@@ -154,7 +154,7 @@ TEST(Journal, RefusesCommitsBeyondItsLimitButDropsAKeyspace) {
 
 TEST(Journal, DropsAKeyspaceWhileItIsBeyondItsLimit) {
   Replica replica = *open_replica_in(*Journal::open(joined(sample_journal()), {.bytes_max = 10}), 99);
-  EXPECT_TRUE(replica.drop_keyspace("shop"));
+  EXPECT_TRUE(replica.drop_keyspace_with("shop", {.last_copy = true}));
 }
 
 using JournalLeaves = std::map<std::string, std::string>;
