@@ -33,7 +33,6 @@ syncline_library(crdt UMBRELLA
     flag.h
     flag_logic.h
     g_set.h
-    group_bytes.h
     hidden_leaves.h
     histogram.h
     histogram_logic.h
@@ -163,6 +162,7 @@ syncline_library(crdt UMBRELLA
     dot.cc
     dot_places.h
     error.cc
+    group_bytes.h
     hidden_leaves.cc
     histogram.cc
     key_logic.cc

@@ -165,7 +165,7 @@ std::string some_import_file(sim::Rng& rng) {
       R"({"total_rows":2,"rows":[{"id":"a","key":"a","doc":{"_id":"a"}},{"key":"b","error":"not_found"}]})",
       R"({"db_type":"","db_info":{"doc_count":1}} {"docs":[{"_id":"a","_rev":"1-a"},)"
       R"({"_id":"a","_rev":"1-b"}]} {"seq":1})",
-      R"({"name":"@cloudant/couchbackup","mode":"full"} [{"_id":"a","_rev":"1-a"}] )"
+      R"({"name":"@cloudant/couchbackup","mode":"full"} [{"_id":"a","_rev":"1-a"},{"_id":"b","_rev":"1-b"}] )"
       R"([{"_id":"a","_rev":"2-b","_deleted":true,"_revisions":{"ids":["b","a"]}},{"_id":"_local/a"}])",
       R"({"results":[{"seq":1,"changes":[{"rev":"1-a"}],"doc":{"_id":"a","_rev":"1-a",)"
       R"("_revisions":{"ids":[]},"_attachments":{"f":{"data":""}}}}]})",
