@@ -151,7 +151,9 @@ int run(const std::vector<std::string>& arguments) {
   Keyspace keyspace = replica->keyspace("names");
   auto node = Node::start(*replica, node_options);
   if (!node) return complain(to_string(node.error()));
-  if (node_options.join.empty() && node_options.attach.empty()) static_cast<void>(node->bootstrap());
+  const bool joins_nobody =
+      node_options.join.empty() || node_options.join == std::vector{node_options.listen};
+  if (joins_nobody && node_options.attach.empty()) static_cast<void>(node->bootstrap());
   std::cout << (node->address().empty() ? "device" : node->address()) << std::endl;
   for (std::string command; std::cin >> command;) {
     std::string name;

@@ -164,12 +164,13 @@ std::string some_import_file(sim::Rng& rng) {
       "sep=\t\nid\ta\t\n1\t.097\t\n2\t1.5E+03\t\n",
       R"({"total_rows":2,"rows":[{"id":"a","key":"a","doc":{"_id":"a"}},{"key":"b","error":"not_found"}]})",
       R"({"db_type":"","db_info":{"doc_count":1}} {"docs":[{"_id":"a","_rev":"1-a"},)"
-      R"({"_id":"a","_rev":"1-b"}]} {"seq":1})",
-      R"({"name":"@cloudant/couchbackup","mode":"full"} [{"_id":"a","_rev":"1-a"},{"_id":"b","_rev":"1-b"}] )"
-      R"([{"_id":"a","_rev":"2-b","_deleted":true,"_revisions":{"ids":["b","a"]}},{"_id":"_local/a"}])",
-      R"({"results":[{"seq":1,"changes":[{"rev":"1-a"}],"doc":{"_id":"a","_rev":"1-a",)"
+      R"({"_id":"a","_rev":"1-b","id":1}]} {"seq":1})",
+      R"({"name":"@cloudant/couchbackup","mode":"full"} [{"_id":"a","_rev":"1-a"}] )"
+      R"([{"_id":"a","_rev":"2-b","_deleted":true,"_revisions":{"ids":["b","a"]}},)"
+      R"({"_id":"b","_rev":"1-b","id":1}])",
+      R"({"results":[{"seq":1,"changes":[{"rev":"1-a"}],"doc":{"_id":"a","_rev":"1-a","id":1,)"
       R"("_revisions":{"ids":[]},"_attachments":{"f":{"data":""}}}}]})",
-      R"({"rows":[null,{"a":{"id":1.50e1}},null,[null,{"a":1}]]})",
+      R"({"rows":[null,{"id":1.50e1},null,{"id":2,"a":[null,{"a":1}]}]})",
       R"({"type":"FeatureCollection","features":[{"type":"Feature","properties":{"id":1}}],"bbox":[1]})",
       R"({"id":{"$oid":"5f"}} {"id":{"$binary":{"base64":"AA=="}}} {"id":{"a":1,"b":2}})"};
   const std::string text = rng.pick(texts);

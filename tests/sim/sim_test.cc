@@ -93,7 +93,7 @@ TEST(SimulationRun, PassesThatAreMergedInSlicesSurviveChaos) {
 TEST(SimulationRun, TextsAndListsSurviveLiesAndMovesToAFreshActor) {
   for (const auto& fault : {std::pair<Fault, std::uint64_t>(Fault::lie, 1), {Fault::resume, 50}}) {
     Marks marks;
-    for (std::uint64_t seed = 1; seed <= 36; ++seed) {
+    for (std::uint64_t seed = 1; seed <= (marks[Mark::sequence_moved] > 0 ? 36U : 300U); ++seed) {
       if (!writes_sequences(seed)) continue;
       const SimOptions options{.seed = seed, .events = 2'000, .with = {fault}};
       Sim sim(options);

@@ -19,7 +19,7 @@ using ConflictsByKey = std::map<std::string, std::vector<DocumentConflict>>;
 
 constexpr std::chrono::hours one_day{24};
 
-class ReadCountingStore final : public MapStore {
+class LookupCountingStore final : public MapStore {
  public:
   Result<std::optional<std::string_view>> find(std::string_view keyspace, std::string_view leaf) override {
     ++reads_;
@@ -100,7 +100,7 @@ class Conflicts : public FileTest {
     for (int walk = 0; walk < 3; ++walk) must(replica.keyspace("shop").collect());
   }
 
-  std::shared_ptr<ReadCountingStore> disk = std::make_shared<ReadCountingStore>();
+  std::shared_ptr<LookupCountingStore> disk = std::make_shared<LookupCountingStore>();
   Replica bob = open_replica(clock, 100);
 };
 
@@ -142,7 +142,7 @@ TEST_F(Conflicts, TheLogAddsWhatChangedBeforeACrash) {
   fill(ada);
   EXPECT_THAT(conflicting(ada), IsEmpty());
   must(ada.keyspace("shop").update([](Update& tx) { tx.doc("gone").save(R"({"a":2})", R"({"a":1})"); }));
-  disk = std::make_shared<ReadCountingStore>(*disk);
+  disk = std::make_shared<LookupCountingStore>(*disk);
   Replica after_crash = open_counted();
   expect_cheaply(after_crash, {"gone"});
 }
@@ -259,6 +259,8 @@ TEST_F(Conflicts, StoredNotesAreRead) {
   for (const Member& member : must(ada.members())) must(ada.remove_member(member.id));
   must(ada.add_member(ada.member_id()));
   put_at(ada, "other", "1");  // After a restart, nothing is stable before the next commit.
+  collect_all(ada);
+  EXPECT_EQ(ada.keyspace("shop").stable_version(), ada.keyspace("shop").version());
   collect_all(ada);
   EXPECT_THAT(conflicting(ada), IsEmpty());
 }
