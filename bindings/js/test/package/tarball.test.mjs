@@ -91,7 +91,7 @@ for (const [claim, serve] of Object.entries(servers)) {
   });
 }
 
-test('a page downloads at most 850 kB with brotli', async () => {
+test('a page downloads at most 900 kB with brotli', async () => {
   const { total } = await downloadBytes();
   assert.ok(total <= downloadBytesMax, `it takes ${total} bytes`);
 });
