@@ -148,6 +148,8 @@ syncline_library(crdt UMBRELLA
     document/record_notes.h
     document/rendering.cc
     document/rendering.h
+    document/replacing.cc
+    document/replacing.h
     document/snapshot.cc
     document/snapshot.h
     document/spelling.cc

@@ -364,8 +364,8 @@ template <LeafAccess A>
   // The last assignment came after the read if it began with what was read, or if nothing has followed it.
   const bool is_overtaken = own.before != now && !earlier.empty() && earlier.back().after != own.before &&
                             (earlier.back().before == own.before || earlier.back().after == now);
-  own.offset = found.assignments.offset() + (own.after - own.before);
-  if (is_overtaken) own.offset -= earlier.back().after - earlier.back().before;
+  // Other assignments may have come before that one, so only the additions behind it count.
+  own.offset = found.assignments.offset() + (own.after - (is_overtaken ? earlier.back().after : own.before));
 
   const auto by = static_cast<std::int64_t>(own.offset - found.assignments.differences);
   if (counter_add(access, Type::pn_counter, place, by)) {
@@ -378,7 +378,10 @@ template <LeafAccess A>
   }
   std::vector<Dot> kept;
   for (const Assignment& other : earlier) {
-    const bool stays = is_overtaken && other.dot.actor != access.self() && other.stamp <= stamp_limit(access);
+    // That was only a guess, so it also costs a conflict with this writer's last assignment.
+    const bool is_repeated = other.before == own.before && other.after == own.after;
+    const bool is_rival = other.dot.actor != access.self() || (&other == &earlier.back() && !is_repeated);
+    const bool stays = is_overtaken && is_rival && other.stamp <= stamp_limit(access);
     if (!stays && other.leaf != own.leaf) access.remove(access.open(other.leaf));
     if (stays) kept.push_back(other.dot), own.stamp = std::max(own.stamp, other.stamp + 1);
   }

@@ -47,11 +47,14 @@ Shape shape_of(Nodes from, Nodes to) {
   if (to.size() >= 2 && to.size() <= tuple_max &&
       all([](const JsonNode& each) { return each.kind() == JsonKind::number; }))
     return Shape::tuple;
-  if (all([](const JsonNode& each) { return each.levels() > 0 && is_named(each); })) return Shape::list;
+  const bool are_named = all([](const JsonNode& each) { return each.levels() > 0 && is_named(each); });
+  if (are_named && !all([](const JsonNode& each) { return each.is_array(); })) return Shape::list;
   const std::vector<std::string_view> olds = texts_of(from), news = texts_of(to);
   if (is_shifted(olds, news)) return Shape::list;
   const std::unordered_set<std::string_view> before(olds.begin(), olds.end()),
       after(news.begin(), news.end());
+  // The strings in a grid with equal rows are cells, and no names.
+  if (are_named && before.size() == to.size() && after.size() == to.size()) return Shape::list;
   for (const auto* const values : {&before, &after})
     if (values->size() < to.size() || values->contains(R"("")") || values->contains("true") ||
         values->contains("false"))
@@ -162,31 +165,35 @@ class ListAligner {
   }
 
   // Returns the members with a string or a reference that old elements have, unless their values mostly
-  // repeat, as those of a status do.
+  // repeat, as those of a status do. A value that goes from an old element to a new one is no repetition.
   std::set<std::string> naming_members() const {
     struct Values {
       std::unordered_set<std::string_view> distinct;
       std::size_t count = 0;
+
+      void add(const JsonNode& part) { distinct.insert(part.text()), ++count; }
+      bool mostly_repeat() const { return count > 0 && 2 * distinct.size() <= count; }
     };
-    std::map<std::string, Values> members;
-    const auto count = [](Values& values, const JsonNode& part) {
-      values.distinct.insert(part.text()), ++values.count;
+    struct Member {
+      Values olds, news, all;
     };
+    std::map<std::string, Member> members;
     for (const JsonNode& element : from_) {
       for_each_named_part(element, [&](const std::string& name, const JsonNode& part) {
-        if (may_name(part)) count(members[name], part);
+        if (may_name(part)) members[name].olds.add(part), members[name].all.add(part);
       });
     }
     for (std::size_t at = 0; at < to_.size(); ++at) {
       if (result_.olds[at] && from_[*result_.olds[at]].text() == to_[at].text()) continue;
       for_each_named_part(to_[at], [&](const std::string& name, const JsonNode& part) {
         if (const auto found = members.find(name); found != members.end() && may_name(part))
-          count(found->second, part);
+          found->second.news.add(part), found->second.all.add(part);
       });
     }
     std::set<std::string> names;
     for (const auto& [name, values] : members)
-      if (2 * values.distinct.size() > values.count || values.count <= 2) names.insert(name);
+      if (!values.all.mostly_repeat() || (!values.olds.mostly_repeat() && !values.news.mostly_repeat()))
+        names.insert(name);
     return names;
   }
 

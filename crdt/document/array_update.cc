@@ -9,6 +9,7 @@
 #include "crdt/document/hidden_writes.h"
 #include "crdt/document/moved_cards.h"
 #include "crdt/document/positions.h"
+#include "crdt/document/replacing.h"
 #include "crdt/document/spelling.h"
 #include "crdt/document/updating.h"
 
@@ -16,59 +17,6 @@ namespace syncline::document {
 namespace {
 
 using sequence::ElementMatches;
-
-// The least stamps of an object's members, at any depth.
-struct MemberAges {
-  std::uint64_t oldest = UINT64_MAX;
-  std::uint64_t oldest_changed = UINT64_MAX;  // Of the plain values that differ.
-
-  void add(Source& source, const Spot& object, const JsonNode* was, const JsonNode& is) {
-    for (const JsonNode& member : is.children()) {
-      const Spot spot = object.member(source, member.name());
-      const JsonNode* const before = was != nullptr ? was->member(member.name()) : nullptr;
-      oldest = std::min(oldest, spot.stamp());
-      if (before != nullptr && before->text() == member.text()) continue;
-      if (spot.form() == Form::object) add(source, spot, before, member);
-      if (spot.is_one_value()) oldest_changed = std::min(oldest_changed, spot.stamp());
-    }
-  }
-};
-
-// Returns whether the leaves of an element show that a peer has edited it, and not inserted it: each name
-// that differs is newer than the element's oldest member.
-bool was_edited_in_place(Source& source, const Spot& element, const JsonNode& was, const JsonNode& is) {
-  if (was.kind() != is.kind()) return false;
-  if (element.form() == Form::text || element.form() == Form::counter) return true;
-  if (element.form() == Form::array) {
-    for (std::size_t at = 0; at < std::min(was.children().size(), element.elements(source).size()); ++at) {
-      const JsonNode& cell = is.children()[at];
-      if (cell.text() != was.children()[at].text() && may_name(cell) &&
-          element.element(source, at).write().counter == 0)
-        return false;
-    }
-    return was.children().size() == is.children().size();
-  }
-  if (element.form() != Form::object) return false;
-  MemberAges ages;
-  ages.add(source, element, &was, is);
-  return ages.oldest < ages.oldest_changed;
-}
-
-// Returns whether an element keeps its plain names, and differs in a text or a counter. Those take edits.
-bool edits_typed_place(Source& source, const Spot& spot, const JsonNode& was, const JsonNode& is) {
-  if (was.kind() != is.kind()) return false;
-  if (spot.form() != Form::object) return spot.form() == Form::text || spot.form() == Form::counter;
-  bool edits = false;
-  for (const JsonNode& member : was.children()) {
-    const JsonNode* const now = is.member(member.name());
-    if (now != nullptr && now->text() == member.text()) continue;
-    const bool is_typed =
-        now != nullptr && edits_typed_place(source, spot.member(source, member.name()), member, *now);
-    if (!is_typed && holds_name(member)) return false;
-    edits = edits || is_typed;
-  }
-  return edits;
-}
 
 // The first replacement in a list may be a new element, which must outlive an erasure of the old one. Later
 // ones aren't renewed, because each renewal leaves a header.
@@ -126,6 +74,7 @@ class ArrayUpdate {
   struct Found {
     std::optional<std::size_t> at;  // In `current_`.
     bool is_replaced = false;       // A peer has written another value into it.
+    bool is_cell = false;           // That was in a row, so the value doesn't outlive an erasure.
   };
 
   // The rows of a seed depend on which elements stay.
@@ -144,10 +93,11 @@ class ArrayUpdate {
     for (std::size_t at = 0; at < current_.size(); ++at) {
       if (!theirs.olds[at]) continue;
       Found& found = found_[*theirs.olds[at]] = {at, false};
-      if (!theirs.replaces[at]) continue;
+      if (!theirs.replaces[at] || is_as_seen(sink_, base_[*theirs.olds[at]], current_[at])) continue;
       const Spot element = array_.element(sink_, at);
       if (was_edited_in_place(sink_, element, base_[*theirs.olds[at]], current_[at])) continue;
       found.is_replaced = true;
+      found.is_cell = theirs.shape != Alignment::Shape::list;
       if (element.write().counter == 0) found = {}, agrees = false;
     }
     return agrees;
@@ -242,7 +192,8 @@ class ArrayUpdate {
 
   void erase_missing() {
     for (std::size_t old = 0; old < base_.size() && !sink_.failed(); ++old)
-      if (const auto [now, is_replaced] = found_[old]; !is_kept_[old] && now && !is_replaced)
+      if (const auto [now, is_replaced, is_cell] = found_[old];
+          !is_kept_[old] && now && (!is_replaced || is_cell))
         remove_seen_element(sink_, array_, position_of(*now), base_[old], current_[*now]);
   }
 
@@ -278,6 +229,10 @@ class ArrayUpdate {
   void replace(const Spot& element, Revision part, std::size_t in_current) {
     const bool is_cell_of_tuple = mine_.shape == Alignment::Shape::tuple;
     if (part.current->text() == part.wanted->text() && !is_cell_of_tuple) return;
+    if (mine_.shape == Alignment::Shape::list && part.base->text() == part.current->text()) {
+      const auto id = replace_typed_element(sink_, array_, position_of(in_current), *part.wanted);
+      if (id) return void(ids_[in_current] = *id);
+    }
     // A peer that has changed the tuple has written this cell, too.
     if (is_cell_of_tuple && element.write().counter != 0 &&
         revision_.base->text() != revision_.current->text())
@@ -315,6 +270,7 @@ bool replace_renamed(Sink& sink, const Spot& array, std::size_t position, const 
       !align_list(sink, {&current, 1}, {&wanted, 1}, array.name()).replaces.front() ||
       edits_typed_place(sink, element, current, wanted))
     return false;
+  if (replace_typed_element(sink, array, position, wanted)) return true;
   overwrite_whole(sink, element, wanted);
   if (needs_renewal(element, wanted) && can_renew(sink, array, position))
     renew_element(sink, array, position);

@@ -1,5 +1,8 @@
 #include "crdt/document/editor.h"
 
+#include <algorithm>
+
+#include "crdt/document/alignment.h"
 #include "crdt/document/conflicts.h"
 #include "crdt/document/creating.h"
 #include "crdt/document/element_matching.h"
@@ -7,6 +10,7 @@
 #include "crdt/document/json_scalars.h"
 #include "crdt/document/positions.h"
 #include "crdt/document/rendering.h"
+#include "crdt/document/replacing.h"
 #include "crdt/document/spelling.h"
 #include "crdt/document/updating.h"
 #include "crdt/operation.h"
@@ -24,6 +28,14 @@ std::optional<JsonTree> tree_of(const std::optional<std::string>& json) {
 }
 
 const JsonNode* root_of(const std::optional<JsonTree>& tree) { return tree ? &tree->root() : nullptr; }
+
+bool is_another_element(Sink& sink, const Spot& array, const Spot& element, const JsonNode& was,
+                        const JsonNode& is) {
+  if (ElementIds(sink, {&was, 1}, {&is, 1}, array.name()).tell_apart(was, is)) return true;
+  return std::ranges::any_of(was.children(), holds_name) &&
+         align_list(sink, {&was, 1}, {&is, 1}, array.name()).replaces.front() &&
+         !was_edited_in_place(sink, element, was, is);
+}
 
 // Returns the text of an array or object, with one child replaced, inserted or, without `json`, left out.
 std::string with_child(const JsonNode& parent, std::size_t at, bool replaces, std::string_view name,
@@ -293,8 +305,7 @@ bool Editor::replace_element(const Spot& spot, Steps steps, const JsonNode& json
   const JsonNode *const was = spelled.revision().base, *const wanted = spelled.revision().wanted;
   const Spot array = reach_to(steps.first(steps.size() - 1)).spot;
   // The form's element is gone, and another has taken its position.
-  if (base != nullptr &&
-      ElementIds(sink_, {was, 1}, {root_of(current), 1}, array.name()).tell_apart(*was, current->root()))
+  if (base != nullptr && is_another_element(sink_, array, spot, *was, current->root()))
     return write_hidden_element(sink_, array, *was, *wanted), true;
   if (!ElementIds(sink_, {was, 1}, {wanted, 1}, array.name()).tell_apart(*was, *wanted))
     return base == nullptr &&

@@ -13,13 +13,6 @@
 namespace syncline::document {
 namespace {
 
-// A base with exact integers may have rounded ones, too. That is no change of a peer.
-bool is_as_seen(const Sink& sink, const JsonNode& base, const JsonNode& current) {
-  return base.text() == current.text() ||
-         Respelled(sink, {&current, &base, &base}, Integers::maybe_rounded).revision().base->text() ==
-             current.text();
-}
-
 // A write would erase an expired record, although another hub may have renewed it.
 bool takes_hidden_writes(const Sink& sink, const Spot& spot) {
   return sink.has_concurrent_writes() && !sink.hides(spot.path());
@@ -30,6 +23,13 @@ bool has_room_for_content(const Sink& sink, const Spot& spot) {
 }
 
 }  // namespace
+
+// A base with exact integers may have rounded ones, too. That is no change of a peer.
+bool is_as_seen(const Sink& sink, const JsonNode& base, const JsonNode& current) {
+  return base.text() == current.text() ||
+         Respelled(sink, {&current, &base, &base}, Integers::maybe_rounded).revision().base->text() ==
+             current.text();
+}
 
 void remove_seen(Sink& sink, const Spot& spot, const JsonNode& base, const JsonNode& current) {
   if (!sink.has_concurrent_writes() || is_as_seen(sink, base, current)) return erase_spot(sink, spot);

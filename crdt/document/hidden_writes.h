@@ -11,6 +11,9 @@
 
 namespace syncline::document {
 
+// Returns whether no peer has changed a value since the base.
+bool is_as_seen(const Sink& sink, const JsonNode& base, const JsonNode& current);
+
 // Removes a member, or what is below an array or object. The caller has seen `base`, and the place reads
 // `current`. A value that a peer has put in the place stays.
 void remove_seen(Sink& sink, const Spot& spot, const JsonNode& base, const JsonNode& current);

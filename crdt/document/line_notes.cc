@@ -43,6 +43,9 @@ std::optional<LineNote> line_note_from(const LiveDotView& dot) {
       LineNote::Kind{dot.bytes.front()}, *first, *count, *kept, std::string(line), dot.dot, dot.stamp};
 }
 
+// Returns whether the note says only that its writer has erased the line, at the end of the text.
+bool is_erasure(const LineNote& note) { return note.count == 0 && note.kept == 0 && note.line.empty(); }
+
 }  // namespace
 
 bool is_line_note(std::string_view leaf) {
@@ -153,6 +156,7 @@ std::vector<LineNote> NotedLines::rivals_in(const Register& line) const {
   };
   if (notes.size() < 2 || (notes.front().is_at_start() && std::ranges::none_of(notes, splits_line)))
     notes.clear();
+  std::erase_if(notes, is_erasure);
   return notes;
 }
 
@@ -186,7 +190,7 @@ std::vector<std::string> NotedLines::leaves_with_erased_words() const {
   const auto is_erased = [this](const LineNote& note) { return text_.find(note.line) == std::string::npos; };
   std::vector<std::string> leaves;
   for (const auto& [leaf, line] : registers_)
-    if (std::ranges::any_of(line.notes, is_erased) && rivals_in(line).empty()) leaves.push_back(leaf);
+    if (std::ranges::any_of(line.notes, is_erased) && rivals_in(line).size() < 2) leaves.push_back(leaf);
   return leaves;
 }
 

@@ -73,7 +73,8 @@ class NotedLines {
   std::vector<LineVersion> conflicts() const;
   // Returns the leaves whose notes can show no conflict any more.
   std::vector<std::string> outdated_leaves() const;
-  // Returns the leaves that are no conflict, but whose notes have words that their line has lost.
+  // Returns the leaves whose notes have words that the text has lost, unless two versions of a line are in
+  // conflict there.
   std::vector<std::string> leaves_with_erased_words() const;
   static std::string payload_of(const LineNote& note);
 

@@ -27,9 +27,7 @@ class TextUpdate {
         current_(revision.current->string()) {}
 
   void write() {
-    follow_peers();
-    std::string possible;
-    plan(possible);
+    const std::string possible = plan();
     first_ = sink_.next_counter();
     sequence::text_assign(sink_, Place::at(content_), possible, base_);
     if (sink_.failed()) return;
@@ -52,6 +50,7 @@ class TextUpdate {
     bool stays_beside = false;  // A peer has changed the line since the base.
     std::string_view line{};    // As the caller wants it.
     bool is_done = false;       // The line reads as wanted already.
+    bool is_erasure = false;    // Of a line at the end.
   };
 
   struct NoteRow {
@@ -61,40 +60,75 @@ class TextUpdate {
 
   std::string object() const { return content_ + static_cast<char>(Type::text); }
 
-  void follow_peers() {
+  static bool is_one_line(const LineChange& change) {
+    return change.from.end == change.from.begin + 1 && change.to.end == change.to.begin + 1;
+  }
+
+  // Returns whether a peer may have erased a line, and written another in its place.
+  bool is_other_line(const NotedLines& lines, const LineChange& change) const {
+    return is_one_line(change) &&
+           !sequence::are_alike(without_feed(base_lines_[change.from.begin]),
+                                without_feed(current_lines_[change.to.begin])) &&
+           lines.order().dot_at(lines.range_of(change.to.begin).begin).actor != sink_.self();
+  }
+
+  void follow_peers(const NotedLines& lines) {
     std::size_t x = 0, y = 0;
     for (const LineChange& change : sequence::line_changes(base_lines_, current_lines_)) {
       while (x < change.from.begin) found_[x++].line = y++;
+      const bool is_gone = change.erases() || is_other_line(lines, change);
       for (; x < change.from.end; ++x)
-        if (!change.erases()) found_[x] = {std::min(y + x - change.from.begin, change.to.end - 1), true};
+        if (!is_gone) found_[x] = {std::min(y + x - change.from.begin, change.to.end - 1), true};
       y = change.to.end;
     }
     while (x < base_lines_.size()) found_[x++].line = y++;
   }
 
-  // Builds the wanted text without the edits of lines that a peer has erased or moved.
-  void plan(std::string& possible) {
+  // Returns the wanted text without the edits of lines that a peer has erased or moved.
+  std::string plan() {
     const NotedLines lines(sink_, object());
-    std::vector<std::string_view> written = wanted_lines_;
+    follow_peers(lines);
+    std::vector<std::string> written(wanted_lines_.begin(), wanted_lines_.end());
     for (const LineChange& change : sequence::line_changes(base_lines_, wanted_lines_)) {
       const std::size_t x = change.from.begin;
       if (change.inserts()) {
         const bool ends_text = x == base_lines_.size();
         if (ends_text && !has_last_line()) plan_empty_end(wanted_lines_[change.to.begin]);
-        if (ends_text || found_[x].line)
+        if (ends_text || found_[x].line) {
           plan_note({Kind::new_line, ends_text ? NotedLines::end : lines.name_of(*found_[x].line)});
+        } else if (!found_.back().line && !current_.ends_with('\n')) {
+          plan_note({Kind::new_line, NotedLines::last_line, true});
+        }
         continue;
       }
-      const bool is_one_line = change.from.end == x + 1 && change.to.end == change.to.begin + 1;
-      const std::optional<std::size_t> y = is_one_line ? change.to.begin : change.moved_to;
+      const std::optional<std::size_t> y = is_one_line(change) ? change.to.begin : change.moved_to;
       if (y && !found_[x].line) {
-        if (without_feed(wanted_lines_[*y]) != without_feed(base_lines_[x])) lost_.append(wanted_lines_[*y]);
-        written[*y] = is_one_line ? base_lines_[x] : std::string_view();
+        const std::string_view line = without_feed(wanted_lines_[*y]), old = without_feed(base_lines_[x]);
+        if (line != old && !has_line(line)) lost_.append(wanted_lines_[*y]);
+        is_one_line(change) ? void(written[*y].replace(0, line.size(), old)) : written[*y].clear();
       } else if (!change.erases() || change.moved_to) {
         for (std::size_t old = x; old < change.from.end; ++old) plan_line(lines, old, y, change.erases());
       }
+      if (change.erases() && change.to.begin == wanted_lines_.size()) plan_erased_end(lines, x);
     }
-    for (const std::string_view line : written) possible.append(line);
+    std::string possible;
+    for (const std::string& line : written) possible.append(line);
+    return possible;
+  }
+
+  // Returns whether a peer, or an earlier save, has written this line already.
+  bool has_line(std::string_view line) const {
+    return std::ranges::count(current_lines_, line, without_feed) > 0 &&
+           std::ranges::count(base_lines_, line, without_feed) == 0;
+  }
+
+  // The last lines go with the line feed before them. So what a peer writes there joins the line above.
+  void plan_erased_end(const NotedLines& lines, std::size_t x) {
+    if (!found_[x].line || wanted_.empty() || wanted_.ends_with('\n')) return;
+    const NotedLines::Name name = lines.name_of(*found_[x].line);
+    plan_note({Kind::first_word, name, true, {}, false, true});
+    if (name == NotedLines::last_line)
+      plan_note({Kind::changed, name, found_[x].is_changed, {}, false, true});
   }
 
   void plan_line(const NotedLines& lines, std::size_t x, std::optional<std::size_t> y, bool moves) {
@@ -105,8 +139,14 @@ class TextUpdate {
     plan_note({Kind::changed, name, found_[x].is_changed, y ? wanted_lines_[*y] : std::string_view(),
                y && wanted_lines_[*y] == current_lines_[*found_[x].line]});
     plan_note({Kind::first_word, name});
-    if (name == NotedLines::last_line) plan_note({Kind::first_word, NotedLines::end});
+    if (name == NotedLines::last_line) return plan_note({Kind::first_word, NotedLines::end});
+    // A peer that has changed the line before it got its line feed has left its note at the last line.
+    const std::string_view now = without_feed(current_lines_[*found_[x].line]);
+    if (is_last_line(x) && y && now != base_lines_[x] && now != without_feed(wanted_lines_[*y]))
+      plan_note({Kind::changed, NotedLines::last_line, true, wanted_lines_[*y]});
   }
+
+  bool is_last_line(std::size_t x) const { return x + 1 == base_lines_.size() && has_last_line(); }
 
   // Returns whether the base ends in a line without a line feed.
   bool has_last_line() const { return !base_.empty() && !base_.ends_with('\n'); }
@@ -164,6 +204,7 @@ class TextUpdate {
 
   std::optional<LineNote> note_for(const NotedLines& lines, const Planned& planned) const {
     if (lines.order().size() == 0) return std::nullopt;
+    if (planned.is_erasure) return LineNote{planned.kind};
     const std::size_t last = lines.order().size() - 1;
     if (planned.kind == Kind::moved) return note_of_move(lines, planned.line);
     if (planned.name == NotedLines::end) return note_of_character(lines, planned.kind, last);

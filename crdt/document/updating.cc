@@ -41,21 +41,27 @@ bool is_idle_default(const Sink& sink, const Spot& spot, const Revision& revisio
          (json == "[]" || (!spot.is_one_value() && (json == "0" || json == R"("")")));
 }
 
-// Returns whether a record was erased and created again since the base: the caller has left a string as it
-// was, but the record has had another one there from its beginning.
-bool is_another_record(Sink& sink, const Spot& root, const Revision& revision) {
-  if (!root.is_root() || root.form() != Form::object || root.has_losers() || root.stamp() <= weakest_stamp ||
-      revision.base == revision.current || !is_like(revision.base, *revision.current) ||
-      !sink.has_concurrent_writes())
-    return false;
+// Returns whether the caller has left a string as it was, although the object has had another one there since
+// this stamp.
+bool has_other_string(Sink& sink, const Spot& object, const Revision& revision, std::uint64_t stamp) {
   return std::ranges::any_of(revision.base->children(), [&](const JsonNode& was) {
-    const JsonNode* const now = revision.current->member(was.name());
-    if (was.kind() != JsonKind::string || was.text() == R"("")" || !is_like(now, was) ||
-        are_same(now, &was) || !are_same(revision.wanted->member(was.name()), &was))
-      return false;
-    const Spot member = root.member(sink, was.name());
-    return member.is_one_value() && member.stamp() == root.stamp() && !sink.has_written(member.write());
+    const JsonNode *const now = revision.current->member(was.name()), *const wanted =
+                                                                          revision.wanted->member(was.name());
+    if (!is_like(now, was) || !is_like(wanted, was) || are_same(now, &was)) return false;
+    const Spot member = object.member(sink, was.name());
+    if (member.stamp() != stamp || sink.has_written(member.write())) return false;
+    if (member.form() == Form::object) return has_other_string(sink, member, {now, &was, wanted}, stamp);
+    return was.kind() == JsonKind::string && was.text() != R"("")" && are_same(wanted, &was) &&
+           member.is_one_value();
   });
+}
+
+// Returns whether a record was erased and created again since the base.
+bool is_another_record(Sink& sink, const Spot& root, const Revision& revision) {
+  return root.is_root() && root.form() == Form::object && !root.has_losers() &&
+         root.stamp() > weakest_stamp && revision.base != revision.current &&
+         is_like(revision.base, *revision.current) && sink.has_concurrent_writes() &&
+         has_other_string(sink, root, revision, root.stamp());
 }
 
 bool lacks_unseen_part(const JsonNode& current, const JsonNode* base, const JsonNode* wanted) {
@@ -99,6 +105,20 @@ void update_object(Sink& sink, const Spot& object, const Revision& revision) {
   }
 }
 
+// Returns false if all additions and assignments together can't have given this number. The caller has then
+// read another value, which this counter has replaced.
+bool may_have_read(Source& source, const Spot& counter, std::int64_t number) {
+  if (counter.has_losers()) return true;  // It has several branches.
+  const std::string object = counter.content() + static_cast<char>(Type::pn_counter);
+  counter::Totals needed;
+  needed.add(number);
+  for (const counter::Part& part : counter::scan_parts_under(source, object)) {
+    needed.plus -= std::min(needed.plus, part.share.totals.plus);
+    needed.minus -= std::min(needed.minus, part.share.totals.minus);
+  }
+  return needed == counter::Totals();
+}
+
 // Returns false unless the new value is an integer, and so is its difference.
 bool update_counter(Sink& sink, const Spot& counter, const Revision& revision) {
   const auto from = revision.base->integer(), to = revision.wanted->integer();
@@ -106,11 +126,12 @@ bool update_counter(Sink& sink, const Spot& counter, const Revision& revision) {
   if (!from || !to || __builtin_sub_overflow(*to, *from, &by)) return false;
   if (*from == INT64_MAX || *from == INT64_MIN) return false;  // The sum may lie beyond what readers see.
   const std::string content = counter.content();
-  if (sink.hints().adds || !sink.has_concurrent_writes()) {
+  if (sink.hints().adds || sink.is_seed()) {
     counter_add(sink, Type::pn_counter, Place::at(content), by);
-  } else {
-    counter_assign(sink, Place::at(content), *to, *from);
+    return true;
   }
+  if (revision.current->integer() != from && !may_have_read(sink, counter, *from)) return false;
+  counter_assign(sink, Place::at(content), *to, *from);
   return true;
 }
 

@@ -164,6 +164,17 @@ std::vector<std::string_view> lines_of(std::string_view text) {
   return lines;
 }
 
+bool are_alike(std::string_view a, std::string_view b) {
+  const auto head = std::ranges::mismatch(a, b).in1 - a.begin();
+  const auto tail = std::mismatch(a.rbegin(), a.rend(), b.rbegin(), b.rend()).first - a.rbegin();
+  if (2 * static_cast<std::size_t>(head + tail) >= std::min(a.size(), b.size())) return true;
+  std::set<std::string_view> words;
+  for_each_word(a, [&](std::string_view word) { words.insert(word); });
+  bool shares_word = false;
+  for_each_word(b, [&](std::string_view word) { shares_word = shares_word || words.contains(word); });
+  return shares_word;
+}
+
 std::vector<LineChange> line_changes(Lines from, Lines to) { return LineMatcher(from, to).run(); }
 
 }  // namespace syncline::sequence

@@ -17,6 +17,10 @@ namespace syncline::sequence {
 // Each line has its line feed, unless it ends the text without one.
 std::vector<std::string_view> lines_of(std::string_view text);
 
+// Returns whether one text may be an edit of the other: they share a word, or half of the shorter one at
+// their ends.
+bool are_alike(std::string_view a, std::string_view b);
+
 // The old lines in `from` became the new lines in `to`. An erasure and an insertion have one line each. A
 // change has one line on each side, unless lines were split or joined.
 struct LineChange {

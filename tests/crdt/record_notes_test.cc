@@ -66,6 +66,17 @@ TEST(Purge, LeavesNoErasedWordInANoteACopyOrADefault) {
     for (const LiveDot& live : dots) EXPECT_TRUE(live.payload.bytes != "Q" && live.payload.bytes != R"("Q")");
 }
 
+TEST(Purge, RemovesTheNoteOfAnEditInAnErasedLine) {
+  LeafMap ada;
+  write_offline(ada, a, 10, [](const auto& at) { at("").put(R"("pin 4711\nend\n")"), at("").make_text(); });
+  LeafMap bob = ada;
+  write_offline(ada, a, 20, [](const auto& at) { at("").put(R"("end\n")"); });
+  write_offline(bob, b, 30, [](const auto& at) { at("").put(R"("pin 4711!\nend\n")"); });
+  ada.merge(bob);
+  write_offline(ada, a, 40, [](const auto& at) { at("").purge(); });
+  EXPECT_EQ(read_with_conflicts(ada), R"("!end\n")");
+}
+
 // Both records have the same empty array, as two concurrent creations must.
 TEST(FormerRecord, AnInsertionIntoAnEmptyArrayShowsButIsAConflict) {
   LeafMap desk;

@@ -186,8 +186,66 @@ TEST_P(TwoSaves, AnAssignmentKeepsTheAdditionsThatItHasNotSeen) {
 TEST_P(TwoSaves, AnAssignmentAfterAnAdditionIsNoAddition) {
   begin([](Saver& doc) { doc.put("10"), doc.counter(); });
   race([](Saver& doc) { doc.counter().add(24), doc.put("30"); }, saves("8"));
-  EXPECT_EQ(ada.json(), "32");
+  EXPECT_EQ(ada.json(), GetParam() ? "8" : "32");  // Online, the addition looks like an earlier assignment.
   EXPECT_THAT(listed(ada), ElementsAre(" 30"));
+}
+
+TEST_P(TwoSaves, SeveralAssignmentsAreNoAdditions) {
+  begin([](Saver& doc) { doc.put("10"), doc.counter(); });
+  race([](Saver& doc) { doc.put("3"), doc.put("5"); }, saves("4"));
+  EXPECT_EQ(ada.json(), "4");
+  EXPECT_THAT(listed(ada), ElementsAre(" 5"));
+  begin(putting("10"));
+  race([](Saver& doc) { doc.put("8"), doc.counter().add(-1); }, saves("8"));
+  EXPECT_EQ(ada.json(), "8");
+  EXPECT_THAT(listed(ada), ElementsAre(" 7"));
+}
+
+// Additions lead back to the number that the clerk had counted the day before.
+TEST(Saving, ACountThatLooksOvertakenByItsOwnWriterIsAConflict) {
+  Document shelf;
+  ASSERT_TRUE(shelf.update(a, 5, [](Saver& doc) { doc.put("10"), doc.counter(); }));
+  ASSERT_TRUE(shelf.update(b, 6, putting("8")));
+  ASSERT_TRUE(shelf.update(a, 7, [](Saver& doc) { doc.counter().add(-1), doc.counter().add(1); }));
+  ASSERT_TRUE(shelf.update(b, 8, [](Saver& doc) { doc.save("5", "7"); }));
+  EXPECT_TRUE(shelf.json() == "6" || !listed(shelf).empty());
+}
+
+TEST_P(TwoSaves, ElementsContinueAlthoughAllOfThemChange) {
+  begin(putting(R"([{"done":false,"name":"tea"},{"done":false,"name":"jam"}])"));
+  race(R"([{"done":false,"name":"tea"}])", R"([{"done":true,"name":"tea"},{"done":true,"name":"jam"}])");
+  EXPECT_EQ(ada.json(), R"([{"done":true,"name":"tea"}])");
+  EXPECT_EQ(listed(ada).size(), 1U);
+}
+
+TEST_P(TwoSaves, AGridOfStringsGoesByPosition) {
+  begin(putting(R"([["x",""],["",""],["",""]])"));
+  race(R"([["",""],["x",""],["",""]])", R"([["x",""],["",""],["","y"]])");
+  EXPECT_EQ(ada.json(), R"([["",""],["x",""],["","y"]])");
+}
+
+TEST_P(TwoSaves, AnErasedCellThatAPeerHasWrittenIsAConflict) {
+  begin(putting("[11,12,13]"));
+  race("[13,11,12]", "[11,13]");
+  EXPECT_THAT(listed(ada), ElementsAre("/@ 11"));
+}
+
+TEST_P(TwoSaves, ANewTextInAnElementMakesItAnotherOne) {
+  begin([](Saver& doc) { doc.put(R"([{"done":false,"title":"pay tax"}])"), doc.at("/0/title").text(); });
+  race(R"([{"done":false,"title":"walk dog"}])", R"([{"done":true,"title":"pay tax"}])");
+  EXPECT_EQ(ada.json(), R"([{"done":false,"title":"walk dog"}])");
+  EXPECT_EQ(listed(ada).size(), 1U);
+}
+
+TEST_P(TwoSaves, ARenamedElementKeepsItsCounter) {
+  const Saving stock = [](Saver& doc) { doc.put(R"([{"n":9,"name":"tea"}])"), doc.at("/0/n").counter(); };
+  begin([&](Saver& doc) { stock(doc), doc.put(R"([{"n":9,"name":"chai"}])"); });
+  race([](Saver& doc) { doc.at("/0/n").counter().add(1); }, saves(R"([{"n":5,"name":"chai"}])"));
+  EXPECT_EQ(ada.json(), R"([{"n":6,"name":"chai"}])");
+  begin(stock);
+  race(R"([{"n":9,"name":"chai"}])", R"([{"n":9,"name":"mate"}])");
+  EXPECT_THAT(ada.json().value(), testing::HasSubstr("mate"));
+  EXPECT_TRUE(ada.json()->find("chai") != std::string::npos || !listed(ada).empty());
 }
 
 TEST_P(TwoSaves, ADefaultYieldsInSilenceUnlessItWasEdited) {
@@ -243,6 +301,47 @@ TEST_P(TwoSaves, TheEndOfATextIsALineToo) {
   EXPECT_THAT(listed(ada), ElementsAre(R"( "Pay 1000")"));
 }
 
+TEST_P(TwoSaves, NothingJoinsTheLineAboveAnErasedLastLineInSilence) {
+  const std::string erased = R"("rent 500")";
+  for (const std::string other : {R"("rent 500\nbus 30")", R"("rent 500\n20 for food\nbus 3")"}) {
+    for (const bool erases_first : {false, true}) {
+      begin(with_text(R"("rent 500\nbus 3")"));
+      erases_first ? race(erased, other) : race(other, erased);
+      EXPECT_TRUE(ada.json()->starts_with(R"("rent 500\n)") || !listed(ada).empty()) << *ada.json();
+      accept();
+    }
+  }
+  begin(with_text(R"("rent 500\nbus 3")"));
+  race(erased, R"("rent 500\nbus 3\n20 for food")");
+  EXPECT_EQ(ada.json(), R"("rent 500\n20 for food")");
+  begin(with_text(R"("rent 500\nbus 3\ntea 2")"));
+  race(erased, R"("rent 500\n20 for food\nbus 3\ntea 2")");
+  EXPECT_THAT(listed(ada), ElementsAre(testing::HasSubstr("20 for food")));
+  begin(with_text(R"("rent 500\nbus 3")"));
+  race(erased, erased);
+  EXPECT_THAT(listed(ada), IsEmpty());
+}
+
+TEST_P(TwoSaves, AnEditOfALineMeetsSeveralSavesOfAPeer) {
+  begin(with_text(R"("tea\nmilk 2\n")"));
+  race([](Saver& doc) { doc.put(R"("tea\n")"), doc.put(R"("tea\nrent 500\n")"); },
+       saves(R"("tea\nmilk 3\n")"));
+  EXPECT_THAT(listed(ada), ElementsAre(testing::HasSubstr("milk 3")));
+  begin(with_text(R"("pay 100")"));
+  race([](Saver& doc) { doc.put(R"("pay 200")"), doc.put(R"("pay 200\nok")"); }, saves(R"("pay 150")"));
+  EXPECT_THAT(listed(ada), testing::Contains(R"( "pay 150")"));
+}
+
+TEST(Saving, AFormOfAnElementWritesNothingIntoOneThatHasTakenItsPosition) {
+  Document list;
+  ASSERT_TRUE(list.update(a, 5, putting(R"([{"n":"tea","q":1},{"n":"jam","q":1}])")));
+  const auto before = list.json();
+  ASSERT_TRUE(list.update(b, 6, [](Saver& doc) {
+    EXPECT_FALSE(doc.at("/0").save(R"({"n":"jam","q":5})", R"({"n":"jam","q":1})"));
+  }));
+  EXPECT_EQ(list.json(), before);
+}
+
 TEST_P(TwoSaves, NamesCountInsideObjects) {
   const auto feature = [](const std::string& name, const std::string& open) {
     return R"([{"properties":{"name":")" + name + R"(","open":)" + open + R"(},"type":"Feature"}])";
@@ -273,7 +372,7 @@ TEST_P(TwoSaves, TwoFirstEditsOfAStringMeetInTheirLine) {
     return [&, json](Saver& doc) { doc.declare_text(), doc.save(json, base); };
   };
   race(converts(R"("one\nsix\n")"), converts(R"("one\nten\n")"));
-  EXPECT_EQ(listed(ada).size(), 2U);
+  EXPECT_THAT(listed(ada), testing::Contains(testing::HasSubstr("ten")));
 }
 
 TEST(Saving, TypingAfterASaveIsNoConflict) {

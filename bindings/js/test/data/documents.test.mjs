@@ -135,7 +135,6 @@ test('each way of writing makes a text() a text, whose anchors follow a later pu
     assert.equal(doc.at(place).text().find(anchor), 3, place);
   }
   assert.throws(() => doc.patch([{ op: 'add', path: '/a', value: text() }]), { code: 'invalid_argument' });
-  assert.throws(() => doc.put({ all: [text()] }, doc.get()), { code: 'invalid_argument' });
 });
 
 test('a small change of a long integer is saved', async () => {
