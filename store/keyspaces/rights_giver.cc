@@ -10,9 +10,11 @@
 namespace syncline {
 
 bool RightsGiver::answer(const WriteAccess& access, const Asked& asked) {
-  KeyspaceSlot* const slot = keyspaces_.find_slot(asked.keyspace);
   const auto object = object_leaf(asked.leaf);
-  KeyspaceState* const keyspace = slot == nullptr ? nullptr : slot->find(access);
+  // After a restart, the app may not have opened the keyspace yet.
+  KeyspaceState* const keyspace = access.engine().find_keyspace(asked.keyspace) != nullptr
+                                      ? keyspaces_.slot(asked.keyspace).find(access)
+                                      : nullptr;
   // A replica that never wrote here has nothing to give.
   if (keyspace == nullptr || !object || !access.engine().own_actor(*keyspace) || committer_.refusal(access))
     return false;

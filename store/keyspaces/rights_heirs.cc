@@ -57,7 +57,6 @@ bool RightsHeirs::accept(const WriteAccess& access, const Asked& asked) {
   if (!link || !access.engine().is_hub() || committer_.refusal(access) ||
       !link->session->ask(asked.keyspace, asked.leaf, acceptance_of_rights))
     return false;
-  keyspaces_.slot(asked.keyspace);  // Only a keyspace with a slot answers requests.
   links_.wake_later(link);
   return true;
 }

@@ -52,6 +52,12 @@ class RightsOfEndedIds(Case):
         findings = json.loads(syncline("doctor", "--json", "--data", daemon.folder).stdout)["findings"]
         return [each["what"] for each in findings if each["code"] == "rights_stranded"]
 
+    def test_a_hub_gives_rights_after_a_restart_although_nobody_has_read_there(self):
+        hub = self.stocked("hub")
+        hub.stop()
+        hub.start()
+        self.seller(hub)
+
     def seller(self, hub, link="--join"):
         seller = Daemon(self, f"seller{link}", link, hub.address, "--ephemeral")
         eventually(lambda: seller.value("stock") == 10)
