@@ -15,6 +15,7 @@
 #include "net/grants/paused_roles.h"
 #include "net/names/users.h"
 #include "store/async/shared_replica.h"
+#include "store/health/health_admin.h"
 
 namespace syncline {
 namespace granting {
@@ -73,6 +74,7 @@ class RunningGrants final : public GrantService, public std::enable_shared_from_
         requests_(*replica_, *this) {}
 
   Result<void> begin() {
+    began_empty_ = HealthAdmin(*replica_).held_data() == HeldData::none;
     watch_keyspace();
     watches_.push_back(Grants(*replica_).watch([this] { answering_.ring(); }));
     freshness_.review();
@@ -105,7 +107,7 @@ class RunningGrants final : public GrantService, public std::enable_shared_from_
   void add_roles(Proof& proof) override {
     if (!proof.rules.is_limited()) return;
     if (const std::string user = user_named(proof.name); !user.empty())
-      return proof.rules.set_roles(cache_.roles_of(user));
+      return proof.rules.set_roles(roles_of(user));
     // A limited hub needs a line with the very name.
     const Access to_secrets = proof.is_hub ? proof.rules.by_name(options_.keyspace) : Access::none;
     proof.rules.set_roles(
@@ -115,13 +117,13 @@ class RunningGrants final : public GrantService, public std::enable_shared_from_
   bool confirms(const Proof& proof) override {
     const HubRoles* const roles = roles_in(proof.rules);
     if (roles == nullptr) return !proof.rules.is_limited();
-    return roles->user().empty() || cache_.roles_of(roles->user())->is_like(*roles);
+    return roles->user().empty() || roles_of(roles->user())->is_like(*roles);
   }
 
   std::shared_ptr<const PeerRoles> newer_roles(const Proof& proof) override {
     const HubRoles* const roles = roles_in(proof.rules);
     if (roles == nullptr || roles->user().empty()) return nullptr;
-    const std::shared_ptr<const HubRoles> now = cache_.roles_of(roles->user());
+    const std::shared_ptr<const HubRoles> now = roles_of(roles->user());
     return now->print() != roles->print() && now->is_like(*roles) ? now : nullptr;
   }
 
@@ -142,6 +144,8 @@ class RunningGrants final : public GrantService, public std::enable_shared_from_
     if (is_stopped_) return failure(Errc::closed, "the node was stopped");
     if (roles_in(access) != nullptr && roles_in(access)->kind() == HubRoles::Kind::deleted)
       return failure(Errc::denied, "this user was deleted");
+    if (lacks_data())
+      return failure(Errc::no_peer, "this new hub hasn't received its cluster's grants yet: try again");
     const auto is_stopped = [&](std::string_view user, std::string_view keyspace) {
       return name_of_user(user) == name ? access.shuts(keyspace)
                                         : options_.is_stopped(name_of_user(user), keyspace);
@@ -230,6 +234,12 @@ class RunningGrants final : public GrantService, public std::enable_shared_from_
   static constexpr Pause long_pause{60'000};
 
   Keyspace in_use() const { return replica_->keyspace(freshness_.keyspace()); }
+  // Such a hub may have lost its disk, although it knows of no other hub.
+  bool lacks_data() const { return began_empty_ && HealthAdmin(*replica_).is_joining(); }
+  std::shared_ptr<const HubRoles> roles_of(const std::string& user) {
+    if (!lacks_data()) return cache_.roles_of(user);
+    return std::make_shared<HubRoles>(cache_.setting(), HubRoles::Content{HubRoles::Kind::unknown, user});
+  }
   GrantRequestHandler::Office office() {
     return {*replica_, options_.cluster, freshness_, cache_, options_.reach};
   }
@@ -339,6 +349,7 @@ class RunningGrants final : public GrantService, public std::enable_shared_from_
   Pause do_chores() {
     constexpr std::chrono::seconds catching_up_patience(2);
     constexpr Pause between_looks{2'000};  // No event announces a new generation.
+    if (began_empty_ && !lacks_data()) began_empty_ = false, host_.wake_links();
     follow_generations();
     freshness_.review();
     follow_footing();
@@ -353,6 +364,7 @@ class RunningGrants final : public GrantService, public std::enable_shared_from_
   const SharedReplica replica_;
   const Options options_;
   const ReplicaGrants host_;
+  std::atomic<bool> began_empty_{false};  // Until the first sync is noticed.
   GrantFreshness freshness_;
   std::mutex following_;        // Keeps an older state of `freshness_` from reaching the cache last.
   std::recursive_mutex using_;  // Orders new rules and new generations.

@@ -122,7 +122,7 @@ bool HubRoles::may_add_under(std::string_view prefix) const {
   const auto fits = [](std::string_view one, std::string_view other) {
     return one.starts_with(other) || other.starts_with(one);
   };
-  if (kind_ == Kind::waiting) return has_roles_under(prefix);
+  if (is_behind()) return has_roles_under(prefix);
   return PeerRoles::may_add_under(prefix) || std::ranges::any_of(owned(), [&](const Grant& each) {
            std::string pattern = each.keyspace;
            const std::size_t first = pattern.find('{');
@@ -133,13 +133,14 @@ bool HubRoles::may_add_under(std::string_view prefix) const {
 }
 
 bool HubRoles::may_take_under(std::string_view prefix) const {
-  if (setting_->keyspace.starts_with(prefix) || kind_ == Kind::deleted) return true;
+  if (setting_->keyspace.starts_with(prefix) || kind_ == Kind::deleted || kind_ == Kind::unknown) return true;
   if (setting_->is_secret(std::string(prefix) + '2')) return true;  // It begins other generations.
   return (is_behind() || (kind_ == Kind::user && setting_->roles_only)) && has_roles_under(prefix);
 }
 
 bool HubRoles::is_undecided(std::string_view keyspace) const {
-  return (is_behind() && setting_->rules->has_roles(keyspace)) || is_paused(keyspace);
+  return kind_ == Kind::unknown || (is_behind() && setting_->rules->has_roles(keyspace)) ||
+         is_paused(keyspace);
 }
 
 }  // namespace syncline::granting

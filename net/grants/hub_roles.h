@@ -37,6 +37,7 @@ class HubRoles final : public PeerRoles {
   enum class Kind : char {
     no_user,
     waiting,  // The hub can't tell the user's roles yet.
+    unknown,  // Nor whether the user was deleted, because it has none of its cluster's data.
     deleted,
     user,
   };
@@ -67,7 +68,7 @@ class HubRoles final : public PeerRoles {
   Access access(std::string_view keyspace, Access otherwise) const override;
   bool may_add_under(std::string_view prefix) const override;
   bool may_take_under(std::string_view prefix) const override;
-  bool is_behind() const override { return kind_ == Kind::waiting; }
+  bool is_behind() const override { return kind_ == Kind::waiting || kind_ == Kind::unknown; }
   bool is_undecided(std::string_view keyspace) const override;
 
  private:

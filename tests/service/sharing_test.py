@@ -6,6 +6,7 @@ import json
 import os
 import random
 import re
+import shutil
 import unittest
 from pathlib import Path
 
@@ -269,6 +270,23 @@ class Tenants(LoginCase):
         self.daemon = self.hub()
         eventually(lambda: self.write(self.token("ada"), "notes/all") == 200)
         self.assertEqual(self.write(self.token("bob"), "notes/all"), 403)
+
+    def test_a_hub_that_has_lost_its_disk_serves_no_user_and_changes_no_role(self):
+        hub = self.start(RULES, "user:* notes/* write")
+        hub.stop()
+        shutil.rmtree("hub")
+        hub.begin_cluster = lambda: None
+        hub.start()
+        Path("bob.jwt").write_text(self.token("bob"))
+        bob = Daemon(self, "bob", "--attach", f"ws://127.0.0.1:{hub.port}", "--token-file", "bob.jwt")
+        bob.cli("put", "notes/all", "k", "1")
+        eventually(lambda: "user:bob" in syncline("--data", "hub", "status").stdout)
+        asked = {"token": self.token("ada"), "keyspace": PLANS, "user": "bob", "role": "editor"}
+        self.assertEqual(hub.ask("PUT", "/v1/grants", **asked).status, 503)
+        self.assertNotEqual(syncline("--data", "bob", "status", "--wait-equal", "1s").returncode, 0)
+        self.assertNotIn("notes/all", hub.cli("keyspaces"))
+        hub.cli("bootstrap")
+        eventually(lambda: hub.ask("GET", "/v1/data", token=asked["token"], keyspace="notes/all", key="k").status == 200)
 
     def test_the_log_names_each_change_and_a_reload_warns_of_a_renamed_role(self):
         hub = self.start(RULES, "")
