@@ -167,7 +167,7 @@ class ExpiryInUpdate final : public UpdateScreen {
         refuse_key(tx, key, fmt::format("would never expire: give seconds at {}, not milliseconds", rule.at));
     } else if (!tx.doc(key).exists()) {
       if (!types_at(tx.leaves(), key).empty()) {
-        if (!before.existed)
+        if (!before.existed || before.had_document)
           refuse_key(tx, key, "needs a deadline, which only a document has: put one, or use another key");
       } else if (before.was_over) {
         // Only a new value may replace the key, because another hub may have renewed it.
