@@ -11,6 +11,7 @@
 #include "service/api/backup_file.h"
 #include "service/api/call.h"
 #include "service/api/forwarding.h"
+#include "service/daemon/restore_note.h"
 #include "service/data/key_form.h"
 #include "store/health/health_admin.h"
 #include "store/health/lost_keys.h"
@@ -236,8 +237,14 @@ Response post_backup(Call& call) {
     throw Refusal(409, name(Errc::aborted),
                   "this backup would omit the attached files: run syncline backup with --files, or pass "
                   "without_files");
-  const std::lock_guard lock(backup_mutex);
   const std::string& folder = call.daemon.options.folder;
+  if (!is_flag_set(call, "force") && RestoreNote(folder).time_of(Restored::emptied) &&
+      call.daemon.replica.addresses().empty())
+    throw Refusal(
+        409, name(Errc::aborted),
+        "this daemon has lost its store, so the backup would lack that data: restore one, or accept "
+        "the loss with syncline restored --done");
+  const std::lock_guard lock(backup_mutex);
   remove_backup_file(folder);
   const Subscription only_store = files.pause_deletion();
   Result<DamagedData> made =

@@ -93,6 +93,9 @@ NodeOptions node_options_of(const CommandLine& line) {
   node.cluster = line.option("cluster", "default");
   node.listen = line.option("listen", line.values("attach").empty() ? "127.0.0.1:7946" : "");
   node.advertise = line.option("advertise");
+  // A variable of the shell that isn't set must not turn a protection off.
+  for (const char* const name : {"secret", "authority", "certificate", "tokens", "jwt-keys", "policy"})
+    if (line.has(name) && line.option(name).empty()) throw line.wrong(name, "is empty: name a file");
   node.security = {.secret = line.option("secret"),
                    .authority = line.option("authority"),
                    .certificate = line.option("certificate"),

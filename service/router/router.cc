@@ -506,6 +506,8 @@ HeaderVerdict route(Daemon& daemon, const Request& request) {
     if (found.needs != Needs::write && found.handle != post_query && found.handle != post_rules_check &&
         found.handle != post_accept && found.handle != put_tags && request.has_body)
       throw invalid("this request takes no body: put its parameters into the query");
+    if (request.method == "DELETE" && request.has_body)
+      throw invalid("a DELETE takes no body: put its parameters into the query");
     if (found.waits == Waits::for_parts)
       return upload_handler({daemon, std::move(caller), request}, ticket_for(found, daemon));
     return BodyHandler([&daemon, &found, caller = std::move(caller)](Request whole, Reply reply) {

@@ -37,6 +37,16 @@ class LostFolder(Case):
         daemon.cli("backup", "b/replica.db")
         self.assertEqual(Daemon(self, "b").value("n"), 1)
 
+    def test_a_daemon_that_has_lost_its_store_makes_no_backup_until_that_is_accepted(self) -> None:
+        daemon = Daemon(self, "a")
+        daemon.update({"counter": "n", "add": 1})
+        daemon.stop()
+        os.remove("a/replica.db")
+        daemon.start()
+        self.assertIn("has lost its store", syncline("--data", "a", "backup", "empty.db").stderr)
+        daemon.cli("restored", "--done")
+        daemon.cli("backup", "empty.db")
+
 
 if __name__ == "__main__":
     unittest.main()
