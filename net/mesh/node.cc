@@ -326,7 +326,8 @@ void Node::Impl::warn_of_leaving(const Result<void>& allowed) const {
                    {{"detail", allowed.error().detail}});
 }
 
-// Fails only if data ends with its process although a hub is linked. Programs stop a lone replica on purpose.
+// Fails only if data ends with its process although a hub is linked, or an ephemeral node knows one that
+// hasn't left. Programs stop a lone replica on purpose.
 Result<void> Node::Impl::hand_over_briefly(Departure& departure) {
   const bool is_forced = host.leaves() && !is_ephemeral;
   if (is_forced) warn_of_leaving(check_majorities());
@@ -335,6 +336,7 @@ Result<void> Node::Impl::hand_over_briefly(Departure& departure) {
   if (is_forced || sent || sent.error().code == Errc::closed) return {};
   const bool is_fleeting = is_ephemeral || HealthAdmin(*replica()).is_in_memory();
   if (is_fleeting && departure.has_hubs()) return sent;
+  if (is_ephemeral && std::ranges::any_of(replica()->addresses(), &NodeAddress::reached)) return sent;
   const bool has_waited_in_vain =
       sent.error().code == Errc::timeout && host.has_own_thread() && !host.is_loop_thread();
   if (is_ephemeral || (has_waited_in_vain && is_fleeting))

@@ -198,6 +198,17 @@ TEST(Stop, OfADeviceInMemoryFailsIfItsHubLacksAKeyspace) {
   EXPECT_EQ(text_of(device.node->checked_stop()), "ok");
 }
 
+TEST(Stop, OfAnInstanceFailsWhileItsLastingHubIsAway) {
+  const Folder folder;
+  ServiceInstance hub = start_instance_with(lasting_hub_options(joining({}), folder / "hub.db")).value();
+  ASSERT_TRUE(hub.node.bootstrap().value());
+  ServiceInstance instance = start_instance(joining({hub.node.address()})).value();
+  ASSERT_TRUE(instance.node.wait_until_ready(patience));
+  hub.node.stop();
+  ASSERT_TRUE(visit(instance.replica));
+  EXPECT_FALSE(instance.node.checked_stop());
+}
+
 TEST(Stop, WithoutALogPrintsTheLoss) {
   Replica old = Replica::open().value();
   ASSERT_TRUE(visit(old));
