@@ -92,6 +92,11 @@ CouchRevisions::Revisions CouchRevisions::list_revisions() {
                         "local documents, such as the checkpoints of replication, are left out");
         continue;
       }
+      // In a feed of changes, each later one has what the database shows by then.
+      if (record->beside != nullptr && record->beside->member("seq") != nullptr)
+        for (auto old = revisions.lower_bound({name.id, 0, {}});
+             old != revisions.end() && old->first.id == name.id;)
+          old = revisions.erase(old);
       // A backup that was resumed repeats revisions.
       revisions.try_emplace(std::move(name),
                             Revision{is_live_.size() - 1, record->line, is_couch_tombstone(json),

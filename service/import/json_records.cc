@@ -88,6 +88,11 @@ void open_couch_change(SourceRecord& record) {
   record.beside = std::exchange(record.json, doc);
 }
 
+bool is_end_of_feed(const document::JsonNode& line) {
+  return line.member("last_seq") != nullptr &&
+         line.children().size() == (line.member("pending") != nullptr ? 2U : 1U);
+}
+
 }  // namespace
 
 JsonRecords::JsonRecords(ImportText& text, const ImportOptions& options, ImportNotes& notes)
@@ -168,7 +173,7 @@ bool JsonRecords::open_couch_row(SourceRecord& record) {
   if (doc != nullptr && doc->is_object()) {
     record.beside = std::exchange(record.json, doc);
   } else if (document::follow(row, MemberNames{"value", "rev"}) != nullptr) {
-    notes_.add_once(record.line, "this row has no document: ask CouchDB with include_docs=true");
+    throw wrong_line(record.line, "this row has no document: ask CouchDB with include_docs=true");
   }
   return true;
 }
@@ -195,7 +200,8 @@ std::optional<SourceRecord> JsonRecords::next() {
     if (const auto* const type = record.json->member("type");
         type != nullptr && type->text() == R"("Feature")")
       record.beside = record.json->member("properties");
-    if (wrapper_ == MemberNames{"results"}) open_couch_change(record);
+    if (!wrapper_ && count_ > 1 && is_end_of_feed(*record.json)) continue;
+    if (!wrapper_ || *wrapper_ == MemberNames{"results"}) open_couch_change(record);
     if (!wrapper_ || *wrapper_ != MemberNames{"rows"} || open_couch_row(record)) return record;
   }
   return std::nullopt;

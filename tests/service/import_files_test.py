@@ -398,6 +398,15 @@ class CouchBackups(Files):
         read = self.read(json_lines(docs), note="(?s)local doc.*design doc.*as Base64.*only the names")
         self.assertEqual((list(read), read["k"]["_attachments"]), (["_design/v", "k"], files))
 
+    def test_the_last_change_of_a_continuous_feed_counts(self):
+        def change(seq, name, rev, **more):
+            return {"seq": seq, "id": name, "changes": [{"rev": rev}], "doc": {"_id": name, "_rev": rev, **more}}
+
+        changes = [change(1, "a", "3-a"), change(2, "b", "1-a"), change(3, "a", "2-b")]
+        feed = json_lines(*changes, change(4, "b", "2-a", _deleted=True), {"last_seq": 4, "pending": 0})
+        self.assertEqual(self.read(feed, note="deleted"), {"a": {"_id": "a", "_rev": "2-b"}})
+        self.assertStops('{"rows":[{"id":"a","key":"a","value":{"rev":"1-a"}}]}', "include_docs=true")
+
     def test_an_incomplete_backup_is_refused(self):
         whole = json_lines(self.HEADER, self.FIRST, self.SECOND)
         for text in whole[:-2], whole[:-30], whole[:-30] + json_lines(self.RESUMED, self.SECOND):
