@@ -8,6 +8,12 @@ function isTypo(given: string, known: string): boolean {
   return given.length <= known.length + 1 && forms(given).some((form) => forms(known).includes(form));
 }
 
+/** Throws `invalid_argument` for a further argument that may be meant to narrow a call, such as a pointer. */
+export function refuseMore(call: string, [given]: readonly unknown[]): void {
+  if (typeof given === 'string' || (typeof given === 'object' && given?.constructor === Object))
+    throw new SynclineError('invalid_argument', `${call} takes no further argument: name a place with at()`);
+}
+
 /**
  * Returns the options. Throws `invalid_argument` if one is neither among `names` nor among `switches`, or if a switch
  * is no boolean.

@@ -3,6 +3,7 @@ import { invalidArgument, SynclineError } from '../core/errors.js';
 import type { Value } from '../core/items.js';
 import { parseJson } from '../core/json.js';
 import { keepRaw } from '../core/kinds.js';
+import { refuseMore } from '../core/options.js';
 import type { Binding, Scope } from './binding.js';
 import { type Address, atEnd, position } from './calls.js';
 import { Counter } from './counter.js';
@@ -195,7 +196,8 @@ export class Doc<T = unknown> {
     return to.wrote(to.calls.document_apply(to.handle, this.#address.kind));
   }
 
-  erase(): Change {
+  erase(...more: []): Change {
+    refuseMore('erase()', more);
     const to = this.#scope.toWrite();
     this.#input(to);
     return to.wrote(to.calls.document_erase(to.handle, this.#address.kind));

@@ -1,5 +1,5 @@
 import { invalidArgument, SynclineError } from '../core/errors.js';
-import { checked } from '../core/options.js';
+import { checked, refuseMore } from '../core/options.js';
 import type { ReplicaRef } from '../core/replica.js';
 import { Binding, type KeyspaceHost, Scope } from './binding.js';
 import { Address } from './calls.js';
@@ -78,7 +78,8 @@ export class Transaction<Schema = AnySchema> extends Handles {
   }
 
   /** Removes all that is under the key. */
-  erase(key: string): Change {
+  erase(key: string, ...more: []): Change {
+    refuseMore('erase()', more);
     const to = this.#scope.toWrite();
     to.core.input().name(key);
     return to.wrote(to.calls.erase_key(to.handle));
@@ -86,7 +87,8 @@ export class Transaction<Schema = AnySchema> extends Handles {
 
   override doc<Key extends KeyOf<Schema>>(key: Key): Doc<Schema[Key]>;
   override doc<T = unknown>(key: string): Doc<T>;
-  override doc(key: string): unknown {
+  override doc(key: string, ...more: []): unknown {
+    refuseMore('doc()', more);
     return super.doc(key);
   }
 

@@ -137,6 +137,20 @@ test('each way of writing makes a text() a text, whose anchors follow a later pu
   assert.throws(() => doc.patch([{ op: 'add', path: '/a', value: text() }]), { code: 'invalid_argument' });
 });
 
+test('a pointer in the wrong place erases and replaces nothing', async () => {
+  const shop = await newKeyspace();
+  shop.doc('k').put({ a: 1, b: 2 });
+  const calls = [
+    () => shop.doc('k').erase('/a'),
+    () => shop.erase('k', { pointer: '/a' }),
+    () => shop.doc('k', '/a').put(5),
+  ];
+  for (const call of calls) assert.throws(call, { code: 'invalid_argument' });
+  assert.deepEqual(shop.get('k'), { a: 1, b: 2 });
+  ['k'].forEach(shop.erase, shop);
+  assert.equal(shop.get('k'), undefined);
+});
+
 test('a small change of a long integer is saved', async () => {
   const doc = (await newKeyspace()).doc('k');
   for (const n of [2n ** 53n + 1n, 2n ** 53n]) {
