@@ -111,6 +111,9 @@ TEST_F(LoneExpiry, ANewKeyThatWouldNeverExpireIsRefused) {
   ASSERT_FALSE(no_document);
   EXPECT_THAT(no_document.error().detail, testing::HasSubstr("only a document"));
   EXPECT_TRUE(hub.shop.update([](Update& tx) { tx.doc("session/new").put(R"({"until":253402300799})"); }));
+  EXPECT_FALSE(hub.shop.update([](Update& tx) {
+    tx.doc("session/new").at("/a").set(1), tx.doc("session/new").erase(), tx.reg("session/new").set(1);
+  }));
 }
 
 TEST_F(LoneExpiry, ASaveOfAnErasedOrExpiredSessionReturnsFalse) {

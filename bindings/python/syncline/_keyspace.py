@@ -240,7 +240,10 @@ class Keyspace(Scope, MutableMapping[str, Any]):
     # ---- reading ----
 
     def scan(self, prefix: str = "") -> Iterator[str]:
-        """Yields the keys that start with `prefix`, in the order of their bytes. You may write meanwhile."""
+        """Yields the keys that start with `prefix`, in the order of their bytes.
+
+        You may write meanwhile. A later key that you add may come, too, so rename keys in a list() of them.
+        """
         first = b""
         while True:
             page = decode_json(_native.sl_keys(self._target, prefix, first, KEYS_PER_PAGE))
