@@ -35,8 +35,14 @@ class DataAge {
     const auto is_reached = [&gap](const Note& note) {
       return std::ranges::none_of(gap.next, [&](const Dot& dot) { return note.had.contains(dot); });
     };
-    std::erase_if(notes_, is_reached);
     const Millis at = now - link_delay;
+    const Millis last_news = notes_.empty() ? at : notes_.back().at;
+    std::erase_if(notes_, is_reached);
+    // A long transfer holds up the peer's statuses. What it didn't bring may be as old as the last of them.
+    if (notes_.empty() && last_news + Staleness::age_max < at) {
+      notes_ = {{last_news, gap.surplus}, {at, gap.surplus}};
+      return;
+    }
     if (!notes_.empty() && (at < notes_.back().at + interval || notes_.back().had == gap.surplus)) return;
     // Without this note, the age is too low for a while, but it stays above the limit.
     if (notes_.size() == notes_max) notes_.erase(notes_.begin() + 1);

@@ -1,6 +1,7 @@
 // Stories of narrow links, of writers that never pause, and of many keyspaces; see load.h.
 #include <gmock/gmock.h>
 
+#include "store/health/data_age.h"
 #include "tests/net/lives/search.h"
 #include "tests/support/scale.h"
 
@@ -41,6 +42,22 @@ TEST(LoadStories, AnInstanceWarnsOfDataThatWaitsInItsLink) {
 TEST(LoadStories, KeepEachPromise) {
   const std::string failures = search({.first_seed = 90'000, .lives = 1 + scaled(12)});
   EXPECT_TRUE(failures.empty()) << failures;
+}
+
+TEST(DataAge, StaysHighWhenALongTransferEndsBehindItsGiver) {
+  using std::chrono::seconds;
+  const auto gap_of = [](std::uint64_t next, std::uint64_t last) {
+    PeerGap gap;
+    gap.next = {{ActorId(), next}};
+    gap.surplus.raise(ActorId(), last);
+    return gap;
+  };
+  DataAge age;
+  age.look(gap_of(1, 10), seconds(0), seconds(0));
+  age.look(gap_of(11, 500), seconds(0), seconds(100));
+  EXPECT_EQ(age.age(seconds(100)), seconds(100));
+  age.look(gap_of(501, 502), seconds(0), seconds(102));
+  EXPECT_EQ(age.age(seconds(102)), seconds(0));
 }
 
 }  // namespace
