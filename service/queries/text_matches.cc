@@ -120,7 +120,7 @@ std::string with_text_matches(std::string_view sql, const Query& query, const Js
     if (!text || continues_operand(next)) continue;
     if (before == "=" || before == "==" || before == "!=" || before == "<>") {
       before = before[0] == '=' ? " IN " : " NOT IN ";
-      token = "(" + token + ", " + *text + ")";
+      token.insert(0, "(").append(", ").append(*text).append(")");
     } else if (lists.back() && (before == "(" || before == ",") && (next == "," || next == ")")) {
       token += ", " + *text;
     }

@@ -3,12 +3,11 @@
 #include <algorithm>
 #include <utility>
 
-#include "crdt/export.h"
 #include "crdt/leaf_access.h"
 
 namespace syncline {
 
-SYNCLINE_EXPORT void ChangedDocuments::note(std::string_view leaf, std::size_t leaves) {
+void ChangedDocuments::note(std::string_view leaf, std::size_t leaves) {
   if (has_overflowed_ || (!paths_.empty() && leaf.starts_with(std::string_view(paths_).substr(last_))))
     return;
   const std::string_view path = escaped_key_of(leaf);
@@ -18,7 +17,7 @@ SYNCLINE_EXPORT void ChangedDocuments::note(std::string_view leaf, std::size_t l
   if (paths_.size() > std::max(bytes_min, leaves)) note_all();
 }
 
-SYNCLINE_EXPORT void ChangedDocuments::note_all() {
+void ChangedDocuments::note_all() {
   has_overflowed_ = true;
   paths_.clear();
   paths_.shrink_to_fit();
@@ -31,6 +30,6 @@ void ChangedDocuments::add(const ChangedDocuments& other) {
   paths_.append(other.paths_);
 }
 
-SYNCLINE_EXPORT std::string ChangedDocuments::take() { return std::exchange(paths_, {}); }
+std::string ChangedDocuments::take() { return std::exchange(paths_, {}); }
 
 }  // namespace syncline

@@ -7,10 +7,12 @@
 #include <string>
 #include <string_view>
 
+#include "crdt/export.h"
+
 namespace syncline {
 
 // Only appends, so that a write pays almost nothing. A key may therefore come several times.
-class ChangedDocuments {
+class SYNCLINE_EXPORT ChangedDocuments {
  public:
   // The list may take this much, or one byte for each leaf of the keyspace. When it overflows, so much has
   // changed that reading all leaves costs only a few leaves for each change.

@@ -1,4 +1,5 @@
 // A save is right, or shows a conflict: one example for each rule. tests/saving/ searches all pairs of edits.
+#include <fmt/core.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -404,10 +405,9 @@ TEST(Saving, ARecordDoesNotGrowWithItsSaves) {
   Document record;
   const auto bytes_after = [&](std::uint64_t first, std::uint64_t last) {
     for (std::uint64_t now = first; now <= last; ++now) {
-      const std::string n = std::to_string(now);
       EXPECT_TRUE(record.update(a, now, [&](Saver& doc) {
-        doc.put(R"({"count":)" + n + R"(,"log":[{"at":")" + n + R"("}],"pair":[)" + n + R"(,1],"status":[")" +
-                n + R"("]})");
+        doc.put(
+            fmt::format(R"({{"count":{0},"log":[{{"at":"{0}"}}],"pair":[{0},1],"status":["{0}"]}})", now));
         doc.at("/count").declare_counter();
       }));
     }

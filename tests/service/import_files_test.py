@@ -400,7 +400,8 @@ class CouchBackups(Files):
 
     def test_the_last_change_of_a_continuous_feed_counts(self):
         def change(seq, name, rev, **more):
-            return {"seq": seq, "id": name, "changes": [{"rev": rev}], "doc": {"_id": name, "_rev": rev, **more}}
+            doc = {"_id": name, "_rev": rev, **more}
+            return {"seq": seq, "id": name, "changes": [{"rev": rev}], "doc": doc}
 
         changes = [change(1, "a", "3-a"), change(2, "b", "1-a"), change(3, "a", "2-b")]
         feed = json_lines(*changes, change(4, "b", "2-a", _deleted=True), {"last_seq": 4, "pending": 0})

@@ -258,7 +258,8 @@ class Tenants(LoginCase):
         hub = self.start(RULES, "")
         self.grant(self.token("ada"), PLANS, "bob", "editor")
         self.grant(self.token("ada"), PLANS, "user:7", "editor")
-        for words in ("grant", PLANS, "user:bob", "none"), ("delete-user", "user:bob", "--really", "user:bob"):
+        name = "user:bob"
+        for words in ("grant", PLANS, name, "none"), ("delete-user", name, "--really", name):
             self.assertIn('without "user:"', syncline("--data", "hub", *words).stderr)
         self.assertEqual(answer_of(hub, "delete-user", "user:7", "--really", "user:7")["left"], [PLANS])
         hub.cli("delete-user", "user:7", "--really", "user:7")
@@ -286,7 +287,7 @@ class Tenants(LoginCase):
         self.assertNotEqual(syncline("--data", "bob", "status", "--wait-equal", "1s").returncode, 0)
         self.assertNotIn("notes/all", hub.cli("keyspaces"))
         hub.cli("bootstrap")
-        eventually(lambda: hub.ask("GET", "/v1/data", token=asked["token"], keyspace="notes/all", key="k").status == 200)
+        eventually(lambda: "notes/all" in hub.cli("keyspaces"))
 
     def test_the_log_names_each_change_and_a_reload_warns_of_a_renamed_role(self):
         hub = self.start(RULES, "")

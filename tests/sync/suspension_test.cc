@@ -89,7 +89,7 @@ TEST(SuspensionMessages, StopAndResumePushes) {
   });
   writer.put(clock, {leaf("first")});
   link.run(50ms);
-  const auto say = [&](std::string body) {
+  const auto say = [&](const std::string& body) {
     return link.session(0).handle_frame(clock.now, Encoder().encode_feature({45, body}).front());
   };
   const auto at = static_cast<char>(index);
