@@ -265,6 +265,17 @@ struct InDocument {
     if (counts_start) found.shares.total += detail::Wide{start};
     return found;
   }
+  // See Assignment.
+  template <LeafReader R>
+  static std::uint64_t turnover(R& reader, Place place) {
+    std::vector<Branch> branches = scan_branches(reader, Type::pn_counter, place);
+    if (branches.empty()) branches.push_back({place.path()});
+    std::uint64_t sum = 0;
+    for (const Branch& branch : branches)
+      for (const Part& part : scan_parts_under(reader, leaf_prefix(Place::at(branch.path), Type::pn_counter)))
+        sum += part.share.totals.plus + part.share.totals.minus;
+    return sum;
+  }
   CounterTotal total() const {
     return {clamped_total(shares.total + detail::Wide{assignments.correction()}), shares.shares > 0};
   }
@@ -355,17 +366,24 @@ template <LeafAccess A>
   using namespace counter;
   const InDocument found = InDocument::read(access, place);
   const std::vector<Assignment>& earlier = found.assignments.live;
-  const auto now = static_cast<std::uint64_t>(found.total().total);
+  const auto now = static_cast<std::uint64_t>(found.total().total), read = static_cast<std::uint64_t>(seen);
   Assignment own{.leaf = leaf_key(place, Type::pn_counter, assignment_element),
                  .dot = {},
                  .stamp = access.hlc(),
-                 .before = static_cast<std::uint64_t>(seen),
-                 .after = static_cast<std::uint64_t>(number)};
-  // The last assignment came after the read if it began with what was read, or if nothing has followed it.
-  const bool is_overtaken = own.before != now && !earlier.empty() && earlier.back().after != own.before &&
-                            (earlier.back().before == own.before || earlier.back().after == now);
+                 .after = static_cast<std::uint64_t>(number),
+                 .turnover = InDocument::turnover(access, place),
+                 .before = static_cast<std::uint16_t>(read)};
+  const Assignment* const last =
+      read != now && !earlier.empty() && earlier.back().after != read ? &earlier.back() : nullptr;
+  // The last assignment came after the read if no additions can have led from it to that number. Losing
+  // assignments add to the turnover, too.
+  const bool is_later = last != nullptr && (!last->may_have_led_to(read, now, own.turnover) ||
+                                            (earlier.size() > 1 && last->after == now));
+  // One that began with that number may have. It costs a conflict, and counts as seen if it is this writer's.
+  const bool has_rivals = is_later || (last != nullptr && last->may_begin_with(read));
+  const bool is_overtaken = is_later || (has_rivals && last->dot.actor != access.self());
   // Other assignments may have come before that one, so only the additions behind it count.
-  own.offset = found.assignments.offset() + (own.after - (is_overtaken ? earlier.back().after : own.before));
+  own.offset = found.assignments.offset() + (own.after - (is_overtaken ? last->after : read));
 
   const auto by = static_cast<std::int64_t>(own.offset - found.assignments.differences);
   if (counter_add(access, Type::pn_counter, place, by)) {
@@ -376,12 +394,14 @@ template <LeafAccess A>
     by < 0 ? sums.minus -= static_cast<std::uint64_t>(by) : sums.plus += static_cast<std::uint64_t>(by);
     access.put(slot, 0, sums.to_payload());
   }
+  const std::uint64_t value = now + (own.offset - found.assignments.offset());
+  own.turnover += counter::distance(0, static_cast<std::uint64_t>(by)) - counter::distance(own.after, value);
   std::vector<Dot> kept;
   for (const Assignment& other : earlier) {
-    // That was only a guess, so it also costs a conflict with this writer's last assignment.
-    const bool is_repeated = other.before == own.before && other.after == own.after;
-    const bool is_rival = other.dot.actor != access.self() || (&other == &earlier.back() && !is_repeated);
-    const bool stays = is_overtaken && is_rival && other.stamp <= stamp_limit(access);
+    const bool is_repeated =
+        other.before == own.before && other.after == own.after && other.turnover_until(own.turnover) == 0;
+    const bool is_rival = other.dot.actor != access.self() || (&other == last && !is_repeated);
+    const bool stays = has_rivals && is_rival && other.stamp <= stamp_limit(access);
     if (!stays && other.leaf != own.leaf) access.remove(access.open(other.leaf));
     if (stays) kept.push_back(other.dot), own.stamp = std::max(own.stamp, other.stamp + 1);
   }

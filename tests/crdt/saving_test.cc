@@ -202,14 +202,39 @@ TEST_P(TwoSaves, SeveralAssignmentsAreNoAdditions) {
   EXPECT_THAT(listed(ada), ElementsAre(" 7"));
 }
 
-// Additions lead back to the number that the clerk had counted the day before.
-TEST(Saving, ACountThatLooksOvertakenByItsOwnWriterIsAConflict) {
-  Document shelf;
-  ASSERT_TRUE(shelf.update(a, 5, [](Saver& doc) { doc.put("10"), doc.counter(); }));
-  ASSERT_TRUE(shelf.update(b, 6, putting("8")));
-  ASSERT_TRUE(shelf.update(a, 7, [](Saver& doc) { doc.counter().add(-1), doc.counter().add(1); }));
-  ASSERT_TRUE(shelf.update(b, 8, [](Saver& doc) { doc.save("5", "7"); }));
-  EXPECT_TRUE(shelf.json() == "6" || !listed(shelf).empty());
+// One clerk counts on several days, while a till adds and subtracts.
+TEST(Saving, ACountKeepsTheAdditionsSinceItsBase) {
+  int conflicts = 0;
+  for (std::uint64_t seed = 0; seed < 300; ++seed) {
+    sim::Rng rng(seed);
+    Document shelf;
+    std::uint64_t now = 1;
+    ASSERT_TRUE(shelf.update(a, now, [](Saver& doc) { doc.put("10"), doc.counter(); }));
+    const auto trade = [&] {
+      std::int64_t sum = 0;
+      for (auto left = rng.below(3); left > 0; --left) {
+        const std::int64_t by = static_cast<std::int64_t>(rng.below(6)) - 2;
+        EXPECT_TRUE(shelf.update(a, ++now, [by](Saver& doc) { doc.counter().add(by); }));
+        sum += by;
+      }
+      return sum;
+    };
+    for (int day = 0; day < 3 && listed(shelf).empty(); ++day) {
+      trade();
+      const std::string base = shelf.json().value();
+      const std::int64_t unseen = trade(), count = std::stoll(base) + (rng.one_in(2) ? 2 : -1);
+      ASSERT_TRUE(shelf.update(b, ++now, [&](Saver& doc) { doc.save(std::to_string(count), base); }));
+      ASSERT_EQ(shelf.json(), std::to_string(count + unseen)) << seed;
+    }
+    conflicts += listed(shelf).empty() ? 0 : 1;
+  }
+  EXPECT_LT(conflicts, 150) << "only a form that opens where the last count began is in doubt";
+}
+
+TEST_P(TwoSaves, AnAssignmentBetweenAdditionsIsNoAddition) {
+  begin([](Saver& doc) { doc.put("10"), doc.counter(); });
+  race([](Saver& doc) { doc.counter().add(-2), doc.put("6"), doc.counter().add(-1); }, saves("7"));
+  EXPECT_THAT(listed(ada), ElementsAre(" 6"));
 }
 
 TEST_P(TwoSaves, ElementsContinueAlthoughAllOfThemChange) {

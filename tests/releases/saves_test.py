@@ -15,6 +15,7 @@ from harness import Case, Daemon, eventually
 
 LINE = {"type": "object", "additionalProperties": False, "properties": {"item": {"type": "string"}}}
 MEMBERS = {"guest": {"type": "string"}, "card": {"type": "string"}, "lines": {"type": "array", "items": LINE}}
+MEMBERS |= {"stock": {"type": "integer"}}
 CLOSED = {"type": "object", "required": ["guest"], "additionalProperties": False, "properties": MEMBERS}
 RULES = {"shop": {"keys": {"closed": {"write": ["*"], "schema": CLOSED}, "*": {"write": ["*"]}}}}
 TEXT = "buy tea\ncall Eve\n"
@@ -127,6 +128,10 @@ class Saves(Case):
             put(self.bob, "closed", "Bob's card", "/card")
         value = {"guest": "Ada", "card": "Bob's card", "lines": [{"item": "soap"}, LINES[1]]}
         self.expect("closed", value, [])
+        self.ada.update({"document": "closed", "pointer": "/stock", "add": 10})
+        put(self.ada, "closed", 8, "/stock")
+        self.await_equal()
+        self.expect("closed", value | {"stock": 8}, [])
         self.ada.update({"erase": "closed"})
         self.ada.update({"document": "closed", "put": value | {"card": "late"}, "base": value})
         self.await_equal()
