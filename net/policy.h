@@ -46,6 +46,9 @@ class SYNCLINE_EXPORT Policy {
   // Fails with `invalid_argument` if a line may be meant for hubs, but its name can match none. Those hubs
   // could do everything. Call it where hubs have names, which only certificates give them.
   Result<void> check_names_of_hubs() const;
+  // Fails with `invalid_argument` if only users get access, but a revocation lacks "user:". Call it where
+  // only users have names.
+  Result<void> check_names_of_users() const;
 
   // Returns what a node of this name may do. `writer` begins the ids of its actors.
   AccessRules rules_for(std::string_view name, bool is_hub, const ActorPrefix& writer) const;

@@ -150,6 +150,19 @@ Result<void> Policy::check_names_of_hubs() const {
                  fmt::format("{}. A hub that no line matches may do everything", fmt::join(texts, "; ")));
 }
 
+Result<void> Policy::check_names_of_users() const {
+  LineWarnings found;
+  for (const Line& line : lines_) {
+    if (looks_like_comment(line.names) || may_match_users(line.names)) continue;
+    if (line.rule.access != Access::none) return {};  // Other hubs with this policy may have tokens.
+    found.add(line.number,
+              fmt::format("the name {0} revokes no user: write {1}{0}", line.names, user_prefix));
+  }
+  const std::vector<std::string> texts = found.texts();
+  return texts.empty() ? Result<void>()
+                       : failure(Errc::invalid_argument, fmt::to_string(fmt::join(texts, "; ")));
+}
+
 std::vector<std::string> Policy::errors() const {
   // The line with the greatest access, by names and by keyspaces.
   std::map<std::string, std::map<std::string, const Line*>> greatest;

@@ -285,9 +285,10 @@ Result<void> TlsContext::use_policy(const Security& security) {
   if (!text) return tl::unexpected(text.error());
   auto policy = Policy::parse(*text);
   if (!policy) return unusable(security.policy + ", " + policy.error().detail);
-  if (const auto named = security.certificate.empty() ? Result<void>() : policy->check_names_of_hubs();
-      !named)
-    return unusable(security.policy + ", " + named.error().detail);
+  const Result<void> named = !security.certificate.empty() ? policy->check_names_of_hubs()
+                             : logins_ && !tokens_         ? policy->check_names_of_users()
+                                                           : Result<void>();
+  if (!named) return unusable(security.policy + ", " + named.error().detail);
   for (const std::string& each : policy->warnings()) warnings_.push_back(security.policy + ", " + each);
   policy_ = std::move(*policy);
   return {};

@@ -264,6 +264,11 @@ class Tenants(LoginCase):
         self.assertEqual(answer_of(hub, "delete-user", "user:7", "--really", "user:7")["left"], [PLANS])
         hub.cli("delete-user", "user:7", "--really", "user:7")
 
+    def test_a_revocation_without_the_prefix_of_users_is_refused(self):
+        self.start(RULES, "user:* notes/* write")
+        Path("policy.txt").write_text("user:* notes/* write\ncarl * none")
+        self.assertIn("write user:carl", syncline("--data", "hub", "reload").stderr)
+
     def test_a_deleted_user_stays_shut_out_without_the_rules(self):
         hub = self.start(RULES, "user:* notes/* write")
         hub.cli("delete-user", "bob", "--really", "bob")
