@@ -60,10 +60,17 @@ HealthExchange::Millis HealthExchange::link_delay() const {
   return delay_.delay(std::max(link_.borrower.heard(), link_.began));
 }
 
-// The last stamp would wake a device whose link has gone quiet.
+// The last stamp wakes a device whose link has gone quiet. So a short burst gets none.
 LinkDelay::Stamp HealthExchange::poll_stamp(Time now) {
-  if (link_.options.attached || !link_.peer.is_hub()) return LinkDelay::Stamp::none;
-  return delay_.poll_stamp(link_.outbox.bytes(), now.monotonic);
+  using enum LinkDelay::Stamp;
+  constexpr std::chrono::seconds burst_max{5};
+  if (link_.options.attached) return none;
+  const LinkDelay::Stamp stamp = delay_.poll_stamp(link_.outbox.bytes(), now.monotonic);
+  if (stamp == none || link_.peer.is_hub()) return stamp;
+  const Millis since = busy_since_.value_or(now.monotonic);
+  busy_since_ = stamp == busy ? std::optional(since) : std::nullopt;
+  const bool is_due = stamp == busy && now.monotonic >= since + burst_max;
+  return std::exchange(is_stamping_, is_due) || is_due ? stamp : none;
 }
 
 bool HealthExchange::send(Time now) {

@@ -79,6 +79,8 @@ class SYNCLINE_EXPORT HealthExchange {
   std::optional<Millis> clock_lead_;
   Millis clock_origin_{0};
   LinkDelay delay_;
+  std::optional<Millis> busy_since_;  // Of a link to a device.
+  bool is_stamping_ = false;          // That device awaits a further stamp.
   Told missed_;
   Told reached_;
   Names missed_by_peer_;

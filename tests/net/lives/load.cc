@@ -31,6 +31,8 @@ bool Load::take(const Step& step) {
     site_.world().network().set_width(host().machine(), number(1));
   } else if (step.verb == "stream") {
     begin_stream({&host(), number(1), number(2), number(3), step.words.size() > 4 ? number(4) : 1});
+  } else if (step.verb == "subscribe") {
+    host().call([](Replica& replica, Node& /*node*/) { replica.keyspace("load/0"); });
   } else if (step.verb == "catch-up") {
     catch_up(host());
   } else if (step.verb == "watch") {

@@ -39,6 +39,15 @@ TEST(LoadStories, AnInstanceWarnsOfDataThatWaitsInItsLink) {
                          "expect-warning a; narrow a 0; watch 6s; expect-healthy a");
 }
 
+TEST(LoadStories, ADeviceWarnsOfDataThatWaitsInItsLink) {
+  const char* const story =
+      "start b lasting; settle; start a device; settle; subscribe a; narrow a 10000; stream b 20000 200 "
+      "4000; "
+      "wait 100s; expect-warning a; narrow a 0; wait 10s; expect-healthy a";
+  for (const Violation& each : play_apart(parse_story(story)).violations)
+    ADD_FAILURE() << each.check << " fails " << each.detail;
+}
+
 TEST(LoadStories, KeepEachPromise) {
   const std::string failures = search({.first_seed = 90'000, .lives = 1 + scaled(12)});
   EXPECT_TRUE(failures.empty()) << failures;
