@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -79,7 +80,7 @@ class TextUpdate {
       const bool is_gone = change.erases() || is_other_line(lines, change);
       for (; x < change.from.end; ++x)
         if (!is_gone) found_[x] = {std::min(y + x - change.from.begin, change.to.end - 1), true};
-      y = change.to.end;
+      for (y = change.to.begin; y < change.to.end; ++y) new_lines_.insert(without_feed(current_lines_[y]));
     }
     while (x < base_lines_.size()) found_[x++].line = y++;
   }
@@ -104,7 +105,7 @@ class TextUpdate {
       const std::optional<std::size_t> y = is_one_line(change) ? change.to.begin : change.moved_to;
       if (y && !found_[x].line) {
         const std::string_view line = without_feed(wanted_lines_[*y]), old = without_feed(base_lines_[x]);
-        if (line != old && !has_line(line)) lost_.append(wanted_lines_[*y]);
+        if (line != old && !new_lines_.contains(line)) lost_.append(wanted_lines_[*y]);
         is_one_line(change) ? void(written[*y].replace(0, line.size(), old)) : written[*y].clear();
       } else if (!change.erases() || change.moved_to) {
         for (std::size_t old = x; old < change.from.end; ++old) plan_line(lines, old, y, change.erases());
@@ -114,12 +115,6 @@ class TextUpdate {
     std::string possible;
     for (const std::string& line : written) possible.append(line);
     return possible;
-  }
-
-  // Returns whether a peer, or an earlier save, has written this line already.
-  bool has_line(std::string_view line) const {
-    return std::ranges::count(current_lines_, line, without_feed) > 0 &&
-           std::ranges::count(base_lines_, line, without_feed) == 0;
   }
 
   // The last lines go with the line feed before them. So what a peer writes there joins the line above.
@@ -268,6 +263,7 @@ class TextUpdate {
   const std::vector<std::string_view> wanted_lines_ = sequence::lines_of(wanted_);
   const std::vector<std::string_view> current_lines_ = sequence::lines_of(current_);
   std::vector<Found> found_ = std::vector<Found>(base_lines_.size());
+  std::set<std::string_view> new_lines_;  // What peers or earlier saves have written since the base.
   std::map<std::pair<NotedLines::Name, bool>, Planned> planned_;  // By register.
   std::string lost_;                                              // The edited lines that a peer has erased.
   std::uint64_t first_ = 0;  // Of the counters of this save's characters.
