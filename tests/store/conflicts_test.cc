@@ -71,7 +71,10 @@ class Conflicts : public FileTest {
  protected:
   void meet(Replica& one, Replica& other) {
     one.keyspace("shop"), other.keyspace("shop");
-    ASSERT_TRUE(Wire(clock, one, other).sync());
+    Wire wire(clock, one, other);
+    // The test's clock can outrun the thread that merges a state transfer into a file.
+    const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(30);
+    while (!wire.sync()) ASSERT_TRUE(wire.drain() && std::chrono::steady_clock::now() < end);
   }
   // Leaves an edit of Bob's hidden in a record that `eraser` has erased.
   void hide_edit(Replica& eraser, const std::string& key, std::string_view json = R"("paid")") {
