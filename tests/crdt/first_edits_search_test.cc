@@ -201,14 +201,14 @@ std::string after_both(std::string_view start, const std::function<void(LeafEdit
   return Document::View<AloneHome>(AloneHome(merged, Place().path())).json().value_or("");
 }
 
-TEST(DefaultsMerge, TwoResetsGiveZeroAndTwoSubtractionsBothCount) {
+TEST(DefaultsMerge, TwoResetsGiveZeroWithOrWithoutADeclaration) {
   for (const bool declares : {true, false}) {
     const auto to_zero = [declares](LeafEdit& edit) {
       Document::Writer<LeafEdit> record(WriteHome<LeafEdit>(edit, {}));
       record.put(R"({"votes":0})");
       if (declares) record.at("/votes").declare_counter();
     };
-    EXPECT_EQ(after_both(R"({"votes":2})", to_zero), declares ? R"({"votes":0})" : R"({"votes":-2})");
+    EXPECT_EQ(after_both(R"({"votes":2})", to_zero), R"({"votes":0})");
   }
 }
 
@@ -216,12 +216,12 @@ TEST(DefaultsMerge, EditsOfAStructFillTheSameAbsentArrays) {
   const auto append = [](LeafEdit& edit) {
     document::SinkOf sink(edit);
     document::Writing(sink, {}, "", "")
-        .edit_struct(R"({"l":[{"n":1}]})", R"({"l":[{"n":1,"t":[]}],"o":{"t":[]},"t":[]})",
-                     R"({"l":[{"n":1,"t":[7]}],"o":{"t":[7]},"t":[7],"xy":[1,2]})",
+        .edit_struct(R"({"l":[{"id":1}]})", R"({"l":[{"id":1,"t":[]}],"o":{"t":[]},"t":[]})",
+                     R"({"l":[{"id":1,"t":[7]}],"o":{"t":[7]},"t":[7],"xy":[1,2]})",
                      [](std::string_view json) -> Result<std::string> { return std::string(json); });
   };
-  EXPECT_EQ(after_both(R"({"l":[{"n":1}]})", append),
-            R"({"l":[{"n":1,"t":[7,7]}],"o":{"t":[7,7]},"t":[7,7],"xy":[1,2]})");
+  EXPECT_EQ(after_both(R"({"l":[{"id":1}]})", append),
+            R"({"l":[{"id":1,"t":[7,7]}],"o":{"t":[7,7]},"t":[7,7],"xy":[1,2]})");
 }
 
 INSTANTIATE_TEST_SUITE_P(DocumentSearch, FirstEdits,

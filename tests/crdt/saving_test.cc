@@ -1,5 +1,4 @@
 // A save is right, or shows a conflict: one example for each rule. tests/saving/ searches all pairs of edits.
-#include <fmt/core.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -431,8 +430,9 @@ TEST(Saving, ARecordDoesNotGrowWithItsSaves) {
   const auto bytes_after = [&](std::uint64_t first, std::uint64_t last) {
     for (std::uint64_t now = first; now <= last; ++now) {
       EXPECT_TRUE(record.update(a, now, [&](Saver& doc) {
-        doc.put(
-            fmt::format(R"({{"count":{0},"log":[{{"at":"{0}"}}],"pair":[{0},1],"status":["{0}"]}})", now));
+        std::string json = R"({"count":#,"log":[{"at":"#"}],"pair":[#,1],"status":["#"]})";
+        while (json.find('#') != std::string::npos) json.replace(json.find('#'), 1, std::to_string(now));
+        doc.put(json);
         doc.at("/count").declare_counter();
       }));
     }
