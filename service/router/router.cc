@@ -425,6 +425,7 @@ WriteGate::Ticket ticket_for(const Route& route, Daemon& daemon) {
 bool needs_data(const Route& route, const Call& call) {
   if (route.handle == get_events) return !call.has("from") && call.request.header("last-event-id").empty();
   if (route.handle == post_query || route.handle == delete_user) return true;
+  if (route.handle == post_voters) return call.has("found");  // The cluster may have that keyspace.
   return (route.needs == Needs::read || route.needs == Needs::write) && !call.has("seed") &&
          !call.has("force");
 }

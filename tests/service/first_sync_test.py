@@ -26,6 +26,7 @@ class Beginning(Case):
         hub.start()
         self.assertEqual(hub.ask("GET", "/readyz").status, 503)
         hub.cli("backup", "empty.db", status=2)
+        self.assertEqual(hub.ask("POST", "/v1/voters", keyspace="agreed/jobs", found="").status, 503)
 
     def test_a_hub_with_a_secret_waits_after_it_has_lost_its_disk(self) -> None:
         subprocess.run(["syncline-keys", "secret", "secret"], check=True, capture_output=True)
