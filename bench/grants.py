@@ -51,7 +51,7 @@ class Hub:
         assert self.ask("GET", "grants", token=self.token(user(entries - 1)))["grants"]
 
     def _fill(self, firsts: range) -> None:
-        """Writes the keys of docs/protocol/grants.md, because a million requests would take too long."""
+        """Writes the keys of sync/grants/format.md, because a million requests would take too long."""
         maps: dict[str, dict[str, object]] = {}
         for first in firsts:
             name, users = keyspace(first), [user(first + i) for i in range(10)]

@@ -15,7 +15,7 @@
 
 namespace syncline::bench {
 
-// The overhead of a frame: our header and Cap'n Proto's (docs/protocol.md).
+// The overhead of a frame: our header and Cap'n Proto's (wire/README.md).
 constexpr std::uint64_t frame_overhead_bytes = 8 + 16;
 
 // A clock that moves only when advance() is called, so that timers never fire by chance.

@@ -498,7 +498,7 @@ sl_code sl_queue_take(sl_queue* queue, uint32_t timeout_ms, sl_bytes* json);
 // and with sl_unsupported on Windows.
 sl_code sl_queue_descriptor(sl_queue* queue, int* descriptor);
 
-// ---- the table of calls; docs/calls.md lists them ----
+// ---- the table of calls; "Calls by name" in the manual lists them ----
 // Most functions for waits, watches, delivery, grants, judged edits, files and nodes are also calls with a
 // name, such as wait_loaded. So a wait needs no thread, and one reader serves all watches. `arguments` is
 // empty, or a JSON object such as {"keyspace":"shop","timeout_ms":5000}.

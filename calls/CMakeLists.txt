@@ -1,4 +1,4 @@
-# The table of calls, which the C interface and the daemon contain. docs/internals/calls.md explains it.
+# The table of calls, which the C interface and the daemon contain. calls/README.md explains it.
 
 add_library(syncline_calls STATIC EXCLUDE_FROM_ALL
   call.cc call.h

@@ -1,4 +1,4 @@
-// The words in which calls/features/ describes calls and their results. docs/internals/calls.md explains
+// The words in which calls/features/ describes calls and their results. calls/README.md explains
 // them.
 //
 // The browser's module includes this, so it needs nothing but the standard library and errors.

@@ -1,4 +1,4 @@
-// The table of calls. C, Python, Kotlin and HTTP find a call here by its name; see docs/internals/calls.md.
+// The table of calls. C, Python, Kotlin and HTTP find a call here by its name; see calls/README.md.
 //
 // Internal to Syncline. Any thread may use it.
 #pragma once

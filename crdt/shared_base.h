@@ -1,7 +1,7 @@
 // Recognises the texts and counters that an edit made from a plain value of a document.
 //
 // Several replicas may convert one value, their *base*, at the same time. Each writes the base, because no
-// replica knows of the others, and readers count it once. docs/internals/documents.md has the rules.
+// replica knows of the others, and readers count it once. crdt/document/README.md has the rules.
 #pragma once
 
 #include <cstddef>

@@ -1,6 +1,6 @@
 // Stores in a database what it is a copy of, and how far it has come. So it can go on after a restart.
 //
-// docs/internals/queries.md describes the format. Internal to query/.
+// query/README.md describes the format. Internal to query/.
 #pragma once
 
 #include <optional>

@@ -53,7 +53,7 @@ struct Finding {
     error,
   };
   // Later releases may add values. The remedies name the daemon's commands, which have calls of similar
-  // names. `make findings` turns these comments into docs/operate/findings.md.
+  // names. The manual's page of findings comes from these comments.
   enum class Code : std::uint8_t {
     // ---- the store ----
     // Error: The disk has no room, so the store takes no writes. Reads still work.

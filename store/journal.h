@@ -1,5 +1,5 @@
 // A store that keeps a replica in memory, and hands out its records as bytes. The application saves them
-// wherever it can, such as in IndexedDB. docs/protocol/store.md has the format.
+// wherever it can, such as in IndexedDB. store/file/format.md has the format.
 //
 // A commit returns before anything is on disk. So the application must keep I4 itself. After it took frames
 // from a link, it calls take_entry(). It sends the frames only when that entry and all earlier ones are

@@ -1,7 +1,7 @@
 // What a keeper gives to one of its fronts, so that the front can write to a keyspace.
 //
 // A front is a replica in memory, such as that of a browser's tab. It is linked only to its keeper, a replica
-// with a store. docs/internals/hubs.md explains the rules.
+// with a store. sync/border/README.md explains the rules.
 #pragma once
 
 #include <cstdint>

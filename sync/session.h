@@ -7,7 +7,7 @@
 // The transport must deliver all frames in order, or drop the connection. A new session then continues where
 // the last one stopped.
 //
-// docs/protocol.md describes the messages. Not thread-safe: use a session and its Engine under one lock.
+// wire/README.md describes the messages. Not thread-safe: use a session and its Engine under one lock.
 #pragma once
 
 #include <array>

@@ -2,7 +2,7 @@
 //
 // A frame has a header of eight bytes (length, type, checksum) and a body. The body is a Cap'n Proto message
 // of one segment; most of it is columns in a `Data` field. A message that is too long for one frame is split
-// over several. docs/protocol.md describes the bytes.
+// over several. wire/README.md describes the bytes.
 //
 // An Encoder and the Decoder at the other end keep the same state for one direction of one connection. For
 // example, a push is coded as the difference to the previous push of its keyspace. So decode all frames, in

@@ -1,4 +1,4 @@
-// The four messages that move attached files. docs/protocol/files.md describes their bytes.
+// The four messages that move attached files. sync/attachments/format.md describes their bytes.
 // Each travels as a FeatureMessage.
 #pragma once
 

@@ -1,7 +1,7 @@
 // Moves the headers of a text out of its runs, and puts them back. Private to the codec.
 //
 // A header is a unit that begins with 10xxxxxx (crdt/run.h). Its other bytes are numbers. Between the
-// characters they disturb compression, so a chunk sends them apart. docs/protocol.md has the format.
+// characters they disturb compression, so a chunk sends them apart. wire/README.md has the format.
 #pragma once
 
 #include <cstdint>

@@ -380,7 +380,7 @@ struct Bye {
 };
 
 // Which nodes are connected to the cluster now, and to which hubs. Has only what changed since the sender's
-// last Presence. docs/internals/hubs.md explains who sends it to whom.
+// last Presence. sync/border/README.md explains who sends it to whom.
 struct Presence {
   using Id = std::array<std::uint8_t, 16>;            // See Hello::node.
   static constexpr std::size_t nodes_max = 1'024;     // In each list.

@@ -1,5 +1,5 @@
 @0xd3a1f6c2b7e94815;
-# The messages of a connection. docs/protocol.md describes the bodies.
+# The messages of a connection. wire/README.md describes the bodies.
 #
 # New fields get the next free number. No field is ever removed, renumbered or given another type. Receivers
 # ignore fields that they don't know.

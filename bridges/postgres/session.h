@@ -1,4 +1,4 @@
-// The work of a bridge from its connecting to the first failure. docs/internals/postgres.md has the rules.
+// The work of a bridge from its connecting to the first failure. bridges/postgres/README.md has the rules.
 //
 // Internal to bridges/postgres/.
 #pragma once

@@ -2,7 +2,7 @@
 //
 // Renaming an item gives the same JSON as replacing it. So an element continues another only on strong
 // evidence. Otherwise it *replaces* the one in its place, and no concurrent edit can land inside it.
-// docs/internals/documents.md has the rules.
+// crdt/document/README.md has the rules.
 #pragma once
 
 #include <string_view>

@@ -1,4 +1,4 @@
-// How a document lies in leaves. docs/internals/documents.md has the rules and their reasons.
+// How a document lies in leaves. crdt/document/README.md has the rules and their reasons.
 //
 // Each place is a last-writer-wins register, whose leaf key is the place's *path*. The paths of everything
 // below the place begin with it:

@@ -88,7 +88,7 @@ class SYNCLINE_EXPORT Sink : public Source {
   virtual void begin_erasure(std::string_view /*path*/) {}
   // Returns whether the document with this path reads as absent only because it has expired.
   virtual bool hides(std::string_view /*path*/) const { return false; }
-  // The rows of a seed make its id, so a seed keeps the first rules: see docs/internals/documents.md.
+  // The rows of a seed make its id, so a seed keeps the first rules: see crdt/document/README.md.
   bool is_seed() const { return hlc() == 0; }
   // Returns how many bytes a change may have. A document that is used alone has no limit, but only a budget.
   virtual std::size_t change_bytes_max() const { return std::size_t{256} << 20; }

@@ -2,7 +2,7 @@
 //
 // The characters of both count, but a save only guesses what was typed, so the line may have lost its sense.
 // Therefore a save leaves a *note* for each line that it changes, in a register that is named by the line's
-// line feed. Typing leaves none. docs/internals/documents.md has the format.
+// line feed. Typing leaves none. crdt/document/README.md has the format.
 #pragma once
 
 #include <cstddef>

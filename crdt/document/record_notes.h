@@ -3,7 +3,7 @@
 // Members of both records have the same leaves. So an edit *names its record*: beside the marker in the
 // root's register, it leaves a note with a hash of that marker's stamp. An erasure removes the notes that it
 // has seen. So a note whose marker is gone comes from a concurrent edit, and its writer's members are hidden.
-// docs/internals/documents.md says when a writer needs no note.
+// crdt/document/README.md says when a writer needs no note.
 //
 // A note is the byte 6 and three bytes of the hash. If its writer has edits of a former record, it keeps
 // their note, and the new one ends with a varint: the counter from which on its writes show.

@@ -1,6 +1,6 @@
 // The marks of one text, and the rules by which a writer adds and removes them.
 //
-// It is a cache, like the Index that owns it. Only writers need it. docs/internals/sequences.md explains the
+// It is a cache, like the Index that owns it. Only writers need it. crdt/sequence/README.md explains the
 // rules.
 #pragma once
 

@@ -136,7 +136,7 @@ bool has_header(ItemTree::Cursor cursor, Id header) {
 
 }  // namespace
 
-// The letters are the cases in docs/internals/sequences.md. Nothing is ever hung on an empty bunch, so that
+// The letters are the cases in crdt/sequence/README.md. Nothing is ever hung on an empty bunch, so that
 // such a bunch can be garbage-collected.
 Order::Plan Order::plan(std::size_t position, Id next) const {
   auto [before, cursor] = tree_.seek(position);

@@ -2,7 +2,7 @@
 //
 // A *page* is a leaf with dots of one writer. A dot's page follows from its actor and its counter, so nothing
 // has to be looked up. Readers ignore dots on other pages, and payloads that no writer makes.
-// docs/internals/sequences.md explains the words and the order.
+// crdt/sequence/README.md explains the words and the order.
 #pragma once
 
 #include <functional>

@@ -1,4 +1,4 @@
-// Reads the agreed keyspace with the grants. docs/protocol/grants.md describes its keys.
+// Reads the agreed keyspace with the grants. sync/grants/format.md describes its keys.
 //
 // No function reads more than the entries of one user or one keyspace.
 #pragma once

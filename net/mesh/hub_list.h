@@ -1,4 +1,4 @@
-// The addresses of all hubs, in the keyspace `syncline.hubs`. See docs/internals/hubs.md.
+// The addresses of all hubs, in the keyspace `syncline.hubs`. See sync/border/README.md.
 //
 // An address stays on the list until its hub leaves or moves, or an operator removes it. A failed link never
 // changes the list.

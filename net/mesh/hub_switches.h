@@ -1,5 +1,5 @@
 // Switches a device to a hub that it likes better, or away from hubs that don't serve it. See
-// docs/internals/hubs.md.
+// sync/border/README.md.
 //
 // The device keeps its old link until the new hub, the *candidate*, has proved itself. So a switch never
 // leaves it without a hub, and a failed one changes nothing. One switch runs at a time.

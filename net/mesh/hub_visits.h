@@ -1,4 +1,4 @@
-// Keeps hubs apart that carry nothing in common. See "Visits" in docs/internals/hubs.md.
+// Keeps hubs apart that carry nothing in common. See "Visits" in sync/border/README.md.
 //
 // A link between such hubs is a visit: they exchange prefixes, addresses and the lists of the cluster, and
 // then the hub that dialled leaves. A hub visits the others again when it may have come to share something.

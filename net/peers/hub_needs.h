@@ -1,4 +1,4 @@
-// Decides which hubs a device needs, if hubs hold different keyspaces. See docs/internals/hubs.md.
+// Decides which hubs a device needs, if hubs hold different keyspaces. See sync/border/README.md.
 //
 // A need is a set of keyspaces that the same hubs serve. The device wants two links for each need, of which
 // one is active, and two links in any case. One link may serve many needs.

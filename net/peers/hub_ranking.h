@@ -1,4 +1,4 @@
-// Which hubs a device likes best. See docs/internals/hubs.md.
+// Which hubs a device likes best. See sync/border/README.md.
 //
 // Each device gives each address a random but fixed score (D. Thaler and C. Ravishankar, "Using Name-Based
 // Mappings to Increase Hit Rates", 1998). So devices spread evenly without talking to each other, and a new

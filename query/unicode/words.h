@@ -1,4 +1,4 @@
-// Splits text into the tokens of a full-text search. docs/internals/queries.md has the reasons.
+// Splits text into the tokens of a full-text search. query/README.md has the reasons.
 //
 // Internal to query/.
 #pragma once

@@ -1,4 +1,4 @@
-// Lets tests shorten the timers of a daemon; see docs/internals/daemon-tests.md.
+// Lets tests shorten the timers of a daemon; see tests/service/README.md.
 #pragma once
 
 #include "net/node.h"

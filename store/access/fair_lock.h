@@ -1,4 +1,4 @@
-// A lock that starves no thread, and whose holder can pause for readers; see docs/internals/threads.md.
+// A lock that starves no thread, and whose holder can pause for readers; see store/access/README.md.
 //
 // A free lock goes to any thread that asks, which keeps a busy thread fast. A waiting thread that has lost
 // that race and has waited for a while gets the lock handed over.

@@ -1,4 +1,4 @@
-// The two ways in which a read of a keyspace gets along with others; see docs/internals/threads.md.
+// The two ways in which a read of a keyspace gets along with others; see store/access/README.md.
 //
 // Internal to store/.
 #pragma once

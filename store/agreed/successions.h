@@ -1,5 +1,5 @@
 // Finds the voters that have returned without their vote, and decides when the others name them again.
-// docs/internals/agreed.md has the rules.
+// sync/agreed/README.md has the rules.
 //
 // Internal to store/. Use it under the replica's lock.
 #pragma once

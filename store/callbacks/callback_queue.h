@@ -1,4 +1,4 @@
-// Runs callbacks one at a time and in order, and decides on which thread. docs/internals/callbacks.md has the
+// Runs callbacks one at a time and in order, and decides on which thread. store/callbacks/README.md has the
 // reasons.
 //
 // Internal to store/. It has a lock of its own, so that an executor never waits for the replica's. Call it

@@ -1,4 +1,4 @@
-// Drops keyspaces only if another hub keeps them. docs/internals/hubs.md has the rule and its reasons.
+// Drops keyspaces only if another hub keeps them. sync/border/README.md has the rule and its reasons.
 #include <array>
 #include <chrono>
 #include <optional>

@@ -1,5 +1,5 @@
 // Brings the engine's changes to the disk: decides when, on which thread, and what to refuse after a failure.
-// docs/internals/commits.md explains the steps.
+// store/commit/README.md explains the steps.
 //
 // Internal to store/. Use it under the replica's lock, except where a function says otherwise.
 #pragma once

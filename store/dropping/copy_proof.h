@@ -5,7 +5,7 @@
 // - an ephemeral copy if it is ready, has the data now, and isn't leaving.
 //
 // An heir has all changes and attached files, and its digests don't differ. What a hub has said before the
-// proof began doesn't count, because it may have dropped or lost its copy since. docs/internals/hubs.md has
+// proof began doesn't count, because it may have dropped or lost its copy since. sync/border/README.md has
 // the reasons.
 //
 // Internal to the library. Use it under the replica's lock. It may be destroyed anywhere.

@@ -1,5 +1,5 @@
 // Replaces this replica's copy of an agreed keyspace by another order: one that it recovers, or one that a
-// hub has recovered. docs/internals/agreed.md has the rules.
+// hub has recovered. sync/agreed/README.md has the rules.
 //
 // Internal to store/. Use it under the replica's lock. The functions that take the lock release it meanwhile.
 #pragma once

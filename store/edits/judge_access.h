@@ -1,6 +1,6 @@
 // What the judge of a keyspace needs: it reads edit records, and writes without making one.
 //
-// Internal to Syncline. docs/protocol/edits.md has the formats.
+// Internal to Syncline. sync/edits/format.md has the formats.
 #pragma once
 
 #include <cstddef>

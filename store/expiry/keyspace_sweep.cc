@@ -126,7 +126,7 @@ void KeyspaceSweep::take_role(const SweepRound& round, const ClockMarks& marks) 
   if (keyspace_.access() != Access::carry || !admin.check_whole(name)) role_ = Role::bystander;
 }
 
-// docs/internals/expiry.md gives the reason for each condition.
+// store/expiry/README.md gives the reason for each condition.
 void KeyspaceSweep::handle_turnout(const SweepRound& round, const RollCall::Turnouts& turnouts) {
   called_ = {seconds::min(), seconds::min()};
   witnessed_ = {};

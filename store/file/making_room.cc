@@ -1,4 +1,4 @@
-// What a store does on a full disk; see docs/internals/commits.md.
+// What a store does on a full disk; see store/commit/README.md.
 #include <algorithm>
 
 #include "fmt/format.h"

@@ -1,6 +1,6 @@
 // What passes keep in a store's file until they are merged: staged rows, and merged leaves.
 //
-// docs/protocol/store.md describes both tables. Internal to store/. Call it under the replica's lock.
+// store/file/format.md describes both tables. Internal to store/. Call it under the replica's lock.
 #pragma once
 
 #include <cstdint>

@@ -3,7 +3,7 @@
 // Leaves, log entries and heads have their own checksums, and so have pages. Data that fails its checksum is
 // reported as `damaged`, never as absent. A damaged leaf is quarantined until it is written again; everything
 // else stays usable. If the content of a damaged page is unknown, the store rebuilds its file. If it can't,
-// it still reads undamaged records but writes nothing more. docs/protocol/store.md describes every table.
+// it still reads undamaged records but writes nothing more. store/file/format.md describes every table.
 //
 // Internal to store/. Call it under the replica's lock, except for sync().
 #pragma once

@@ -7,7 +7,7 @@
 // may write to it. Putting old files back sets their change time, which is then later than their seal allows.
 // The seal is a part of ordinary commits, so a vote waits for no second write.
 //
-// docs/internals/agreed.md has the rules, and docs/apps/agreed.md their gaps.
+// sync/agreed/README.md has the rules, and docs/apps/agreed.md their gaps.
 #pragma once
 
 #include <chrono>

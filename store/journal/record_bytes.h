@@ -1,4 +1,4 @@
-// Turns records into the bytes of a journal, and back. docs/protocol/store.md has the format.
+// Turns records into the bytes of a journal, and back. store/file/format.md has the format.
 //
 // Internal to store/.
 #pragma once

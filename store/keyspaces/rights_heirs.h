@@ -1,4 +1,4 @@
-// Keeps the rights of bounded counters from ending with a writer's id; see docs/internals/writer-ids.md.
+// Keeps the rights of bounded counters from ending with a writer's id; see sync/parts/writer-ids.md.
 //
 // A replica that leaves offers its rights to a hub. The hub accepts with its own id, and gets them by
 // ordinary gifts. So no lost or repeated message can make a right count twice.

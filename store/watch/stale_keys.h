@@ -1,7 +1,7 @@
 // Follows which keys of a replica differ from a copy, such as the tables of query/.
 //
 // A write only adds its key to a set. The owner of the copy later reads those keys in slices, under the
-// replica's lock. It sees what Keyspace::read() would see. docs/internals/queries.md explains the rules.
+// replica's lock. It sees what Keyspace::read() would see. query/README.md explains the rules.
 //
 // Internal to store/, query/ and bridges/.
 #pragma once

@@ -8,7 +8,7 @@
 //
 // Call step() after each of these calls, and after everything that may have changed the engine.
 //
-// A store that was restored or copied writes under a fresh actor (docs/internals/state.md). So it is no
+// A store that was restored or copied writes under a fresh actor (sync/state/README.md). So it is no
 // longer a voter until set_voters() names it again, or the others grant its claim().
 //
 // If a system such as etcd keeps the order instead (store/order.h), the caller asks that system, and passes

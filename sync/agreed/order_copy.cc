@@ -1,4 +1,4 @@
-// Begins a new order with the data of one whose voters are lost. docs/internals/agreed.md has the rules.
+// Begins a new order with the data of one whose voters are lost. sync/agreed/README.md has the rules.
 #include <algorithm>
 #include <chrono>
 #include <utility>

@@ -1,4 +1,4 @@
-// How a store that has lost its vote asks for its seat again. docs/internals/agreed.md has the rules.
+// How a store that has lost its vote asks for its seat again. sync/agreed/README.md has the rules.
 #include <utility>
 
 #include "sync/agreed/council.h"

@@ -11,7 +11,7 @@
 // decision takes one write by that voter, and one by the others. These writes overlap, because such a
 // proposal may leave before its maker's disk has it.
 //
-// This file does no I/O, and knows nothing of keyspaces. docs/internals/agreed.md explains the rules and what
+// This file does no I/O, and knows nothing of keyspaces. sync/agreed/README.md explains the rules and what
 // goes wrong without each of them.
 #pragma once
 

@@ -1,4 +1,4 @@
-// Decides which files a replica sends, fetches, keeps and deletes. docs/protocol/files.md has the rules.
+// Decides which files a replica sends, fetches, keeps and deletes. sync/attachments/format.md has the rules.
 //
 // It does no I/O, reads no clock and starts no thread. After each call, poll for jobs, records, and the
 // messages of each link. Not thread-safe.

@@ -5,7 +5,7 @@
 //
 //   waiting -> shown -> replaced by a newer one, or ended
 //
-// docs/protocol/sessions.md has the rules. Internal to sync/ and store/.
+// sync/session/README.md has the rules. Internal to sync/ and store/.
 #pragma once
 
 #include <algorithm>

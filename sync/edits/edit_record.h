@@ -1,4 +1,4 @@
-// The record that each update of a judged keyspace adds to its change. See docs/protocol/edits.md.
+// The record that each update of a judged keyspace adds to its change. See sync/edits/format.md.
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,4 @@
-// The bytes of entries, in messages and in a device's store. docs/protocol/grants.md describes them.
+// The bytes of entries, in messages and in a device's store. sync/grants/format.md describes them.
 //
 // Internal to sync/ and store/.
 #pragma once

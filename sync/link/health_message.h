@@ -1,4 +1,4 @@
-// The bytes by which peers compare their clocks, and ask each other about absent peers. See docs/protocol.md.
+// The bytes by which peers compare their clocks, and ask each other about absent peers. See wire/README.md.
 //
 // Internal to sync/.
 #pragma once

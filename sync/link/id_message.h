@@ -1,4 +1,4 @@
-// The bytes by which replicas ask for spare writers' ids, and give them. See docs/protocol.md.
+// The bytes by which replicas ask for spare writers' ids, and give them. See wire/README.md.
 //
 // Internal to sync/.
 #pragma once

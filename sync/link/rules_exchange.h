@@ -1,4 +1,4 @@
-// What the two ends of a link tell each other about write rules. docs/protocol/rules.md has the messages.
+// What the two ends of a link tell each other about write rules. sync/rules/format.md has the messages.
 //
 // Internal to sync/.
 #pragma once

@@ -1,7 +1,7 @@
 // The id of a seed (sync/seed.h), by which a replica can check that a change is one.
 //
 // The id is twelve bytes of a SHA-256 of the keyspace's name and the rows, and then a mark. Rows may contain
-// the id itself, so the hash leaves out each place where it stands. docs/protocol.md has the bytes.
+// the id itself, so the hash leaves out each place where it stands. wire/README.md has the bytes.
 //
 // All seeds end with the same mark, because the pages of texts and lists are named after the end of an id.
 //

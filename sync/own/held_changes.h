@@ -2,7 +2,7 @@
 //
 // Only these may be written again under another actor, because no hub can have them. A *mark* is the last dot
 // of an actor that may have left. An actor without a mark has no held changes. A change leaves only after the
-// disk has lost or raised its mark. docs/internals/refused-work.md has the rules.
+// disk has lost or raised its mark. sync/refused/README.md has the rules.
 //
 // Internal to sync/.
 #pragma once

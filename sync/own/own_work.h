@@ -7,7 +7,7 @@
 // Therefore a store remembers which of its changes all peers may lack. Before it sends or merges anything
 // over a link, it compares them with the peer's changes of that actor. If the peer has different ones, the
 // store takes its own back and writes their net effect again under a fresh actor (taking_back.cc).
-// docs/internals/state.md explains the rules.
+// sync/state/README.md explains the rules.
 //
 // Changes that are written while a link is open count as sent at once, so they cost nothing.
 //

@@ -1,5 +1,5 @@
 // Ends the loss marks (sync/pass/loss_marks.h) that must not stay: those that a peer wrote which may not
-// carry, and those that name an erased key. docs/internals/damage.md has the reasons.
+// carry, and those that name an erased key. store/file/damage/README.md has the reasons.
 //
 // Internal to sync/ and store/.
 #pragma once

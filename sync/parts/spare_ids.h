@@ -2,7 +2,7 @@
 //
 // An id that two replicas write under loses data (I5). So each id is in one place at most: a replica writes
 // under it, it is spare here, or one message carries it. Each function that returns an id forgets it first.
-// In doubt, an id is forgotten, which only costs a new one. docs/internals/writer-ids.md has all rules.
+// In doubt, an id is forgotten, which only costs a new one. sync/parts/writer-ids.md has all rules.
 //
 // Internal to sync/ and store/.
 #pragma once

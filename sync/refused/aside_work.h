@@ -1,5 +1,5 @@
 // The changes of one item of work that was set aside, and how they are restored.
-// docs/internals/refused-work.md has the bytes. Internal to sync/ and store/.
+// sync/refused/README.md has the bytes. Internal to sync/ and store/.
 #pragma once
 
 #include <deque>

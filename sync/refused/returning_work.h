@@ -1,5 +1,5 @@
 // Work that the rules alone have set aside. It returns by itself when they are corrected, unless the app has
-// dealt with it. docs/internals/refused-work.md has the reasons for each condition.
+// dealt with it. sync/refused/README.md has the reasons for each condition.
 //
 // Internal to sync/ and store/.
 #pragma once

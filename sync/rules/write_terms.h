@@ -37,7 +37,7 @@ class SYNCLINE_EXPORT WriteTerms {
   // Returns whether the schemas allow the notes by which edits name their record. A hub of 0.8 refuses them.
   bool takes_notes() const { return takes_notes_; }
 
-  // Returns the terms as a device gets and stores them (docs/protocol/rules.md). Leaves out the patterns
+  // Returns the terms as a device gets and stores them (sync/rules/format.md). Leaves out the patterns
   // under which `access` allows nothing, or lets the device carry everything. Is empty if no rule remains.
   std::string to_json(const AccessRules& access) const;
   // Reads to_json(). Fails like RulesFile::parse(), or as `malformed`.

@@ -1,5 +1,5 @@
 // Lets an idle link fall quiet and a busy one send in rounds, asks the peer for fresh answers, and says
-// whether this hub vouches for its own. docs/protocol/sessions.md has the rules.
+// whether this hub vouches for its own. sync/session/README.md has the rules.
 //
 //   steady -> busy <-> quiet
 //

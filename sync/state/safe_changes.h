@@ -2,7 +2,7 @@
 // disk, too.
 //
 // A device builds on what it sees. If it saw a change that only one hub has, and that hub were lost for good,
-// no other hub could ever take what the device wrote since. docs/internals/hubs.md has the rules.
+// no other hub could ever take what the device wrote since. sync/border/README.md has the rules.
 //
 // Changes become safe in the order of the log. While a device waits for some of them, there is a deadline:
 //

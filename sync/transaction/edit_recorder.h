@@ -1,4 +1,4 @@
-// Adds the edit record to an update of a judged keyspace. docs/protocol/edits.md has the format.
+// Adds the edit record to an update of a judged keyspace. sync/edits/format.md has the format.
 //
 // Internal to sync/.
 #pragma once

@@ -42,7 +42,7 @@ PROJECT = {
         c_test(search_test core LABELS full)""",
     "tests/core/long_test.c": MAIN,
     "tests/core/sum_test.c": '#include "core/sum.h"\nint main(void) { return sum(); }\n',
-    "tests/core/search_test.c": MAIN + 'const char* page = "docs/protocol.md";\n',
+    "tests/core/search_test.c": MAIN + 'const char* page = "docs/limits.md";\n',
     "tests/daemon/CMakeLists.txt": """
         script_test(serving_test)
         script_test(paging_test)
@@ -60,7 +60,7 @@ subprocess.check_call(BUILD / "daemon" / "served")
     "tests/ci/script_test.py": 'SCRIPT = ".ci/script"\n',
     "docs/guide.md": "",
     "docs/http.md": "",
-    "docs/protocol.md": "",
+    "docs/limits.md": "",
     ".ci/script": "",
     ".ci/install-linters": "#!/bin/sh\n",
     ".ci/lint": """#!/bin/sh
@@ -105,7 +105,7 @@ class Check(ScratchCase):
             "tests/daemon/waiting_test.py": ["waiting_test"],
             "docs/guide.md": ["paging_test", "docs_test"],
             "docs/http.md": ["docs_test"],
-            "docs/protocol.md": ["docs_test"],
+            "docs/limits.md": ["docs_test"],
             ".ci/script": ["script_test"],
             "CMakeLists.txt": ["sum_test"],
         }

@@ -1,4 +1,4 @@
-// The order of a text, in the plainest form: slow, but obviously what docs/internals/sequences.md says.
+// The order of a text, in the plainest form: slow, but obviously what crdt/sequence/README.md says.
 #pragma once
 
 #include <algorithm>

@@ -32,7 +32,24 @@ std::string read(const std::filesystem::path& path) {
   return {std::istreambuf_iterator<char>(file), {}};
 }
 
-// Returns all pages by their path from the root.
+// Returns the files that may name pages. Programs of earlier releases stay as they were written.
+std::vector<std::filesystem::path> files_beside_the_docs() {
+  std::vector<std::filesystem::path> files = {"CMakeLists.txt", "CMakePresets.json", "Makefile"};
+  for (const char* folder :
+       {".ci", "bench", "bindings", "bridges", "calls", "cmake", "crdt", "demos", "net", "packaging", "query",
+        "service", "sim", "store", "sync", "tests", "tools", "wire"}) {
+    for (std::filesystem::recursive_directory_iterator walk(root() / folder), end; walk != end; ++walk) {
+      const std::filesystem::directory_entry& entry = *walk;
+      if (entry.path().filename() == "node_modules") walk.disable_recursion_pending();
+      const auto path = entry.path().lexically_relative(root());
+      const bool exempt = path.generic_string().starts_with("tests/releases/") || path.extension() == ".pyc";
+      if (entry.is_regular_file() && !exempt) files.push_back(path);
+    }
+  }
+  return files;
+}
+
+// Returns all pages by their path from the root, also those beside the code.
 std::map<std::string, std::string> pages() {
   std::map<std::string, std::string> pages;
   for (const char* name : {"README.md", "CONTRIBUTING.md", "CHANGELOG.md"}) pages[name] = read(root() / name);
@@ -40,6 +57,8 @@ std::map<std::string, std::string> pages() {
     if (entry.path().extension() != ".md") continue;
     pages[entry.path().lexically_relative(root()).generic_string()] = read(entry.path());
   }
+  for (const auto& file : files_beside_the_docs())
+    if (file.extension() == ".md") pages[file.generic_string()] = read(root() / file);
   return pages;
 }
 
@@ -83,11 +102,10 @@ TEST(Docs, EveryProgramIsPartOfACompiledSource) {
 TEST(Docs, EveryBlockHasAKnownLanguage) {
   for (const auto& [page, text] : pages()) {
     for (const Block& block : blocks_of(text)) {
-      EXPECT_THAT(
-          (std::set<std::string>{"", "c", "cpp", "sh", "cmake", "text", "json", "js", "ts", "tsx", "nginx",
-                                 "toml", "python", "html", "sql", "kotlin", "java", "xml", "css", "yaml",
-                                 "go", "rust"}),
-          Contains(block.language))
+      EXPECT_THAT((std::set<std::string>{"",     "c",   "cpp",   "sh",   "cmake",  "text", "json", "js",
+                                         "ts",   "tsx", "nginx", "toml", "python", "html", "sql",  "kotlin",
+                                         "java", "xml", "css",   "yaml", "go",     "rust"}),
+                  Contains(block.language))
           << place(page, block.line);
     }
   }
@@ -110,33 +128,20 @@ TEST(Docs, EveryLinkLeadsSomewhere) {
   }
 }
 
-// Returns the files that may name pages. Programs of earlier releases stay as they were written.
-std::vector<std::filesystem::path> files_beside_the_docs() {
-  std::vector<std::filesystem::path> files = {"CMakeLists.txt", "CMakePresets.json", "Makefile"};
-  for (const char* folder :
-       {".ci", "bench", "bindings", "bridges", "cmake", "crdt", "demos", "net", "packaging", "query",
-        "service", "sim", "store", "sync", "tests", "tools", "wire"}) {
-    for (std::filesystem::recursive_directory_iterator walk(root() / folder), end; walk != end; ++walk) {
-      const std::filesystem::directory_entry& entry = *walk;
-      if (entry.path().filename() == "node_modules") walk.disable_recursion_pending();
-      const auto path = entry.path().lexically_relative(root());
-      const bool exempt = path.generic_string().starts_with("tests/releases/") || path.extension() == ".pyc";
-      if (entry.is_regular_file() && !exempt) files.push_back(path);
-    }
-  }
-  return files;
-}
-
 TEST(Docs, EveryPageThatASourceNamesExists) {
   constexpr const char* in_paths = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_-/";
   std::size_t named = 0;
   for (const auto& file : files_beside_the_docs()) {
     const std::string text = read(root() / file);
-    for (auto at = text.find("docs/"); at != std::string::npos; at = text.find("docs/", at + 1)) {
-      const auto end = std::min(text.find_first_not_of(in_paths, at), text.size());
-      if (text.compare(end, 3, ".md") != 0) continue;
-      ++named;
+    for (auto end = text.find(".md"); end != std::string::npos; end = text.find(".md", end + 1)) {
+      const auto at = text.find_last_not_of(in_paths, end - 1) + 1;
       const std::string page = text.substr(at, end - at) + ".md";
+      const auto slash = page.find('/');
+      // A path from the root begins with one of its folders.
+      if (slash == 0 || slash == std::string::npos ||
+          !std::filesystem::exists(root() / page.substr(0, slash)))
+        continue;
+      ++named;
       EXPECT_TRUE(std::filesystem::exists(root() / page)) << file << " names " << page;
     }
   }
@@ -186,7 +191,7 @@ TEST(Docs, EveryNamedCaseExists) {
 }
 
 TEST(Docs, RequirementsAreListedAndTested) {
-  const auto listed = requirements_of(read(root() / "docs/internals/requirements.md"));
+  const auto listed = requirements_of(read(root() / "tests/requirements.md"));
   ASSERT_FALSE(listed.empty());
   std::set<std::string> tested;
   for (const std::string& text : sources({"tests"})) tested.merge(requirements_of(text));

@@ -1,7 +1,7 @@
 // Fuzz targets. Each reads bytes from outside, and expects what must hold for any of them.
 //
 // An ordinary test runs each target on seeds and on changed seeds (replay_test.cc). With libFuzzer, a target
-// runs as long as you like (libfuzzer.cc). docs/internals/testing.md shows how to add one.
+// runs as long as you like (libfuzzer.cc). tests/README.md shows how to add one.
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,4 @@
-# Threads that a seed interleaves; see docs/internals/threads.md.
+# Threads that a seed interleaves; see store/access/README.md.
 
 # The lock and its users once more, with a call at each atomic operation. atomic_steps.cc answers these calls.
 add_library(syncline_stepped_lock OBJECT EXCLUDE_FROM_ALL

@@ -70,7 +70,7 @@ syncline_test(net_topology_test
     web_answers_test.cc
   LINKS syncline::net syncline_sim)
 
-# Real nodes in virtual time; see docs/internals/lives.md. That needs the linker and the libraries of Linux, and
+# Real nodes in virtual time; see lives/README.md. That needs the linker and the libraries of Linux, and
 # sanitizers can't follow its fibers.
 include(CheckCXXSourceCompiles)
 check_cxx_source_compiles("#include <string>\n#include <sys/single_threaded.h>\nint main() { return __GLIBCXX__ > 0; }"

@@ -1,4 +1,4 @@
-"""Reads the scenarios in data/. docs/internals/scenarios.md describes their form."""
+"""Reads the scenarios in data/. tests/scenarios/README.md describes their form."""
 
 import copy
 from collections.abc import Iterator

@@ -217,7 +217,7 @@ class Case(unittest.TestCase):
         os.chdir(self.enterContext(tempfile.TemporaryDirectory()))
 
     def shorten_timers(self, timers: str) -> None:
-        """Concerns the daemons that this test starts from now on; see docs/internals/daemon-tests.md."""
+        """Concerns the daemons that this test starts from now on; see tests/service/README.md."""
         if not HAS_REAL_TIMERS:
             os.environ["SYNCLINE_TEST_TIMERS"] = timers
             self.addCleanup(os.environ.pop, "SYNCLINE_TEST_TIMERS", None)

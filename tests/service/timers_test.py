@@ -1,4 +1,4 @@
-"""Tests can shorten the timers of a daemon; see docs/internals/daemon-tests.md."""
+"""Tests can shorten the timers of a daemon; see tests/service/README.md."""
 
 import os
 import unittest

@@ -1,4 +1,4 @@
-// Writers that hand their ids on; docs/internals/writer-ids.md has the rules. tests/net/lives/ has whole
+// Writers that hand their ids on; sync/parts/writer-ids.md has the rules. tests/net/lives/ has whole
 // deployments.
 #include "store/health/health_admin.h"
 #include "sync/link/id_message.h"

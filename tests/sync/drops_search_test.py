@@ -1,6 +1,6 @@
 """Searches all orders of drops and hand-overs among three hubs for one that loses a change.
 
-This is a model of the rule in docs/internals/hubs.md. Any message may be late or lost, and any call may give
+This is a model of the rule in sync/border/README.md. Any message may be late or lost, and any call may give
 up. Each weaker rule must lose a change, which shows that the search can find one.
 """
 

@@ -1,4 +1,4 @@
-// A model of the sync rules in docs/protocol/sessions.md that is small enough to search all its states.
+// A model of the sync rules in sync/session/README.md that is small enough to search all its states.
 //
 // It has three replicas and two leaves. Replicas write, push, and take passes. Passes are interrupted and
 // resumed.

@@ -1,5 +1,5 @@
 // Searches all states of the model of hubs that die for good. Then it switches off each rule once, and
-// expects the shortest sequence of steps that breaks the replicas without it. docs/internals/hubs.md
+// expects the shortest sequence of steps that breaks the replicas without it. sync/border/README.md
 // explains the rules.
 #include <gtest/gtest.h>
 

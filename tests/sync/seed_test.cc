@@ -78,7 +78,7 @@ TEST(SeedId, IsTheSameInEveryRelease) {
   EXPECT_EQ(to_string(seed_of('A').actor()), "276f815946ff811f014f99d873656564");
 }
 
-// The expected value is what docs/protocol.md gives for these rows.
+// The expected value is what wire/README.md gives for these rows.
 TEST(SeedId, IsTheDocumentedHash) {
   const ActorId writer = *ActorId::from("0123456789abcdef");
   const std::vector<RowView> rows{{"k0123456789abcdef", {}, true, 7, "v"}, {"m", {}, false, 0, {}, 3}};

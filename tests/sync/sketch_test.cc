@@ -83,7 +83,7 @@ std::uint64_t mix_of_the_page(std::uint64_t x) {
   return x ^ x >> 31;
 }
 
-// The places are a part of the protocol: here they are as docs/protocol.md has them, word for word.
+// The places are a part of the protocol: here they are as wire/README.md has them, word for word.
 TEST(Sketch, PlacesAreThoseOfTheProtocol) {
   const auto some = symbols(2'000, 4);
   for (std::size_t i = 0; i < some.size(); ++i) {

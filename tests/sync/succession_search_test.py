@@ -1,6 +1,6 @@
 """Searches all orders in which voters lose their proof, are cloned, and are named again.
 
-This is a model of "Naming a voter again" in docs/internals/agreed.md. A decision is one step here, because
+This is a model of "Naming a voter again" in sync/agreed/README.md. A decision is one step here, because
 order_search_test covers the ballots. A request may be decided at any later time, also after its maker was
 killed. Each weaker rule must lead to a fault, which shows that the search can find one.
 """

@@ -368,7 +368,7 @@ TEST(Golden, ALaterPushDependsOnEarlierOnes) {
 }
 
 TEST(Golden, TheProtocolPageExplainsTheGoldenPush) {
-  EXPECT_NE(file(source_path("docs/protocol.md")).find(file(golden_path("push"))), std::string::npos);
+  EXPECT_NE(file(source_path("wire/README.md")).find(file(golden_path("push"))), std::string::npos);
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-// Makes frames that follow docs/protocol.md and don't come from our encoder.
+// Makes frames that follow wire/README.md and don't come from our encoder.
 #pragma once
 
 #include <cstddef>

@@ -4,7 +4,7 @@ import { brotliCompressSync } from 'node:zlib';
 
 import { build } from 'vite';
 
-// docs/internals/module.md says how to make room.
+// bindings/js/module/README.md says how to make room.
 export const downloadBytesMax = 900_000;
 
 /** Returns the bytes with brotli: of the module, of the scripts for page and worker, and their total. */

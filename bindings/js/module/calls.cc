@@ -1,4 +1,4 @@
-// The portable calls of the table; see docs/internals/calls.md. Keeper.call() in src/core/ makes them.
+// The portable calls of the table; see calls/README.md. Keeper.call() in src/core/ makes them.
 #include <cstdint>
 #include <initializer_list>
 #include <string>

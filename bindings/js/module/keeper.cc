@@ -41,7 +41,7 @@ Replica* open_device(ReplicaOptions options, std::size_t judged) {
   return new Replica(std::move(*opened));
 }
 
-// Returns the prefix that hubs expect of this name; see `writes_as` in docs/protocol/login.md.
+// Returns the prefix that hubs expect of this name; see `writes_as` in net/login/format.md.
 ActorPrefix prefix_of_name(std::string_view cluster, std::string_view name) {
   const std::string uri = std::string("syncline://").append(cluster).append("/").append(name);
   SHA2_CTX state{};

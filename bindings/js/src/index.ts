@@ -1,4 +1,4 @@
-// The package's entry for browsers and edge workers. docs/internals/tabs.md explains how tabs share one journal.
+// The package's entry for browsers and edge workers. src/README.md explains how tabs share one journal.
 import { dialFromBrowser } from './browser/dial.js';
 import { eraseStorage } from './browser/erase.js';
 import { NO_STORAGE_ADVICE } from './browser/indexed-journal.js';

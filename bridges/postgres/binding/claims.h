@@ -1,6 +1,6 @@
 // Binds keyspaces to their database and tables, so that a slip in a hub's file erases nothing.
 //
-// Internal to bridges/postgres/. docs/internals/postgres.md has the format of the records.
+// Internal to bridges/postgres/. bridges/postgres/README.md has the format of the records.
 #pragma once
 
 #include <set>

@@ -1,4 +1,4 @@
-// The side database in the folder of files. docs/protocol/files.md has its format.
+// The side database in the folder of files. sync/attachments/format.md has its format.
 //
 // Internal to store/. Not thread-safe.
 #pragma once

@@ -1,7 +1,7 @@
 // Finds out whether a database mixes several states, as a copy of files in use may.
 //
 // Each page of such a copy has a right checksum. Only the tree and the digests of the keyspaces show the
-// mixture. docs/internals/damage.md has the rules. Internal to store/.
+// mixture. store/file/damage/README.md has the rules. Internal to store/.
 #pragma once
 
 #include <functional>

@@ -1,6 +1,6 @@
 // The places in a salvaged copy at which rows of the table `leaves` may be missing.
 //
-// It puts back the rows that can be proven, and marks the rest as lost. docs/internals/damage.md has the
+// It puts back the rows that can be proven, and marks the rest as lost. store/file/damage/README.md has the
 // reasons. Internal to store/.
 #pragma once
 

@@ -1,7 +1,7 @@
 // Checks a write-ahead log before SQLite reads it.
 //
 // SQLite stops at the first bad frame, and silently drops all later commits. That is right only for a commit
-// that a power failure has torn. docs/internals/damage.md has the rules. Internal to store/.
+// that a power failure has torn. store/file/damage/README.md has the rules. Internal to store/.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// What a store does if its files may have been copied while they were written; see docs/internals/damage.md.
+// What a store does if its files may have been copied while they were written; see README.md.
 #include <utility>
 
 #include "fmt/core.h"

@@ -1,7 +1,7 @@
 // The tables `keyspaces` and `actors` of a salvaged copy, if they come from damaged pages.
 //
-// All functions work in the running transaction of the copy. docs/internals/damage.md has the rules. Internal
-// to store/.
+// All functions work in the running transaction of the copy. store/file/damage/README.md has the rules.
+// Internal to store/.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// What a store does about damage; see docs/internals/damage.md.
+// What a store does about damage; see store/file/damage/README.md.
 #include <algorithm>
 #include <map>
 #include <utility>

@@ -2,7 +2,7 @@
 //
 // A block names each set of members once. It needs nothing outside itself, so damage never spreads, and an
 // erased name is gone with its last leaf. No record depends on another, so an edit only copies the others.
-// docs/protocol/store.md has the format. Internal to store/.
+// store/file/format.md has the format. Internal to store/.
 #pragma once
 
 #include <cstddef>

@@ -2,7 +2,7 @@
 //
 // A bundle leaves out what a leaf has in common with the one before it. It needs nothing outside itself but
 // the object's prefix, so damage never spreads, and an erased name is gone with its leaf.
-// docs/protocol/store.md has the format. Internal to store/.
+// store/file/format.md has the format. Internal to store/.
 #pragma once
 
 #include <cstddef>

@@ -1,7 +1,7 @@
 // The values of neighbouring leaves, as bundles and blocks have them. Each leaves out what follows from the
 // dot before it.
 //
-// docs/protocol/store.md has the format. Internal to store/.
+// store/file/format.md has the format. Internal to store/.
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,4 @@
-// Knows each write and each store, and checks what public calls claim. docs/internals/lives.md has its table.
+// Knows each write and each store, and checks what public calls claim. README.md has its table.
 #pragma once
 
 #include <chrono>

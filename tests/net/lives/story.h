@@ -2,7 +2,7 @@
 //
 //   set links secret; start a ephemeral; settle; write a; replace-secret; start b ephemeral; wait 80s
 //
-// Steps end with a semicolon or a line, and comments begin with '#'. docs/internals/lives.md lists all steps.
+// Steps end with a semicolon or a line, and comments begin with '#'. README.md lists all steps.
 // A step does nothing if it doesn't apply, such as a write on a machine that is off. So any part of a story
 // is a story.
 #pragma once

@@ -1,5 +1,5 @@
 // Runs the unchanged library in virtual time: real nodes, with TLS and DNS, on one thread.
-// docs/internals/lives.md explains how that works, and what it leaves out.
+// tests/net/lives/README.md explains how that works, and what it leaves out.
 //
 //   World world(seed);
 //   Process& hub = world.start_process(world.add_machine());

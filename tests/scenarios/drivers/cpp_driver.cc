@@ -1,4 +1,4 @@
-// Makes the calls of scenarios with the C++ library. docs/internals/scenarios.md describes its lines.
+// Makes the calls of scenarios with the C++ library. tests/scenarios/README.md describes its lines.
 //
 // usage: scenario_driver HUB_URL
 #include <cmath>

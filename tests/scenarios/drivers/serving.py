@@ -1,4 +1,4 @@
-"""What the drivers in Python share. docs/internals/scenarios.md describes the lines that they exchange."""
+"""What the drivers in Python share. tests/scenarios/README.md describes the lines that they exchange."""
 
 import os
 import sys

@@ -1,4 +1,4 @@
-// What tabs and the keeper tell each other. docs/internals/tabs.md describes the conversation.
+// What tabs and the keeper tell each other. bindings/js/src/README.md describes the conversation.
 import type { Command, Dot } from '../core/delivery.js';
 import type { KeyspaceCopy } from '../core/replication.js';
 import type { FileCommand, FileUpdate } from '../files/types.js';

@@ -1,4 +1,4 @@
-// Lets a keeper work while the browser's storage is full. "A full storage" in docs/internals/tabs.md has the rules.
+// Lets a keeper work while the browser's storage is full. "A full storage" in src/README.md has the rules.
 //
 // full -> roomy, when all that waits is written. A roomy guard never becomes full: a new keeper starts instead,
 // because this one has taken changes that it can't save.

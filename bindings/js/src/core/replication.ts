@@ -1,5 +1,5 @@
 // The two kinds of replicas in a browser: a keeper with a journal, and a front in memory for each tab. Nothing
-// here has timers or does I/O. docs/internals/hubs.md explains the rules.
+// here has timers or does I/O. sync/border/README.md explains the rules.
 import { discard } from './buffers.js';
 import type { Core } from './core.js';
 import type { CallArguments, Command, Dot, GivenUp } from './delivery.js';

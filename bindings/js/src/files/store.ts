@@ -1,4 +1,4 @@
-// The place for the bytes of files. docs/internals/tabs.md describes its formats.
+// The place for the bytes of files. bindings/js/src/README.md describes its formats.
 
 export const CHUNK_BYTES = 1 << 20;
 

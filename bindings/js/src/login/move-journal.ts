@@ -1,5 +1,5 @@
 // Moves a journal to another IndexedDB database. No transaction spans two, so each step leaves a state from which
-// the next call goes on. "The first login" in docs/internals/tabs.md has the reasons.
+// the next call goes on. "The first login" in bindings/js/src/README.md has the reasons.
 import { eraseStorage } from '../browser/erase.js';
 import { commit, FENCE, numbered, openDatabase, resultOf, STORE } from '../browser/indexed-journal.js';
 import { hold, lockNames, type Release } from '../browser/locks.js';

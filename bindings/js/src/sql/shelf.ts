@@ -1,4 +1,4 @@
-// Keeps images of tables in IndexedDB, beside the journal. docs/internals/tabs.md has the format.
+// Keeps images of tables in IndexedDB, beside the journal. bindings/js/src/README.md has the format.
 import { commit, resultOf, STORE, storedTables } from '../browser/indexed-journal.js';
 import { lockNames } from '../browser/locks.js';
 import { RELEASE } from '../browser/release.js';

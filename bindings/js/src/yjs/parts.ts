@@ -1,4 +1,4 @@
-// The stored format of a Y.Doc: one document, whose members are updates of Yjs. docs/internals/yjs.md describes it.
+// The stored format of a Y.Doc: one document, whose members are updates of Yjs. README.md describes it.
 import * as Y from 'yjs';
 import { invalidArgument, SynclineError } from '../core/errors.js';
 import { hasTag } from '../core/kinds.js';

@@ -1,4 +1,4 @@
-// The version of a Y.Doc, which is the highest one of the editors that wrote it. docs/internals/yjs.md explains it.
+// The version of a Y.Doc, which is the highest one of the editors that wrote it. README.md explains it.
 import * as Y from 'yjs';
 import { invalidArgument } from '../core/errors.js';
 

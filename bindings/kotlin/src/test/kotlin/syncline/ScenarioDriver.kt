@@ -35,7 +35,7 @@ import syncline.whole
 import java.io.File
 import kotlin.time.Duration.Companion.minutes
 
-/** One call of a scenario; see docs/internals/scenarios.md. */
+/** One call of a scenario; see tests/scenarios/README.md. */
 private class Step(val members: JsonObject) {
     operator fun get(name: String) = members[name]?.takeIf { it != JsonNull }?.jsonPrimitive?.content.orEmpty()
 
