@@ -14,7 +14,7 @@ TEST_FOLDERS = {".ci": "ci", "cmake": "ci", "docs": None}
 TREE_TESTS = {
     "tidy_test": ("*.h", "*.cc", "*.md"),
     "mutants_test": ("*.h", "*.cc", "!tests/*"),
-    "docs_test": PAGES,
+    "docs_test": (*PAGES, "*.md"),
 }
 UNIT_SECONDS = 8
 
@@ -72,8 +72,9 @@ class Plan:
         self.untested: list[str] = []
 
         of_packages: set[str] = set()
+        sources = [name for name in changed if not matches(name, PAGES)]
         for package in PACKAGES:
-            if names := [name for name in changed if matches(name, package.files)]:
+            if names := [name for name in sources if matches(name, package.files)]:
                 self.packages[package.make_target] = package.command(names)
                 of_packages.update(names)
         concerned: set[Test] = set()
@@ -129,7 +130,7 @@ class Plan:
     def _concerned(self, name: str) -> list[Test]:
         owners = {target.name for target in self._owners(name)}
         tests = [test for test in self._graph.tests if name in test.files or owners & test.targets]
-        is_unnamed_data = not tests and not name.endswith(CODE)
+        is_unnamed_data = not tests and not name.endswith(CODE) and not matches(name, PAGES)
         if name.startswith("tests/") and (is_unnamed_data or name in self._graph.cmake_inputs):
             tests += [test for test in self._graph.tests if name.startswith(f"tests/{test.folder}/")]
         # What these tests say of a file is an example, or a rule that the whole tree follows.

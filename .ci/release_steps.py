@@ -16,7 +16,7 @@ CI = (
     *(".ci/source_tree.py", "tests/ci/*"),
 )
 REFERENCE = ("docs/openapi.yaml", "docs/reference/*", "docs/site/*")
-NEVER_BUILT = (*LINT, *CI, *PAGES, *REFERENCE, "docs/make_*", "SECURITY.md")
+NEVER_BUILT = (*LINT, *CI, *PAGES, *REFERENCE, "docs/make_*")
 JAVASCRIPT = ("bindings/js/*", "demos/board/*")
 JAVASCRIPT_TESTS = ("bindings/js/test/*.test.mjs",)
 KOTLIN = ("bindings/kotlin/*",)
@@ -123,8 +123,8 @@ STEPS = {
     "lives": Step((*BESIDE_CPP, *tests_except("net", "demos", "support"), "tests/*_test.py")),
     # The site also shows the few sources that pages link to. CI builds it with those.
     "docs": Step(
-        (*LINT, *CI, *KOTLIN, "SECURITY.md", "*.cc", "bench/*", "demos/*", "packaging/*")
-        + (*tests_except(), "!tests/docs/reference_pages_test.py"),
+        (*LINT, *CI, *KOTLIN, "*.cc", "bench/*", "demos/*", "packaging/*")
+        + (*tests_except(), "!tests/docs/reference_pages_test.py", "!*.md", "SECURITY.md"),
         not_run=("bindings/*",),
     ),
 }

@@ -13,7 +13,10 @@ ROOT = Path(__file__).resolve().parents[1]
 HEADERS = (".h", ".inc")
 CPP = (".c", ".cc", *HEADERS)
 CODE = (*CPP, ".py", ".js", ".mjs", ".ts", ".tsx", ".kt", ".cmake", "CMakeLists.txt")
-PAGES = ("docs/*.md", "docs/*.png", "docs/*.svg", "CHANGELOG.md", "CONTRIBUTING.md", "README.md")
+# These go into a package, so they are a part of it.
+PACKED_PAGES = ("bindings/js/README.md", "bindings/python/README.md", "packaging/npm/README.md")
+# The manual, and the pages beside the code.
+PAGES = ("*.md", "docs/*.png", "docs/*.svg", *(f"!{name}" for name in PACKED_PAGES))
 INCLUDE = re.compile(r'^#include (?:"|<syncline/)([^">]+)', re.MULTILINE)
 IMPORT = re.compile(r'^ *(?:from|import) ([\w.]+)|import_module\(f"(\w+)\.', re.MULTILINE)
 COMMENT = re.compile(r"^[ \t]*(?://|/?\*|#).*", re.MULTILINE)

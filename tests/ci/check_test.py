@@ -61,6 +61,10 @@ subprocess.check_call(BUILD / "daemon" / "served")
     "docs/guide.md": "",
     "docs/http.md": "",
     "docs/limits.md": "",
+    "core/format.md": "",
+    "tests/daemon/notes.md": "",
+    "bindings/js/src/README.md": "",
+    "bindings/js/README.md": "",
     ".ci/script": "",
     ".ci/install-linters": "#!/bin/sh\n",
     ".ci/lint": """#!/bin/sh
@@ -106,6 +110,10 @@ class Check(ScratchCase):
             "docs/guide.md": ["paging_test", "docs_test"],
             "docs/http.md": ["docs_test"],
             "docs/limits.md": ["docs_test"],
+            "core/format.md": ["docs_test"],
+            "tests/daemon/notes.md": ["docs_test"],
+            "bindings/js/src/README.md": ["docs_test"],
+            "bindings/js/README.md": ["docs_test", "make web-test"],
             ".ci/script": ["script_test"],
             "CMakeLists.txt": ["sum_test"],
         }

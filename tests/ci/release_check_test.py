@@ -63,6 +63,7 @@ class ReleaseCheck(ScratchCase):
         readers = {
             "docs/http.md": ["test-newest"],
             "docs/guide.md": ["test-newest", "asan-wide"],
+            "core/format.md": ["test-newest"],
             "tests/store/page_test.cc": ["test-newest", "asan-wide"],
             "bench/new.cc": ["test-newest", "bench-build"],
             "tests/support/data.h": targets,
