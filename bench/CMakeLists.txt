@@ -1,4 +1,4 @@
-# Benchmarks, which only the target `benchmarks` builds. docs/performance.md shows their results.
+# Benchmarks, which only the target `benchmarks` builds. bench/README.md shows their results.
 
 add_custom_target(benchmarks)
 

@@ -216,7 +216,7 @@ class QueryRun {
     need(shop_->update([&](Update& tx) { tx.doc(key).at("/total").set(random_.next() % 50'000); }));
   }
 
-  // A ratio between `must` and `known_loss` is reported as in docs/performance.md, and fails nothing.
+  // A ratio between `must` and `known_loss` is reported as in bench/README.md, and fails nothing.
   void report(const char* work, double ours, double baseline, double must, double aim,
               double known_loss = 0) {
     const double ratio = ours / baseline;

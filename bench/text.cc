@@ -1,5 +1,5 @@
 // Replays the keystrokes with which Kleppmann and Beresford wrote a paper, through the calls that apps use.
-// docs/performance.md says where to get the recording.
+// bench/README.md says where to get the recording.
 #include <cstdio>
 #include <filesystem>
 #include <nlohmann/json.hpp>
@@ -279,7 +279,7 @@ class TextBench {
 
 void run_text(std::size_t runs, TextParts parts) {
   auto recording = read_recording();
-  if (!recording) return fmt::print(stderr, "skipped: set SYNCLINE_TEXT_TRACE, see docs/performance.md\n");
+  if (!recording) return fmt::print(stderr, "skipped: set SYNCLINE_TEXT_TRACE, see bench/README.md\n");
   TextBench bench(std::move(*recording), runs);
   if (parts != TextParts::state) bench.replay(), bench.small_changes();
   if (parts != TextParts::replay) bench.state();

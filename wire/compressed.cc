@@ -11,7 +11,7 @@
 namespace syncline {
 namespace {
 
-// The fastest of the regular levels. docs/performance.md shows what higher levels save.
+// The fastest of the regular levels. bench/README.md shows what higher levels save.
 constexpr int fast_level = 1;
 // Makes edited prose a tenth smaller than the fast level does.
 constexpr int text_level = 6;

@@ -1,4 +1,4 @@
-"""Reads recordings of people who edit a text. docs/performance.md says where to get them."""
+"""Reads recordings of people who edit a text. bench/README.md says where to get them."""
 
 import functools
 import gzip

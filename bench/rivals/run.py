@@ -2,7 +2,7 @@
 """Compares Syncline with the native builds of yrs, Loro, Automerge, diamond-types and crdts.
 
 `make rivals-bench` builds Syncline's driver, and runs this from the project's root. It prints the tables of
-docs/performance.md, which explains them and says where to get the recordings of texts.
+bench/README.md, which explains them and says where to get the recordings of texts.
 
 The first run builds the rivals with cargo 1.95 or newer, in the folder RIVALS_BUILD or build/rivals. Their
 scripts stay there, so that a profiler can run `DRIVER syncline SCRIPT FOLDER`.

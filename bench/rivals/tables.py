@@ -1,4 +1,4 @@
-"""Turns figures into the Markdown of docs/performance.md."""
+"""Turns figures into the Markdown of bench/README.md."""
 
 import re
 import statistics
@@ -24,7 +24,7 @@ HEADINGS = {
 # The players of a second driver have this ending.
 OTHER = ", other"
 # Rows in which the libraries don't do the same work: whom that favours, and the letter of the reason in
-# docs/performance.md.
+# bench/README.md.
 UNEQUAL = {
     r"load, read": "−a +f",
     r"first sync, read all": "−b",

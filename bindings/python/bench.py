@@ -19,7 +19,7 @@ import syncline
 pycrdt: Any = importlib.import_module("pycrdt")
 BATCH = 1000
 NAMES = [f"field{number}" for number in range(BATCH)]
-# The rows that docs/performance.md reports as lost, each with the ratio below which the loss has grown.
+# The rows that bench/README.md reports as lost, each with the ratio below which the loss has grown.
 KNOWN_LOSSES = {("set a field of a document", f"{BATCH:,} in one"): 0.75}
 Work = Callable[[Any, int], None]
 

@@ -16,7 +16,7 @@ findings:
 	@mkdir -p build
 	@docs/make_findings > build/findings.md
 	@mv build/findings.md docs/operate/findings.md
-# Run it after a change to the tables of docs/performance.md.
+# Run it after a change to the tables of bench/README.md.
 chart:
 	@mkdir -p build
 	@docs/make_chart > build/performance.svg

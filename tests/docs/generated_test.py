@@ -42,7 +42,7 @@ def headers_in(section):
 
 class Chart(unittest.TestCase):
     def test_agrees_with_the_tables(self):
-        drawn = CHART["chart"]((ROOT / "docs/performance.md").read_text()) + "\n"
+        drawn = CHART["chart"]((ROOT / "bench/README.md").read_text()) + "\n"
         self.assertEqual((ROOT / "docs/performance.svg").read_text(), drawn, "run make chart")
 
     def test_compares_with_the_fastest_other_system(self):

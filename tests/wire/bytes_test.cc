@@ -1,4 +1,4 @@
-// Checks how many bytes the codec adds to the raw keys and values. docs/performance.md has the figures for
+// Checks how many bytes the codec adds to the raw keys and values. bench/README.md has the figures for
 // whole keyspaces.
 #include <gtest/gtest.h>
 

@@ -91,7 +91,7 @@ async function measurePage(url, plan, { rounds, writes = false }) {
   }
 }
 
-// Between `limit` and `knownLoss`, a ratio is reported as in docs/performance.md, and fails nothing.
+// Between `limit` and `knownLoss`, a ratio is reported as in bench/README.md, and fails nothing.
 function printRatio(name, ours, other, limit, knownLoss = limit) {
   const cells = [ours, other].map((figure) => figure.toFixed(figure < 100 ? 1 : 0));
   const ratio = ours / other;
