@@ -1,4 +1,4 @@
-"""The tables of docs/calls.md."""
+"""The tables of calls/calls.md, with which the manual's site continues docs/calls.md."""
 
 import json
 from pathlib import Path
@@ -6,7 +6,7 @@ from typing import Any
 
 from . import NOTICE, Table
 
-BEGIN = f"<!-- {NOTICE} -->\n"
+BEGIN = f"# All calls by name\n\n<!-- {NOTICE} -->\n"
 KINDS = {"answer": "Calls that wait for no peer", "wait": "Waits", "watch": "Watches"}
 
 
@@ -42,5 +42,4 @@ def files(table: Table, root: Path) -> dict[str, str]:
     for name, choice in table["choices"].items():
         values = ", ".join(f"`{each}`" for each in choice["values"])
         lines += [f"| `{name}` | {values}{', and later more' if choice['growing'] else ''} |"]
-    before = (root / "docs/calls.md").read_text().split(BEGIN)[0]
-    return {"docs/calls.md": before + BEGIN + "\n".join(lines) + "\n"}
+    return {"calls/calls.md": BEGIN + "\n".join(lines) + "\n"}

@@ -15,7 +15,7 @@ site-test: site
 findings:
 	@mkdir -p build
 	@docs/make_findings > build/findings.md
-	@mv build/findings.md docs/operate/findings.md
+	@mv build/findings.md store/health/findings.md
 # Run it after a change to the tables of bench/README.md.
 chart:
 	@mkdir -p build
@@ -24,7 +24,7 @@ chart:
 # Run it after a change to a command or an option.
 commands: syncline
 	@PATH="$(CURDIR)/build/release/service:$(CURDIR)/build/release/tools:$$PATH" docs/make_commands > build/commands.md
-	@mv build/commands.md docs/commands.md
+	@mv build/commands.md service/cli/commands.md
 
 # Run it after a change to calls/features/.
 calls: deps build/release/build.ninja

@@ -16,6 +16,14 @@ from markdown_it import MarkdownIt
 from markdown_it.token import Token
 
 INDEX = "docs/README.md"
+# Each generated page, with the page of the manual whose last paragraph links to it. On the site, the
+# generated page takes the place of that paragraph.
+HOSTS = {
+    "calls/calls.md": "docs/calls.md",
+    "service/cli/commands.md": "docs/commands.md",
+    "store/health/findings.md": "docs/operate/findings.md",
+    "tests/scenarios/features.md": "docs/interfaces.md",
+}
 PICTURES = (".png", ".svg")
 # Neighbouring blocks in these languages become tabs. Others, such as a command and its output, stay apart.
 TAB_LABELS = {
@@ -32,6 +40,7 @@ Sidebar = list[dict[str, str] | dict[str, list[dict[str, str]]]]
 
 def place_of(name: str) -> str:
     """Returns where the generator finds the file with this path from the repository's root."""
+    name = HOSTS.get(name, name)
     # Web servers hide names that begin with a dot.
     place = re.sub(r"(^|/)\.", r"\1_", name)
     place = place.removeprefix("docs/") if name.startswith("docs/") else f"repository/{place}"
@@ -74,7 +83,7 @@ def fenced(code: str, language: str) -> str:
     return f"{fence}{language}\n{code.rstrip()}\n{fence}"
 
 
-def grouped(blocks: Iterator[Block]) -> list[list[Block]]:
+def grouped(blocks: list[Block]) -> list[list[Block]]:
     """Puts neighbouring blocks of code into one group, until a language repeats."""
     groups: list[list[Block]] = []
     labels: list[str | None] = [None]
@@ -149,9 +158,20 @@ class Pages:
         return f"# `{name}`\n\n{code}\n"
 
     def _page(self, name: str) -> str:
+        blocks = list(blocks_of(self._read(name)))
+        generated = next((each for each, host in HOSTS.items() if host == name), None)
+        if generated is None:
+            return self._converted(name, blocks)
+        links = {target_of(name, str(token.attrs[attribute])) for token, attribute in links_in(blocks[-1])}
+        if generated not in links:
+            raise SystemExit(f"site: end {name} with a paragraph that links to {generated}")
+        _title, *entries = blocks_of(self._read(generated))
+        return f"{self._converted(name, blocks[:-1])}\n{self._converted(generated, entries)}"
+
+    def _converted(self, name: str, blocks: list[Block]) -> str:
         anchors: Counter[str] = Counter()
         parts = []
-        for group in grouped(blocks_of(self._read(name))):
+        for group in grouped(blocks):
             block, first = group[0], group[0][0]
             if len(group) > 1:
                 for (tab,) in group:
@@ -179,7 +199,7 @@ class Pages:
             return address
         if (self._root / target / "README.md").is_file():
             target = posixpath.normpath(f"{target}/README.md")
-        if target not in self._wanted:
+        if target not in self._wanted and target not in HOSTS:
             self._wanted.append(target)
         path = posixpath.relpath(place_of(target), posixpath.dirname(place_of(page)) or ".")
         _, mark, anchor = address.partition("#")

@@ -112,7 +112,7 @@ class Findings(unittest.TestCase):
 
     def test_the_page_agrees_with_the_comments(self):
         page = FINDINGS["page_of"](list(self.entries.values())) + "\n"
-        self.assertEqual((ROOT / "docs/operate/findings.md").read_text(), page, "run make findings")
+        self.assertEqual((ROOT / "store/health/findings.md").read_text(), page, "run make findings")
 
     def test_each_code_of_the_library_is_explained(self):
         names = (ROOT / "store/health/finding.cc").read_text().split("names{")[1].split("}")[0]
@@ -132,7 +132,7 @@ class Findings(unittest.TestCase):
         self.assertEqual(unnamed, [], "name these levels in store/finding.h")
 
     def test_each_command_in_a_remedy_exists(self):
-        commands = re.findall(r"^## (\S+)", (ROOT / "docs/commands.md").read_text(), re.MULTILINE)
+        commands = re.findall(r"^## (\S+)", (ROOT / "service/cli/commands.md").read_text(), re.MULTILINE)
         named = re.findall(r"`syncline ([\w-]+)", " ".join(entry.remedy for entry in self.entries.values()))
         self.assertIn("forget", named)
         self.assertEqual(set(named) - set(commands), set())

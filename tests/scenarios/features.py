@@ -1,12 +1,12 @@
-"""Reads features.json. As a program, writes its tables into docs/interfaces.md."""
+"""Reads features.json. As a program, writes its tables into features.md, for docs/interfaces.md."""
 
 import json
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
-PAGE = ROOT / "docs" / "interfaces.md"
-MARK = "<!-- tests/scenarios/features.py writes the rest of this page. -->\n"
+PAGE = HERE / "features.md"
+HEAD = "# The features of each interface\n\n<!-- tests/scenarios/features.py writes this page. -->\n"
 INTERFACES = {name.lower().replace("+", "p"): name for name in "C++ C HTTP JavaScript Python Kotlin".split()}
 FEATURES = json.loads((HERE / "features.json").read_bytes())
 CALLS = {call for feature in FEATURES.values() for call in feature.get("calls", [])}
@@ -40,7 +40,8 @@ def page() -> str:
         for group, why in feature.get("lacking", {}).items()
     ]
     parts = [
-        PAGE.read_text().split(MARK)[0] + MARK,
+        HEAD,
+        "[Shared scenarios](README.md) check each of these features in each interface that has it.\n",
         marks(True),
         "No shared scenario covers the following features.\n",
         marks(False),

@@ -14,7 +14,7 @@ Reader = runpy.run_path(str(ROOT / "tests/docs/reader.py"))["Reader"]
 
 
 class Commands(unittest.TestCase):
-    page = (ROOT / "docs/commands.md").read_text()
+    page = (ROOT / "service/cli/commands.md").read_text()
 
     def test_the_page_is_current(self):
         made = subprocess.check_output([sys.executable, ROOT / "docs/make_commands"], text=True)
