@@ -1,5 +1,5 @@
 # The program `syncline`: a daemon with an HTTP API and a dashboard, and the commands that talk to it.
-# docs/architecture.md explains the daemon.
+# service/README.md explains the daemon.
 
 add_library(syncline_http STATIC
   http/accounts.cc http/accounts.h

@@ -16,10 +16,12 @@ from markdown_it import MarkdownIt
 from markdown_it.token import Token
 
 INDEX = "docs/README.md"
-# Each generated page, with the page of the manual whose last paragraph links to it. On the site, the
-# generated page takes the place of that paragraph.
+# Pages that stand beside their sources, each with the page of the manual whose last paragraph links to it.
+# On the site, such a guest takes the place of that paragraph.
 HOSTS = {
+    "ARCHITECTURE.md": "docs/architecture.md",
     "calls/calls.md": "docs/calls.md",
+    "net/metrics.md": "docs/operate/metrics.md",
     "service/cli/commands.md": "docs/commands.md",
     "store/health/findings.md": "docs/operate/findings.md",
     "tests/scenarios/features.md": "docs/interfaces.md",
@@ -159,14 +161,14 @@ class Pages:
 
     def _page(self, name: str) -> str:
         blocks = list(blocks_of(self._read(name)))
-        generated = next((each for each, host in HOSTS.items() if host == name), None)
-        if generated is None:
+        guest = next((each for each, host in HOSTS.items() if host == name), None)
+        if guest is None:
             return self._converted(name, blocks)
         links = {target_of(name, str(token.attrs[attribute])) for token, attribute in links_in(blocks[-1])}
-        if generated not in links:
-            raise SystemExit(f"site: end {name} with a paragraph that links to {generated}")
-        _title, *entries = blocks_of(self._read(generated))
-        return f"{self._converted(name, blocks[:-1])}\n{self._converted(generated, entries)}"
+        if guest not in links:
+            raise SystemExit(f"site: end {name} with a paragraph that links to {guest}")
+        _title, *entries = blocks_of(self._read(guest))
+        return f"{self._converted(name, blocks[:-1])}\n{self._converted(guest, entries)}"
 
     def _converted(self, name: str, blocks: list[Block]) -> str:
         anchors: Counter[str] = Counter()

@@ -52,7 +52,8 @@ std::vector<std::filesystem::path> files_beside_the_docs() {
 // Returns all pages by their path from the root, also those beside the code.
 std::map<std::string, std::string> pages() {
   std::map<std::string, std::string> pages;
-  for (const char* name : {"README.md", "CONTRIBUTING.md", "CHANGELOG.md"}) pages[name] = read(root() / name);
+  for (const char* name : {"README.md", "ARCHITECTURE.md", "CONTRIBUTING.md", "CHANGELOG.md"})
+    pages[name] = read(root() / name);
   for (const auto& entry : std::filesystem::recursive_directory_iterator(root() / "docs")) {
     if (entry.path().extension() != ".md") continue;
     pages[entry.path().lexically_relative(root()).generic_string()] = read(entry.path());

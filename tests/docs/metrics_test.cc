@@ -57,7 +57,7 @@ TEST(Metrics, AreThoseOfTheirPage) {
   ASSERT_GT(names.size(), 50U);
 
   std::vector<std::string> described;
-  std::istringstream page(text_of("docs/operate/metrics.md"));
+  std::istringstream page(text_of("net/metrics.md"));
   const std::regex row(R"(\| `(\w+\.\w+)` \| [^|]+ \| [^|]+ \|)");
   std::smatch found;
   for (std::string line; std::getline(page, line);)

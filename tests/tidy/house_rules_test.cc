@@ -54,8 +54,8 @@ TEST(HouseRules, HoldInTheSourceTree) {
       ++sources;
     }
   }
-  for (const std::string file :
-       {"README.md", "CONTRIBUTING.md", "CHANGELOG.md", "Makefile", "CMakeLists.txt", ".ci/run"}) {
+  for (const std::string file : {"README.md", "ARCHITECTURE.md", "CONTRIBUTING.md", "CHANGELOG.md",
+                                 "Makefile", "CMakeLists.txt", ".ci/run"}) {
     add(check_file(file, read(root / file)));
   }
   EXPECT_THAT(found, IsEmpty());

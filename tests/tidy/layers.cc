@@ -57,7 +57,7 @@ std::vector<std::string> Layers::check(const std::string& path, std::string_view
   if (layer.empty()) return {};
   if (!heights_.contains(layer) && layer == component_of(path))
     return {path + ": move this into a folder: the top has only public headers"};
-  if (!heights_.contains(layer)) return {path + ": add its folder to the layers in docs/architecture.md"};
+  if (!heights_.contains(layer)) return {path + ": add its folder to the layers in ARCHITECTURE.md"};
   unused_.erase(layer);
   std::vector<std::string> found;
   while (!text.empty()) {
@@ -69,7 +69,7 @@ std::vector<std::string> Layers::check(const std::string& path, std::string_view
     if (exceptions_.contains({path, name})) {
       unused_.erase(path);
     } else {
-      found.push_back(path + ": this is in a higher layer, see docs/architecture.md: ");
+      found.push_back(path + ": this is in a higher layer, see ARCHITECTURE.md: ");
       found.back() += name;
     }
   }

@@ -30,7 +30,7 @@ TEST(Layers, HoldInTheSourceTree) {
   std::ifstream list(SYNCLINE_PUBLIC_HEADERS);
   std::set<std::string> public_headers{std::istream_iterator<std::string>(list), {}};
   public_headers.insert("bridges/postgres/postgres.h");  // A build without libpq doesn't list it.
-  Layers order(text_of(root / "docs/architecture.md"), public_headers);
+  Layers order(text_of(root / "ARCHITECTURE.md"), public_headers);
   ASSERT_GT(order.unused().size(), 30U);
   for (const char* top : {"sync", "store", "net", "bridges/postgres", "service"}) {
     for (const auto& entry : std::filesystem::recursive_directory_iterator(root / top)) {
