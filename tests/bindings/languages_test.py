@@ -12,8 +12,8 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 BUILD = Path(os.environ["SYNCLINE_BUILD"]).resolve()
 TUTORIAL = runpy.run_path(str(ROOT / "tests/docs/tutorial.py"))
-PAGE = (ROOT / "docs/c.md").read_text()
-HUB, GO, RUST = re.split(r"(?m)^(?:## Go and Rust|### Go|### Rust|## fork\(\))$", PAGE)[1:4]
+PAGE = (ROOT / "bindings/README.md").read_text()
+HUB, GO, RUST = re.split(r"(?m)^(?:## Go and Rust|### Go|### Rust)$", PAGE)[1:4]
 # Gives the hub what the Go program would, so that the Rust program needs no Go.
 SALE_OF_GO = """```sh
 syncline --data hub doc put shop order/7 '{"item":"tea"}'

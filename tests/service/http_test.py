@@ -29,7 +29,7 @@ class Http(Case):
 
     @needs("curl")
     def test_each_example_of_the_docs_prints_what_the_page_says(self):
-        page = (ROOT / "docs/http.md").read_text()
+        page = (ROOT / "docs/http.md").read_text() + (ROOT / "service/routes.md").read_text()
         script = "".join(re.findall(r"```sh\n(.*?)```", page, re.DOTALL))
         for path in re.findall(r'\{"[A-Z]+", "(/\w+(?:/\w+)?)"', (ROOT / "service/router/router.cc").read_text()):
             self.assertIn(path, script)
