@@ -138,9 +138,10 @@ TEST(Docs, EveryPageThatASourceNamesExists) {
       const auto at = text.find_last_not_of(in_paths, end - 1) + 1;
       const std::string page = text.substr(at, end - at) + ".md";
       const auto slash = page.find('/');
-      // A path from the root begins with one of its folders.
-      if (slash == 0 || slash == std::string::npos ||
-          !std::filesystem::exists(root() / page.substr(0, slash)))
+      const bool is_link = file.extension() == ".md" && std::string_view(text).substr(0, at).ends_with("](");
+      // A path from the root begins with one of its folders. A page's links begin at its own folder.
+      if (slash == 0 || slash == std::string::npos || page.starts_with("build/") ||
+          !std::filesystem::exists(root() / page.substr(0, slash)) || is_link)
         continue;
       ++named;
       EXPECT_TRUE(std::filesystem::exists(root() / page)) << file << " names " << page;
