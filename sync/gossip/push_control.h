@@ -16,6 +16,7 @@
 #include <string>
 #include <string_view>
 
+#include "crdt/export.h"
 #include "sync/gossip/linked_keyspace.h"
 #include "sync/gossip/peer_knowledge.h"
 #include "sync/gossip/pusher.h"
@@ -24,7 +25,7 @@
 namespace syncline {
 
 // The body of FeatureMessage::suspension.
-struct SuspensionMessage {
+struct SYNCLINE_EXPORT SuspensionMessage {
   // The numbers are part of the protocol. Any other is of a later release.
   enum Kind : std::uint8_t { suspend = 1, suspended = 2, resume = 3 };
 

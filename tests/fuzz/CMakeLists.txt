@@ -56,7 +56,7 @@ syncline_fuzz(keys SOURCES keys_fuzz.cc LINKS syncline::net syncline_dep::openss
 syncline_fuzz(policy SOURCES grants_fuzz.cc login_fuzz.cc policy_fuzz.cc LINKS syncline::net syncline_dep::openssl)
 syncline_fuzz(attachments SOURCES attachments_fuzz.cc LINKS syncline::sync syncline_dep::absl)
 syncline_fuzz(edits SOURCES edits_fuzz.cc LINKS syncline::sync)
-syncline_fuzz(health SOURCES health_fuzz.cc LINKS syncline::sync)
+syncline_fuzz(health SOURCES health_fuzz.cc suspension_fuzz.cc LINKS syncline::sync)
 syncline_fuzz(bridge SOURCES bridge_fuzz.cc LINKS syncline::store syncline_dep::xxhash)
 # These two sources need no libpq.
 syncline_fuzz(postgres LINKS syncline::crdt SOURCES postgres_fuzz.cc
