@@ -25,8 +25,8 @@ bool take_escaped(std::string_view& bytes, std::string* text) {
 // Returns the size of the escaped string that starts at `at`, or 0 if there is none.
 std::size_t escaped_size(std::string_view bytes, std::size_t at) {
   for (std::size_t i = at;;) {
-    i = bytes.find(zero, i);
-    if (i == std::string_view::npos || i + 1 >= bytes.size()) return 0;
+    i += find_zero(bytes.substr(i));
+    if (i + 1 >= bytes.size()) return 0;
     if (bytes[i + 1] == end) return i + 2 - at;
     if (bytes[i + 1] != escaped_zero) return 0;
     i += 2;
@@ -37,9 +37,9 @@ std::size_t escaped_size(std::string_view bytes, std::size_t at) {
 
 void append_escaped_prefix(std::string& out, std::string_view text) {
   for (;;) {
-    const std::size_t at = text.find(zero);
-    out.append(text.substr(0, at));
-    if (at == std::string_view::npos) return;
+    const std::size_t at = find_zero(text);
+    out.append(text.data(), at);
+    if (at == text.size()) return;
     out.push_back(zero);
     out.push_back(escaped_zero);
     text.remove_prefix(at + 1);
@@ -61,6 +61,16 @@ std::string leaf_prefix(Place place, Type type) {
 }
 
 std::string leaf_key(Place place, Type type, std::string_view element) {
+  // Each step into a document makes a key. Most are short, and then one copy costs less than many appends.
+  constexpr std::size_t short_max = 256;
+  if (escaped_bytes_max(place.size()) + 1 + escaped_bytes_max(element.size()) <= short_max) {
+    char bytes[short_max];
+    ByteWriter key(bytes);
+    place.write_to(key);
+    key.byte(static_cast<char>(type));
+    write_escaped(key, element);
+    return std::string(key.view());
+  }
   std::string out;
   out.reserve(place.size() + element.size() + 5);
   place.append_to(out);

@@ -15,7 +15,9 @@ Result<std::vector<std::string>> parse_pointer(std::string_view pointer) {
   if (!pointer.empty()) steps.reserve(4);
   for (std::size_t at = 0; at < pointer.size(); ++at) {
     if (pointer[at] == '/') {
-      steps.emplace_back();
+      const std::size_t begin = at + 1;
+      while (at + 1 < pointer.size() && pointer[at + 1] != '/' && pointer[at + 1] != '~') ++at;
+      steps.emplace_back(pointer.data() + begin, at + 1 - begin);
     } else if (pointer[at] != '~') {
       steps.back().push_back(pointer[at]);
     } else if (++at < pointer.size() && (pointer[at] == '0' || pointer[at] == '1')) {
