@@ -582,7 +582,7 @@ sl_code sl_query_watch(sl_tables* tables, sl_text sql, sl_text parameters, sl_te
                        void* context, sl_subscription** subscription);
 
 // ---- attached files; see docs/apps/attachments.md ----
-// A reference is plain text that names a file of a keyspace. Write it into any value, as a whole JSON string.
+// A reference is plain text that names a file of a keyspace. Write it into any value, also inside a text.
 
 // Stores a file durably, also offline, and returns its reference. `type` is empty, or a media type such as
 // image/png. Fails with sl_too_large, sl_limit or sl_denied.

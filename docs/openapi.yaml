@@ -3279,7 +3279,7 @@ components:
       required: [level, what, advice]
       properties:
         level: {type: string, enum: [debug, info, warning, error]}
-        code: {type: string, description: "Only in the status. docs/operate/health.md lists the codes."}
+        code: {type: string, description: "Only in the status. docs/operate/findings.md lists the codes."}
         subject: {type: string, description: "A peer, a member, a keyspace or a bridge, or empty."}
         what: {type: string}
         advice: {type: string}

@@ -462,8 +462,9 @@ class SYNCLINE_EXPORT Replica {
   // everything written before the call. It has no identity, so you can open it as a separate replica with the
   // same data (docs/operate/durability.md). This is also a way to save a replica that is in memory.
   //
-  // The copy lacks what purge() removes. If a device's changes must stay in it, the log gets a warning. Needs
-  // room for one copy. Fails with `invalid_argument` if `path` exists, and with `disk_full` or `storage`.
+  // The copy has no recent logs, but it has the hidden edits and replaced elements that purge() removes. If a
+  // device's changes must stay in it, the log gets a warning. Needs room for one copy. Fails with
+  // `invalid_argument` if `path` exists, and with `disk_full` or `storage`.
   // If pages of the store are lost or a keyspace is withheld, saves the rest, and then fails with `damaged`.
   //
   // Then copies the attached files that the replica has to the folder `path` + "-files". If that fails, the
@@ -477,7 +478,7 @@ class SYNCLINE_EXPORT Replica {
   Result<DamagedData> checked_backup(const std::string& path);
   Result<DamagedData> checked_backup_with(const std::string& path, const BackupOptions& options);
   // Removes erased and overwritten values from the store: drops the recent logs and unfinished passes, and
-  // rewrites the file. Peers keep their own copies; docs/operate/operations.md lists what else remains.
+  // rewrites the file. Peers keep their own copies; docs/operate/removing.md lists what else remains.
   // Afterwards, older versions may be `version_too_old`, and links may have to connect again. The tables of
   // queries are built again. Hidden edits and overwritten elements are removed by ordinary changes.
   //

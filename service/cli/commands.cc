@@ -293,7 +293,7 @@ std::span<const Option> all_options() {
       {"ttl", "DURATION", "How long a document, an invitation (7d) or a dead holder's key (10s) lasts"},
       {"declare", "", "Declare that the data folder went back to a snapshot, while its daemon is stopped"},
       {"confirm-roles", "", "Let the roles and invitations from before the restore take effect again"},
-      {"done", "", "Finish the restore, which also confirms the roles"},
+      {"done", "", "Finish the restore, once its roles are confirmed"},
       {"found", "", "Create the keyspace, with this daemon as its only voter"}};
   return options;
 }
