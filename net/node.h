@@ -20,7 +20,7 @@
 // count as silence of a peer.
 //
 // Fork: A node doesn't survive fork(), so start it afterwards. In the child, calls fail with `closed`, and
-// the destructor touches nothing. The child keeps the sockets open until it calls exec or exits.
+// the destructor touches nothing. The child keeps the links open until it calls exec or exits.
 //
 // Signals: A write by libuv can raise SIGPIPE in its thread. The node's own thread blocks signals, so
 // handlers run on the application's threads. On the caller's loop, start() blocks SIGPIPE in that thread for
@@ -276,13 +276,13 @@ struct NodeOptions {
   // How long a new hub looks for its cluster's data, before it begins an empty cluster and becomes ready.
   // Meanwhile, it resolves `join` again at each tick, and takes the data of devices. With `never`, it waits
   // for data or for Node::bootstrap(). Choose at least 30 s more than the devices' `idle_interval`. See
-  // docs/operate/bootstrap.md. Devices ignore this option.
+  // docs/operate/bootstrap.md. A device begins no cluster.
   //
   // The default is `never` for a hub with a file and with `security` or `insecure_plaintext`, unless it is
   // ephemeral. Any other hub begins as soon as each address in `join` has answered that it is new, too.
   //
   // With this option, also by default, reads and updates fail with `no_peer` until the hub is ready. A store
-  // that took writes before its node started is exempt.
+  // that took writes before its node started is exempt, and so is a device that isn't ephemeral.
   std::optional<std::chrono::milliseconds> bootstrap_after{};
   static constexpr std::chrono::milliseconds never = std::chrono::milliseconds::max();
   // Limits each lookup of a name. The default outlasts the C library's two rounds over three name servers.
@@ -409,7 +409,7 @@ class SYNCLINE_EXPORT Node {
   // Keyspace::update(); then some values may be removed already. O(leaves of the keyspace).
   Result<std::size_t> erase_by(std::string_view name, std::string_view keyspace);
   // Lets this hub take back changes of others from devices that may only write. Use it after hubs have lost
-  // changes that devices had seen; see docs/operate/operations.md. `names` and `keyspace` are each a name, or
+  // changes that devices had seen; see docs/operate/recovery.md. `names` and `keyspace` are each a name, or
   // the beginning of names followed by '*'. Each such device may once bring all that it has in each such
   // keyspace, if it is connected at some time within `duration`. It could forge any data then, so name only
   // devices that you trust.

@@ -129,7 +129,9 @@ Result<std::unique_ptr<Service>> Service::start(Replica& replica, ServiceOptions
   daemon.node = std::move(*node);
   // A lasting store that took writes before its first sync, as 0.8 allowed, may be in use.
   const HealthAdmin health(replica);
-  daemon.lacks_data = daemon.options.node.attach.empty() && health.is_joining() &&
+  const bool works_offline =
+      !daemon.options.node.attach.empty() && !health.surroundings().value_or(Surroundings()).is_instance;
+  daemon.lacks_data = !works_offline && health.is_joining() &&
                       (health.is_ephemeral() || health.held_data() == HeldData::none);
   if (const auto started = daemon.start_expiry(); !started) return tl::unexpected(started.error());
   daemon.gate.share(Entrance::of(*daemon.node).admission->credentials());

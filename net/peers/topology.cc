@@ -33,7 +33,10 @@ Topology::Topology(const NodeId& node, std::string address, const NodeOptions& o
              .seed = options.seed,
              .keeps_ephemeral = options.attach.empty()}),
       slow_(options.handshake_timeout),
-      balancers_({.first = options.backoff_min, .looking = options.tick_interval, .alone = resolve_soon_ticks * options.tick_interval, .usual = resolve_ticks * options.tick_interval}),
+      balancers_({.first = options.backoff_min,
+                  .looking = options.tick_interval,
+                  .alone = resolve_soon_ticks * options.tick_interval,
+                  .usual = resolve_ticks * options.tick_interval}),
       is_joining_(options.attach.empty()),
       refused_(options.backoff_max + 2 * options.handshake_timeout),
       hub_choice_(options.tick_interval, options.dead_after),
@@ -143,6 +146,7 @@ bool Topology::owes_visit(Milliseconds now) const {
 Surroundings Topology::first_surroundings() const {
   Surroundings around{.is_attaching = is_device(),
                       .bootstrap_after = is_device() ? std::nullopt : options_.bootstrap_after,
+                      .is_instance = options_.ephemeral && options_.bootstrap_after,
                       .forget_after = options_.forget_after,
                       .writers_max = options_.session.limits.actors_max};
   for (const std::string& address : is_device() ? options_.attach : options_.join)
@@ -156,6 +160,7 @@ Surroundings Topology::surroundings(const LinkPeers& links) const {
   const MetHubs::View view = view_of(links);
   Surroundings around{.is_attaching = is_attaching(links),
                       .bootstrap_after = is_device() ? std::nullopt : options_.bootstrap_after,
+                      .is_instance = options_.ephemeral && options_.bootstrap_after,
                       .lacks_names = !unresolved_.empty(),
                       .refusal = refusal(links),
                       .met = met_.stores(view),
@@ -328,7 +333,8 @@ void Topology::meet(const std::string& address, const LinkPeer& peer, bool reach
                          !on_same_store(*entry->node, *peer.node);
   if (is_tenant) {
     entry->tenant = peer.node;
-  } else if (peer.is_ephemeral || balancers_.is_balancer(address) || (is_alias && entry != nullptr && entry->is_record && !entry->joined)) {
+  } else if (peer.is_ephemeral || balancers_.is_balancer(address) ||
+             (is_alias && entry != nullptr && entry->is_record && !entry->joined)) {
     book_.meet_in_passing(address, *peer.node, peer.is_ephemeral && !is_alias, now);
   } else {
     book_.meet(address, *peer.node, reached, now);

@@ -129,8 +129,8 @@ Result<void> Daemon::await_data(std::chrono::milliseconds deadline) {
   if (HealthAdmin(replica).is_joining())
     return failure(
         Errc::no_peer,
-        "this new hub hasn't received its cluster's data yet: try again, or run syncline doctor. If "
-        "the cluster is new, run syncline bootstrap");
+        "this new daemon hasn't received its cluster's data yet: try again, or run syncline doctor. If "
+        "the cluster is new, run syncline bootstrap on a hub");
   lacks_data = false;
   return {};
 }

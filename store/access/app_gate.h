@@ -1,7 +1,7 @@
 // Says whether the app may use a replica's data. Sync, seeds and backups never ask.
 //
-// A new hub with `bootstrap_after` can neither read nor write before its first sync. No ephemeral replica can
-// write after its stop.
+// A new hub or ephemeral device with `bootstrap_after` can neither read nor write before its first sync. No
+// ephemeral replica can write after its stop.
 //
 // Internal to store/. Change it under the replica's lock. Any thread may ask it.
 #pragma once
@@ -33,8 +33,8 @@ class AppGate {
     if (!is_loading_ || is_agreed(keyspace) || has_votes(keyspace) || keyspace.starts_with("syncline."))
       return std::nullopt;
     return Error{Errc::no_peer,
-                 "this new hub hasn't received its cluster's data yet: wait until it is ready, or call "
-                 "bootstrap() if the cluster is new"};
+                 "this new replica hasn't received its cluster's data yet: wait until it is ready, or call "
+                 "bootstrap() on a hub if the cluster is new"};
   }
   std::optional<Error> write_refusal(std::string_view keyspace = {}) const {
     if (!has_stopped_) return read_refusal(keyspace);

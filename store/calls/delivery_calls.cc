@@ -20,7 +20,7 @@ Subscription ending_delivery_watch(const detail::ReplicaHandle& state,
   });
 }
 
-AwaitedState first_sync_of(KeyspaceSlot& slot, const Committer& committer) {
+AwaitedState first_sync_of(KeyspaceSlot& slot, Committer& committer) {
   const auto why_not = [&slot, &committer](const WriteAccess& access) -> std::optional<Error> {
     if (!has_delivery(slot.name))
       return Error{Errc::invalid_argument,
@@ -29,7 +29,11 @@ AwaitedState first_sync_of(KeyspaceSlot& slot, const Committer& committer) {
     const KeyspaceState& keyspace = slot.keyspace(access);
     DeliveryTracker& tracker = access.engine().delivery_desk();
     const Delivery now = tracker.state_of(keyspace, access.now());
-    if (now.loaded) return std::nullopt;
+    if (now.loaded) {
+      // The caller reads next.
+      const std::optional<Error> refused = committer.app_gate().read_refusal(slot.name);
+      return refused ? std::optional(Error{Errc::timeout, refused->detail}) : std::nullopt;
+    }
     std::optional<Error> hopeless = committer.known_refusal();
     if (now.progress && now.progress->stage == PassProgress::Stage::paused) hopeless = now.progress->problem;
     if (const auto obstacle = tracker.obstacle_to_loading(keyspace))

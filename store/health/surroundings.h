@@ -33,7 +33,8 @@ struct Surroundings {
   // It dials a hub for the first time. For a device, only the hubs of the groups that it needs count.
   bool is_attaching = false;
   std::optional<std::chrono::milliseconds> bootstrap_after{};  // See NodeOptions. Nothing on a device.
-  bool is_searching = false;                                   // One of `unanswered` hasn't been tried yet.
+  bool is_instance = false;            // It is ephemeral and has that option, as a hub or as a device.
+  bool is_searching = false;           // One of `unanswered` hasn't been tried yet.
   bool lacks_names = false;            // A name server has failed at the last lookup, or is unusually late.
   std::size_t unanswered_records = 0;  // So many of `unanswered` are records of a joined name.
   std::optional<RefusedLink> refusal{};

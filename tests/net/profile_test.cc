@@ -111,6 +111,23 @@ Result<Version> visit(Replica& replica) {
   return replica.keyspace("edge").update([](Update& tx) { tx.counter("visits").add(1); });
 }
 
+TEST(Profile, AnInstanceThatIsADeviceAnswersOnlyWithItsClustersData) {
+  ServiceInstance hub = start_instance(joining({})).value();
+  ProfileOptions options = instance_options({.cluster = "edge"});
+  options.node.attach = {hub.node.address()};
+  ServiceInstance device = start_instance_with(std::move(options)).value();
+  Keyspace edge = device.replica.keyspace("edge");
+  EXPECT_EQ(edge.counter("visits").total().error().code, Errc::no_peer);
+  EXPECT_EQ(visit(device.replica).error().code, Errc::no_peer);
+
+  ASSERT_TRUE(hub.node.bootstrap().value());
+  ASSERT_TRUE(visit(hub.replica));
+  ASSERT_EQ(text_of(edge.wait_loaded(patience)), "ok");
+  EXPECT_TRUE(edge.counter("visits").total());
+  hub.node.stop();
+  EXPECT_TRUE(visit(device.replica));
+}
+
 TEST(Profile, AnInstanceTakesOnlySeedsBeforeItsFirstSync) {
   ServiceInstance instance = start_instance(joining({})).value();
   Keyspace edge = instance.replica.keyspace("edge");

@@ -84,6 +84,14 @@ class EarlyRequests(Case):
         device.cli("put", "shop", "k", "7")
         self.assertEqual(device.value("k"), 7)
 
+    def test_an_instance_that_is_a_device_waits_for_the_data(self) -> None:
+        instance = Daemon(self, "instance", "--profile", "instance", "--attach", self.old.address)
+        order = {"keyspace": "shop", "key": "order/7"}
+        self.assertRefused(instance.ask("GET", "/v1/documents", **order), 503, "no_peer")
+        self.old.start()
+        instance.cli("status", "--wait-equal", "50s")
+        self.assertEqual(instance.ask("GET", "/v1/documents", **order).body, {"status": "paid"})
+
 
 if __name__ == "__main__":
     unittest.main()

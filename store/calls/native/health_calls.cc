@@ -187,8 +187,7 @@ void HealthAdmin::begin_transport(const NodeName& node, Surroundings around, boo
     ReplicaHealth& health = *turn->health;
     health.joining().handle_transport(around, is_new);
     health.doubts().handle_transport(is_new);
-    const bool is_instance = access->engine().is_ephemeral() && around.bootstrap_after;
-    turn->committer.app_gate().handle_start(is_instance && health.joining().is_awaited());
+    turn->committer.app_gate().handle_start(around.is_instance && health.joining().is_awaited());
     health.set_surroundings(node, std::move(around), access->now());
   }
   turn.finish();

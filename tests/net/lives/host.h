@@ -60,7 +60,7 @@ class Host {
                                       : kind().is_lasting();
   }
   // Returns whether it is an instance of a service, which serves its app only when it is ready.
-  bool is_instance() const { return kind().is_hub && kind().is_ephemeral && plan_.node.bootstrap_after; }
+  bool is_instance() const { return kind().is_ephemeral && plan_.node.bootstrap_after; }
   // Returns whether it holds the keyspace, or opens it at its start.
   bool wants(const std::string& keyspace) const;
   // Returns whether both hold only some prefixes, and none in common. Each such group begins by itself.
