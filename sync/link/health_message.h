@@ -27,7 +27,7 @@ struct SYNCLINE_EXPORT HealthMessage {
     leaving = 5,     // The sender is about to leave, so its copy keeps no data safe.
     staying = 6,     // Takes `leaving` back.
     doubts = 7,      // Replaces the sender's earlier doubts.
-    stamp = 8,       // Has the sender's monotonic clock; see LinkDelay.
+    stamp = 8,       // Has the sender's first clock, plus the time since; see LinkDelay.
     last_stamp = 9,  // The sender sends little from now on.
   };
   static constexpr std::size_t names_max = 256;
@@ -41,7 +41,7 @@ struct SYNCLINE_EXPORT HealthMessage {
   bool has_time() const { return kind <= Kind::clock || kind == Kind::stamp; }
 
   Kind kind = Kind::clock;
-  std::chrono::milliseconds wall{0};  // Since 1970. In a stamp, since any moment.
+  std::chrono::milliseconds wall{0};  // Since 1970.
   std::vector<std::string> names{};   // Addresses, and ids of stores.
   HubDoubts doubts{};                 // With at most `names_max` hubs.
 

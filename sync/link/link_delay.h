@@ -1,8 +1,9 @@
 // Measures for how long data waits in the queues of a link, on its way to this replica.
 //
 // A status waits in the same queues, so the versions alone don't show that this replica's data is old. While
-// a hub sends much, it therefore adds a *stamp* with its monotonic clock every few seconds. The receiver
-// compares each with the one that came fastest, so the clocks needn't agree.
+// a hub sends much, it therefore adds a *stamp* with its time every few seconds. The receiver compares each
+// with the one that came fastest, so the clocks needn't agree. The clock that a hub tells at the start of the
+// link counts as its first stamp, because the queues are still empty then.
 //
 // Internal to sync/.
 #pragma once
@@ -34,18 +35,21 @@ class LinkDelay {
     return stamp;
   }
 
+  // Takes the first clock that the peer has told.
+  void handle_first(Millis sent, Millis now) { newest_ = Heard{sent, now - sent}; }
   // Takes a stamp `busy` of the peer.
   void handle_busy(Millis sent, Millis now) {
     constexpr int drift_share = 1'000;  // The clocks may drift apart by one part in so many.
     Millis offset = now - sent;
-    if (newest_ && sent > newest_->sent)
+    if (newest_ && sent >= newest_->sent)
       offset = std::min(offset, newest_->offset + (sent - newest_->sent) / drift_share);
     newest_ = Heard{sent, offset};
+    is_peer_busy_ = true;
   }
-  void handle_last() { newest_.reset(); }
+  void handle_last() { is_peer_busy_ = false; }
   // Returns about how old the peer's newest message is. It is 0 while the peer sends little.
   Millis delay(Millis now) const {
-    return newest_ ? std::max(now - newest_->offset - newest_->sent, Millis{0}) : Millis{0};
+    return is_peer_busy_ && newest_ ? std::max(now - newest_->offset - newest_->sent, Millis{0}) : Millis{0};
   }
 
  private:
@@ -61,6 +65,7 @@ class LinkDelay {
   std::uint64_t bytes_before_ = 0;
   bool is_stamping_ = false;
   std::optional<Heard> newest_;
+  bool is_peer_busy_ = false;
 };
 
 }  // namespace syncline

@@ -25,6 +25,7 @@ Result<void> HealthExchange::handle(std::string_view body, Time now) {
   // A device must not learn who else is connected, and its clock says nothing about this one.
   if (!link_.peer.is_hub()) return {};
   if (message.kind <= HealthMessage::Kind::clock) {
+    if (!clock_lead_) delay_.handle_first(message.wall, now.monotonic);
     clock_lead_ = message.wall - now.wall;
     clock_origin_ = message.wall - now.monotonic;
   } else if (message.kind == HealthMessage::Kind::missed) {
@@ -78,6 +79,7 @@ bool HealthExchange::send(Time now) {
   if (const bool asks = must_compare_clocks(now); asks || owes_clock_) {
     message.kind = asks ? HealthMessage::Kind::clock_question : HealthMessage::Kind::clock;
     message.wall = std::clamp(now.wall, Millis(0), HealthMessage::wall_max);
+    if (!clock_told_) stamp_origin_ = message.wall - now.monotonic;
     clock_told_ = now;
     owes_clock_ = false;
   } else if (!std::exchange(missed_.is_sent, true)) {
@@ -87,7 +89,7 @@ bool HealthExchange::send(Time now) {
   } else if (const LinkDelay::Stamp stamp = poll_stamp(now); stamp != LinkDelay::Stamp::none) {
     message.kind =
         stamp == LinkDelay::Stamp::busy ? HealthMessage::Kind::stamp : HealthMessage::Kind::last_stamp;
-    message.wall = std::clamp(now.monotonic, Millis(0), HealthMessage::wall_max);
+    message.wall = std::clamp(stamp_origin_ + now.monotonic, Millis(0), HealthMessage::wall_max);
   } else {
     return false;
   }

@@ -79,6 +79,7 @@ class SYNCLINE_EXPORT HealthExchange {
   std::optional<Millis> clock_lead_;
   Millis clock_origin_{0};
   LinkDelay delay_;
+  Millis stamp_origin_{0};            // Stamps count on from the first clock that was told.
   std::optional<Millis> busy_since_;  // Of a link to a device.
   bool is_stamping_ = false;          // That device awaits a further stamp.
   Told missed_;

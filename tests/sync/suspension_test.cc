@@ -132,5 +132,16 @@ TEST(LinkDelay, ComparesEachStampWithTheFastest) {
   EXPECT_EQ(link.delay(100s), 0s);
 }
 
+TEST(LinkDelay, NoticesAQueueThatHasFilledWithoutStamps) {
+  LinkDelay link;
+  link.handle_first(500s, 10s);
+  EXPECT_EQ(link.delay(50s), 0s);
+  link.handle_busy(505s, 60s);
+  EXPECT_EQ(link.delay(60s), 45s - 5ms);
+  link.handle_last();
+  link.handle_busy(510s, 66s);
+  EXPECT_EQ(link.delay(66s), 46s - 10ms);
+}
+
 }  // namespace
 }  // namespace syncline

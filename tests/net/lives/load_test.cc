@@ -48,6 +48,14 @@ TEST(LoadStories, ADeviceWarnsOfDataThatWaitsInItsLink) {
     ADD_FAILURE() << each.check << " fails " << each.detail;
 }
 
+TEST(LoadStories, ADeviceGoesOnWarningAfterATransferThatFilledItsLink) {
+  const char* const story =
+      "start b lasting; settle; start a device; settle; subscribe a; narrow a 5000; "
+      "stream b 7000 99999 1400; wait 2s; freeze a; wait 40s; thaw a; wait 85s; expect-warning a";
+  for (const Violation& each : play_apart(parse_story(story)).violations)
+    ADD_FAILURE() << each.check << " fails " << each.detail;
+}
+
 TEST(LoadStories, KeepEachPromise) {
   const std::string failures = search({.first_seed = 90'000, .lives = 1 + scaled(12)});
   EXPECT_TRUE(failures.empty()) << failures;
