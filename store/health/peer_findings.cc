@@ -292,12 +292,13 @@ void Diagnosis::check_staleness() {
   const auto pass = std::ranges::find(passes_, oldest->keyspace, &PassProgress::keyspace);
   const auto [cause, remedy] =
       staleness_words(*oldest, pass == passes_.end() ? nullptr : &*pass, cannot_store);
-  Finding& finding =
-      add(Code::data_stale, Level::warning, label,
-          fmt::format("The data {} is {} older than that of {}, because {}",
-                      oldest->keyspace.empty() ? "here" : fmt::format("of \"{}\"", oldest->keyspace),
-                      duration_text(oldest->age), label, cause),
-          remedy);
+  // A slow queue alone doesn't show that the hub has written anything.
+  const std::string data =
+      oldest->keyspace.empty() ? "here may be" : fmt::format("of \"{}\" is", oldest->keyspace);
+  Finding& finding = add(Code::data_stale, Level::warning, label,
+                         fmt::format("The data {} {} older than that of {}, because {}", data,
+                                     duration_text(oldest->age), label, cause),
+                         remedy);
   finding.keyspace = oldest->keyspace;
   finding.store = oldest->store;
 }
