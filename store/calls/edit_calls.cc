@@ -106,7 +106,7 @@ Result<void> Replica::name_writer(std::string_view name) {
   CallTurn turn(state_);
   const auto access = turn.access();
   if (!access) return turn.fail(access.error());
-  if (turn->file.store() != nullptr)
+  if (turn->file.store() != nullptr || os::has_threads)  // In a tab, only the keeper knows the user.
     if (auto noted = note_user(access->engine(), name); !noted) return turn.fail(noted.error());
   access->engine().edit_desk().name_writer(name);
   turn->evictions.save(*access);  // The next commit stores the name.

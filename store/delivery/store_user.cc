@@ -1,10 +1,10 @@
 #include "store/delivery/store_user.h"
 
+#include <algorithm>
 #include <string>
 
 #include "fmt/core.h"
 #include "store/commit/aside_heads.h"
-#include "sync/delivery/delivery_tracker.h"
 #include "sync/grants/told_facts.h"
 
 namespace syncline {
@@ -12,33 +12,31 @@ namespace {
 
 constexpr std::string_view present_user_fact = "user";
 
-// Only an item that has outlived a change of users has this fact.
+// Only an item that has outlived a change of users under 0.8 or earlier has this fact.
 std::string item_user_fact(std::uint64_t id) { return fmt::format("item-user/{}", id); }
 
-Result<void> leave_items_with(Engine& engine, std::string_view user) {
-  const auto heads = read_aside_heads(engine);
-  if (!heads) return tl::unexpected(heads.error());
-  for (const AsideHead& head : *heads)
-    if (const std::string fact = item_user_fact(head.id); engine.told().find(fact).empty())
-      engine.told().set(fact, user);
-  return {};
+bool has_data_of_app(Engine& engine) {
+  return std::ranges::any_of(engine.keyspace_names(), [&](const std::string& name) {
+    return name != members_keyspace && name != hubs_keyspace && !is_local_keyspace(name) &&
+           !engine.version(*engine.find_keyspace(name)).empty();
+  });
 }
 
 }  // namespace
 
 Result<void> note_user(Engine& engine, std::string_view name) {
-  const std::string_view former = engine.told().find(present_user_fact);
-  const bool is_user = name.starts_with("user:");
-  if (!former.empty() && former != name) {
-    if (is_user && engine.delivery_desk().has_waiting())
+  if (!name.starts_with("user:")) return {};
+  if (const std::string_view former = engine.told().find(present_user_fact);
+      !former.empty() && former != name) {
+    const auto items = read_aside_heads(engine);
+    if (!items) return tl::unexpected(items.error());
+    if (!items->empty() || has_data_of_app(engine))
       return failure(
           Errc::denied,
-          fmt::format("this store has changes of {} that no hub has, so it can't write as {}: give each "
-                      "user a store, or first deliver or drop these changes",
+          fmt::format("this store has data or changes of {}, so it can't serve {}: give each user a store",
                       former, name));
-    if (auto left = leave_items_with(engine, former); !left) return left;
   }
-  engine.told().set(present_user_fact, is_user ? name : std::string_view());
+  engine.told().set(present_user_fact, name);
   return {};
 }
 

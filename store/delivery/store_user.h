@@ -1,4 +1,4 @@
-// Keeps one user's changes from being sent under the name of another, if both use one store in turn.
+// Keeps the next user of a store from reading or sending the data of the former one.
 //
 // Internal to store/. Use it under the replica's lock. The caller saves the engine's facts.
 #pragma once
@@ -10,8 +10,8 @@
 
 namespace syncline {
 
-// Notes the name under which the store writes from now on. The items that are set aside stay with the former
-// user. Unsent changes would move to the new name, so they make this fail with `denied`.
+// Notes the store's user, if this name is that of a user. Fails with `denied` if the store has had another
+// user, and still has data or items that are set aside.
 Result<void> note_user(Engine& engine, std::string_view name);
 
 // Fails with `denied` if this set-aside item belongs to another user than the present one.

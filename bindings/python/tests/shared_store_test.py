@@ -1,4 +1,4 @@
-"""Two users take turns with one store, and neither sends what the other has set aside."""
+"""The next user of a store neither reads nor sends the data of the former one."""
 
 import gzip
 import json
@@ -45,20 +45,27 @@ class SharedStore(Case):
         eventually(lambda: len(db.set_aside()) > count)
         node.wait_synced(PATIENCE)
 
-    def test_corrected_rules_bring_an_item_back_only_for_its_user(self):
+    def test_a_store_with_synced_data_refuses_the_next_user(self):
+        with syncline.open("shared.db", user="ada") as db, self.attach(db, "ada") as node:
+            db.keyspace("shop")["ada"] = "private"
+            node.wait_synced(PATIENCE)
+        self.assertRaisesRegex(syncline.DeniedError, "user:ada", syncline.open, "shared.db", user="bob")
+        with syncline.open("shared.db") as db:
+            db.write_as("till")
+        self.assertRaisesRegex(syncline.DeniedError, "user:ada", syncline.open, "shared.db", user="bob")
+        self.assertEqual(self.open("shared.db", user="ada").keyspace("shop")["ada"], "private")
+
+    def test_a_replica_in_memory_refuses_the_next_user(self):
+        with syncline.open(user="ada") as db:
+            db.keyspace("shop")["ada"] = "private"
+            self.assertRaisesRegex(syncline.DeniedError, "user:ada", self.attach, db, "bob")
+
+    def test_work_that_is_set_aside_keeps_the_next_user_out(self):
         with syncline.open("shared.db", user="ada") as db:
             self.write_against_new_rules(db, "ada")
-        with syncline.open("shared.db", user="bob") as db:
-            self.write_against_new_rules(db, "bob")
-            self.reload("ada", "bob")
-            eventually(lambda: "bob" in json.loads(self.command("export", "shop")))
-            self.assertNotIn("ada", db.keyspace("shop"), "the older item is tried first")
-            [item] = db.set_aside()
-            self.assertRaisesRegex(syncline.DeniedError, "changes of user:ada", db.restore, item.id)
-            eventually(lambda: db.keyspace("shop").delivery.waiting == 0)
-        with syncline.open("shared.db", user="ada") as db, self.attach(db, "ada"):
-            db.restore(item.id)
-            self.assertEqual(db.keyspace("shop")["ada"], "approved")
+        with syncline.open("shared.db", user="ada") as db:
+            db.drop_keyspace("shop")
+        self.assertRaisesRegex(syncline.DeniedError, "user:ada", syncline.open, "shared.db", user="bob")
 
     def test_a_stored_item_keeps_its_user(self):
         Path("golden.db").write_bytes(gzip.decompress(GOLDEN.read_bytes()))

@@ -255,6 +255,7 @@ class Peers(Case):
             self.assertRaisesRegex(syncline.DeniedError, "user:bob", db.start_node, attach=hub, user="bob")
             self.assertEqual(db.keyspace("shop")["note"], "private")
             db.drop_keyspace("shop")
+            db.dismiss(db.set_aside()[0].id)
         self.assertEqual(self.open("shared.db", user="bob").keyspaces(), [])
 
     def test_the_log_reaches_a_logger(self):
