@@ -158,6 +158,8 @@ syncline_library(net UMBRELLA
     peers/topology.cc
     peers/topology.h
     peers/topology_seeds.cc
+    system/accounts.cc
+    system/accounts.h
     system/parent_socket.cc
     system/parent_socket.h
     system/system.cc

@@ -8,7 +8,8 @@
 // Each link compares data once per tick and fetches what pushes missed. Ticks also show that a link is alive.
 //
 // Links are encrypted if `NodeOptions::security` is set; docs/users/security.md explains it. On loopback,
-// nothing needs to be set. Any other address needs `security` or `insecure_plaintext`.
+// nothing needs to be set. Any other address needs `security` or `insecure_plaintext`. Without both, a node
+// on Linux takes only peers of root, its own user and its group.
 //
 // Threads: A node runs on its own thread, or on the caller's libuv loop. Any thread may call every function,
 // and so may the node's callbacks. If a callback throws, the node logs the exception and goes on.

@@ -2,7 +2,6 @@
 # service/README.md explains the daemon.
 
 add_library(syncline_http STATIC
-  http/accounts.cc http/accounts.h
   http/byte_range.cc http/byte_range.h
   http/channel.cc http/channel.h
   http/connection.cc http/connection.h

@@ -10,13 +10,13 @@
 #include "net/admission/entrance.h"
 #include "net/names/address.h"
 #include "net/peers/check_options.h"
+#include "net/system/accounts.h"
 #include "net/tls/tls_context.h"
 #include "service/access/dev_login.h"
 #include "service/access/peer_port.h"
 #include "service/api/backup_file.h"
 #include "service/daemon/daemon.h"
 #include "service/daemon/restore_steps.h"
-#include "service/http/accounts.h"
 #include "service/router/router.h"
 
 namespace syncline::service {
@@ -35,24 +35,12 @@ Result<void> add_logins(ServiceOptions& options, const Replica& replica, LoginCh
 bool is_personal(const ServiceOptions& options) {
   const Security& security = options.node.security;
   return !options.dev && !security.enabled() && security.tokens.empty() && !security.takes_logins() &&
-         !options.node.insecure_plaintext && !has_system_account();
+         !options.node.insecure_plaintext && !os::has_system_account();
 }
 
-bool is_named_as_own(int socket) { return account_of_caller(socket) == Account::own; }
+bool is_named_as_own(int socket) { return os::account_of_caller(socket) == os::Account::own; }
 // A first run must also work where the system names no caller.
-bool may_be_own(int socket) { return account_of_caller(socket) != Account::other; }
-
-Entrance::Screen screen_for_peers(Replica& replica, const ServiceOptions& options) {
-  if (!is_personal(options)) return {};
-  return [&replica, has_warned = false](int socket) mutable {
-    if (may_be_own(socket)) return true;
-    if (!std::exchange(has_warned, true))
-      replica.log(LogLevel::info,
-                  "closed a connection that may be from another account: to sync with such peers, give all "
-                  "of them a --secret");
-    return false;
-  };
-}
+bool may_be_own(int socket) { return os::account_of_caller(socket) != os::Account::other; }
 
 Result<ServerOptions> server_options_of(const ServiceOptions& options) {
   const auto wrong = [&](const char* why) {
@@ -124,7 +112,7 @@ Result<std::unique_ptr<Service>> Service::start(Replica& replica, ServiceOptions
   auto server = HttpServer::open(*server_options);
   if (!server) return tl::unexpected(server.error());
   daemon.server = std::move(*server);
-  auto node = Entrance::start_node(replica, daemon.node_options(), screen_for_peers(replica, daemon.options));
+  auto node = Entrance::start_node(replica, daemon.node_options(), !is_personal(daemon.options));
   if (!node) return tl::unexpected(node.error());
   daemon.node = std::move(*node);
   // A lasting store that took writes before its first sync, as 0.8 allowed, may be in use.

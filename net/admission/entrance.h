@@ -15,12 +15,10 @@ class Guests;
 class Roster;
 
 struct Entrance {
-  // Gets each socket that the node has accepted, on its thread. Returns false to close it.
-  using Screen = std::function<bool(int socket)>;
-
   // Like Node::start(), for a server that may check the names of devices itself. So it leaves
-  // check_rules_bind() to the caller.
-  static Result<Node> start_node(Replica& replica, NodeOptions options, Screen screen = {});
+  // check_rules_bind() to the caller. With `serves_machine`, a node without credentials takes peers of all
+  // accounts.
+  static Result<Node> start_node(Replica& replica, NodeOptions options, bool serves_machine = false);
   // The result lives as long as the node.
   static const Entrance& of(const Node& node);
 

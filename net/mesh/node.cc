@@ -16,6 +16,7 @@
 #include "net/names/users.h"
 #include "net/names/web_address.h"
 #include "net/peers/check_options.h"
+#include "net/system/accounts.h"
 #include "store/agreed/voter_admin.h"
 #include "store/dependents/dependent.h"
 #include "store/health/departure.h"
@@ -70,14 +71,14 @@ bool may_get_successor(const NodeOptions& options) {
 }  // namespace
 
 struct Node::Impl final : Dependent, FindingSource {
-  Impl(const SharedReplica& its_replica, NodeOptions its_options, Entrance::Screen its_screen)
+  Impl(const SharedReplica& its_replica, NodeOptions its_options, bool its_serves_machine)
       : Dependent(its_replica, "the node"),
         options(std::move(its_options)),
-        screen(std::move(its_screen)),
+        serves_machine(its_serves_machine),
         callbacks(its_replica) {}
 
   NodeOptions options;  // Until start().
-  Entrance::Screen screen;
+  const bool serves_machine;
   const NodeCallbacks callbacks;
   std::shared_ptr<Board> board = std::make_shared<Board>();
   std::shared_ptr<Roster> roster;
@@ -145,6 +146,19 @@ struct Node::Impl final : Dependent, FindingSource {
     announce_rules();
   }
 
+  // A first run must also work where the system names no caller.
+  std::function<bool(int)> screen_of_accounts() const {
+    return [this, has_logged = false](int socket) mutable {
+      if (os::account_of_caller(socket) != os::Account::other) return true;
+      if (!std::exchange(has_logged, true))
+        replica()->log(
+            LogLevel::info,
+            "closed a connection that may be from another account: to sync with such peers, give all "
+            "of them a secret");
+      return false;
+    };
+  }
+
   void announce_rules() const {
     const Credentials::Files files = entrance.admission->credentials()->files();
     if (files && files->rules()) RulesAdmin(*replica()).announce(*files->rules());
@@ -201,13 +215,13 @@ Result<Node> Node::start(Replica& replica, NodeOptions options) {
   return node;
 }
 
-Result<Node> Entrance::start_node(Replica& replica, NodeOptions options, Screen screen) {
+Result<Node> Entrance::start_node(Replica& replica, NodeOptions options, bool serves_machine) {
   const SharedReplica shared(replica);
   const bool expects_data =
       !options.join.empty() || !options.attach.empty() || options.bootstrap_after ||
       (needs_bootstrap(options) && !shared.ended() && !HealthAdmin(*shared).is_in_memory());
   auto impl = checked(std::move(options)).and_then([&](NodeOptions good) {
-    return Dependent::launch<Node::Impl>(shared, std::move(good), std::move(screen));
+    return Dependent::launch<Node::Impl>(shared, std::move(good), serves_machine);
   });
   if (impl) return Node(std::move(*impl));
   if (expects_data && !shared.ended()) HealthAdmin(*shared).note_failed_start(impl.error());
@@ -229,6 +243,7 @@ Result<void> Node::Impl::start() {
   reuses_ids = options.reuse_ids;
   dials_urls = syncline::dials_urls(options);
   allows_plain_urls = options.insecure_plaintext;
+  const bool is_personal = !serves_machine && !security.enabled() && !options.insecure_plaintext;
 
   const HealthAdmin health(*replica());
   is_ephemeral = options.ephemeral = options.ephemeral || health.is_ephemeral();
@@ -239,7 +254,7 @@ Result<void> Node::Impl::start() {
   // A node that can't start must not bind the replica to its cluster. So the node first opens its address...
   const Result<Mesh*> opened = host.open(*replica(), std::move(options), board);
   if (!opened) return tl::unexpected(opened.error());
-  (*opened)->screen_connections(std::move(screen));
+  if (is_personal) (*opened)->screen_connections(screen_of_accounts());
   if (auto allowed = check_may_tag((*opened)->identity().name, tags); !allowed) return allowed;
   // ...and binds the replica before it talks to any peer.
   if (auto declared = is_ephemeral ? health.declare_ephemeral() : Result<void>(); !declared) return declared;

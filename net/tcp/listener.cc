@@ -8,11 +8,12 @@ namespace {
 
 constexpr int backlog = 511;  // Connections that the kernel keeps until they are accepted.
 
+// A socket without a descriptor isn't one of the system.
 template <class Descriptor = uv_os_fd_t>
 bool passes_screen(const std::function<bool(int)>& takes, const uv_tcp_t* socket) {
   if constexpr (std::is_same_v<Descriptor, int>) {
     Descriptor descriptor = -1;
-    return uv_fileno(reinterpret_cast<const uv_handle_t*>(socket), &descriptor) == 0 && takes(descriptor);
+    return uv_fileno(reinterpret_cast<const uv_handle_t*>(socket), &descriptor) != 0 || takes(descriptor);
   } else {
     return true;
   }

@@ -4,11 +4,14 @@ import asyncio
 import base64
 import json
 import logging
+import os
 import queue
 import re
 import subprocess
+import sys
 import threading
 import time
+import unittest
 from pathlib import Path
 
 import syncline
@@ -244,6 +247,17 @@ class Peers(Case):
         at_hub, node = hub.keyspace("shop"), hub.start_node(listen="127.0.0.1:0", **files, **logins)
         device.start_node(attach=node.address, user="ada", authority="authority.pem").log_in(token)
         at_hub.wait(device.keyspace("shop").write(lambda tx: tx.counter("n").add()), timeout=PATIENCE)
+
+    @unittest.skipUnless(sys.platform == "linux" and os.geteuid() == 0, "only root can act as another user")
+    def test_a_node_without_credentials_greets_no_other_account(self):
+        node = self.open().start_node(listen="127.0.0.1:0")
+        words = ["bash", "-c", 'exec 3<>"/dev/tcp/$0/$1" && head -c 1 <&3', *node.address.split(":")]
+        for user, size in (0, 1), (65534, 0):
+            try:
+                done = subprocess.run(words, user=user, cwd="/", capture_output=True, timeout=PATIENCE)
+            except OSError:
+                self.skipTest("this process can't act as another user")
+            self.assertEqual(len(done.stdout), size)
 
     def test_the_waiting_work_of_one_user_never_moves_to_another(self):
         hub = "ws" + re.search(r"http(://\S+)", self.daemon("--dev"))[1]

@@ -21,6 +21,7 @@ OF_THE_WORLD = re.compile(
 )
 HARMLESS = re.compile(
     r"""uv_(buf_init|strerror|ip[46]_(addr|name)|fs_.*)  # They only compute, or use a file at once.
+    |socket|send|recv|__recv_chk|getsockname|getpeername  # Only for real descriptors, which it lacks.
     |pthread_(attr_.*|atfork|sigmask|mutex_trylock)
     |pthread_once  # No fiber waits inside it.
     |_ZNSt6thread4joinEv  # g++ guesses that a future may be from std::async. No such thread starts.
@@ -43,7 +44,7 @@ def main(nm, *files):
     defined = symbols(nm, "--defined-only", files[:files.index("--")])
     imports = symbols(nm, "--undefined-only", files[files.index("--") + 1:])
     starts_thread = "_ZNSt6thread15_M_start_threadESt10unique_ptrINS_6_StateESt14default_deleteIS1_EEPFvvE"
-    planted = [starts_thread, "epoll_wait", "gettimeofday", "socket", "uv_udp_init"]
+    planted = [starts_thread, "epoll_wait", "gettimeofday", "sendto", "uv_udp_init"]
     assert uncovered({*planted, "memcpy", "uv_run"}, defined) == planted, "the check is blind"
     assert "uv_run" in imports, "these aren't the libraries"
     missing = uncovered(imports, defined)

@@ -1,7 +1,9 @@
 // Tells which account of this machine is at the other end of a connection on loopback.
 #pragma once
 
-namespace syncline::service {
+#include "crdt/export.h"
+
+namespace syncline::os {
 
 enum class Account {
   own,      // Root, this process's user, or a member of its group.
@@ -10,9 +12,9 @@ enum class Account {
 };
 
 // Returns the account of the caller on this accepted TCP socket.
-Account account_of_caller(int socket);
+SYNCLINE_EXPORT Account account_of_caller(int socket);
 
 // Returns whether this process runs as the account of a service, such as that of the package or the image.
-bool has_system_account();
+SYNCLINE_EXPORT bool has_system_account();
 
-}  // namespace syncline::service
+}  // namespace syncline::os

@@ -1,6 +1,7 @@
-#include "service/http/accounts.h"
+#include "net/system/accounts.h"
 
-#ifdef __linux__
+// Android lets no app ask for the sockets of others.
+#if defined(__linux__) && !defined(__ANDROID__)
 
 #include <grp.h>
 #include <linux/inet_diag.h>
@@ -19,7 +20,7 @@
 #include <span>
 #include <vector>
 
-namespace syncline::service {
+namespace syncline::os {
 namespace {
 
 void copy_socket_end(const sockaddr_storage& end, __be16& port, std::span<__be32, 4> host) {
@@ -34,7 +35,7 @@ void copy_socket_end(const sockaddr_storage& end, __be16& port, std::span<__be32
   }
 }
 
-// Stays open, so that a daemon without free descriptors still knows its callers.
+// Stays open, so that a process without free descriptors still knows its callers.
 class KernelSocket {
  public:
   KernelSocket() = default;
@@ -118,15 +119,15 @@ bool has_system_account() {
   return ::geteuid() != 0 && ::geteuid() < first_of_a_person;
 }
 
-}  // namespace syncline::service
+}  // namespace syncline::os
 
 #else
 
-namespace syncline::service {
+namespace syncline::os {
 
 Account account_of_caller(int /*socket*/) { return Account::unnamed; }
 bool has_system_account() { return false; }
 
-}  // namespace syncline::service
+}  // namespace syncline::os
 
 #endif
