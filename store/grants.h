@@ -75,9 +75,9 @@ class SYNCLINE_EXPORT Grants {
   // wait for the network.
   //
   // They fail with `denied` if the caller lacks the right, with `invalid_argument` for a keyspace or role
-  // that the rules don't have, with `aborted` if no user who may manage would remain, with `limit`, and with
-  // `no_peer` without a hub or a majority. Nothing changes then. After a `timeout`, the change may still take
-  // effect.
+  // that the rules don't have, with `limit`, and with `no_peer` without a hub or a majority. They fail with
+  // `aborted` if no user who may manage would remain, or if the policy would make a removal void. Nothing
+  // changes then. After a `timeout`, the change may still take effect.
 
   // Gives a user a role.
   Result<void> set(std::string_view keyspace, std::string_view user, std::string_view role) const;

@@ -27,9 +27,9 @@ PeerAdmission::PeerAdmission(Replica& replica, const NodeOptions& options)
     const Credentials::Files files = credentials ? credentials->files() : nullptr;
     if (!files) return PolicyReach();
     const Policy& policy = files->policy();
-    return PolicyReach{policy.rules_for(name_of_user(user), false, {}).of(keyspace) >= Access::write,
-                       files->may_let_others_write(user, keyspace),
-                       policy.lets_other_users_read(user, keyspace)};
+    const Access own = policy.rules_for(name_of_user(user), false, {}).of(keyspace);
+    return PolicyReach{own >= Access::write, files->may_let_others_write(user, keyspace),
+                       policy.lets_other_users_read(user, keyspace), own >= Access::read};
   };
   grant_options_ = {options.security.grants, options.cluster, !options.join.empty(), is_stopped, reach};
 }

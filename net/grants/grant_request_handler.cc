@@ -35,6 +35,15 @@ Result<void> check_role(const RulesFile& rules, const std::string& keyspace, con
                  fmt::format("\"{}\" has no role '{:.64}': use one of {}", keyspace, role, known));
 }
 
+bool is_in_write_rules(const RulesFile& rules, const std::string& keyspace, const std::string& role) {
+  const auto names_role = [&](const KeyRule& rule) {
+    return std::ranges::count(rule.writers, role) + std::ranges::count(rule.removers, role) > 0;
+  };
+  return std::ranges::any_of(rules.sections(), [&](const RulesSection& section) {
+    return section.covers(keyspace) && std::ranges::any_of(section.keys, names_role);
+  });
+}
+
 tl::unexpected<Error> lack_of_owners(const std::vector<std::string>& keyspaces) {
   return failure(Errc::aborted, fmt::format("other users share \"{}\", and none of them may manage it: give "
                                             "it a new owner first. The dry run names all such keyspaces ({})",
@@ -65,6 +74,12 @@ Result<GrantAnswer> GrantRequestHandler::answer(const GrantRequest& request) {
     return failure(Errc::invalid_argument,
                    fmt::format("nothing belongs to the id \"{}\": give the user's id without \"{}\"",
                                request.user, user_prefix));
+  if (takes_nothing_away(request))
+    return failure(
+        Errc::aborted,
+        fmt::format("'{}' would keep all access to \"{}\", because the policy gives it without a role: "
+                    "first narrow that line of the policy, or give this user none there",
+                    request.user, request.keyspace));
   switch (request.kind) {
     case RequestKind::set:
       return agree([&](GrantChange& change) { change.set(request.keyspace, request.user, request.role); });
@@ -112,6 +127,29 @@ bool GrantRequestHandler::is_name_instead_of_id(const GrantRequest& request) con
   const Result<GrantAnswer> found = preview(request.user);
   return found && found->deletion.deleted.empty() && found->deletion.left.empty() &&
          found->deletion.needs_owner.empty();
+}
+
+// Finds a removal or a lower role that the policy would make void. Claims don't count, because they can end
+// later. A change that takes any right away is never refused, and a user may always leave.
+bool GrantRequestHandler::takes_nothing_away(const GrantRequest& request) const {
+  const bool removes = request.kind == RequestKind::remove;
+  const bool lowers =
+      request.kind == RequestKind::set && rules_.right_of(request.keyspace, request.role) == RoleRight::read;
+  if ((!removes && !lowers) || request.user == asker_.user || setting_->roles_only) return false;
+  const PolicyReach reach = reach_of(request.keyspace, request.user);
+  if (!reach.user_reads) return false;
+  std::optional<std::string> role;  // Stays empty if the request fails or is needless for another reason.
+  const Result<void> read = grants_.read([&](Reader& reader) {
+    const GrantReader<Reader> book(reader, rules_);
+    if (book.deleted_at(request.keyspace) == 0 && book.user_deleted_at(request.user) == 0 &&
+        (asker_.is_operator || book.manages(request.keyspace, asker_.user)))
+      role = book.entry(request.keyspace, request.user).role;
+  });
+  if (!read || !role) return false;
+  const std::optional<RoleRight> right = rules_.right_of(request.keyspace, *role);
+  if (!right) return removes && reach.user_writes;
+  if (right == RoleRight::manage || is_in_write_rules(rules_, request.keyspace, *role)) return false;
+  return right == RoleRight::write ? reach.user_writes : removes;
 }
 
 // Checks what needs no agreed change.

@@ -38,6 +38,7 @@ class GrantRequestHandler {
  private:
   Result<void> check(const GrantRequest& request) const;
   bool is_name_instead_of_id(const GrantRequest& request) const;
+  bool takes_nothing_away(const GrantRequest& request) const;
   Result<GrantAnswer> agree(absl::FunctionRef<void(GrantChange&)> change);
   Result<GrantAnswer> invite(const GrantRequest& request);
   void log(const char* text, const GrantChange::Step& step) const;

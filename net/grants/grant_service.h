@@ -46,6 +46,7 @@ struct PolicyReach {
   bool user_writes = false;       // The policy says so, whatever the user's claims are.
   bool others_write = false;      // That includes devices, and all that tokens or the application may allow.
   bool other_users_read = false;  // The policy may let them.
+  bool user_reads = false;        // Like `user_writes`, for reading.
 };
 
 // An entry that a user's device says it has got, and that this hub's grants lack.

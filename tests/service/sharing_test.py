@@ -231,6 +231,20 @@ class Tenants(LoginCase):
         for name, status in ("user%3Azed", 200), ("user%3Aada", 403):
             self.assertEqual(self.write(zed, "org/north/ada/1", headers={"Syncline-Name": name}), status)
 
+    def test_a_removal_that_the_policy_would_make_void_fails(self):
+        hub = self.start(RULES, "user:* project/* write")
+        ada = self.token("ada")
+        for role in ("owner", "none", "editor"):
+            self.assertEqual(self.grant(ada, PLANS, "bob", role), 200)
+        for user, role in ("bob", "none"), ("bob", "viewer"), ("eve", "none"):
+            self.assertIn("would keep all access", hub.cli("grant", PLANS, user, role, "--json", status=1))
+        self.assertRegex(hub.cli("grants", PLANS), "bob +editor")
+        self.assertEqual(self.grant(self.token("eve"), PLANS, "bob", "none"), 403)
+        Path("policy.txt").write_text("user:* project/{org}/* write")
+        hub.cli("reload")
+        self.assertEqual(self.grant(ada, PLANS, "bob", "none"), 200)
+        self.assertEqual(self.write(self.token("bob"), PLANS), 403)
+
     def test_deleting_a_user_spares_what_the_policy_shares(self):
         hub = self.start(RULES, "user:* project/{user}/* write\nuser:* project/ada/team write")
         self.write(self.token("ada"), PLANS), self.write(self.token("bob"), "project/ada/team")
