@@ -165,6 +165,50 @@ Result<void> check_key_placeholders(std::span<const RulesSection> sections) {
   return {};
 }
 
+// Returns whether `wide` matches all that `narrow` does, and for the same users. The text of a pattern stands
+// for its names.
+bool includes_pattern(const NamePattern& wide, const NamePattern& narrow) {
+  const std::string_view text = wide.text();
+  if (!wide.has_star() && narrow.has_star()) return false;
+  if (wide.has_star() && narrow.text().starts_with(text.substr(0, text.size() - 1))) return true;
+  const auto parts = wide.match(narrow.text());
+  return parts && (!wide.has_user() || parts->user == "{user}");
+}
+
+bool gives_all_rights_of(const KeyRule& rule, const KeyRule& other) {
+  const auto lists = [](const std::vector<std::string>& roles, const std::string& role) {
+    return std::ranges::count(roles, role) + std::ranges::count(roles, std::string_view("*")) > 0;
+  };
+  const auto writes = [&](const std::string& role) { return lists(rule.writers, role); };
+  const auto removes = [&](const std::string& role) { return writes(role) || lists(rule.removers, role); };
+  return std::ranges::all_of(other.writers, writes) && std::ranges::all_of(other.removers, removes);
+}
+
+// Returns whether `narrow` seems to restrict keys for which `wide` gives more.
+bool is_overruled(const KeyRule& narrow, const KeyRule& wide) {
+  const bool names_roles = !narrow.writers.empty() || !narrow.removers.empty();
+  if (narrow.schema && !names_roles) return false;
+  if (!includes_pattern(wide.keys, narrow.keys) || !gives_all_rights_of(wide, narrow)) return false;
+  return !gives_all_rights_of(narrow, wide) ||
+         (names_roles && narrow.keys.has_user() && !wide.keys.has_user());
+}
+
+// Rights add up, so a narrow rule can't take away what a wide one gives.
+Result<void> check_narrow_rules(std::span<const RulesSection> sections) {
+  std::vector<std::pair<const NamePattern*, const KeyRule*>> all;
+  for (const RulesSection& section : sections)
+    for (const KeyRule& rule : section.keys) all.emplace_back(&section.keyspaces, &rule);
+  for (const auto& [keyspaces, narrow] : all)
+    for (const auto& [wide_keyspaces, wide] : all)
+      if (includes_pattern(*wide_keyspaces, *keyspaces) && is_overruled(*narrow, *wide))
+        return failure(
+            Errc::invalid_argument,
+            fmt::format(R"("{}": "{}": this restricts no writer, because "{}" in "{}" gives more, and )"
+                        "rights add up: replace that pattern by narrower ones",
+                        keyspaces->text(), narrow->keys.text(), wide->keys.text(), wide_keyspaces->text()));
+  return {};
+}
+
 }  // namespace
 
 bool may_have_rules(std::string_view keyspace) {
@@ -210,7 +254,7 @@ Result<std::shared_ptr<const RulesFile>> RulesFile::parse(std::string_view json)
     if (const auto read = read_roles_and_expiry(each, *section++); !read)
       return wrong_rule(each, read.error().detail);
   }
-  for (const auto check : {check_role_names, check_key_placeholders})
+  for (const auto check : {check_role_names, check_key_placeholders, check_narrow_rules})
     if (const auto checked = check((*file)->sections_); !checked) return tl::unexpected(checked.error());
   return std::shared_ptr<const RulesFile>(*file);
 }

@@ -111,6 +111,29 @@ class Placeholders(Case):
             self.assertIn("would match the keys of all users", done.stderr)
         self.assertEqual(self.checked({"note/{id}": {"schema": ISSUE}}).returncode, 0)
 
+    def test_a_rule_that_cannot_restrict_a_wider_one_is_refused(self) -> None:
+        everyone = {"write": ["*"]}
+        for wide, narrow, rule, status in (
+            ("*", "invoice/*", {}, 2),
+            ("*", "comment/{user}/*", everyone, 2),
+            ("*", "comment/{user}/*", everyone | {"schema": ISSUE}, 2),
+            ("a/{any}/*", "a/b/c", {"remove": ["*"]}, 2),
+            ("a/{user}/*", "a/{user}/paid", {}, 2),
+            ("*", "issue/*", {"schema": ISSUE}, 0),
+            ("*", "issue/*", everyone | {"schema": ISSUE}, 0),
+            ("a/{user}/*", "a/shop/*", {}, 0),
+            ("a/{any}", "a/*", {}, 0),
+        ):
+            done = self.checked({wide: everyone, narrow: rule})
+            self.assertEqual(done.returncode, status, (wide, narrow, done))
+            self.assertEqual("restricts no writer" in done.stderr, status == 2)
+
+    def test_a_wider_rule_counts_in_the_keyspaces_of_its_section(self) -> None:
+        for wide, narrow, status in ("*", "shop", 2), ("shop", "*", 0):
+            rules = {wide: {"keys": {"*": {"write": ["*"]}}}, narrow: {"keys": {"invoice/*": {}}}}
+            Path("app.json").write_text(json.dumps(rules))
+            self.assertEqual(syncline("rules", "check", "app.json").returncode, status)
+
     def test_a_word_beside_the_owner_must_be_a_claim_of_the_policy(self) -> None:
         Path("policy.txt").write_text("user:* menu/{org_id} read")
         for pattern, policy, status in (
