@@ -139,10 +139,16 @@ Result<NodeOptions> checked(NodeOptions options) {
 
 Result<void> check_rules_bind(const NodeOptions& options) {
   const Security& security = options.security;
-  if (security.rules.empty() || security.enabled() || !options.attach.empty()) return {};
+  const bool has_only_secret = !security.secret.empty() && security.certificate.empty();
+  if (security.rules.empty() || (security.enabled() && !has_only_secret) || !options.attach.empty())
+    return {};
   const auto file = read_rules_file(security.rules);
   if (!file) return tl::unexpected(file.error());
   if (!WriteTerms(*file, {}).file()) return {};
+  const auto has_roles = [](const RulesSection& section) { return !section.roles.empty(); };
+  // Beside hubs with logins, a hub needs their file to keep the roles.
+  if (has_only_secret && !options.join.empty() && std::ranges::any_of((*file)->sections(), has_roles))
+    return {};
   return bad("the write rules in " + security.rules +
              " would bind nobody, because peers and callers prove no name here: add certificates, or a "
              "daemon's tokens or logins; --dev is enough to try them");

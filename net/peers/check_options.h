@@ -14,7 +14,7 @@ class TlsContext;
 
 // Returns the options with a seed filled in. Fails with `invalid_argument` for the first mistake.
 Result<NodeOptions> checked(NodeOptions options);
-// Fails if a hub without credentials has write rules, which would bind nobody. Reads their file.
+// Fails if a hub without a certificate has write rules, which would bind nobody. Reads their file.
 Result<void> check_rules_bind(const NodeOptions& options);
 // Reads the files of the options' security. Returns null if links need no TLS.
 Result<std::shared_ptr<const TlsContext>> read_security(const NodeOptions& options);

@@ -173,10 +173,19 @@ class WithoutNames(Case):
         save(KEYS)
         self.assertIn("would bind nobody", hub.cli("reload", "--json", status=2))
 
-    def test_a_hub_with_only_a_secret_warns_of_write_rules(self) -> None:
-        save(KEYS)
+    def test_a_secret_is_no_name(self) -> None:
         Path("secret").write_text("0123456789abcdef" * 4)
-        hub = Daemon(self, "hub", "--rules", "app.json", "--secret", "secret")
+        Path("hub.toml").write_text('secret = "secret"\nrules = "app.json"')
+        save(KEYS)
+        self.assertIn("would bind nobody", syncline("config", "check", "hub.toml").stderr)
+        Path("app.json").write_text('{"shop": {"expire": {"*": {"at": "/until"}}}}')
+        self.assertEqual(syncline("config", "check", "hub.toml").returncode, 0)
+
+    def test_a_hub_with_only_a_secret_may_keep_the_roles_of_others(self) -> None:
+        save(KEYS, roles={"admin": "manage"})
+        Path("secret").write_text("0123456789abcdef" * 4)
+        first = Daemon(self, "first", "--secret", "secret")
+        hub = Daemon(self, "hub", "--rules", "app.json", "--secret", "secret", "--join", first.address)
         self.assertIn("write rules have no effect", findings(hub))
 
 
