@@ -30,7 +30,8 @@ struct JwtOptions {
   // The allowed values of `alg`. RS384, RS512, PS256, PS384, PS512, ES384 and ES512 are known, too.
   std::vector<std::string> algorithms = {"RS256", "ES256", "EdDSA"};
   // The name of a claim that gives Login::grants, as {"shop":"write","menu/*":"read"} or as a list of
-  // keyspaces to write. If this is empty, tokens grant nothing by themselves.
+  // keyspaces to write. If this is empty, tokens grant nothing by themselves. A claim with groups, or one
+  // that users can edit, is refused.
   std::string access_claim{};
 
   bool enabled() const {

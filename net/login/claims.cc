@@ -66,16 +66,23 @@ std::vector<std::string> claim_values(const JsonNode& claims, std::string_view p
   return {values.begin(), values.end()};
 }
 
+std::vector<std::string> granting_values(const JsonNode& claims, std::string_view path) {
+  std::vector<std::string> values = claim_values(claims, path);
+  std::erase_if(values, [](const std::string& value) {
+    return value == "offline_access" || value == "uma_authorization" || value.starts_with("default-roles-");
+  });
+  return values;
+}
+
 std::optional<std::vector<AccessRules::Rule>> claim_grants(const JsonNode& claims, std::string_view path) {
   std::vector<AccessRules::Rule> grants;
   const JsonNode* const claim = path.empty() ? nullptr : find_claim(claims, path);
   if (claim == nullptr) return grants;
   if (claim->is_object()) return grants_of_object(*claim);
   if (claim->kind() == JsonKind::boolean) return std::nullopt;
-  // Apps write patterns into lists of their own. But users may choose the names of groups and roles.
-  const bool has_patterns = claim->is_array() && claim == claims.member(path) && !path.ends_with("groups") &&
-                            !path.ends_with("roles");
-  for (std::string& name : claim_values(claims, path)) {
+  // Apps write patterns into lists of their own. But other people may name the roles.
+  const bool has_patterns = claim->is_array() && claim == claims.member(path) && !path.ends_with("roles");
+  for (std::string& name : granting_values(claims, path)) {
     if (has_patterns ? is_keyspace_pattern(name) : name.find('*') == std::string::npos)
       grants.push_back({std::move(name), Access::write});
   }

@@ -18,6 +18,8 @@ const document::JsonNode* find_claim(const document::JsonNode& claims, std::stri
 // Returns the strings, numbers and booleans that a claim is or lists, as sorted texts. Leaves out empty ones.
 // Takes `scope` and `scp` as lists of words.
 std::vector<std::string> claim_values(const document::JsonNode& claims, std::string_view path);
+// Like claim_values(), but leaves out Keycloak's default roles, whose keyspaces all users would share.
+std::vector<std::string> granting_values(const document::JsonNode& claims, std::string_view path);
 
 // Returns what a claim grants; see JwtOptions::access_claim. Returns nothing if the claim is malformed.
 std::optional<std::vector<AccessRules::Rule>> claim_grants(const document::JsonNode& claims,

@@ -64,7 +64,7 @@ bool may_match_users(std::string_view names) { return names == "*" || names.star
 // Returns how a placeholder can give a user the keyspaces of others, or let a user escape a revocation.
 std::optional<std::string_view> danger_of(const Placeholder& placeholder, std::string_view names,
                                           Access access) {
-  if (is_edited_by_users(placeholder.name) || placeholder.name == "name" || placeholder.name == "nickname")
+  if (is_edited_by_users(placeholder.name))
     return "has a claim that users can edit: choose another one, or {user}";
   if (access == Access::none) return std::nullopt;
   // A line such as "user:staff:*" says how the id begins, and so how the keyspace does.

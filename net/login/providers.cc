@@ -28,6 +28,14 @@ Result<void> check_provider(const JwtProvider& provider) {
   if (!provider.name.empty() && !is_provider_name(provider.name))
     return wrong_login(
         fmt::format("'{}' can't name a provider: use up to 32 letters, digits, '-' and '_'", provider.name));
+  if (is_edited_by_users(provider.access_claim))
+    return wrong_login(
+        fmt::format("users can edit the access claim {}: choose another one", provider.access_claim));
+  if (provider.access_claim.ends_with("groups") || provider.access_claim.ends_with("Groups"))
+    return wrong_login(
+        fmt::format("with the access claim {0}, the name of a group could choose any keyspace: use a "
+                    "line of the policy instead, such as user:* team/{{{0}}} write",
+                    provider.access_claim));
   if (provider.algorithms.empty()) return wrong_login("JWTs need at least one algorithm");
   for (const std::string& name : provider.algorithms) {
     if (is_signature_algorithm(name)) continue;
@@ -87,9 +95,6 @@ std::vector<std::string> doubts_about(const JwtProvider& provider) {
     doubts.push_back(fmt::format(
         "all apps of {} have the audience account: name your client instead, with the audience claim azp",
         provider.issuer));
-  if (is_edited_by_users(provider.access_claim))
-    doubts.push_back(
-        fmt::format("users can edit the access claim {}: choose another one", provider.access_claim));
   return doubts;
 }
 

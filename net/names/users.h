@@ -43,9 +43,16 @@ inline bool is_provider_name(std::string_view name) {
   });
 }
 
-// Returns whether a claim is one that well-known providers let users set themselves.
+// Returns whether users can set a claim themselves: OpenID Connect's profile, and the metadata of well-known
+// providers.
 inline bool is_edited_by_users(std::string_view claim) {
-  return claim.find("user_metadata") != claim.npos || claim.find("unsafe_metadata") != claim.npos;
+  constexpr std::string_view profile[] = {
+      "name",    "given_name", "family_name", "middle_name", "nickname",  "preferred_username",
+      "profile", "picture",    "website",     "gender",      "birthdate", "zoneinfo",
+      "locale"};
+  if (claim.starts_with('/')) claim.remove_prefix(1);
+  return std::ranges::count(profile, claim) > 0 || claim.substr(0, claim.find_first_of("./")) == "address" ||
+         claim.find("user_metadata") != claim.npos || claim.find("unsafe_metadata") != claim.npos;
 }
 
 // Returns whether the text can be a token. Such a text needs no escapes in JSON or in a header.

@@ -362,7 +362,7 @@ void TlsContext::set_rules(Proof& proof) const {
   std::optional<Result<document::JsonTree>> claims;  // Most policies ask for none.
   const auto values_of = [&](std::string_view path) {
     if (!claims) claims.emplace(document::JsonTree::parse(proof.claims));
-    return *claims ? claim_values((*claims)->root(), path) : std::vector<std::string>();
+    return *claims ? granting_values((*claims)->root(), path) : std::vector<std::string>();
   };
   proof.rules = asks_about(proof)
                     ? AccessRules::answered(writer)

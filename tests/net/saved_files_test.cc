@@ -84,6 +84,8 @@ TEST(PolicyMistakes, AreRefusedIfTheyCanGiveMoreThanWasMeant) {
       {"* {user}/* write", "choose any keyspace"},
       {"user:staff:* {groups} write", "choose any keyspace"},
       {"user:* team/{nickname} none", "users can edit"},
+      {"user:* team/{/preferred_username} write", "users can edit"},
+      {"user:* team/{address.country} write", "users can edit"},
       {"phone/ada,phone/bob shop read", "no effect, because line 2 gives write"},
       {"phone/ada shop read", "no effect, because line 2 gives write"}};
   for (const auto& [line, words] : cases) {

@@ -170,18 +170,22 @@ class Providers(LoginCase):
             (self.TABLE + 'requires = "a"', [], 'did you mean "require"'),
             ("", ["--jwt-issuer", "b=" + ISSUER], "two providers have the issuer"),
             ("", ["--jwt-require", "a != b"], "valid requirement"),
+            ("", ["--jwt-access-claim", "cognito:groups"], "could choose any keyspace"),
+            ("", ["--jwt-access-claim", "nickname"], "users can edit"),
+            ("", ["--jwt-access-claim", "/user_metadata/may"], "users can edit"),
             ("", ["--jwt-refresh", "1ms"], "takes 1s to 24h"),
         ]:
             Path("hub.toml").write_text(text)
             done = syncline("config", "check", "hub.toml", "--behind-proxy", *JWT, *options)
             self.assertIn(words, done.stderr)
 
-    def test_the_name_of_a_group_is_no_pattern_in_an_access_claim(self) -> None:
-        groups = ["*All Staff", "notes/*", "menu"]
-        token = self.token(groups=groups, app={"teams": groups})
-        for claim in ("groups", "app.teams"):
+    def test_the_name_of_a_role_is_no_pattern_in_an_access_claim(self) -> None:
+        roles = ["*All Staff", "notes/*", "menu", "offline_access"]
+        token = self.token(roles=roles, app={"teams": roles})
+        for claim in ("roles", "app.teams"):
             hub = self.hub("--jwt-access-claim", claim)
             self.assertEqual((write(hub, token, "menu"), write(hub, token, "notes/bob")), (200, 403))
+            self.assertEqual(write(hub, token, "offline_access"), 403)
             hub.stop()
 
     def test_an_open_link_follows_its_claims_and_the_policy(self) -> None:
