@@ -149,13 +149,13 @@ int run_erase_by(const CommandLine& line) {
   Fields query = {{"name", line.argument(0)}};
   if (line.arguments().size() > 1) query["keyspace"] = line.argument(1);
   const Json answer = ask_to_remove(line, "/v1/erase-by", std::move(query));
-  const std::string warning =
-      answer.at("connected")
-          ? "This name is still connected. Take its right to write away, and reload all hubs.\n"
-          : "";
+  std::string warning =
+      "Writes over HTTP bear the daemon's name, so this command can't find them: erase their keys.\n";
+  if (answer.at("connected"))
+    warning += "This name is still connected. Take its right to write away, and reload all hubs.\n";
   if (answer.at("values") == 0) {
     show(line, answer, "No keyspace that you may write to here has a value of this name.\n" + warning);
-    return answer.at("done") ? done : answer_is_no;
+    return answer_is_no;
   }
   Table table = {{"KEYSPACE", "VALUES"}};
   for (const Json& row : answer.at("keyspaces")) table.push_back({keyspace_of(row), row.at("values").dump()});

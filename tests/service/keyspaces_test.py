@@ -217,6 +217,7 @@ class WithDevices(Case):
         )
         phone.stop()
         self.assertIn("has a value of this name", self.hub.cli("erase-by", "phnoe", status=1))
+        self.assertIn("over HTTP", self.hub.cli("erase-by", "user:eve", "--really", "user:eve", status=1))
         self.hub.cli("erase-by", "phone", "--really", "tablet", status=2)
         self.hub.cli("erase-by", "phone", "shpo", "--really", "phone", status=1)
         self.assertIn(
