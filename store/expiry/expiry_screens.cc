@@ -6,6 +6,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "crdt/key_logic.h"
 #include "fmt/core.h"
@@ -18,6 +19,19 @@ namespace {
 
 // The end of the year 9999. A later deadline is a time in milliseconds.
 constexpr seconds deadline_max{253'402'300'799};
+
+// Tries ten digits in the place of each number, and of the rest of its segment, as in a date or a fraction.
+bool matches_with_other_time(const NamePattern& keys, std::string_view key) {
+  constexpr std::string_view digits = "0123456789";
+  if (!keys.has_time() || !key.starts_with(keys.prefix())) return false;
+  for (std::size_t begin = keys.prefix().size(); (begin = key.find_first_of(digits, begin)) != key.npos;) {
+    const std::size_t end = std::min(key.find_first_not_of(digits, begin), key.size());
+    for (const std::size_t rest : {end, std::min(key.find('/', end), key.size())})
+      if (keys.match(fmt::format("{}{}{}", key.substr(0, begin), digits, key.substr(rest)))) return true;
+    begin = end;
+  }
+  return false;
+}
 
 // What is known about the key that a read or an update has met last. All leaves of a key are neighbours, so
 // its deadline is seldom read twice.
@@ -41,12 +55,20 @@ class MetKey {
     key_ = key;
     rule_ = screens_.find(keyspace_, key_);
     is_over_.reset();
+    has_sought_missed_ = false;
     return rule_ != nullptr;
   }
 
-  // The functions below need a key with a rule.
+  // Returns the rule that this leaf's key misses only by the form of its time. Looks once for each key.
+  const ExpiryRule* missed_rule(std::string_view leaf) {
+    if (meet(leaf) || path_.empty() || !leaf.starts_with(path_) || std::exchange(has_sought_missed_, true))
+      return nullptr;
+    return screens_.find_missed(keyspace_, key_);
+  }
+
   const std::string& path() const { return path_; }
   const std::string& key() const { return key_; }
+  // The functions below need a key with a rule.
   const ExpiryRule& rule() const { return *rule_; }
   bool is_known_to_last() const { return is_over_ == false; }
   template <class Source>
@@ -66,6 +88,7 @@ class MetKey {
   std::string key_;
   const ExpiryRule* rule_ = nullptr;
   std::optional<bool> is_over_;  // Empty until the deadline was read.
+  bool has_sought_missed_ = false;
 };
 
 class ExpiryInRead final : public detail::ReadScreen {
@@ -97,6 +120,7 @@ class ExpiryInUpdate final : public UpdateScreen {
   }
 
   void begin_write(Transaction& transaction, std::string_view leaf) override {
+    if (const ExpiryRule* const missed = met_.missed_rule(leaf)) refuse_if_new(transaction, *missed);
     if (!meets_unwritten(leaf)) return;
     Update tx(transaction);
     const bool was_over = hides(transaction, leaf);
@@ -160,6 +184,18 @@ class ExpiryInUpdate final : public UpdateScreen {
 
   bool meets_unwritten(std::string_view leaf) { return met_.meet(leaf) && !written_.contains(met_.key()); }
 
+  void refuse_if_new(Transaction& transaction, const ExpiryRule& missed) {
+    Update tx(transaction);
+    const std::string key = met_.key();
+    bool is_new = false;
+    transaction.regardless_of_state(
+        [&] { is_new = !tx.doc(key).exists() && types_at(tx.leaves(), key).empty(); });
+    if (is_new)
+      refuse_key(tx, key,
+                 fmt::format("would never expire: give \"{}\" its time in seconds since 1970, as ten digits",
+                             missed.keys.text()));
+  }
+
   static void check(Update& tx, const std::string& key, const Before& before) {
     const ExpiryRule& rule = *before.rule;
     if (const std::optional<seconds> deadline = deadline_of(tx, rule, key, seconds::min())) {
@@ -208,6 +244,13 @@ std::unique_ptr<KeyScreens> ExpiryScreens::without(const KeyScreens* present, co
 const ExpiryRule* ExpiryScreens::find(std::string_view keyspace, std::string_view key) const {
   for (const ExpiryRules* const rules : sets_)
     if (const ExpiryRule* const rule = rules->find(keyspace, key)) return rule;
+  return nullptr;
+}
+
+const ExpiryRule* ExpiryScreens::find_missed(std::string_view keyspace, std::string_view key) const {
+  for (const ExpiryRules* const rules : sets_)
+    for (const ExpiryRule& rule : rules->all())
+      if (matches_with_other_time(rule.keys, key) && rule.covers(keyspace)) return &rule;
   return nullptr;
 }
 

@@ -26,6 +26,8 @@ class ExpiryScreens final : public KeyScreens {
 
   // Returns the key's rule in the first set that has one, or null.
   const ExpiryRule* find(std::string_view keyspace, std::string_view key) const;
+  // Returns a rule that would match the key if it had ten digits in the place of its time, or null.
+  const ExpiryRule* find_missed(std::string_view keyspace, std::string_view key) const;
 
   bool covers(std::string_view keyspace, std::string_view prefix) const override;
   void screen(Reader& reader, std::chrono::milliseconds wall, NoteDeadline note) const override;

@@ -26,6 +26,23 @@ class Expiry(Case):
         for ttl in (0, -1, math.inf, math.nan):
             self.assertRaises(syncline.InvalidArgumentError, expiry.renew, self.shop, "session/new", ttl)
 
+    def test_a_new_key_needs_its_time_in_seconds(self):
+        self.shop.counter("rate/1/counter").add(1)
+        self.shop["rate/1/document"] = {"n": 1}
+        self.db.start_expiry(RULES)
+        for time_of_key in ("1800000000000", "30000000", "1800000000.0", "2027-01-15"):
+            key = f"rate/{time_of_key}/ada"
+            with self.assertRaisesRegex(syncline.InvalidArgumentError, "would never expire"):
+                self.shop.counter(key).add(1)
+            with self.assertRaisesRegex(syncline.InvalidArgumentError, "would never expire"):
+                self.shop[key] = {"n": 1}
+            self.shop.erase(key)
+        self.shop["rate/limits/7"] = 100
+        self.shop.counter("rate/1/counter").add(1)
+        self.shop["rate/1/document"] = {"n": 2}
+        self.shop.erase("rate/1/counter")
+        self.assertEqual(list(self.shop), ["rate/1/document", "rate/limits/7"])
+
     def test_sweeps_need_no_reference_and_end_with_the_replica(self):
         with syncline.open("edge.db") as db:
             db.keyspace("shop").counter("rate/1000000000/ada").add(1)
