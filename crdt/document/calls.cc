@@ -160,7 +160,8 @@ bool Writing::put_if_absent(std::string_view json) const {
 }
 
 bool Writing::save(std::string_view json, std::optional<std::string_view> base) const {
-  edit("put", [json, base](Editor& editor, Steps steps) {
+  edit("put", [this, json, base](Editor& editor, Steps steps) {
+    if (base) editor.require_same_elements(pointer_, *base);
     const auto tree = editor.parse(json);
     if (!tree) return;
     const std::string_view absent = tree->root().is_object() ? "{}" : "null";
@@ -172,8 +173,10 @@ bool Writing::save(std::string_view json, std::optional<std::string_view> base) 
 
 bool Writing::save_struct(std::string_view json, std::optional<std::string_view> base,
                           const Reread& reread) const {
-  edit("save",
-       [&](Editor& editor, Steps steps) { StructSave(sink_, editor, steps, reread).save(json, base); });
+  edit("save", [&](Editor& editor, Steps steps) {
+    if (base) editor.require_same_elements(pointer_, *base);
+    if (!editor.failed()) StructSave(sink_, editor, steps, reread).save(json, base);
+  });
   return !sink_.has_dropped_edit() && !sink_.failed();
 }
 

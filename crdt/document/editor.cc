@@ -287,6 +287,38 @@ bool Editor::has_edited(const Spot& spot, Steps steps) const {
   return !is_written(reach_to(steps.first(steps.size() - 1)).spot);
 }
 
+void Editor::require_same_elements(std::string_view pointer, std::string_view base) {
+  if (pointer.find_first_of("0123456789") == std::string_view::npos || sink_.is_seed() || sink_.hints().adds)
+    return;
+  const auto given = parse_pointer(pointer);
+  for (std::size_t at = 0; given && at < given->size() && !failed(); ++at) {
+    const Steps array = Steps(*given).first(at), element = Steps(*given).first(at + 1);
+    if (element.back() == "-" || !position_of(element.back(), 0) || !array_size(array)) continue;
+    const auto read = at + 1 == given->size() ? parse(base, "the base, ") : std::nullopt;
+    if (!failed() && (!read || !shows_its_element(element, read->root())))
+      refuse(Errc::invalid_argument, element,
+             "another element may have taken this position since the base was read: save the whole array "
+             "or record, or use a pinned pointer");
+  }
+}
+
+// Returns whether the base tells if the element at this position is still the one that the caller has read.
+bool Editor::shows_its_element(Steps element, const JsonNode& base) const {
+  const auto now = tree_of(json(element));
+  if (!now || are_equivalent(now->root(), base)) return true;
+  const Reach reached = reach_to(element);
+  // The position of a number in a point is its meaning.
+  if (!reached.rest.empty()) return base.kind() == JsonKind::number && sink_.has_concurrent_writes();
+  if (reached.spot.form() != Form::object || !base.is_object()) return false;
+  const Spot array = reach_to(element.first(element.size() - 1)).spot;
+  if (is_another_element(sink_, array, reached.spot, base, now->root())) return true;
+  const auto all = tree_of(render(sink_, array));
+  if (!all) return false;
+  const Alignment found = align_list(sink_, {&base, 1}, all->root().children(), array.name());
+  const std::size_t at = position_of(element.back(), 0).value_or(0);
+  return at < found.olds.size() && found.olds[at] && !found.replaces[at];
+}
+
 bool Editor::check_levels(Steps steps, const JsonNode& json) {
   constexpr std::size_t levels_max = JsonLimits().levels_max;
   if (steps.size() + json.levels() > levels_max)

@@ -56,6 +56,8 @@ class Editor {
   void unpin(std::span<std::string> steps) const {
     name_elements(sink_, document_, steps, ElementNames::positions);
   }
+  // Fails the change if the pointer has a position that may name another element than when `base` was read.
+  void require_same_elements(std::string_view pointer, std::string_view base);
   // Makes a place a text or a counter unless it is one. Returns the path of its content.
   std::string convert(Steps steps, Form form, Conversion reason, const Dot* unfolded = nullptr);
 
@@ -74,6 +76,7 @@ class Editor {
   void end_conflicts(Steps steps);
   void write_below_erased(const Reach& reached, const JsonNode& base, const JsonNode& json);
   bool has_edited(const Spot& spot, Steps steps) const;
+  bool shows_its_element(Steps element, const JsonNode& base) const;
   bool check_levels(Steps steps, const JsonNode& json);
   bool replace_element(const Spot& spot, Steps steps, const JsonNode& json, const JsonNode* base = nullptr);
   void put_at(const Spot& spot, const JsonNode& json, const JsonNode* base = nullptr);

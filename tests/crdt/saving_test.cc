@@ -367,6 +367,22 @@ TEST(Saving, AFormOfAnElementWritesNothingIntoOneThatHasTakenItsPosition) {
   EXPECT_EQ(list.json(), before);
 }
 
+TEST(Saving, ASaveByPositionFailsUnlessItsBaseShowsTheElement) {
+  Document list;
+  ASSERT_TRUE(list.update(a, 5, putting(R"([{"id":1,"q":1},{"p":3,"q":1}])")));
+  const std::string pinned = list.view().at("/0/q").pinned().value();
+  ASSERT_TRUE(list.update(a, 6, [](Saver& doc) { doc.insert(0, R"({"p":7,"q":1})"); }));
+  EXPECT_FALSE(list.update(b, 7, [](Saver& doc) { doc.at("/0/q").save("40", "1"); }));
+  EXPECT_FALSE(
+      list.update(b, 7, [](Saver& doc) { doc.at("/0").save(R"({"p":3,"q":4})", R"({"p":3,"q":1})"); }));
+  ASSERT_TRUE(list.update(b, 7, [&](Saver& doc) {
+    EXPECT_TRUE(doc.at(pinned).save("40", "1"));
+    EXPECT_TRUE(doc.at("/1").save(R"({"id":1,"n":2,"q":1})", R"({"id":1,"q":1})"));
+    EXPECT_TRUE(doc.at("/2").save(R"({"p":3,"q":4})", R"({"p":3,"q":1})"));
+  }));
+  EXPECT_EQ(list.json(), R"([{"p":7,"q":1},{"id":1,"n":2,"q":40},{"p":3,"q":4}])");
+}
+
 TEST_P(TwoSaves, NamesCountInsideObjects) {
   const auto feature = [](const std::string& name, const std::string& open) {
     return R"([{"properties":{"name":")" + name + R"(","open":)" + open + R"(},"type":"Feature"}])";

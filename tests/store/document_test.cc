@@ -27,7 +27,7 @@ class Documents : public TwoReplicas {
 class SavedForms : public Documents {
  protected:
   static void save(Keyspace& shop, const std::string& json, const std::string& base,
-                   const char* pointer = "") {
+                   const std::string& pointer = "") {
     must(shop.update([&](Update& tx) { EXPECT_TRUE(tx.doc("d").at(pointer).save(json, base)); }));
   }
   static std::vector<std::string> lost(const Keyspace& shop) {
@@ -85,12 +85,13 @@ TEST_F(SavedForms, KeepACounterThatTheUserNeverSaw) {
 
 TEST_F(SavedForms, KeepAPointThatAnotherSaveHasReplaced) {
   put(adas, R"({"line":[[1,2.5],[3,4.5]]})");
-  save(adas, "9", "1", "/line/0/0");
-  save(adas, "[1,8.5]", "[1,2.5]", "/line/0");
+  const std::string point = must(adas.doc("d").at("/line/0").pinned()).value();
+  save(adas, "9", "1", point + "/0");
+  save(adas, "[1,8.5]", "[1,2.5]", point);
   EXPECT_THAT(lost(adas), ElementsAre("[9,2.5]"));
-  save(adas, "7", "1", "/line/0/0");
+  save(adas, "7", "1", point + "/0");
   EXPECT_EQ(read(adas), R"({"line":[[7,8.5],[3,4.5]]})");
-  save(adas, "5", "1", "/line/0/0");
+  save(adas, "5", "1", point + "/0");
   EXPECT_THAT(lost(adas), ElementsAre("[7,8.5]"));
 }
 

@@ -115,7 +115,9 @@ export class Doc<T = unknown> {
     const json = new DocumentJson(value);
     if (base !== undefined) return this.#save(json, base).change;
     // The module takes a bigint beside a stored double for another spelling of it, unless the base says otherwise.
-    const present = json.hasBigint ? this.get() : undefined;
+    // But a save with a base fails if it leads through a position.
+    const mayHavePosition = /\/\d+(?:\/|$)/.test(this.#address.pointer ?? '');
+    const present = json.hasBigint && !mayHavePosition ? this.get() : undefined;
     if (present !== undefined) return this.#save(json, present).change;
     const to = this.#prepare(json);
     return to.wrote(to.calls.document_put(to.handle, this.#address.kind));
