@@ -4,6 +4,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "crdt/document/hidden_writes.h"
@@ -85,10 +86,27 @@ class TextUpdate {
     while (x < base_lines_.size()) found_[x++].line = y++;
   }
 
+  // One replica may save from several forms, or twice from one base.
+  void find_unseen_own(const NotedLines& lines) {
+    for (const TextEdit& edit : sequence::edits_between(base_, current_)) {
+      const std::size_t end =
+          std::min(edit.at + sequence::measure(edit.inserted).characters, lines.order().size());
+      for (std::size_t at = edit.at; at < end; ++at)
+        if (const Dot dot = lines.order().dot_at(at); dot.actor == sink_.self())
+          unseen_own_.insert(dot.counter);
+    }
+  }
+
+  bool is_unseen(const LineNote& own) const {
+    const auto next = unseen_own_.lower_bound(own.first);
+    return own.kind == Kind::changed && next != unseen_own_.end() && *next - own.first < own.count;
+  }
+
   // Returns the wanted text without the edits of lines that a peer has erased or moved.
   std::string plan() {
     const NotedLines lines(sink_, object());
     follow_peers(lines);
+    if (base_ != current_) find_unseen_own(lines);
     std::vector<std::string> written(wanted_lines_.begin(), wanted_lines_.end());
     for (const LineChange& change : sequence::line_changes(base_lines_, wanted_lines_)) {
       const std::size_t x = change.from.begin;
@@ -184,12 +202,15 @@ class TextUpdate {
                           : sink_.put_beside(leaf, sink_.hlc(), row.payload, row.kept);
   }
 
-  // A note without characters takes over those of its writer's last one.
+  // A note without characters takes over those of its writer's last one. Of the writer's notes whose
+  // characters the base lacks, one stays as a conflict.
   NoteRow row_for(const NotedLines& lines, std::string_view leaf, LineNote note, bool stays_beside) const {
     NoteRow row;
+    bool may_keep_own = stays_beside && note.count > 0;
     for (const LineNote& earlier : lines.notes_at(leaf)) {
       const bool is_own = earlier.dot.actor == sink_.self();
       if (!is_own && stays_beside) row.kept.push_back(earlier.dot);
+      if (is_own && is_unseen(earlier) && std::exchange(may_keep_own, false)) row.kept.push_back(earlier.dot);
       if (is_own && note.count == 0 && lines.first_inserted(earlier))
         note.first = earlier.first, note.count = earlier.count;
     }
@@ -266,7 +287,8 @@ class TextUpdate {
   std::set<std::string_view> new_lines_;  // What peers or earlier saves have written since the base.
   std::map<std::pair<NotedLines::Name, bool>, Planned> planned_;  // By register.
   std::string lost_;                                              // The edited lines that a peer has erased.
-  std::uint64_t first_ = 0;  // Of the counters of this save's characters.
+  std::set<std::uint64_t> unseen_own_;  // The counters of this writer's characters that the base lacks.
+  std::uint64_t first_ = 0;             // Of the counters of this save's characters.
 };
 
 }  // namespace

@@ -357,6 +357,22 @@ TEST_P(TwoSaves, AnEditOfALineMeetsSeveralSavesOfAPeer) {
   EXPECT_THAT(listed(ada), testing::Contains(R"( "pay 150")"));
 }
 
+TEST(Saving, TwoSavesOfOneWriterFromOneBaseAreInConflict) {
+  Document note;
+  ASSERT_TRUE(note.update(a, 5, with_text(R"("Ring")")));
+  const auto save = [&](std::uint64_t now, const char* json) {
+    ASSERT_TRUE(note.update(a, now, [&](Saver& doc) { doc.save(json, R"("Ring")"); }));
+  };
+  save(6, R"("Ring twice")"), save(7, R"("Ring twice")");
+  EXPECT_THAT(listed(note), IsEmpty());
+  save(8, R"("Ring twice please")");
+  EXPECT_THAT(listed(note), UnorderedElementsAre(R"( "Ring twice")", R"( "Ring twice please")"));
+  save(9, R"("Ring twice now")");
+  EXPECT_EQ(listed(note).size(), 2U);
+  ASSERT_TRUE(note.update(a, 10, [](Saver& doc) { doc.set("Ring twice now"); }));
+  EXPECT_THAT(listed(note), IsEmpty());
+}
+
 TEST(Saving, AFormOfAnElementWritesNothingIntoOneThatHasTakenItsPosition) {
   Document list;
   ASSERT_TRUE(list.update(a, 5, putting(R"([{"n":"tea","q":1},{"n":"jam","q":1}])")));
