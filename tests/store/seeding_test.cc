@@ -96,8 +96,22 @@ TEST_F(Seeding, EditsOfAllDevicesLandInOneDocument) {
 
 TEST_F(Seeding, OfTwoSeedsOfAnArrayOneWinsWhole) {
   must(adas.seed([](Update& tx) { tx.doc("d").put(R"({"a":["x","y"],"b":1})"); }));
-  must(adas.seed([](Update& tx) { tx.doc("d").put(R"({"a":["x","y"],"c":2})"); }));
+  must(bobs.seed([](Update& tx) { tx.doc("d").put(R"({"a":["x","y"],"c":2})"); }));
+  ASSERT_TRUE(Wire(clock, ada, bob).sync());
   EXPECT_EQ(must(adas.doc("d").json()), R"({"a":["x","y"],"b":1,"c":2})");
+}
+
+TEST_F(Seeding, AChangedSeedFailsButASecondOneAddsDefaults) {
+  const auto note = [](Update& tx) { tx.text("note").assign("Welcome!"); };
+  const auto credit = [](Update& tx) { tx.counter("credit").add(10); };
+  const auto settings = [](Update& tx) { tx.doc("settings").put(R"({"theme":"light"})"); };
+  must(adas.seed([&](Update& tx) { note(tx), credit(tx), settings(tx); }));
+  EXPECT_EQ(code_of(adas.seed(note)), "invalid_argument");
+  EXPECT_EQ(code_of(adas.seed(credit)), "invalid_argument");
+  EXPECT_EQ(code_of(adas.seed(settings)), "invalid_argument");
+  must(adas.seed([](Update& tx) { tx.doc("settings").put(R"({"font":12})"); }));
+  EXPECT_EQ(must(adas.to_json()),
+            R"({"credit":10,"note":"Welcome!","settings":{"font":12,"theme":"light"}})");
 }
 
 // If a type writes other rows for the same calls, the defaults of every app double with its next upgrade.
