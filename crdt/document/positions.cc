@@ -75,9 +75,12 @@ bool can_renew(Sink& sink, const Spot& array, std::size_t position) {
 void renew_element(Sink& sink, const Spot& array, std::size_t position) {
   const std::string content = array.content();
   if (!sequence::Editor<Sink>(sink, Place::at(content), Type::list).has(position, 1)) return;
-  ElementDot dot = position_to_carry(sink, array, position);
+  renew_position(sink, Place::at(content), position, position_to_carry(sink, array, position));
+}
+
+void renew_position(Sink& sink, Place place, std::size_t position, ElementDot dot) {
   dot.stamp = dot.stamp > stamp_limit(sink) ? weakest_stamp : std::max(dot.stamp, weakest_stamp);
-  sequence::Editor<Sink> list(sink, Place::at(content), Type::list);
+  sequence::Editor<Sink> list(sink, place, Type::list);
   const bool goes_behind = follows_renewed(list.index(), position) && position + 1 == list.index().size();
   std::vector<Dot> old_dots;
   for (const ElementDot* const each : list.index().elements.dots_of(dot.id))
@@ -85,7 +88,7 @@ void renew_element(Sink& sink, const Spot& array, std::size_t position) {
   // The old position goes last. Otherwise the new one could land behind it.
   list.place(goes_behind ? position + 1 : position, std::move(dot));
   if (sink.failed()) return;
-  sequence::Index& index = sink.index(leaf_prefix(Place::at(content), Type::list));
+  sequence::Index& index = sink.index(leaf_prefix(place, Type::list));
   index.order.erase(goes_behind ? position : position + 1, 1);
   for (const Dot& old : old_dots) {
     sink.remove(index.last_page.key(index.object, sequence::LeafKind::content, old.actor, old.counter), old,
@@ -96,10 +99,13 @@ void renew_element(Sink& sink, const Spot& array, std::size_t position) {
 
 bool carries_old_value(Source& source, const Spot& array, std::size_t position) {
   const ElementDot present = position_to_carry(source, array, position);
-  return std::ranges::any_of(
-      array.elements(source).elements.dots_of(present.id), [&](const ElementDot* each) {
-        return each->kind == ElementDot::Kind::value && each->content != present.content;
-      });
+  return carries_other_value(array.elements(source), present);
+}
+
+bool carries_other_value(const sequence::Index& elements, const ElementDot& present) {
+  return std::ranges::any_of(elements.elements.dots_of(present.id), [&](const ElementDot* each) {
+    return each->kind == ElementDot::Kind::value && each->content != present.content;
+  });
 }
 
 }  // namespace syncline::document

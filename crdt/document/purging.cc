@@ -2,12 +2,14 @@
 
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "crdt/document/calls.h"
 #include "crdt/document/garbage.h"
 #include "crdt/document/line_notes.h"
 #include "crdt/document/positions.h"
+#include "crdt/sequence/list_logic.h"
 
 namespace syncline::document {
 namespace {
@@ -43,7 +45,51 @@ std::size_t size_of(Source& source, const Spot& array) {
   return array.form() == Form::array ? array.elements(source).size() : 0;
 }
 
+// Returns the formats that have a value, but no characters any more.
+std::vector<sequence::Mark> empty_marks(Source& source, std::string_view text) {
+  std::vector<sequence::Mark> marks = sequence::read_marks(text, sequence::scan_of(source));
+  std::erase_if(marks, [&](const sequence::Mark& mark) {
+    const auto range = mark.range(source.index(text).order);
+    return mark.value == Value() || (range && range->begin < range->end);
+  });
+  return marks;
+}
+
+// Returns the elements whose positions carry an overwritten value, from right to left, with the present
+// value.
+std::vector<std::pair<std::size_t, sequence::ElementDot>> overwritten_items(Source& source,
+                                                                            std::string_view list) {
+  std::vector<std::pair<std::size_t, sequence::ElementDot>> items;
+  const auto values = sequence::scan_set_values(source, sequence::place_of(list), SIZE_MAX);
+  if (!values || values->empty()) return items;
+  const sequence::Index& elements = source.index(list);
+  for (std::size_t at = elements.size(); at-- > 0;) {
+    sequence::ElementDot dot = elements.element_at(at);
+    const auto set = values->find(dot.id);
+    if (set == values->end() || dot.kind != sequence::ElementDot::Kind::value) continue;
+    dot.content = set->second.to_bytes();
+    if (carries_other_value(elements, dot)) items.emplace_back(at, std::move(dot));
+  }
+  return items;
+}
+
 }  // namespace
+
+bool sequence_has_erased_data(Source& source, std::string_view object) {
+  return sequence::type_of(object) == Type::text ? !empty_marks(source, object).empty()
+                                                 : !overwritten_items(source, object).empty();
+}
+
+void purge_sequence(Sink& sink, std::string_view object) {
+  const Place place = sequence::place_of(object);
+  if (sequence::type_of(object) == Type::text) {
+    for (const sequence::Mark& mark : empty_marks(sink, object))
+      sequence::Editor<Sink>(sink, place, Type::text).remove(mark);
+    return;
+  }
+  for (auto& [at, dot] : overwritten_items(sink, object))
+    if (!sink.failed()) renew_position(sink, place, at, std::move(dot));
+}
 
 bool has_erased_data(Source& source, Place document) {
   for (const PinnedArray& pinned : Reading(source, document).arrays()) {
@@ -52,7 +98,8 @@ bool has_erased_data(Source& source, Place document) {
       if (carries_old_value(source, array, at)) return true;
   }
   for (const std::string& text : texts_of(source, document))
-    if (!NotedLines(source, text).leaves_with_erased_words().empty() || !erased_twins(source, text).empty())
+    if (!NotedLines(source, text).leaves_with_erased_words().empty() || !erased_twins(source, text).empty() ||
+        sequence_has_erased_data(source, text))
       return true;
   return !leftovers_of(source, document).empty();
 }
@@ -65,6 +112,7 @@ void purge_content(Sink& sink, Place document) {
   }
   std::string page;
   for (const std::string& text : texts_of(sink, document)) {
+    purge_sequence(sink, text);
     const std::vector<std::string> notes = NotedLines(sink, text).leaves_with_erased_words();
     for (const std::string& leaf : notes) sink.remove(leaf);
     for (const Dot& dot : erased_twins(sink, text))

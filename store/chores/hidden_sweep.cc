@@ -34,7 +34,7 @@ class HiddenSweep {
     if (!hidden && hidden.error().code != Errc::damaged) return tl::unexpected(hidden.error());
     if (!hidden) {
       warn(hidden.error());
-      documents_.clear();
+      documents_.clear(), sequences_.clear();
       return {};
     }
     if (!hidden->empty()) {
@@ -43,6 +43,8 @@ class HiddenSweep {
       });
     }
     for (const std::string& path : std::exchange(documents_, {})) purge(access, *keyspace, Place::at(path));
+    for (const std::string& page : std::exchange(sequences_, {}))
+      purge_sequence(access, *keyspace, sequence::object_of_any_page(page));
     commit(std::move(access));
     return {};
   }
@@ -79,6 +81,9 @@ class HiddenSweep {
           const auto document = purpose_ == SweepFor::purge ? enclosing_document(leaf) : std::nullopt;
           if (document && document->place != last_document_)
             documents_.push_back(last_document_ = document->place);
+          const std::string_view object = sequence::object_of_any_page(leaf);
+          if (purpose_ == SweepFor::purge && !document && !object.empty() && object != last_sequence_)
+            last_sequence_ = object, sequences_.emplace_back(leaf);
           return true;
         });
     if (!scanned) return tl::unexpected(scanned.error());
@@ -87,6 +92,7 @@ class HiddenSweep {
     document::SourceOf source(reader);
     HiddenLeaves hidden(source);
     std::erase_if(leaves, [&](const std::string& leaf) { return !hidden.contains(leaf); });
+    std::erase_if(sequences_, [&](const std::string& page) { return hidden.contains(page); });
     if (reader.error()) return tl::unexpected(*reader.error());
     return leaves;
   }
@@ -117,6 +123,18 @@ class HiddenSweep {
     write(access, keyspace, 1, [&](Transaction& transaction) {
       document::SinkOf sink(transaction);
       document::Writing(sink, document).purge();
+    });
+  }
+
+  void purge_sequence(const WriteAccess& access, KeyspaceState& keyspace, std::string_view object) {
+    Reader reader(access.engine(), keyspace);
+    document::SourceOf source(reader);
+    const bool has_erased_data = document::sequence_has_erased_data(source, object);
+    if (reader.error()) return warn(*reader.error());
+    if (!has_erased_data) return;
+    write(access, keyspace, 1, [&](Transaction& transaction) {
+      document::SinkOf sink(transaction);
+      document::purge_sequence(sink, object);
     });
   }
 
@@ -160,6 +178,8 @@ class HiddenSweep {
   std::string next_;                    // The first leaf of the next slice.
   std::vector<std::string> documents_;  // The paths of those that begin in this slice.
   std::string last_document_;
+  std::vector<std::string> sequences_;  // A page of each text and list in this slice, outside documents.
+  std::string last_sequence_;
   std::uint64_t uncommitted_ = 0;  // Edits that this slice has removed.
   std::uint64_t kept_ = 0;
   Stage stage_ = Stage::leaves;

@@ -89,6 +89,32 @@ TEST_P(PurgeAnyStore, ABackupHasNoErasedValues) {
   EXPECT_EQ(must(restored.scrub()).damaged_pages, 0U);
 }
 
+TEST_P(PurgeAnyStore, RemovesReplacedItemsAndTheFormatsOfErasedText) {
+  Replica replica = open_any();
+  Keyspace shop = replica.keyspace("shop");
+  must(shop.update([](Update& tx) {
+    for (const char* const item : {"SECRET 1", "SECRET 2", "tea"}) tx.list("buy").push_back(item);
+    tx.doc("post").put(R"("see this link")");
+    tx.doc("post").text().mark({4, 9}, "link", "SECRET link", Expand::none);
+    tx.text("note").assign("see this link");
+    tx.text("note").mark({4, 9}, "link", "SECRET link");
+    tx.text("note").mark({0, 3}, "bold", true);
+  }));
+  must(shop.update([](Update& tx) {
+    tx.list("buy").set(0, "jam"), tx.list("buy").set(1, "bun");
+    tx.doc("post").text().erase(4, 5), tx.text("note").erase(4, 5);
+  }));
+  EXPECT_EQ(must(replica.purge()).hidden_kept, 0U);
+  must(replica.backup(saved));
+  EXPECT_THAT(leaks(saved), ::testing::IsEmpty());
+  ASSERT_TRUE(Wire(clock, replica, hub).sync());
+  EXPECT_EQ(shop_json(hub), R"({"buy":["jam","bun","tea"],"note":"see link","post":"see link"})");
+  EXPECT_EQ(must(hubs.text("note").spans()).size(), 1U);
+  const Version purged = shop.version();
+  must(replica.purge());
+  EXPECT_EQ(shop.version(), purged);
+}
+
 TEST_P(PurgeAnyStore, ABackupAndItsOriginalCountEachWriteOnce) {
   Replica replica = open_any();
   write_and_regret(replica.keyspace("shop"));
