@@ -4,12 +4,14 @@
 #include <map>
 #include <utility>
 
+#include "crdt/bounded_logic.h"
 #include "fmt/core.h"
 #include "sync/keyspace/taking_back.h"
 #include "sync/names/derived_id.h"
 #include "sync/refused/change_trail.h"
 #include "sync/refused/refused_move.h"
 #include "sync/rules/write_check.h"
+#include "sync/state/live_views.h"
 
 namespace syncline {
 namespace {
@@ -78,6 +80,34 @@ ActorId draw_restoring_actor(IdSource& ids, const std::optional<ActorPrefix>& na
   const ActorId id = former ? restoring_actor(drawn, *former) : drawn;
   // If an earlier restore has taken the id, copies recognise that one.
   return work.actors().find(id) < work.actors().size() ? drawn : id;
+}
+
+// Fails if the rows of a fresh actor spend more than a bounded counter has left.
+Result<void> check_no_overdraft(const KeyspaceState& keyspace, std::span<const RowView> rows) {
+  std::string buffer;
+  for (const RowView& row : rows) {
+    const auto object = object_leaf(row.leaf);
+    const auto own =
+        object && object->type == Type::bounded_counter ? bounded::own_from(row.payload) : std::nullopt;
+    if (!own || own->spent <= own->added) continue;
+    const std::string_view prefix = row.leaf.substr(0, object->prefix_size());
+    bounded::Reading counter;
+    const auto scanned = keyspace.leaves().scan(
+        prefix,
+        [&](std::string_view leaf, std::string_view value) {
+          if (!leaf.starts_with(prefix)) return false;
+          if (std::string_view at; flat_element(leaf, prefix.size(), buffer, at) && !at.empty())
+            counter.see(at, sorted_views(value, keyspace.actors()));
+          return true;
+        },
+        prefix);
+    if (!scanned) return scanned;
+    if (counter.total < bounded::Wide{own->spent - own->added})
+      return tl::unexpected(
+          refused(Errc::no_rights, "restore", Type::bounded_counter, Place::at(object->place),
+                  "the changes spend more than is left: add to it first, or dismiss the item"));
+  }
+  return {};
 }
 
 }  // namespace
@@ -200,6 +230,7 @@ Result<void> RefusedChanges::restore(KeyspaceState& state, std::string_view byte
     rows = rows_of(allowed, split_by_rules(*check, *rows, rest));
   }
   if (!rows) return tl::unexpected(rows.error());
+  if (auto covered = check_no_overdraft(keyspace, *rows); !covered) return covered;
   LeafValues values;
   if (auto read = read_leaves_for(keyspace, *rows, values); !read) return read;
   if (auto settled = settle(std::move(rest)); !settled || rows->empty()) return settled;

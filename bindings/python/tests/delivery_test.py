@@ -81,6 +81,23 @@ class Delivery(Case):
         with self.assertRaisesRegex(syncline.DeniedError, 'rule "menu"'):
             self.shop["menu"] = ["jam"]
 
+    def test_a_restore_takes_no_bounded_counter_below_zero(self):
+        seats = self.shop.bounded_counter("seats")
+        with self.attach() as node:
+            seats.add(5)
+            node.wait_synced(timeout=PATIENCE)
+        former = self.shop.reserve_actor()
+        seats.add(-5)
+        self.db.start_over("shop")
+        self.attach().wait_synced(timeout=PATIENCE)
+        seats.take_over(former)
+        seats.add(-1)
+        item = self.db.set_aside()[0].id
+        self.assertRaises(syncline.NoRightsError, self.db.restore, item)
+        seats.add(1)
+        self.db.restore(item)
+        self.assertEqual(seats.get(), 0)
+
     def test_a_demoted_device_starts_over_and_keeps_its_work(self):
         self.attach().stop()
         self.shop["order"] = {"tea": 2}
