@@ -204,8 +204,9 @@ sl_code sl_doc_peek(sl_update* update, sl_text key, sl_text pointer, sl_bytes* j
 // Like sl_doc_get(), but also returns the identities of elements, as {"pointer":...,"arrays":{...}}. In a
 // pointer, an identity names its element wherever that moves. "pointer" names this place with identities.
 // "arrays" maps the pointer of each array, from this place on, to the identities of its elements. An array
-// that is stored as one value has none. If the place is a text or a counter, "kind" says which. If there are
-// counters below it, "counters" has their pointers. If the place is absent, both outputs have 0 bytes.
+// that is stored as one value has none. If the place is a text or a counter, "kind" says which. If it has
+// such parts, "counters", "texts" and "whole" have their pointers. If the place is absent, both outputs have
+// 0 bytes.
 sl_code sl_doc_get_pinned(sl_keyspace* keyspace, sl_text key, sl_text pointer, sl_bytes* json,
                           sl_bytes* identities);
 // Like sl_doc_get_pinned(), but sees the writes of this update.
@@ -252,7 +253,8 @@ sl_code sl_doc_try_put(sl_update* update, sl_text key, sl_text json, int* is_put
 sl_code sl_doc_set(sl_update* update, sl_text key, sl_text pointer, sl_text json, sl_text base);
 // Declares parts of the JSON that the next put, save, edit, set, merge or insert of this update gets. `parts`
 // is like [["/likes","counter"],["/body","text"],["/geo","whole"]], with pointers from the root of that JSON.
-// A whole part is one value, which never merges by parts. Malformed `parts` fail that next step.
+// A whole part is one value, which never merges by parts. Malformed `parts` fail that next step. For a copied
+// value, write ["/likes","counter",true]: a seed ignores that, and so does a place that can't have the kind.
 sl_code sl_doc_declare(sl_update* update, sl_text parts);
 // Makes the later steps of this update recognise the objects in arrays by this member, which is plain text.
 // An empty `member` restores the usual names, such as id.

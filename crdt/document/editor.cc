@@ -177,6 +177,29 @@ void Editor::add(Steps steps, const JsonNode& json) {
   if (check_levels(steps, json)) edit_beyond(parent, steps, Edit::add, &json);
 }
 
+void Editor::add_from(Steps from, Steps to, const JsonNode& json, bool erases) {
+  const Reach source = reach_to(from);
+  const Survey kinds = source.rest.empty() && sink_.has_concurrent_writes()
+                           ? survey(sink_, source.spot, {}, Survey::Scope::arrays)
+                           : Survey();
+  if (erases) erase(from);
+  std::vector<std::string> place(to.begin(), to.end());
+  const auto size = to.empty() ? std::nullopt : array_size(to.first(to.size() - 1));
+  if (size && to.back() == "-") place.back() = std::to_string(*size);
+  for (const std::string& pointer : kinds.whole) {
+    // An element may be one value only because it has replaced another.
+    if (pointer.empty() && source.spot.is_element() && !size) continue;
+    const auto steps = parse_pointer(pointer);
+    if (const JsonNode* const part = steps ? follow(json, *steps) : nullptr) part->declare_whole();
+  }
+  add(to, json);
+  for (const TypedPlace& typed : kinds.typed_places) {
+    const auto steps = parse_pointer(pointer_of(place) + typed.pointer);
+    if (steps && !failed() && reach_to(*steps).may_have_leaves())
+      convert(*steps, typed.type == Type::text ? Form::text : Form::counter, Conversion::declaration);
+  }
+}
+
 bool Editor::erase(Steps steps) {
   const Reach reached = reach_to(steps);
   if (!reached.rest.empty() && json(steps)) return edit_beyond(reached, steps, Edit::erase, nullptr);

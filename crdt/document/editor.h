@@ -46,6 +46,8 @@ class Editor {
   void assign(Steps steps, const JsonNode& json);
   // Like put(), but inserts if the place is in an array.
   void add(Steps steps, const JsonNode& json);
+  // Like add(), for the `json` that stands at `from`. Its texts, counters and whole values keep their kind.
+  void add_from(Steps from, Steps to, const JsonNode& json, bool erases);
   // Returns false if there was nothing.
   bool erase(Steps steps);
   // Moves an element of the array at `steps`.

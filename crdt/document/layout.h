@@ -155,6 +155,12 @@ struct PathStep {
 struct Reach {
   Spot spot;
   Steps rest;  // Lead into a value, or nowhere.
+
+  // Returns whether the place can become a text or a counter, perhaps by unfolding its element.
+  bool may_have_leaves() const {
+    return spot.depth() + rest.size() <= place_depth_max &&
+           (rest.empty() || (spot.is_element() && spot.is_one_value() && spot.held().bytes.starts_with('{')));
+  }
 };
 // `naming` is as in Spot::root().
 SYNCLINE_EXPORT Reach reach(Source& source, Place document, Steps steps, Dot* naming = nullptr);

@@ -61,9 +61,7 @@ class PatchOperation {
     copied_bytes_ += json.size();
     if (copied_bytes_ > copied_bytes_max)
       return editor_.refuse(Errc::too_large, *from, numbered("a patch copies or moves at most 4 MiB"));
-    const auto value = editor_.parse(json);
-    if (value && moves) editor_.erase(*from);
-    if (value) editor_.add(path, value->root());
+    if (const auto value = editor_.parse(json)) editor_.add_from(*from, path, value->root(), moves);
   }
 
   // Within an array, an element keeps its identity. Returns false for other moves.

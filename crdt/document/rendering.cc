@@ -52,8 +52,11 @@ class Renderer {
     const std::size_t begin = out_.size();
     add_held(path, below, held);
     if (held.form == Form::pieces && out_.size() == begin) add_held(path, below, otherwise);
-    if (survey_ != nullptr && survey_->scope == Survey::Scope::writes && winner != nullptr)
-      note_writes(path, leaves.front().live, *winner, below);
+    if (survey_ != nullptr) {
+      if (held.form == Form::value || held.form == Form::pieces) note_whole(begin);
+      if (survey_->scope == Survey::Scope::writes && winner != nullptr)
+        note_writes(path, leaves.front().live, *winner, below);
+    }
     return out_.size() > begin;
   }
 
@@ -70,6 +73,11 @@ class Renderer {
   }
 
  private:
+  // Takes where one value begins in the output.
+  void note_whole(std::size_t begin) {
+    if (begin < out_.size() && (out_[begin] == '{' || out_[begin] == '[')) survey_->whole.push_back(pointer_);
+  }
+
   void add_content(Form form, const std::string& content, Leaves below) {
     if (form == Form::array) {
       const FormerEdits* const former = std::exchange(former_, nullptr);  // They hide only members.
@@ -138,6 +146,7 @@ class Renderer {
       if (survey_ != nullptr) append_step(pointer_, std::to_string(at));
       if (leaves.empty() && elements[at].held.form == Form::value) {
         out_.append(elements[at].held.bytes);
+        if (survey_ != nullptr) note_whole(out_.size() - elements[at].held.bytes.size());
       } else {
         append_element(path = content, elements[at].id);
         const bool is_next = !leaves.empty() && leaves.front().key.starts_with(path);

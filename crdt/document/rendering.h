@@ -31,8 +31,10 @@ struct Survey {
   std::vector<PinnedArray> arrays;
   std::vector<Write> writes;  // The live dots of the registers. None counts as lost.
   std::vector<TypedPlace> typed_places;
+  std::vector<std::string> whole;  // The pointers of the arrays and objects that are one value.
 };
 // Surveys a place and all below it. `pointer` leads to the place.
-Survey survey(Source& source, const Spot& spot, std::string_view pointer, Survey::Scope scope);
+SYNCLINE_EXPORT Survey survey(Source& source, const Spot& spot, std::string_view pointer,
+                              Survey::Scope scope);
 
 }  // namespace syncline::document

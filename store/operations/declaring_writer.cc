@@ -3,6 +3,7 @@
 #include <map>
 #include <utility>
 
+#include "crdt/document/layout.h"
 #include "crdt/document/pointer.h"
 
 namespace syncline::operations {
@@ -168,8 +169,11 @@ void DeclaringWriter::save(std::string_view json, std::optional<std::string_view
 }
 
 bool DeclaringWriter::add_declaration(const JsonNode& pair) {
-  if (!pair.is_array() || pair.children().size() != 2 || pair.children()[0].kind() != JsonKind::string)
+  const bool is_copied = pair.children().size() == 3 && pair.children()[2].text() == "true";
+  if (!pair.is_array() || (pair.children().size() != 2 && !is_copied) ||
+      pair.children()[0].kind() != JsonKind::string)
     return false;
+  if (is_copied && !sink_.has_concurrent_writes()) return true;
   std::string pointer = pair.children()[0].string();
   auto steps = document::parse_pointer(pointer);
   const std::string_view kind = pair.children()[1].text();
@@ -178,7 +182,7 @@ bool DeclaringWriter::add_declaration(const JsonNode& pair) {
     whole_.push_back(std::move(pointer));
     return true;
   }
-  typed_.push_back({std::move(pointer), std::move(*steps), kind == R"("text")"});
+  typed_.push_back({std::move(pointer), std::move(*steps), kind == R"("text")", is_copied});
   return typed_.back().is_text || kind == R"("counter")";
 }
 
@@ -220,7 +224,8 @@ void DeclaringWriter::prepare(const JsonNode& json, const JsonNode* base, bool i
   if (sink_.is_seed()) return;
   for (const Typed& part : typed_) {
     const JsonNode* const wanted = follow_members(&json, part.steps);
-    if (wanted == nullptr || have_same_text(wanted, follow_members(base, part.steps))) continue;
+    if (part.is_copied || wanted == nullptr || have_same_text(wanted, follow_members(base, part.steps)))
+      continue;
     const bool is_empty = wanted->text() == "0" || wanted->text() == R"("")";
     if (!is_empty && !is_save) continue;
     const std::string pointer = std::string(options_.pointer) + part.pointer;
@@ -240,6 +245,10 @@ void DeclaringWriter::prepare(const JsonNode& json, const JsonNode* base, bool i
 }
 
 void DeclaringWriter::declare(std::string_view pointer, const Typed& part) const {
+  if (part.is_copied) {
+    const auto steps = document::parse_pointer(pointer);
+    if (!steps || !document::reach(sink_, document_, *steps).may_have_leaves()) return;
+  }
   part.is_text ? writing(pointer).declare_text() : writing(pointer).declare_counter();
 }
 

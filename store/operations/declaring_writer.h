@@ -25,7 +25,8 @@ class SYNCLINE_EXPORT DeclaringWriter {
   using Write = absl::FunctionRef<void(const document::Writing&)>;
 
   // `declared` is empty, or JSON like [["/likes","counter"],["/geo","whole"]], whose pointers lead into the
-  // JSON of the call. Anything else fails the change with `invalid_argument`.
+  // JSON of the call. A third element `true` says that the part has its kind from a copied value. Anything
+  // else fails the change with `invalid_argument`.
   DeclaringWriter(document::Sink& sink, Place document, Options options, std::string_view declared);
 
   void put(std::string_view json);
@@ -46,6 +47,7 @@ class SYNCLINE_EXPORT DeclaringWriter {
     std::string pointer;
     std::vector<std::string> steps;
     bool is_text = false;
+    bool is_copied = false;  // It stays a plain value where it can't have leaves.
   };
 
   bool add_declaration(const document::JsonNode& pair);

@@ -399,6 +399,22 @@ TEST(Saving, ASaveByPositionFailsUnlessItsBaseShowsTheElement) {
   EXPECT_EQ(list.json(), R"([{"p":7,"q":1},{"id":1,"n":2,"q":40},{"p":3,"q":4}])");
 }
 
+TEST_P(TwoSaves, AMovedOrCopiedRecordKeepsItsCountersAndWholeValues) {
+  begin([](Saver& doc) {
+    doc.with_whole({"/todo/0/geo"}).put(R"({"done":[],"todo":[{"geo":{"x":1,"y":1},"id":1,"n":10}]})");
+    doc.at("/todo/0/n").counter();
+    doc.patch(
+        R"([{"op":"move","from":"/todo/0","path":"/done/-"},{"op":"copy","from":"/done/0","path":"/p"}])");
+  });
+  EXPECT_EQ(ada.view().typed_places().size(), 2U);
+  const auto with_geo = [this](const char* geo) {
+    const std::string old = R"({"x":1,"y":1})";
+    return std::string(base).replace(base.rfind(old), old.size(), geo);
+  };
+  race(with_geo(R"({"x":2,"y":1})"), with_geo(R"({"x":1,"y":3})"));
+  EXPECT_THAT(listed(ada), ElementsAre(R"(/p/geo {"x":2,"y":1})"));
+}
+
 TEST_P(TwoSaves, NamesCountInsideObjects) {
   const auto feature = [](const std::string& name, const std::string& open) {
     return R"([{"properties":{"name":")" + name + R"(","open":)" + open + R"(},"type":"Feature"}])";

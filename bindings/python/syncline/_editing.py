@@ -34,7 +34,9 @@ class Stored(NamedTuple):
     pointer: str
     arrays: dict[str, list[str]]
     kind: str = ""  # "text" or "counter" if the place is one.
-    counters: Sequence[str] = ()  # The pointers of those below it.
+    counters: Sequence[str] = ()  # The pointers of such parts.
+    texts: Sequence[str] = ()
+    whole: Sequence[str] = ()
 
 
 @dataclass
@@ -51,7 +53,7 @@ class Element:
 class Origin(Bound):
     """The place from which views were read."""
 
-    __slots__ = ("key", "place", "asked", "id_member", "digits", "lock")
+    __slots__ = ("key", "place", "asked", "id_member", "digits", "kinds", "lock")
 
     def __init__(self, scope: Bound, key: str, pointer: str, id_member: str) -> None:
         self._target = scope._target
@@ -61,6 +63,7 @@ class Origin(Bound):
         self.asked = pointer
         self.id_member = id_member
         self.digits = Digits()
+        self.kinds: dict[str, str] = {}  # "text" or "whole", by pointer.
         self.lock = threading.RLock()
 
     def block(self) -> Block | None:
@@ -72,9 +75,9 @@ class Origin(Bound):
     def has_document(self, scope: Bound, key: str | bytes) -> bool:
         return self._target is scope._target and self.key == text_bytes(key)
 
-    def encode(self, value: object) -> Encoded:
+    def encode(self, value: object, is_element: bool = False) -> Encoded:
         marks: Marks = []
-        return Encoded(encode_json(value, marks, self.digits), marks, marks == [("", "counter")])
+        return Encoded(encode_json(value, marks, self.digits, is_element), marks, marks == [("", "counter")])
 
     def decode(self, json: bytes, identities: bytes) -> Stored:
         return Stored(self.digits.decode(json), **decode_json(identities))
@@ -258,7 +261,8 @@ class Editor:
 
     def _finish(self, pointer: str, content: Encoded) -> Stored:
         if content.json[0] not in b"[{":
-            return Stored(decode_json(content.json), pointer, {}, "counter" if content.is_counter else "")
+            kind, texts = "counter" if content.is_counter else "", [""] * (("", "text") in content.marks)
+            return Stored(decode_json(content.json), pointer, {}, kind, texts=texts)
         return self._origin.decode(*_native.sl_doc_peek_pinned(self._update, self._key, pointer))
 
 

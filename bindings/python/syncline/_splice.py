@@ -62,7 +62,7 @@ class Splice:
             if is_in_place and not _tell_apart(view._id_of(value), view._id_of(view[at])):
                 self._rewrite(index, at)
             else:
-                self._elements[index] = Element(None, self._origin.encode(value))
+                self._elements[index] = Element(None, self._origin.encode(value, is_element=True))
 
     def _rewrite(self, index: int, at: int) -> None:
         old = self._view[at]

@@ -18,7 +18,8 @@ from ._native import plain_json, plain_scalar
 Value = None | bool | int | float | str | bytes
 DEPTH_MAX = 512
 # The places of a document that text(), counter() and whole() have marked: a pointer and a kind for each.
-Marks = list[tuple[str, str]]
+# A copied view adds its own, with True behind the kind.
+Marks = list[tuple[str, str] | tuple[str, str, bool]]
 
 
 @dataclass(frozen=True)
@@ -85,9 +86,13 @@ class Digits:
 
 
 class HasDigits:
-    """A container that knows the digits of its floats."""
+    """A container that knows the digits of its floats, and the kinds of its parts."""
 
     _digits: Digits | None = None
+
+    def _marks(self, pointer: str, is_element: bool) -> Marks:
+        """Returns what keeps the kinds of this container and of its scalars in a copy at the pointer."""
+        raise NotImplementedError
 
 
 def text_bytes(string: object) -> bytes:
@@ -162,27 +167,40 @@ def below(pointer: str, name: str | int) -> str:
     raise WrongTypeError(f"a place in a document is a str or an int, but this is a {type(name).__name__}")
 
 
-def encode_json(value: object, marks: Marks | None = None, digits: Digits | None = None) -> bytes:
+def encode_json(
+    value: object, marks: Marks | None = None, digits: Digits | None = None, is_element: bool = False
+) -> bytes:
     """Returns the JSON for a document. Refuses text() and its like, unless it can add them to `marks`."""
     if not digits and (plain := plain_json(value)):
         return plain
     parts: list[bytes] = []
-    _add_json(value, "", 0, parts, marks, digits)
+    _add_json(value, "", 0, parts, marks, digits, is_element)
     return b"".join(parts)
 
 
 def _add_json(
-    value: object, pointer: str, depth: int, parts: list[bytes], marks: Marks | None, digits: Digits | None
+    value: object,
+    pointer: str,
+    depth: int,
+    parts: list[bytes],
+    marks: Marks | None,
+    digits: Digits | None,
+    is_element: bool,
 ) -> None:
     if plain := (digits and digits.of(value)) or plain_scalar(value):
         return parts.append(plain)
     if isinstance(value, HasDigits):
         digits = value._digits
+        if marks is not None:
+            marks.extend(value._marks(pointer, is_element))
     elif not isinstance(value, Marked):
         value = converted(value)
     if isinstance(value, Marked) and marks is not None:
         marks.append((pointer, value.kind))
-        return _add_json(value.value, pointer, depth, parts, marks, digits)
+        first = len(marks)
+        _add_json(value.value, pointer, depth, parts, marks, digits, is_element)
+        marks[first:] = [each for each in marks[first:] if len(each) == 2]  # A whole view loses its kinds.
+        return
     if not isinstance(value, (Mapping, list, tuple)):
         parts.append(_json_scalar(value, pointer))
         return
@@ -195,7 +213,7 @@ def _add_json(
         if is_object and not isinstance(name, str):
             raise WrongTypeError(f"the dict at {pointer!r} has the key {name!r}, but JSON has only strings")
         parts.append((b"," if count else b"") + (_string(name) + b":" if is_object else b""))
-        _add_json(member, below(pointer, name), depth + 1, parts, marks, digits)
+        _add_json(member, below(pointer, name), depth + 1, parts, marks, digits, not is_object)
     parts.append(b"}" if is_object else b"]")
 
 

@@ -7,6 +7,7 @@ writes to the store, and changes the view only if that has succeeded.
 import enum
 import functools
 import json
+import re
 import threading
 import weakref
 from collections.abc import Callable, Iterable, Mapping
@@ -19,7 +20,7 @@ from ._conversions import converted
 from ._editing import Editor, Encoded, Origin, Stored
 from ._in_place import ReadInt, Source, remembering
 from ._types import Bound
-from ._values import HasDigits, below, decode_json, encode_json
+from ._values import HasDigits, Marks, below, decode_json, encode_json
 
 if TYPE_CHECKING:
     from ._live_dict import LiveDict
@@ -48,6 +49,7 @@ class View(HasDigits):
     _plain: Any
     _origin: Origin | None = None
     _pointer = ""
+    _kinds: Mapping[str, str] = {}  # Those of its origin, which it keeps when its parent drops it.
     _is_root = False
     _departure: Departure | None = None
 
@@ -56,6 +58,23 @@ class View(HasDigits):
 
     def __reduce_ex__(self, protocol: Any) -> Any:
         return self._plain, (self._plain(self),)
+
+    def _marks(self, pointer: str, is_element: bool) -> Marks:
+        if self._kinds.get(self._pointer) == "whole":
+            # An element may be one value only because it has replaced another.
+            was_element = re.search(r"/@[0-9a-f]{16}$", self._pointer)
+            return [(pointer, "whole", True)] if is_element or not was_element else []
+        marks: Marks = []
+        members: Any = self
+        steps = getattr(self, "_steps", None) or ()
+        for name, member in members.items() if isinstance(self, dict) else enumerate(members):
+            if isinstance(member, ReadInt):
+                marks.append((below(pointer, name), "counter", True))
+            elif self._kinds and type(member) is str:
+                step = steps[name] if isinstance(name, int) and name < len(steps) else name
+                if self._kinds.get(below(self._pointer, step)) == "text":
+                    marks.append((below(pointer, name), "text", True))
+        return marks
 
     @property
     def _source(self) -> Origin:
@@ -144,6 +163,8 @@ class Adoption:
         reading = self._block.reading(origin.key) if self._block else None
         self.reading = reading if reading and reading.origin is origin else None
         self._counters = {""} if stored.kind == "counter" else set(stored.counters)
+        self._texts, self._whole = set(stored.texts), set(stored.whole)
+        self._has_typed = bool(self._counters or self._texts)
         self._unfilled: list[tuple[Any, Any, Any, str]] = []
 
     def result(self, given: Any = None) -> Any:
@@ -160,6 +181,8 @@ class Adoption:
             kind = _VIEW_CLASSES[type(value)]
             returns = type(given) is kind and not given._origin and given._digits is self._origin.digits
             return self._attach(given if returns else kind(), value, given, pointer, path)
+        if path in self._texts:
+            self._origin.kinds[pointer] = "text"
         if path in self._counters:
             return remembering(value, _source_of(self._origin, pointer, pointer))
         if type(given) is float and given == value and self._origin.digits.of(given):
@@ -172,7 +195,11 @@ class Adoption:
 
     def _attach(self, view: View, value: Any, given: Any, pointer: str, path: str) -> View:
         view._origin, view._digits = self._origin, self._origin.digits
-        view._pointer, view._departure = pointer, None
+        view._pointer, view._departure, view._kinds = pointer, None, self._origin.kinds
+        if path in self._whole:
+            self._origin.kinds[pointer] = "whole"
+        elif view._kinds:
+            self._origin.kinds.pop(pointer, None)
         if self.reading:
             self.reading.add(view)
         self._unfilled.append((view, value, given, path))
@@ -189,7 +216,7 @@ class Adoption:
             if self.reading:
                 self.reading.note_new_member(view)
         for name, member in members.items():
-            if given or self._counters or isinstance(member, (dict, list)):
+            if given or self._has_typed or isinstance(member, (dict, list)):
                 step = below("", name)
                 members[name] = self._make(member, given.get(name), view._pointer + step, path + step)
         view._plain.clear(view)
@@ -203,7 +230,7 @@ class Adoption:
             elements, steps = [elements[at] for at in positions], [steps[at] for at in positions]
         given = given if isinstance(given, (list, tuple)) and len(given) == len(elements) else None
         for index, at in enumerate(positions):
-            if given or self._counters or isinstance(elements[index], (dict, list)):
+            if given or self._has_typed or isinstance(elements[index], (dict, list)):
                 pointer = f"{view._pointer}/{steps[index] if steps else at}"
                 elements[index] = self._make(elements[index], given and given[index], pointer, f"{path}/{at}")
         view._show_all(elements, steps)

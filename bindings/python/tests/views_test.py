@@ -403,3 +403,32 @@ class OtherTypes(Case):
             self.assertRaises(syncline.WrongTypeError, each.clear)
             copy.deepcopy(each).clear()
         self.assertRaisesRegex(TypeError, "or_set", shop.__setitem__, "s", "text")
+
+
+class Kinds(Case):
+    def card(self):
+        geo = syncline.whole({"lat": 1, "lng": 1})
+        return {"id": 1, "votes": syncline.counter(0), "note": syncline.text("Ring"), "geo": geo}
+
+    def assert_has_kinds(self, place):
+        self.assertIsNot(type(place["votes"]), int)
+        self.assertIsNot(type(place["note"]), str)
+        self.assertRaises(syncline.UnsupportedError, place.at("/geo/lat").add)
+
+    def test_a_moved_or_copied_view_keeps_its_kinds(self):
+        self.shop["board"] = {"todo": [self.card(), self.card() | {"id": 2}], "done": []}
+        with self.shop.update() as tx:
+            board = tx["board"]
+            board["done"].append(board["todo"].pop(0))
+        board = self.shop["board"]
+        board["done"].append(board["todo"].pop(0))
+        self.shop["copy"] = self.shop["board"]["done"][0]
+        self.shop["again"] = {"card": self.shop["copy"]}
+        for key, pointer in ("board", "/done/0"), ("board", "/done/1"), ("copy", ""), ("again", "/card"):
+            self.assert_has_kinds(self.shop.doc(key).at(pointer))
+
+    def test_a_copy_inside_a_whole_value_is_plain(self):
+        self.shop["card"] = self.card()
+        self.shop["a"] = syncline.whole(self.shop["card"])
+        self.shop["a"]["inner"] = self.shop["card"]
+        self.assertEqual(self.shop.get("a"), self.shop.get("card") | {"inner": self.shop.get("card")})
