@@ -264,8 +264,11 @@ Operations write_key(Call& call) {
 
 Operations post_update(Call& call) {
   admit(call);
-  if (auto puts = parse_document_puts(call.request.body)) return *std::move(puts);
-  return Operations::parse(parse_writes(call.request.body));
+  std::optional<Operations> puts = parse_document_puts(call.request.body);
+  Operations operations = puts ? *std::move(puts) : Operations::parse(parse_writes(call.request.body));
+  if (call.request.header("prefer").find("exact-integers") != std::string_view::npos)
+    operations.take_integers_as_exact();
+  return operations;
 }
 
 Response post_hold(Call& call) {

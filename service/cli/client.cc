@@ -127,6 +127,7 @@ void Client::stream(const Ask& ask, absl::FunctionRef<void(std::string_view)> ta
     return count;
   };
   bridges::Http::Request request{ask.method, url_of(ask), ask.body, authorization()};
+  request.more_headers = {"Prefer: exact-integers"};
   if (ask.source.read) request.source = {give_body, ask.source.size};
   const auto answer = http_.send(request, take_body, take_header);
   if (thrown) std::rethrow_exception(thrown);

@@ -169,6 +169,7 @@ void Operations::write_value(std::string_view key, const Json& form, JsonWrite m
   untyped_.erase(std::string(key));
   const std::string text = json_text(form["value"]);
   if (mode != JsonWrite::replace || form.contains("type")) return;
+  if (text.find("\"$") == std::string::npos) steps_.back().untyped_put = text;
   if (text.find_first_of("[{") == std::string::npos) return;
   if (Json given = Json::parse(text, nullptr, false); reads_differently(given))
     untyped_.emplace(key, std::move(given));
@@ -194,6 +195,11 @@ void Operations::erase(std::string key) {
   steps_.push_back({std::nullopt, [key = std::move(key)](Update& update) { update.erase(key); }});
 }
 
+void Operations::take_integers_as_exact() {
+  for (Step& step : steps_)
+    (step.operation ? step.operation->has_exact_integers : step.has_exact_integers) = true;
+}
+
 bool Operations::must_be_absent(std::string_view key) const {
   return std::any_of(conditions_.begin(), conditions_.end(), [key](const Condition& each) {
     return each.key == key && !each.must_match && each.tags.is_any();
@@ -212,6 +218,12 @@ bool Operations::Step::renews() const {
 }
 
 bool Operations::Step::run(Update& update) const {
+  if (has_exact_integers && !untyped_put.empty() &&
+      types_at(update.leaves(), *key) == std::vector{Type::document}) {
+    operations::Operation put = typed_document_put(*key, untyped_put);
+    put.has_exact_integers = true;
+    return operations::save(update.leaves(), put);
+  }
   if (!operation) return write(update), true;
   // A renewal after a logout must not make a session without a user.
   if (renews() && !update.doc(operation->path.key()).exists() && !update.failed())

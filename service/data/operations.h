@@ -29,6 +29,8 @@ class Operations {
   // With a `ttl` such as "30m", only a put of a whole document may create the key.
   void edit(operations::Operation operation, const std::optional<std::string>& ttl = std::nullopt);
   void erase(std::string key);
+  // Says that the caller has rounded none of the long integers in the operations so far.
+  void take_integers_as_exact();
 
   bool has_conditions() const { return !conditions_.empty(); }
   bool expects_a_key() const;
@@ -52,6 +54,8 @@ class Operations {
     std::function<void(Update&)> write;
     std::optional<std::chrono::milliseconds> ttl{};
     std::optional<operations::Operation> operation{};  // If set, it stands for `write`.
+    std::string untyped_put{};                         // The JSON, if `write` puts one without a type.
+    bool has_exact_integers = false;
 
     bool renews() const;
     bool apply(Update& update, const Expiry* expiry) const;

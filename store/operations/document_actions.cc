@@ -11,26 +11,27 @@ class DocumentEditor {
   DocumentEditor(Transaction& transaction, Place place, const Operation& operation)
       : transaction_(transaction),
         place_(place),
-        writer_(Document::Writer<Transaction>(WriteHome<Transaction>(transaction, place))
-                    .at(operation.pointer)
-                    .identified_by(operation.identified_by)
-                    .with_whole(operation.whole)) {}
+        writer_(
+            Document::Writer<Transaction>(WriteHome<Transaction>(transaction, place)).at(operation.pointer)),
+        sink_(transaction),
+        writing_(document::Writing(sink_, place, operation.pointer, operation.identified_by,
+                                   operation.has_exact_integers ? document::Integers::exact
+                                                                : document::Integers::maybe_rounded)
+                     .with_whole(operation.whole)) {}
 
   void operator()(const PutJson& put) {
-    if (!put.base) return writer_.put(put.json);
-    is_saved_ = writer_.save(put.json, *put.base);
+    if (!put.base) return writing_.put(put.json);
+    is_saved_ = writing_.save(put.json, *put.base);
   }
-  void operator()(const SetJson& set) { writer_.set_json(set.json); }
-  void operator()(const PutJsonIfAbsent& put) { writer_.put_if_absent(put.json); }
+  void operator()(const SetJson& set) { writing_.set_json(set.json); }
+  void operator()(const PutJsonIfAbsent& put) { writing_.put_if_absent(put.json); }
   void operator()(const MergeJson& merge) {
-    merge.needs_existing ? writer_.merge_existing(merge.json) : writer_.merge(merge.json);
+    merge.needs_existing ? writing_.merge_existing(merge.json) : writing_.merge(merge.json);
   }
-  void operator()(const PatchJson& patch) { writer_.patch(patch.json); }
-  void operator()(const EraseJson& /*erase*/) { writer_.erase(); }
-  void operator()(const InsertJson& insert) {
-    insert.at ? writer_.insert(*insert.at, insert.json) : writer_.push_back(insert.json);
-  }
-  void operator()(const MoveJson& move) { writer_.move(move.from, move.to); }
+  void operator()(const PatchJson& patch) { writing_.patch(patch.json); }
+  void operator()(const EraseJson& /*erase*/) { writing_.erase(); }
+  void operator()(const InsertJson& insert) { writing_.insert(insert.at, insert.json); }
+  void operator()(const MoveJson& move) { writing_.move(move.from, move.to); }
 
   void operator()(const MakeText& /*make*/) { writer_.declare_text(); }
   void operator()(const SpliceText& splice) {
@@ -55,7 +56,9 @@ class DocumentEditor {
  private:
   Transaction& transaction_;
   Place place_;
-  Document::Writer<Transaction> writer_;
+  Document::Writer<Transaction> writer_;  // For texts and counters.
+  document::SinkOf<Transaction> sink_;
+  document::Writing writing_;
   bool is_saved_ = true;
 };
 

@@ -132,6 +132,7 @@ struct Operation {
   std::string identified_by{};
   // Pointers into the JSON of the action. Those parts are stored as one value, which never merges by parts.
   std::vector<std::string> whole{};
+  bool has_exact_integers = false;  // No long integer in the JSON is a rounded copy of the stored one.
 };
 
 // Writes the operation into an open change, unless the change has failed. Fails the change with `wrong_type`

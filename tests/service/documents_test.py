@@ -415,6 +415,12 @@ class Commands(DocumentCase):
         self.assertEqual(self.doc("get", "k", "--pointer", "/a/1"), "2\n")
         self.doc("get", "missing", status=1)
 
+    def test_a_small_change_of_a_long_integer_is_written(self):
+        for command in ["doc", "put"], ["put"]:
+            self.doc("put", "k", '{"wei":1000000000000000050}')
+            self.daemon.cli(*command, "shop", "k", '{"wei":1000000000000000000}')
+            self.assertEqual(self.doc("get", "k"), '{"wei":1000000000000000000}\n')
+
     def test_a_patch_can_require_its_record(self):
         self.doc("put", "k", '{"a":1}')
         self.doc("patch", "k", '{"b":2}', "--existing")
