@@ -132,10 +132,10 @@ class SYNCLINE_EXPORT Keyspace {
   // role may not write the keys, does nothing and returns an empty version.
   //
   // `write` runs twice, each time on an empty keyspace. It must make the same calls in the same order on all
-  // replicas. Anything else is another seed, which adds to the first one; see docs/types/seeds.md.
+  // replicas. Anything else is another seed; see docs/types/seeds.md.
   //
   // Fails like update(). Also fails with `invalid_argument` in an agreed keyspace, for rights of a bounded
-  // counter, and for timestamps from 2^32 on.
+  // counter, for timestamps from 2^32 on, and for a default that this replica has from another seed.
   Result<Version> seed(absl::FunctionRef<void(Update&)> write);
 
   // Like update(), but for an agreed keyspace, where a majority of the voters decides each change. All
