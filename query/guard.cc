@@ -37,6 +37,7 @@ constexpr int steps_between_checks = 200;
 constexpr int like_pattern_bytes_max = 1'024;  // LIKE takes the product of both sizes in the worst case.
 constexpr int result_columns_max = 1'024;
 constexpr int program_steps_max = 250'000;
+constexpr std::size_t largest_values_max = 256;  // So many terms of a query may each have `value_bytes_max`.
 constexpr std::size_t value_overhead_bytes = 8;
 
 const char* const only_select = "a query must be one SELECT statement";
@@ -118,6 +119,11 @@ class Guard::Turn {
     statement_ = prepared.statement.get();
     has_slow_calls_ = prepared.has_slow_calls;
     if (has_slow_calls_) guard_.check_every(1);
+    if (prepared.terms <= largest_values_max) return;
+    // Nothing interrupts SQLite while it computes one row, so the terms of a long query share the room.
+    const std::size_t room = std::min<std::size_t>(guard_.options_.value_bytes_max, INT_MAX);
+    sqlite3_limit(guard_.connection_.get(), SQLITE_LIMIT_LENGTH,
+                  static_cast<int>(std::uint64_t{room} * largest_values_max / prepared.terms));
   }
 
  private:
@@ -197,6 +203,7 @@ int Guard::authorize(int action, std::string_view first, std::string_view second
     return refuse("a query can't read the table " + std::string(first));
   }
   if (action == SQLITE_FUNCTION) {
+    ++findings_.calls;
     const std::string name = " " + folded(second) + " ";
     const auto is_in = [&name](std::string_view list) { return list.find(name) != std::string_view::npos; };
     findings_.is_volatile = findings_.is_volatile || is_in(volatile_functions);
@@ -250,6 +257,8 @@ Result<Guard::Prepared> Guard::prepare(std::string_view sql) {
     return wrong_query(only_select);
   made.shape = shape_of_statement(statement);
   made.has_slow_calls = findings_.has_slow_calls;
+  const auto concatenations = static_cast<std::size_t>(std::ranges::count(sql, '|')) / 2;
+  made.terms = made.shape.columns.size() + findings_.calls + concatenations;
   made.is_volatile =
       findings_.is_volatile || (findings_.has_dates && folded(sql).find("'now'") != std::string::npos);
   if (*rest == '\0') return made;
@@ -415,7 +424,10 @@ tl::unexpected<Error> Guard::error(int code, const std::string& place) const {
   if (!findings_.refusal.empty()) return wrong_query(place + findings_.refusal);
   if (connection_.files().has_hit_limit())
     return beyond_limit("the query's sorting", options_.temporary_bytes_max, "bytes in temporary files");
-  if (primary == SQLITE_TOOBIG) return beyond_limit("a value", options_.value_bytes_max, "bytes");
+  if (primary == SQLITE_TOOBIG) {
+    const int limit = sqlite3_limit(connection_.get(), SQLITE_LIMIT_LENGTH, -1);
+    return beyond_limit("a value", static_cast<std::size_t>(limit), "bytes");
+  }
   if (primary == SQLITE_NOMEM)
     return failure(Errc::too_large, "the query is too complex, or needs too much memory");
   // A search calls it corrupt if it can't match a text, although all pages are sound.

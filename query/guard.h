@@ -67,6 +67,7 @@ class Guard {
     QueryShape shape;
     bool is_volatile = false;     // It uses chance or the current time.
     bool has_slow_calls = false;  // The time limit must be checked after each row.
+    std::size_t terms = 0;        // About how many computed values SQLite may hold at once.
   };
   // What the authorizer has seen.
   struct Findings {
@@ -75,6 +76,7 @@ class Guard {
     bool has_dates = false;
     bool has_slow_calls = false;
     std::size_t selects = 0;
+    std::size_t calls = 0;
     bool is_late = false;
   };
 
