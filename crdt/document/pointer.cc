@@ -11,10 +11,13 @@ Result<std::vector<std::string>> parse_pointer(std::string_view pointer) {
     return failure(Errc::invalid_argument, "a JSON Pointer must begin with /, as in /lines/0");
   if (sequence::measure(pointer).utf8 != pointer.size())
     return failure(Errc::invalid_argument, "a JSON Pointer must be UTF-8");
+  constexpr std::size_t steps_max = 2 * JsonLimits().levels_max;  // Merged documents can be a little deeper.
   std::vector<std::string> steps;
   if (!pointer.empty()) steps.reserve(4);
   for (std::size_t at = 0; at < pointer.size(); ++at) {
     if (pointer[at] == '/') {
+      if (steps.size() == steps_max)
+        return failure(Errc::too_large, "a JSON Pointer has more steps than a document has levels");
       const std::size_t begin = at + 1;
       while (at + 1 < pointer.size() && pointer[at + 1] != '/' && pointer[at + 1] != '~') ++at;
       steps.emplace_back(pointer.data() + begin, at + 1 - begin);

@@ -17,7 +17,8 @@ namespace syncline::document {
 // The names and positions that lead to a place.
 using Steps = std::span<const std::string>;
 
-// Returns the steps of a pointer, or `invalid_argument`. The empty pointer means the whole document.
+// Returns the steps of a pointer. The empty pointer means the whole document. Fails with `invalid_argument`,
+// or with `too_large` beyond 1,024 steps.
 [[nodiscard]] SYNCLINE_EXPORT Result<std::vector<std::string>> parse_pointer(std::string_view pointer);
 // Appends one step to a pointer.
 SYNCLINE_EXPORT void append_step(std::string& pointer, std::string_view step);

@@ -323,8 +323,7 @@ class JsonWriter {
 
 void Update::write_json(std::string_view json, JsonWrite mode) {
   // Maps and the names of their types may stand around a document.
-  const auto tree = document::JsonTree::parse(
-      json, {document::JsonLimits().levels_max + 3 * leaf_depth_max, document::JsonTree::bytes_max});
+  const auto tree = document::JsonTree::parse(json, {document::JsonLimits().levels_max + 3 * leaf_depth_max});
   if (!tree) return fail({tree.error().code, "write_json: no JSON object: " + tree.error().detail});
   if (!tree->root().is_object()) return fail(Error{Errc::invalid_argument, "write_json: no JSON object"});
   const Json all = exact_json(tree->root());

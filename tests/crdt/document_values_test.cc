@@ -8,6 +8,7 @@
 #include <sstream>
 
 #include "crdt/document.h"
+#include "crdt/document/pointer.h"
 #include "tests/crdt/random_json.h"
 #include "tests/crdt/writers.h"
 #include "tests/support/scale.h"
@@ -130,6 +131,11 @@ TEST_F(DocumentValues, PutWritesOnlyWhatDiffers) {
   };
   EXPECT_EQ(leaves_of_put(R"({"b":{"e":3,"c":[1,{"d":2}]},"a":1})"), 0U);
   EXPECT_EQ(leaves_of_put(R"({"a":1,"b":{"c":[1,{"d":4}],"e":3}})"), 1U);
+}
+
+TEST(DocumentPointer, IsRefusedBeforeItsStepsTakeMuchMemory) {
+  EXPECT_EQ(document::parse_pointer(std::string(1'024, '/')).value().size(), 1'024U);
+  EXPECT_EQ(document::parse_pointer(std::string(1'025, '/')).error().code, Errc::too_large);
 }
 
 TEST_F(DocumentValues, PointersReadAndWritePlaces) {
