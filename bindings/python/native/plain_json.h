@@ -14,7 +14,8 @@ namespace syncline::python {
 
 class PlainJson {
  public:
-  // Returns bytes, or None if it declines. With a `depth_max` of 0, it declines lists and dicts.
+  // Returns bytes, or None if it declines. With a `depth_max` of 0, it declines lists and dicts. Returns
+  // False if those exceed the limits of `_values.py`.
   static PyObject* of(PyObject* value, int depth_max) {
     PlainJson json;
     try {
@@ -24,10 +25,20 @@ class PlainJson {
       return PyErr_NoMemory();
     }
     PyErr_Clear();
-    return new_none();
+    return json.is_too_large() ? PyBool_FromLong(0) : new_none();
   }
 
  private:
+  static constexpr std::size_t values_max = 4'000'000;
+  static constexpr std::size_t bytes_max = std::size_t{128} << 20;
+
+  // A small value may contain one part many times, so its JSON can outgrow the memory.
+  bool is_too_large() const { return parts_ > values_max || (parts_ > 0 && text_.size() > bytes_max); }
+  bool add_part(PyObject* value, int depth_left) {
+    ++parts_;
+    return !is_too_large() && add(value, depth_left);
+  }
+
   // Runs no Python code, so containers can't change meanwhile.
   bool add(PyObject* value, int depth_left) {
     if (PyUnicode_CheckExact(value)) return add_string(value);
@@ -87,7 +98,7 @@ class PlainJson {
       if (text_.back() != '{') text_ += ',';
       if (!PyUnicode_CheckExact(name) || !add_string(name)) return false;
       text_ += ':';
-      if (!add(value, depth_left)) return false;
+      if (!add_part(value, depth_left)) return false;
     }
     text_ += '}';
     return true;
@@ -97,13 +108,14 @@ class PlainJson {
     text_ += '[';
     for (Py_ssize_t at = 0; at < PyList_Size(list); ++at) {
       if (at > 0) text_ += ',';
-      if (!add(PyList_GetItem(list, at), depth_left)) return false;
+      if (!add_part(PyList_GetItem(list, at), depth_left)) return false;
     }
     text_ += ']';
     return true;
   }
 
   std::string text_;
+  std::size_t parts_ = 0;
 };
 
 }  // namespace syncline::python

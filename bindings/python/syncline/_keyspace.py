@@ -1,7 +1,7 @@
 """A keyspace, and an open update of it."""
 
 import json
-from collections.abc import Callable, Iterator, Mapping, MutableMapping
+from collections.abc import Callable, ItemsView, Iterator, Mapping, MutableMapping, ValuesView
 from contextlib import AbstractContextManager
 from typing import Any, Literal, NamedTuple
 
@@ -176,6 +176,25 @@ class Other(NamedTuple):
     value: Any
 
 
+class _PresentItems(ItemsView[str, Any]):
+    _mapping: Mapping[str, Any]
+
+    def __iter__(self) -> Iterator[tuple[str, Any]]:
+        for key in self._mapping:
+            try:
+                value = self._mapping[key]
+            except KeyError:  # A peer or another thread has erased it, or it has expired.
+                continue
+            yield key, value
+
+
+class _PresentValues(ValuesView[Any]):
+    _mapping: Mapping[str, Any]
+
+    def __iter__(self) -> Iterator[Any]:
+        return (value for _, value in _PresentItems(self._mapping))
+
+
 class Keyspace(Scope, MutableMapping[str, Any]):
     """Keys with documents and other types. Any thread may use it. Each single write is a change.
 
@@ -242,21 +261,36 @@ class Keyspace(Scope, MutableMapping[str, Any]):
     def scan(self, prefix: str = "") -> Iterator[str]:
         """Yields the keys that start with `prefix`, in the order of their bytes.
 
-        You may write meanwhile. A later key that you add may come, too, so rename keys in a list() of them.
+        You may write meanwhile. A key that you add may come, too, so rename keys in a list() of them.
         """
+        pages = self._pages(prefix)
+        yield from next(pages)
+        # All further keys are read at once. Otherwise a loop that adds later ones would never end.
+        for page in list(pages):
+            yield from page
+
+    def _pages(self, prefix: str = "") -> Iterator[list[str]]:
         first = b""
         while True:
-            page = decode_json(_native.sl_keys(self._target, prefix, first, KEYS_PER_PAGE))
-            yield from map(value_of, page)
+            listed = _native.sl_keys(self._target, prefix, first, KEYS_PER_PAGE)
+            page = list(map(value_of, decode_json(listed)))
+            yield page
             if len(page) < KEYS_PER_PAGE:
                 return
-            first = text_bytes(value_of(page[-1])) + b"\0"
+            first = text_bytes(page[-1]) + b"\0"
 
     def __iter__(self) -> Iterator[str]:
         return self.scan()
 
     def __len__(self) -> int:
-        return sum(1 for _ in self.scan())
+        return sum(map(len, self._pages()))
+
+    def items(self) -> ItemsView[str, Any]:
+        """Leaves out the keys that are erased before the loop reaches them, like values()."""
+        return _PresentItems(self)
+
+    def values(self) -> ValuesView[Any]:
+        return _PresentValues(self)
 
     def __bool__(self) -> bool:
         return _native.sl_keys(self._target, b"", b"", 1) != b"[]"

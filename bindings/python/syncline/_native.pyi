@@ -2,7 +2,7 @@
 
 from collections.abc import Callable
 from contextlib import AbstractContextManager
-from typing import TypeVar
+from typing import Literal, TypeVar
 
 _T = TypeVar("_T")
 _Text = str | bytes
@@ -35,7 +35,7 @@ def plan_update(keyspace: Handle, once: _Text, wrap: Callable[[Handle], _T]) -> 
     """Returns an update that calls sl_begin() when a block enters it."""
 
 def plain_scalar(value: object) -> bytes | None: ...
-def plain_json(value: object) -> bytes | None: ...
+def plain_json(value: object) -> bytes | Literal[False] | None: ...
 def steps_of_thread() -> int:
     """Returns how many steps this thread has run, in any update."""
 

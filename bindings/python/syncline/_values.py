@@ -17,6 +17,9 @@ from ._native import plain_json, plain_scalar
 
 Value = None | bool | int | float | str | bytes
 DEPTH_MAX = 512
+VALUES_MAX = 4_000_000
+JSON_BYTES_MAX = 128 << 20
+TOO_LARGE = f"the JSON of one call may have {VALUES_MAX} values, and must fit into a change: split it"
 # The places of a document that text(), counter() and whole() have marked: a pointer and a kind for each.
 # A copied view adds its own, with True behind the kind.
 Marks = list[tuple[str, str] | tuple[str, str, bool]]
@@ -167,28 +170,37 @@ def below(pointer: str, name: str | int) -> str:
     raise WrongTypeError(f"a place in a document is a str or an int, but this is a {type(name).__name__}")
 
 
+class _Json(bytearray):
+    """JSON that grows. A small value may contain one part many times, so this needs limits."""
+
+    values = 0
+
+
 def encode_json(
     value: object, marks: Marks | None = None, digits: Digits | None = None, is_element: bool = False
 ) -> bytes:
     """Returns the JSON for a document. Refuses text() and its like, unless it can add them to `marks`."""
-    if not digits and (plain := plain_json(value)):
+    plain = None if digits else plain_json(value)
+    if plain:
         return plain
-    parts: list[bytes] = []
+    if plain is False:
+        raise TooLargeError(TOO_LARGE)
+    parts = _Json()
     _add_json(value, "", 0, parts, marks, digits, is_element)
-    return b"".join(parts)
+    return bytes(parts)
 
 
 def _add_json(
     value: object,
     pointer: str,
     depth: int,
-    parts: list[bytes],
+    parts: _Json,
     marks: Marks | None,
     digits: Digits | None,
     is_element: bool,
 ) -> None:
     if plain := (digits and digits.of(value)) or plain_scalar(value):
-        return parts.append(plain)
+        return parts.extend(plain)
     if isinstance(value, HasDigits):
         digits = value._digits
         if marks is not None:
@@ -202,19 +214,23 @@ def _add_json(
         marks[first:] = [each for each in marks[first:] if len(each) == 2]  # A whole view loses its kinds.
         return
     if not isinstance(value, (Mapping, list, tuple)):
-        parts.append(_json_scalar(value, pointer))
+        parts.extend(_json_scalar(value, pointer))
         return
     if depth == DEPTH_MAX:
         raise TooLargeError(f"the document has more than {DEPTH_MAX} levels, or contains itself")
     is_object = isinstance(value, Mapping)
     members: Any = value.items() if isinstance(value, Mapping) else enumerate(value)
-    parts.append(b"{" if is_object else b"[")
+    parts.extend(b"{" if is_object else b"[")
+    parts.values += len(value)
+    has_room = parts.values <= VALUES_MAX
     for count, (name, member) in enumerate(members):
+        if not has_room or len(parts) > JSON_BYTES_MAX:
+            raise TooLargeError(TOO_LARGE)
         if is_object and not isinstance(name, str):
             raise WrongTypeError(f"the dict at {pointer!r} has the key {name!r}, but JSON has only strings")
-        parts.append((b"," if count else b"") + (_string(name) + b":" if is_object else b""))
+        parts.extend((b"," if count else b"") + (_string(name) + b":" if is_object else b""))
         _add_json(member, below(pointer, name), depth + 1, parts, marks, digits, not is_object)
-    parts.append(b"}" if is_object else b"]")
+    parts.extend(b"}" if is_object else b"]")
 
 
 def _json_scalar(value: object, pointer: str) -> bytes:

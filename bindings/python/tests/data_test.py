@@ -137,6 +137,29 @@ class Values(Case):
         self.assertIn("0.10000000000000000000001", self.shop.doc("exact").json())
         self.assertEqual(self.shop["exact"][1], Decimal("1e999"))
 
+    def test_a_value_that_repeats_its_parts_is_refused_before_it_fills_the_memory(self):
+        doubled = [0]
+        for _ in range(40):
+            doubled = [doubled, doubled]
+        for value in doubled, ["x" * 2**20] * 10**5, ("x" * 2**20,) * 10**5, ((0,) * 5 * 10**6,):
+            with self.assertRaisesRegex(syncline.TooLargeError, "one call"):
+                self.shop["k"] = value
+        self.assertNotIn("k", self.shop)
+
+    def test_a_loop_over_keys_ends_although_it_adds_later_ones(self):
+        self.shop.merge_json({f"a/{n}": n for n in range(1000)})
+        for count, key in enumerate(self.shop):
+            self.assertLess(count, 2000)
+            self.shop.doc("z/" + key).put(1)
+
+    def test_a_loop_over_items_leaves_out_what_is_erased_meanwhile(self):
+        self.shop["a"] = self.shop["b"] = self.shop["c"] = 1
+        seen = []
+        for key, _ in self.shop.items():
+            seen.append(key)
+            self.shop.erase("b")
+        self.assertEqual((seen, list(self.shop.values())), (["a", "c"], [1, 1]))
+
     def test_documents_refuse_what_json_lacks(self):
         cycle = []
         cycle.append(cycle)
