@@ -43,9 +43,6 @@ std::optional<LineNote> line_note_from(const LiveDotView& dot) {
       LineNote::Kind{dot.bytes.front()}, *first, *count, *kept, std::string(line), dot.dot, dot.stamp};
 }
 
-// Returns whether the note says only that its writer has erased the line, at the end of the text.
-bool is_erasure(const LineNote& note) { return note.count == 0 && note.kept == 0 && note.line.empty(); }
-
 }  // namespace
 
 bool is_line_note(std::string_view leaf) {
@@ -71,6 +68,52 @@ NotedLines::NotedLines(Source& source, std::string object)
     starts_.push_back(starts_.back() + sequence::measure(line).characters);
     names_.push_back(line.ends_with('\n') ? identity_at(starts_.back() - 1) : last_line);
     lines_.emplace(names_.back(), names_.size() - 1);
+  }
+  find_met_registers();
+}
+
+// Returns the line in which a note of a change lies now.
+std::optional<std::size_t> NotedLines::line_of(Name name, const LineNote& note) const {
+  constexpr std::size_t searched_max = 10'000;  // A line that was or is the last one is near the end.
+  if (note.kind != LineNote::Kind::changed) return std::nullopt;
+  if (const auto at = first_inserted(note)) return line_at(*at);
+  if (note.count > 0) return std::nullopt;
+  if (name != last_line && line_named(name)) return line_named(name);
+  const std::size_t size = order().size();
+  for (std::size_t at = size; note.kept != 0 && at > size - std::min(size, searched_max); --at) {
+    if (static_cast<std::uint32_t>(identity_at(at - 1)) == note.kept) return line_at(at - 1);
+    if (name != last_line && at == starts_[names_.size() - 1]) break;
+  }
+  return std::nullopt;
+}
+
+std::multimap<std::size_t, NotedLines::Name> NotedLines::displaced_names() const {
+  std::multimap<std::size_t, Name> names;
+  for (const auto& [leaf, each] : registers_) {
+    if (each.name != last_line && line_named(each.name)) continue;
+    for (const LineNote& note : each.notes) {
+      const auto line = line_of(each.name, note);
+      if (!line || names_[*line] == each.name) continue;
+      names.emplace(*line, each.name);
+      break;
+    }
+  }
+  return names;
+}
+
+// A save removes the displaced notes that it has seen in its line. So two that are left there were
+// concurrent.
+void NotedLines::find_met_registers() {
+  const auto last = registers_.find(leaf_for(last_line, false));
+  if (last == registers_.end() || last->second.notes.size() != 1) return;
+  const LineNote& note = last->second.notes.front();
+  const auto line = line_of(last_line, note);
+  if (!line) return;
+  for (const auto& [leaf, each] : registers_) {
+    if (each.notes.size() != 1 || each.notes.front().dot.actor == note.dot.actor) continue;
+    const bool may_lie_there =
+        names_[*line] == last_line ? !line_named(each.name) : names_[*line] == each.name;
+    if (may_lie_there && line_of(each.name, each.notes.front()) == line) met_.insert({last_line, each.name});
   }
 }
 
@@ -142,6 +185,7 @@ bool NotedLines::stands_alone(const LineNote& note) const {
 std::vector<LineNote> NotedLines::rivals_in(const Register& line) const {
   std::vector<LineNote> notes = line.notes;
   if (notes.size() == 1) {
+    if (!notes.front().is_at_start() && met_.contains(line.name)) return notes;
     if (line.name == last_line) return stands_alone(notes.front()) ? notes : std::vector<LineNote>();
     const bool is_gone = line.name > end && !line_named(line.name);
     return is_gone && is_stray(notes.front()) ? notes : std::vector<LineNote>();
@@ -156,14 +200,31 @@ std::vector<LineNote> NotedLines::rivals_in(const Register& line) const {
   };
   if (notes.size() < 2 || (notes.front().is_at_start() && std::ranges::none_of(notes, splits_line)))
     notes.clear();
-  std::erase_if(notes, is_erasure);
+  std::erase_if(notes, [](const LineNote& note) { return note.is_erasure(); });
   return notes;
+}
+
+// A note of new lines has their last character. The rest of that line has the dots before it.
+std::string NotedLines::new_line_of(const LineNote& note) const {
+  const std::size_t last = first_inserted(note).value_or(0), line_begin = starts_[line_at(last)];
+  std::size_t begin = last;
+  while (begin > line_begin &&
+         order().dot_at(begin - 1) == Dot{note.dot.actor, note.first - (last - begin) - 1})
+    --begin;
+  std::string line = order().tree().text(begin, last + 1);
+  return line.erase(line.find_last_not_of("\r\n") + 1);
 }
 
 // A long line isn't in its note. It is returned without what the other writers have inserted.
 std::string NotedLines::version_of(const Register& line, const LineNote& note) const {
   if (!note.line.empty()) return note.line;
   const auto own = first_inserted(note);
+  if (own && note.kind == LineNote::Kind::new_line) return new_line_of(note);
+  if (note.kind == LineNote::Kind::first_word) {
+    for (const auto& [leaf, each] : registers_)
+      for (const LineNote& whole : each.notes)
+        if (!whole.line.empty() && whole.has_inserted({note.dot.actor, note.first})) return whole.line;
+  }
   const auto number = own ? line_at(*own) : line_named(line.name);
   if (!number) return {};
   const bool is_alone = note.kind == LineNote::Kind::changed && !line_named(line.name);
@@ -195,8 +256,10 @@ std::vector<std::string> NotedLines::leaves_with_erased_words() const {
 }
 
 std::vector<std::string> NotedLines::outdated_leaves() const {
+  // A line that has become the last one can still meet a peer's note under its former name.
   const auto has_moved = [this](const LineNote& note) {
-    return note.kind == LineNote::Kind::moved && first_inserted(note);
+    return note.kind == LineNote::Kind::moved ? first_inserted(note).has_value()
+                                              : !note.line.empty() && text_.ends_with(note.line);
   };
   std::vector<std::string> leaves;
   for (const auto& [leaf, line] : registers_)

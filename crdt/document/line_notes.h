@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -35,6 +36,8 @@ struct LineNote {
   std::uint64_t stamp = 0;
 
   bool is_at_start() const { return kind == Kind::first_word || kind == Kind::new_line; }
+  // Returns whether the note says only that its writer has erased the line.
+  bool is_erasure() const { return count == 0 && kept == 0 && line.empty(); }
   bool has_inserted(const Dot& character) const {
     return character.actor == dot.actor && character.counter - first < count;
   }
@@ -58,7 +61,7 @@ class NotedLines {
 
   const std::string& text() const { return text_; }
   const sequence::Order& order() const { return index_.order; }
-  Name name_of(std::size_t line) const { return names_[line]; }
+  Name name_of(std::size_t line) const { return line < names_.size() ? names_[line] : last_line; }
   std::optional<std::size_t> line_named(Name name) const;
   // Returns the positions of a line's characters, with its line feed.
   TextRange range_of(std::size_t line) const { return {starts_[line], starts_[line + 1]}; }
@@ -70,6 +73,9 @@ class NotedLines {
   std::optional<std::size_t> first_inserted(const LineNote& note) const;
   std::string leaf_for(Name name, bool is_at_start) const;
   std::vector<LineNote> notes_at(std::string_view leaf) const;
+  // Returns the registers whose notes lie in a line of another name, by that line. A line changes its name
+  // when it becomes the last one, or ceases to be.
+  std::multimap<std::size_t, Name> displaced_names() const;
   std::vector<LineVersion> conflicts() const;
   // Returns the leaves whose notes can show no conflict any more.
   std::vector<std::string> outdated_leaves() const;
@@ -85,8 +91,11 @@ class NotedLines {
   };
 
   std::vector<LineNote> rivals_in(const Register& line) const;
+  std::optional<std::size_t> line_of(Name name, const LineNote& note) const;
+  void find_met_registers();
   bool is_stray(const LineNote& note) const;
   bool stands_alone(const LineNote& note) const;
+  std::string new_line_of(const LineNote& note) const;
   std::string version_of(const Register& line, const LineNote& note) const;
 
   std::string object_;
@@ -97,6 +106,7 @@ class NotedLines {
   std::vector<std::size_t> starts_{0};  // Of each line, and the size of the text.
   std::vector<Name> names_;
   std::map<Name, std::size_t> lines_;
+  std::set<Name> met_;  // Two registers whose notes have met in one line, or none.
 };
 
 }  // namespace syncline::document

@@ -57,5 +57,6 @@ syncline_test(document_test
     first_edits_test.cc hidden_leaves_test.cc offline_edit.h random_json.h record_notes_test.cc saving_test.cc writers.h
   LINKS syncline::crdt nlohmann_json::nlohmann_json
   MAY_SKIP)
-syncline_test(document_search_test SOURCES document_search_test.cc first_edits_search_test.cc saving_search_test.cc
+syncline_test(document_search_test
+  SOURCES document_search_test.cc first_edits_search_test.cc line_search_test.cc saving_search_test.cc
   LINKS syncline::crdt LABELS full DEEP)

@@ -341,7 +341,11 @@ TEST_P(TwoSaves, NothingJoinsTheLineAboveAnErasedLastLineInSilence) {
   EXPECT_EQ(ada.json(), R"("rent 500\n20 for food")");
   begin(with_text(R"("rent 500\nbus 3\ntea 2")"));
   race(erased, R"("rent 500\n20 for food\nbus 3\ntea 2")");
-  EXPECT_THAT(listed(ada), ElementsAre(testing::HasSubstr("20 for food")));
+  if (GetParam()) {
+    EXPECT_EQ(ada.json(), R"("rent 500\n20 for food")");
+  } else {
+    EXPECT_THAT(listed(ada), ElementsAre(R"( "20 for food")"));
+  }
   begin(with_text(R"("rent 500\nbus 3")"));
   race(erased, erased);
   EXPECT_THAT(listed(ada), IsEmpty());
@@ -355,6 +359,29 @@ TEST_P(TwoSaves, AnEditOfALineMeetsSeveralSavesOfAPeer) {
   begin(with_text(R"("pay 100")"));
   race([](Saver& doc) { doc.put(R"("pay 200")"), doc.put(R"("pay 200\nok")"); }, saves(R"("pay 150")"));
   EXPECT_THAT(listed(ada), testing::Contains(R"( "pay 150")"));
+}
+
+TEST_P(TwoSaves, ALineIsTheSameAfterItHasBecomeTheLastOneOrCeasedToBe) {
+  begin(with_text(R"("pay 100")"));
+  race([](Saver& doc) { doc.put(R"("pay 100\nok")"), doc.put(R"("pay 200\nok")"); }, saves(R"("pay 150")"));
+  EXPECT_THAT(listed(ada), UnorderedElementsAre(R"( "pay 200")", R"( "pay 150")"));
+  accept();
+  begin(with_text(R"("pay 100\nok")"));
+  race([](Saver& doc) { doc.put(R"("pay 100")"), doc.put(R"("pay 200")"); }, saves(R"("pay 150\nok")"));
+  EXPECT_THAT(listed(ada), UnorderedElementsAre(R"( "pay 200")", R"( "pay 150")"));
+  accept();
+}
+
+TEST_P(TwoSaves, EachLineOfALargeSaveCanBeInConflict) {
+  const auto stock = [](int first, int count) {
+    std::string json = "\"";
+    for (int item = 0; item < 1'500; ++item)
+      json += "item " + std::to_string(item) + ": " + std::to_string(item % 100 == 0 ? first : count) + "\\n";
+    return json + '"';
+  };
+  begin(with_text(stock(10, 10)));
+  race(stock(150, 10), stock(20, 20));
+  EXPECT_EQ(listed(ada).size(), 2 * 15U);
 }
 
 TEST(Saving, TwoSavesOfOneWriterFromOneBaseAreInConflict) {
