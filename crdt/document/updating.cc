@@ -1,8 +1,10 @@
 #include "crdt/document/updating.h"
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
 #include <set>
+#include <utility>
 
 #include "crdt/counter_logic.h"
 #include "crdt/document/costs.h"
@@ -41,27 +43,134 @@ bool is_idle_default(const Sink& sink, const Spot& spot, const Revision& revisio
          (json == "[]" || (!spot.is_one_value() && (json == "0" || json == R"("")")));
 }
 
-// Returns whether the caller has left a string as it was, although the object has had another one there since
-// this stamp.
-bool has_other_string(Sink& sink, const Spot& object, const Revision& revision, std::uint64_t stamp) {
-  return std::ranges::any_of(revision.base->children(), [&](const JsonNode& was) {
-    const JsonNode *const now = revision.current->member(was.name()), *const wanted =
-                                                                          revision.wanted->member(was.name());
-    if (!is_like(now, was) || !is_like(wanted, was) || are_same(now, &was)) return false;
-    const Spot member = object.member(sink, was.name());
-    if (member.stamp() != stamp || sink.has_written(member.write())) return false;
-    if (member.form() == Form::object) return has_other_string(sink, member, {now, &was, wanted}, stamp);
-    return was.kind() == JsonKind::string && was.text() != R"("")" && are_same(wanted, &was) &&
-           member.is_one_value();
-  });
+// Looks for proof that a base doesn't come from an object. What the object has had since its creation must be
+// in each base that was read from it. Only strings that the caller has left alone count, because an app may
+// make up the rest of its base.
+class OriginCheck {
+ public:
+  OriginCheck(Sink& sink, const Spot& created) : sink_(sink), created_(created), last_(created.write()) {}
+
+  bool has_other_members(const Spot& object, const Revision& revision) {
+    bool lacks_string = false;
+    for (const JsonNode& was : revision.base->children()) {
+      const JsonNode* const now = revision.current->member(was.name());
+      const JsonNode* const wanted = revision.wanted->member(was.name());
+      if (!is_like(wanted, was) || are_same(now, &was)) continue;
+      if (now == nullptr) {
+        lacks_string = lacks_string || (is_word(was) && are_same(wanted, &was));
+      } else if (is_other(object.member(sink_, was.name()), {now, &was, wanted})) {
+        return true;
+      }
+    }
+    // A peer may have erased a member, and a form may show only some. Both at once are unlikely.
+    return lacks_string && std::ranges::any_of(revision.current->children(), [&](const JsonNode& now) {
+             return is_word(now) && revision.base->member(now.name()) == nullptr &&
+                    is_first_value(object.member(sink_, now.name()));
+           });
+  }
+
+ private:
+  static bool is_word(const JsonNode& node) {
+    return node.kind() == JsonKind::string && node.text() != R"("")";
+  }
+
+  // A default and a declaration have no time.
+  bool is_first(const Spot& spot) const {
+    return !sink_.has_written(spot.write()) &&
+           (spot.stamp() == created_.stamp() || (spot.stamp() == weakest_stamp && !spot.has_losers() &&
+                                                 spot.write().actor == created_.write().actor));
+  }
+  bool is_first_value(const Spot& spot) const { return spot.is_one_value() && is_first(spot); }
+  // Characters and elements have no time, so only their counters tell.
+  bool is_first(const Dot& dot) const { return dot.actor == last_.actor && dot.counter < last_.counter; }
+  void find_last_dot() {
+    if (std::exchange(has_looked_, true)) return;
+    sink_.scan(created_.path(), [this](std::string_view leaf, std::span<const LiveDotView> dots) {
+      for (const LiveDotView& live : dots)
+        if (live.stamp == created_.stamp() && live.dot.actor == last_.actor && !sink_.has_written(live.dot) &&
+            sequence::object_of_page(leaf).empty())
+          last_.counter = std::max(last_.counter, live.dot.counter);
+      return true;
+    });
+  }
+
+  bool is_other(const Spot& member, const Revision& revision) {
+    const JsonNode& was = *revision.base;
+    if (member.form() == Form::text)
+      return is_word(was) && are_same(revision.wanted, &was) && has_other_characters(member, was);
+    if (!is_first(member)) return false;
+    if (member.form() == Form::object && was.is_object()) return has_other_members(member, revision);
+    if (!are_same(revision.wanted, &was)) return false;
+    if (member.form() == Form::array && was.is_array()) return has_other_elements(member, revision);
+    return is_word(was) && member.is_one_value();
+  }
+
+  // Returns whether the array has no element of the base, but a first one with a string that the base lacks.
+  bool has_other_elements(const Spot& array, const Revision& revision) {
+    std::set<std::string_view> known;
+    for (const JsonNode& was : revision.base->children()) {
+      known.insert(was.text());
+      for (const JsonNode& member : was.children()) known.insert(member.text());
+    }
+    const auto elements = revision.current->children();
+    if (known.empty() || elements.size() != array.elements(sink_).size() ||
+        std::ranges::any_of(elements, [&](const JsonNode& now) { return known.contains(now.text()); }))
+      return false;
+    for (std::size_t at = 0; at < elements.size(); ++at) {
+      const Spot element = array.element(sink_, at);
+      if (element.write().counter != 0) continue;
+      if (is_word(elements[at])) {
+        find_last_dot();
+        if (is_first(array.elements(sink_).element_at(at).dot)) return true;
+      }
+      if (element.form() != Form::object) continue;
+      for (const JsonNode& now : elements[at].children())
+        if (is_word(now) && !known.contains(now.text()) && is_first_value(element.member(sink_, now.name())))
+          return true;
+    }
+    return false;
+  }
+
+  // Returns whether some byte is more frequent among the text's first characters than in the base.
+  bool has_other_characters(const Spot& text, const JsonNode& was) {
+    find_last_dot();
+    std::array<std::ptrdiff_t, 256> spare{};
+    for (const char byte : was.string()) ++spare[static_cast<unsigned char>(byte)];
+    const std::string object = text.content() + static_cast<char>(Type::text);
+    sink_.scan(sequence::leaves_of(object, sequence::LeafKind::content),
+               [&](std::string_view, std::span<const LiveDotView> dots) {
+                 for (const LiveDotView& live : dots)
+                   if (is_first(live.dot) && !live.bytes.empty() && !continues_character(live.bytes.front()))
+                     for (const char byte : live.bytes) --spare[static_cast<unsigned char>(byte)];
+                 return true;
+               });
+    return std::ranges::min(spare) < 0;
+  }
+
+  Sink& sink_;
+  const Spot& created_;
+  Dot last_;  // The last dot that is known to come from the creation.
+  bool has_looked_ = false;
+};
+
+// Returns whether the caller has left the member `id` alone, and the object has another one by now.
+bool has_other_id(const Revision& revision) {
+  const JsonNode *const was = revision.base->member("id"), *const now = revision.current->member("id");
+  if (was == nullptr || !is_like(now, *was) || !are_same(was, revision.wanted->member("id"))) return false;
+  return (was->kind() == JsonKind::string || was->kind() == JsonKind::number) && was->text() != R"("")" &&
+         was->text() != "0" && !are_equivalent(*was, *now);
 }
 
-// Returns whether a record was erased and created again since the base.
-bool is_another_record(Sink& sink, const Spot& root, const Revision& revision) {
-  return root.is_root() && root.form() == Form::object && !root.has_losers() &&
-         root.stamp() > weakest_stamp && revision.base != revision.current &&
-         is_like(revision.base, *revision.current) && sink.has_concurrent_writes() &&
-         has_other_string(sink, root, revision, root.stamp());
+// Returns whether another object has taken the place of the one that the caller has edited. An array knows
+// that of its elements.
+bool is_another_object(Sink& sink, const Spot& spot, const Revision& revision) {
+  if (revision.base == revision.current || spot.form() != Form::object || spot.is_element() ||
+      revision.current == nullptr || !is_like(revision.base, *revision.current) ||
+      !is_like(revision.wanted, *revision.current) || are_same(revision.base, revision.current) ||
+      spot.has_losers() || sink.is_seed() || sink.has_written(spot.write()))
+    return false;
+  return has_other_id(revision) ||
+         (spot.stamp() > weakest_stamp && OriginCheck(sink, spot).has_other_members(spot, revision));
 }
 
 bool lacks_unseen_part(const JsonNode& current, const JsonNode* base, const JsonNode* wanted) {
@@ -183,7 +292,6 @@ void replace_value(Sink& sink, const Spot& spot, const Revision& revision) {
 }  // namespace
 
 void update_within_budget(Sink& sink, const Spot& spot, Revision revision) {
-  if (is_another_record(sink, spot, revision)) return sink.note_dropped_edit();
   MovedCards cards(sink, revision.base, *revision.wanted, spot.name());
   revision.cards = &cards;
   if (revision.current == nullptr || (spot.form() != Form::object && spot.form() != Form::array) ||
@@ -198,11 +306,15 @@ void update_within_budget(Sink& sink, const Spot& spot, Revision revision) {
                         budget / rows_per_place_max;
   const bool fits =
       !is_large || costs.of_update(*revision.base, *revision.wanted, path_bytes, budget) <= budget;
-  fits ? update(sink, spot, revision) : replace_merged(sink, spot, revision, false);
+  if (fits) return update(sink, spot, revision);
+  is_another_object(sink, spot, revision) ? sink.note_dropped_edit()
+                                          : replace_merged(sink, spot, revision, false);
 }
 
 void update(Sink& sink, const Spot& spot, const Revision& revision) {
   if (sink.failed() || are_same(revision.base, revision.wanted)) return;
+  if ((!revision.wanted->is_whole() || spot.is_root()) && is_another_object(sink, spot, revision))
+    return sink.note_dropped_edit();
   // A new value for an erased member stays, but none for an erased record.
   if (edits_erased(revision) && (!revision.wanted->is_whole() || spot.is_root()))
     return write_hidden(sink, spot, *revision.base, *revision.wanted);

@@ -466,6 +466,49 @@ TEST(Saving, AFormWritesNothingIntoTheSuccessorOfItsRecordOrElement) {
   EXPECT_THAT(listed(room), IsEmpty());
 }
 
+TEST(Saving, AFormTellsItsRecordFromTheNextByWhatThatBeganWith) {
+  const auto is_saved = [](const std::string& old, const Saving& create, const Saving& edit) {
+    Document room;
+    EXPECT_TRUE(room.update(a, 5, create) && room.update(a, 6, edit));
+    bool result = false;
+    EXPECT_TRUE(
+        room.update(b, 7, [&](Saver& doc) { result = doc.save(R"({"paid":true,)" + old.substr(1), old); }));
+    EXPECT_EQ(room.view().at("/paid").exists(), result);
+    return result;
+  };
+  const auto creating = [](const std::string& json) -> Saving {
+    return [json](Saver& doc) {
+      doc.put(json);
+      if (json.starts_with(R"({"text")")) doc.at("/text").declare_text(), doc.at("/z").set(1);
+    };
+  };
+  const Saving nothing = [](Saver&) {};
+  for (const auto& [old, next] : std::vector<std::pair<std::string, std::string>>{
+           {R"({"guest":"Ada"})", R"({"company":"Acme"})"},
+           {R"({"guest":"Ada"})", R"({"guest":null})"},
+           {R"({"lines":[{"id":"a"}]})", R"({"lines":[{"id":"b"}]})"},
+           {R"({"guests":["Ada"],"n":1})", R"({"guests":["Bob"],"n":1})"},
+           {R"({"text":"for Ada"})", R"({"text":"for Bob"})"}}) {
+    EXPECT_FALSE(is_saved(old, creating(next), nothing)) << next;
+    EXPECT_TRUE(is_saved(old, creating(old), putting(next))) << next;
+  }
+  EXPECT_FALSE(
+      is_saved(R"({"guest":"Ada"})", [](Saver& doc) { doc.put_if_absent(R"({"guest":"Bob"})"); }, nothing));
+  EXPECT_FALSE(is_saved(R"({"id":1})", putting("{}"), putting(R"({"id":2})")));
+}
+
+TEST(Saving, AFormWritesNothingIntoTheSuccessorOfANestedObject) {
+  const std::string base = R"({"address":{"city":"Leeds"},"n":1})";
+  Document card;
+  ASSERT_TRUE(card.update(a, 5, putting(base)));
+  ASSERT_TRUE(card.update(a, 6, putting(R"({"n":1})")));
+  ASSERT_TRUE(card.update(a, 7, putting(R"({"address":{"city":"Paris"},"n":1})")));
+  ASSERT_TRUE(card.update(b, 8, [&](Saver& doc) {
+    EXPECT_FALSE(doc.save(R"({"address":{"city":"Leeds","flat":3},"n":2})", base));
+  }));
+  EXPECT_EQ(card.json(), R"({"address":{"city":"Paris"},"n":2})");
+}
+
 TEST_P(TwoSaves, TwoFirstEditsOfAStringMeetInTheirLine) {
   begin(putting(R"("one\ntwo\n")"));
   const auto converts = [&](const std::string& json) -> Saving {
