@@ -48,13 +48,15 @@ function combine(versions: readonly unknown[], choose: (parts: readonly unknown[
   return Object.freeze(members);
 }
 
-/** Picks the old base for a part that is erased, so that the edit of that part stays unsaved. */
-const unlessErased = ([stored, base, saved]: readonly unknown[]) =>
-  stored === undefined && saved !== undefined ? base : saved;
+const areEqual = (one: unknown, other: unknown) => Object.is(share(one, other), one);
+
+/** Picks the old base for a part that the save hasn't written, so that the edit of that part stays unsaved. */
+const ifWritten = ([before, stored, base, saved]: readonly unknown[]) =>
+  areEqual(before, stored) && !areEqual(saved, stored) ? base : saved;
 
 /** Picks the base that the stored part equals. If a peer has changed the part, picks the oldest. */
 const surviving = ([stored, ...bases]: readonly unknown[]) =>
-  bases.some((base) => Object.is(share(base, stored), base)) ? stored : bases[0];
+  bases.some((base) => areEqual(base, stored)) ? stored : bases[0];
 
 class Bases {
   readonly #binding: Binding;
@@ -77,10 +79,11 @@ class Bases {
   save(json: DocumentJson): boolean {
     const { base } = this;
     const number = this.#binding.nextChange;
+    const before = this.#place.read();
     const isSaved = this.#place.save(json, base);
     this.#undoIfCancelled();
     const saved = parseJson(json.text);
-    this.#base = isSaved ? saved : combine([this.#place.read(), base, saved], unlessErased);
+    this.#base = isSaved ? saved : combine([before, this.#place.read(), base, saved], ifWritten);
     const open = this.#saves.filter((each) => this.#binding.fateOf(each.number) !== 'synced');
     if (open.length >= OPEN_SAVES_MAX) open.splice(1, 1);
     this.#saves = [...open, { number, base }];

@@ -167,6 +167,17 @@ test('after a save that returned false, a form repeats only the edits of what wa
   }
 });
 
+test('a form whose key has got another record returns false each time', async () => {
+  const { adas } = await newPeers();
+  adas.doc('k').put({ guest: 'Ada', paid: false });
+  const form = adas.doc('k').form();
+  adas.erase('k');
+  adas.doc('k').put({ guest: 'Bob', paid: false });
+  assert.equal(form.save({ guest: 'Ada', paid: true }), false);
+  assert.equal(form.save({ guest: 'Ada', paid: true }), false);
+  assert.deepEqual(adas.get('k'), { guest: 'Bob', paid: false });
+});
+
 test('a save declares a new element that a peer has shifted', async () => {
   const { adas, bobs, sync } = await newPeers();
   const base = { lines: [{ id: 1, note: 'a' }] };
