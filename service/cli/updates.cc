@@ -72,7 +72,9 @@ int show_write(const CommandLine& line, const Json& answer) {
     text += fmt::format("{} of {} other hubs have it.\n", answer["held_by"].dump(), answer["of"].dump());
   else if (answer.contains("held_by"))
     text += fmt::format("{} of {} members have it on disk.\n", answer["held_by"].dump(), answer["of"].dump());
-  return show(line, answer, text);
+  const int status = show(line, answer, text);
+  // An edited place has changed, although the other edits were written.
+  return answer.value("saved", true) ? status : answer_is_no;
 }
 
 int write_one(const CommandLine& line, const char* object, Json operation) {

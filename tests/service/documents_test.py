@@ -413,6 +413,7 @@ class Commands(DocumentCase):
         self.doc("put", "k", '{"a":[1],"b":1,"c":3}', "--base", "base.json")
         self.assertEqual(self.doc("get", "k"), '{"a":[1,2],"b":2,"c":3}\n')
         self.assertEqual(self.doc("get", "k", "--pointer", "/a/1"), "2\n")
+        self.doc("put", "missing", '{"a":[1],"b":2}', "--base", "base.json", status=1)
         self.doc("get", "missing", status=1)
 
     def test_a_small_change_of_a_long_integer_is_written(self):
