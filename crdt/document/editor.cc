@@ -112,7 +112,13 @@ void Editor::put(Steps steps, const JsonNode& json, const JsonNode& base) {
   const Respelled spelled(sink_, {root_of(current), &base, &json}, integers_);
   const auto merged = tree_of(updated_json(sink_, spelled.revision()));
   if (!merged) return;
-  const bool is_unseen = replaces_unseen(sink_, {root_of(current), spelled.revision().base, &merged->root()});
+  // The base of a part doesn't tell whether the caller has seen the rest of a peer's whole value.
+  const bool may_mix = reached.spot.is_one_value() && !reached.spot.is_element() &&
+                       reached.spot.depth() + 2 <= place_depth_max && reached.spot.stamp() > weakest_stamp &&
+                       reached.spot.write().actor != sink_.self() && sink_.has_concurrent_writes() &&
+                       !sink_.hints().adds && (!current || current->root().text() != merged->root().text());
+  const bool is_unseen =
+      may_mix || replaces_unseen(sink_, {root_of(current), spelled.revision().base, &merged->root()});
   edit_beyond(reached, steps, is_unseen ? Edit::put_over_unseen : Edit::put, &merged->root());
 }
 

@@ -262,8 +262,8 @@ bool update_inside(Sink& sink, const Spot& spot, Revision revision) {
   return true;
 }
 
-// Writes a value whose parts could have leaves, but for their size, their depth, or an agreed keyspace. So it
-// takes in what a peer has changed in other parts.
+// Writes a value whose parts could have leaves, but for the size of the change, their depth, or an agreed
+// keyspace. So it takes in what a peer has changed in other parts.
 void replace_merged(Sink& sink, const Spot& spot, const Revision& revision, bool is_whole) {
   const auto write = [&](const JsonNode& json) {
     if (replaces_unseen(sink, {revision.current, revision.base, &json}))
@@ -283,8 +283,13 @@ void replace_value(Sink& sink, const Spot& spot, const Revision& revision) {
   const JsonNode& wanted = *revision.wanted;
   const bool was_whole = spot.is_one_value() && revision.current != nullptr && revision.current->levels() > 0;
   const bool stays_whole = was_whole && !sink.is_seed();
-  if (wanted.levels() == 0 || wanted.is_whole() ||
-      (stays_whole && spot.form() == Form::value && sink.can_append()))
+  // In an agreed keyspace, only an object that could have leaves is known to be declared whole.
+  const bool is_declared =
+      sink.can_append() || (spot.form() == Form::value && was_whole && revision.current->is_object() &&
+                            members_fit(*revision.current, spot.path().size(), spot.depth()));
+  // Otherwise an empty array or object would get leaves.
+  if (stays_whole && is_declared && !spot.is_element()) wanted.declare_whole();
+  if (wanted.levels() == 0 || wanted.is_whole() || (stays_whole && sink.can_append()))
     return replace_whole(sink, spot, revision);
   replace_merged(sink, spot, revision, stays_whole);
 }

@@ -153,6 +153,27 @@ TEST_P(TwoSaves, AWholeValueNeverMergesAndStaysWhole) {
   accept();
 }
 
+TEST_P(TwoSaves, AWholeValueStaysWholeIfItIsLongOrEmpty) {
+  const auto with = [](const std::string& members) {
+    return "{" + members + R"(,"z":")" + std::string(17'000, 'z') + "\"}";
+  };
+  begin([&](Saver& doc) { doc.with_whole({""}).put(with(R"("lat":1,"lng":1)")); });
+  race(with(R"("lat":2,"lng":1)"), with(R"("lat":1,"lng":2)"));
+  EXPECT_TRUE(ada.json() == with(R"("lat":1,"lng":2)"));
+  EXPECT_EQ(listed(ada).size(), 1U);
+  begin([](Saver& doc) { doc.with_whole({"/geo"}).put(R"({"geo":{"lat":1}})"); });
+  race(R"({"geo":{}})", R"({"geo":{"lat":1,"lng":2}})");
+  EXPECT_EQ(ada.json(), R"({"geo":{"lat":1,"lng":2}})");
+  EXPECT_THAT(listed(ada), ElementsAre("/geo {}"));
+}
+
+TEST_P(TwoSaves, AFormOfAMemberMixesNoWholeValueInSilence) {
+  begin([](Saver& doc) { doc.with_whole({"/geo"}).put(R"({"geo":{"lat":1,"lng":1}})"); });
+  race(saves(R"({"geo":{"lat":1,"lng":2}})"), [](Saver& doc) { doc.at("/geo/lat").save("3", "1"); });
+  EXPECT_THAT(listed(ada), testing::Contains(R"(/geo {"lat":1,"lng":2})"));
+  accept();
+}
+
 TEST_P(TwoSaves, EqualInsertionsWithAnIdAreOneAndOthersBothStay) {
   begin(putting("[]"));
   race(R"([{"id":1,"t":"tea"},{"id":2,"t":"jam"}])", R"([{"id":1,"t":"tea"},{"id":2,"t":"soap"}])");
