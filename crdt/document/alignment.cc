@@ -44,9 +44,15 @@ Shape shape_of(Nodes from, Nodes to) {
   };
   if (from.size() != to.size()) return Shape::list;
   constexpr std::size_t tuple_max = 4;
-  if (to.size() >= 2 && to.size() <= tuple_max &&
-      all([](const JsonNode& each) { return each.kind() == JsonKind::number; }))
-    return Shape::tuple;
+  if (to.size() >= 2 && to.size() <= tuple_max) {
+    // A point may lack a number, such as its altitude.
+    const bool is_point = std::ranges::any_of(
+        from, [](const JsonNode& each) { return each.text().find('.') != std::string_view::npos; });
+    if (all([=](const JsonNode& each) {
+          return each.kind() == JsonKind::number || (is_point && each.kind() == JsonKind::null);
+        }))
+      return Shape::tuple;
+  }
   const bool are_named = all([](const JsonNode& each) { return each.levels() > 0 && is_named(each); });
   if (are_named && !all([](const JsonNode& each) { return each.is_array(); })) return Shape::list;
   const std::vector<std::string_view> olds = texts_of(from), news = texts_of(to);

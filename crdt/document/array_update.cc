@@ -108,6 +108,7 @@ class ArrayUpdate {
       for (std::size_t at = 0; at < base_.size(); ++at) found_.push_back({at, false});
     } else {
       const Alignment theirs = align(sink_, base_, current_, array_.name());
+      has_peers_tuple_ = theirs.shape == Alignment::Shape::tuple;
       if (!find_base(theirs) && theirs.shape != Alignment::Shape::list)
         find_base(align_list(sink_, base_, current_, array_.name()));
     }
@@ -234,7 +235,7 @@ class ArrayUpdate {
       if (id) return void(ids_[in_current] = *id);
     }
     // A peer that has changed the tuple has written this cell, too.
-    if (is_cell_of_tuple && element.write().counter != 0 &&
+    if ((is_cell_of_tuple || has_peers_tuple_) && element.write().counter != 0 &&
         revision_.base->text() != revision_.current->text())
       part.base = nullptr;
     replace_whole(sink_, element, part);
@@ -258,6 +259,7 @@ class ArrayUpdate {
   std::vector<sequence::ElementId> ids_;    // Of the current elements.
   std::set<sequence::ElementId> of_peers_;  // The current elements that peers have added or moved.
   std::vector<std::size_t> renewed_;        // The current elements that may be new ones now.
+  bool has_peers_tuple_ = false;            // Peers have changed the base as a tuple.
   std::size_t next_ = 0;                    // The position behind the last wanted element that was handled.
 };
 

@@ -244,6 +244,21 @@ bool update_counter(Sink& sink, const Spot& counter, const Revision& revision) {
   return true;
 }
 
+// The scratch document of updated_json() doesn't know which cells a peer has written, so it would mix two
+// points.
+bool is_point_in_scratch(const Sink& sink, const Revision& revision) {
+  const auto is_point = [](const JsonNode* node) {
+    constexpr std::size_t numbers_max = 4;
+    return node != nullptr && node->is_array() && node->children().size() >= 2 &&
+           node->children().size() <= numbers_max && node->text().find('.') != std::string_view::npos &&
+           std::ranges::all_of(node->children(),
+                               [](const JsonNode& each) { return each.kind() == JsonKind::number; });
+  };
+  return is_point(revision.base) && is_point(revision.wanted) && is_point(revision.current) &&
+         revision.base->children().size() == revision.wanted->children().size() &&
+         revision.base->children().size() == revision.current->children().size() && sink.self() == ActorId();
+}
+
 // Returns false if the place can't keep its form, or the caller never saw its array, text or counter.
 bool update_inside(Sink& sink, const Spot& spot, Revision revision) {
   const JsonNode& wanted = *revision.wanted;
@@ -253,6 +268,7 @@ bool update_inside(Sink& sink, const Spot& spot, Revision revision) {
   if (spot.form() == Form::object)
     return members_fit(wanted, spot.path().size(), spot.depth()) &&
            (update_object(sink, spot, revision), true);
+  if (is_point_in_scratch(sink, revision)) return false;
   if (!is_like(revision.base, wanted)) {
     if (sink.has_concurrent_writes()) return false;
     revision.base = revision.current;

@@ -174,6 +174,16 @@ TEST_P(TwoSaves, AFormOfAMemberMixesNoWholeValueInSilence) {
   accept();
 }
 
+TEST_P(TwoSaves, APointThatGainsOrLacksANumberMixesWithNoOtherInSilence) {
+  begin(putting("[13.4,52.5]"));
+  race("[13.4,52.9]", "[13.9,52.5,34]");
+  EXPECT_THAT(listed(ada), ElementsAre("/0 13.4"));
+  begin(putting("[13.4,52.5,null]"));
+  race("[13.4,52.9,null]", "[13.9,52.5,null]");
+  EXPECT_EQ(ada.json(), "[13.9,52.5,null]");
+  EXPECT_THAT(listed(ada), ElementsAre("/0 13.4", "/1 52.9"));
+}
+
 TEST_P(TwoSaves, EqualInsertionsWithAnIdAreOneAndOthersBothStay) {
   begin(putting("[]"));
   race(R"([{"id":1,"t":"tea"},{"id":2,"t":"jam"}])", R"([{"id":1,"t":"tea"},{"id":2,"t":"soap"}])");

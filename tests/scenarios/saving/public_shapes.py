@@ -38,6 +38,13 @@ def geojson() -> Iterator[Shape]:
     yield Values("GeoJSON: bounding box", boxes[0], boxes, by_parts=False)
 
 
+def positions() -> Iterator[Shape]:
+    points = [[lng, lat, None] for lng in (13.4, 11.6) for lat in (52.5, 48.1)]
+    yield Values("position without altitude", points[0], points, by_parts=False)
+    photos = [{"lat": lat, "lng": lng, "jpeg": "A" * 17_000} for lng, lat, _ in points]
+    yield Values("long photo in whole()", photos[0], photos, by_parts=False, is_whole=True)
+
+
 def package_json() -> Iterator[Shape]:
     yield Things(
         "package.json: files",
@@ -135,4 +142,5 @@ def markdown() -> Iterator[Shape]:
 
 
 def public_shapes() -> list[Shape]:
-    return [*geojson(), *package_json(), *json_resume(), *fhir(), *notebooks(), *trello(), *markdown()]
+    formats = geojson, positions, package_json, json_resume, fhir, notebooks, trello, markdown
+    return [shape for shapes in formats for shape in shapes()]
