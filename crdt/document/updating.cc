@@ -173,6 +173,19 @@ bool is_another_object(Sink& sink, const Spot& spot, const Revision& revision) {
          (spot.stamp() > weakest_stamp && OriginCheck(sink, spot).has_other_members(spot, revision));
 }
 
+// Returns whether a save would end a peer's conflict. The base can't tell if that was there when it was read.
+bool may_end_unseen_conflict(Sink& sink, const Spot& spot, const Revision& revision) {
+  if (!spot.has_losers() || spot.form() != Form::value || revision.base == revision.current ||
+      sink.hints().adds || are_same(revision.current, revision.wanted))
+    return false;
+  bool has_conflict = false;
+  sink.for_each_live(spot.path(), [&](const LiveDotView& live) {
+    has_conflict = has_conflict || (live.dot.actor != sink.self() && live.stamp > weakest_stamp &&
+                                    live.bytes != spot.held().bytes);
+  });
+  return has_conflict;
+}
+
 bool lacks_unseen_part(const JsonNode& current, const JsonNode* base, const JsonNode* wanted) {
   if (are_same(&current, base) || are_same(&current, wanted)) return false;
   if (current.levels() == 0 || !is_like(wanted, current)) return true;
@@ -346,8 +359,8 @@ void update(Sink& sink, const Spot& spot, const Revision& revision) {
 
 void replace_whole(Sink& sink, const Spot& spot, const Revision& revision) {
   const auto [current, base, wanted, cards] = revision;
-  if (current == nullptr || are_same(current, base) || are_same(current, wanted) ||
-      !sink.has_concurrent_writes())
+  if (current == nullptr || (are_same(current, base) && !may_end_unseen_conflict(sink, spot, revision)) ||
+      are_same(current, wanted) || !sink.has_concurrent_writes())
     return wanted->levels() == 0 ? overwrite(sink, spot, *wanted) : overwrite_whole(sink, spot, *wanted);
   if (base != nullptr && spot.write().counter == 0) remove_seen_below(sink, spot, *base, *current);
   overwrite_unseen(sink, spot, *wanted, base != nullptr ? base->text() : "", true);

@@ -540,6 +540,19 @@ TEST(Saving, AFormWritesNothingIntoTheSuccessorOfANestedObject) {
   EXPECT_EQ(card.json(), R"({"address":{"city":"Paris"},"n":2})");
 }
 
+TEST(Saving, ASaveKeepsAPeersConflictThatItsBaseMayPredate) {
+  Document ada;
+  ASSERT_TRUE(ada.update(c, 5, putting(R"({"s":"old"})")));
+  Document bob = ada;
+  ASSERT_TRUE(bob.update(b, 6, putting(R"({"s":"Bob"})")));
+  ASSERT_TRUE(ada.update(a, 7, putting(R"({"s":"Ada"})")));
+  ada.merge(bob);
+  ASSERT_TRUE(ada.update(a, 8, [](Saver& doc) { doc.save(R"({"s":"Ada L."})", R"({"s":"Ada"})"); }));
+  EXPECT_THAT(listed(ada), ElementsAre(R"(/s "Bob")"));
+  ASSERT_TRUE(ada.update(a, 9, putting(R"({"s":"both"})")));
+  EXPECT_THAT(listed(ada), IsEmpty());
+}
+
 TEST_P(TwoSaves, TwoFirstEditsOfAStringMeetInTheirLine) {
   begin(putting(R"("one\ntwo\n")"));
   const auto converts = [&](const std::string& json) -> Saving {
