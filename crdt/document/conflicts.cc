@@ -81,6 +81,7 @@ class ConflictWalk {
           std::ranges::find_if(markers, [&step = step](const auto& each) { return owns(each.first, step); });
       if (!owns(shown, step) && owner != markers.end()) {
         add_leaves(found_[owner->second], its);
+        if (!found_[owner->second].write.json.empty()) add_losers_inside(place, step, its);
       } else if (const auto name = step.member_name()) {
         visit({its.front().key.substr(0, step.end), pointer_below(place.pointer, *name), owns(shown, step),
                place.former},
@@ -126,6 +127,29 @@ class ConflictWalk {
                     : Kind::hidden,
         place.pointer, is_idle ? std::string() : std::move(json), dot.dot, dot.stamp)
         .leaf = place.path;
+    if (held.form == Form::object) name_last_editor(found_.back().write, place.path, dot.stamp, below);
+  }
+
+  // The JSON of a lost object has only the winner of each member.
+  void add_losers_inside(const Visited& object, const PathStep& step, Leaves leaves) {
+    const auto name = step.member_name();
+    if (!name) return;
+    ConflictWalk inside(source_);
+    inside.visit({leaves.front().key.substr(0, step.end), pointer_below(object.pointer, *name)}, leaves);
+    for (Conflict& each : inside.found_)
+      if (each.kind == Kind::lost && !each.write.json.empty()) found_.push_back(std::move(each));
+  }
+
+  // A lost object has the value that its last editor gave it, who needn't be its creator.
+  static void name_last_editor(DocumentConflict& write, std::string_view path, std::uint64_t stamp,
+                               Leaves below) {
+    for (const Snapshot::Leaf& leaf : below) {
+      const auto step = PathStep::at(leaf.key, path.size());
+      if (!step || !step->is_member() || !sequence::object_of_page(leaf.key).empty()) continue;
+      for (const LiveDotView& live : leaf.live)
+        if (live.stamp > stamp)
+          stamp = live.stamp, write.writer = live.dot.actor, write.time = time_of(stamp);
+    }
   }
 
   // Of two different defaults, one is a conflict.

@@ -553,6 +553,26 @@ TEST(Saving, ASaveKeepsAPeersConflictThatItsBaseMayPredate) {
   EXPECT_THAT(listed(ada), IsEmpty());
 }
 
+TEST(Saving, ALostObjectKeepsTheConflictsOfItsMembers) {
+  const std::string base = R"({"s":{"n":1}})";
+  Document ada;
+  ASSERT_TRUE(ada.update(c, 5, putting(base)));
+  Document bob = ada;
+  ASSERT_TRUE(bob.update(b, 6, putting(R"({"s":{"n":2}})")));
+  ASSERT_TRUE(ada.update(c, 7, putting(R"({"s":{"n":3}})")));
+  ada.merge(bob);
+  ASSERT_TRUE(ada.update(a, 8, [&](Saver& doc) { doc.save(R"({"s":null})", base); }));
+  EXPECT_THAT(listed(ada), ElementsAre(R"(/s {"n":3})", "/s/n 2"));
+  ASSERT_TRUE(ada.update(a, 9, [](Saver& doc) { doc.set_json(R"({"s":null})"); }));
+  EXPECT_THAT(listed(ada), IsEmpty());
+}
+
+TEST_P(TwoSaves, ALostObjectNamesItsLastEditor) {
+  begin(putting(R"({"s":{"n":1}})"));
+  race(R"({"s":{"n":2}})", R"({"s":null})");
+  EXPECT_EQ(ada.view().conflicts().at(0).writer, a);
+}
+
 TEST_P(TwoSaves, TwoFirstEditsOfAStringMeetInTheirLine) {
   begin(putting(R"("one\ntwo\n")"));
   const auto converts = [&](const std::string& json) -> Saving {
