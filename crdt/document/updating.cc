@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <set>
 #include <utility>
+#include <vector>
 
 #include "crdt/counter_logic.h"
 #include "crdt/document/costs.h"
@@ -227,14 +228,31 @@ void update_object(Sink& sink, const Spot& object, const Revision& revision) {
   }
 }
 
+// Returns the number that a counter began with, or 0 if its leaves don't tell. `first` is its creator's part.
+std::int64_t first_number(Sink& sink, const Spot& counter, const counter::Part& first) {
+  if (counter.stamp() == 0 || !sink.has_concurrent_writes() || sink.has_written(counter.write())) return 0;
+  const std::string content = counter.content();
+  const auto branches = counter::scan_branches(sink, Type::pn_counter, Place::at(content));
+  if (!branches.empty()) return branches.size() == 1 && !branches[0].is_reset ? branches[0].start : 0;
+  // Without a branch, it didn't begin with 0. So a share that was written only once is that number.
+  const bool is_start = first.share.fresh_base && !sink.has_written({first.owner, first.share.live});
+  return is_start ? static_cast<std::int64_t>(first.share.totals.plus - first.share.totals.minus) : 0;
+}
+
 // Returns false if all additions and assignments together can't have given this number. The caller has then
 // read another value, which this counter has replaced.
-bool may_have_read(Source& source, const Spot& counter, std::int64_t number) {
+bool may_have_read(Sink& sink, const Spot& counter, std::int64_t number) {
   if (counter.has_losers()) return true;  // It has several branches.
   const std::string object = counter.content() + static_cast<char>(Type::pn_counter);
+  const std::vector<counter::Part> parts = counter::scan_parts_under(sink, object);
+  const auto first = std::ranges::find(parts, counter.write().actor, &counter::Part::owner);
+  const std::int64_t start = first != parts.end() ? first_number(sink, counter, *first) : 0;
+  if (__builtin_sub_overflow(number, start, &number)) return false;
+  if (number == 0) return true;
   counter::Totals needed;
   needed.add(number);
-  for (const counter::Part& part : counter::scan_parts_under(source, object)) {
+  if ((start < 0) == (number < 0)) needed.add(start);  // The shares contain it.
+  for (const counter::Part& part : parts) {
     needed.plus -= std::min(needed.plus, part.share.totals.plus);
     needed.minus -= std::min(needed.minus, part.share.totals.minus);
   }

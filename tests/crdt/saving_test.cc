@@ -261,6 +261,13 @@ TEST(Saving, ACountKeepsTheAdditionsSinceItsBase) {
   EXPECT_LT(conflicts, 150) << "only a form that opens where the last count began is in doubt";
 }
 
+TEST_P(TwoSaves, TheNumberThatANewCounterBeginsWithIsNoAddition) {
+  begin(putting("0"));
+  race([](Saver& doc) { doc.erase(), doc.put("5"), doc.counter(); }, saves("7"));
+  EXPECT_EQ(ada.json(), "7");
+  EXPECT_THAT(listed(ada), ElementsAre(" 5"));
+}
+
 TEST_P(TwoSaves, AnAssignmentBetweenAdditionsIsNoAddition) {
   begin([](Saver& doc) { doc.put("10"), doc.counter(); });
   race([](Saver& doc) { doc.counter().add(-2), doc.put("6"), doc.counter().add(-1); }, saves("7"));
