@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "crdt/counter_logic.h"
 #include "crdt/document/alignment.h"
 #include "crdt/document/conflicts.h"
 #include "crdt/document/creating.h"
@@ -132,7 +133,14 @@ void Editor::assign(Steps steps, const JsonNode& json) {
   const Reach reached = reach_to(steps);
   const bool is_plain = json.levels() == 0 && reached.spot.is_one_value();
   if (is_plain && reached.rest.empty()) return overwrite_whole(sink_, reached.spot, json);
-  is_plain ? void(edit_beyond(reached, steps, Edit::put, &json)) : put(steps, json);
+  const auto number = json.integer();
+  if (number && reached.rest.empty() && reached.spot.form() == Form::counter && !sink_.hints().adds &&
+      sink_.has_concurrent_writes() && render(sink_, reached.spot) == json.text()) {
+    const std::string content = reached.spot.content();
+    counter_assign(sink_, Place::at(content), *number, *number);
+  } else {
+    is_plain ? void(edit_beyond(reached, steps, Edit::put, &json)) : put(steps, json);
+  }
   if (reached.spot.form() != Form::absent || json.levels() == 0) end_conflicts(steps);
 }
 

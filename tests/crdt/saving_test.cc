@@ -214,6 +214,13 @@ TEST_P(TwoSaves, AnAssignmentKeepsTheAdditionsThatItHasNotSeen) {
   EXPECT_EQ(ada.json(), "0");
 }
 
+TEST_P(TwoSaves, SettingTheNumberThatACounterHasIsAnAssignment) {
+  begin([](Saver& doc) { doc.put("10"), doc.counter(); });
+  race(saves("7"), [](Saver& doc) { doc.set_json("10"); });
+  EXPECT_EQ(ada.json(), "10");
+  EXPECT_EQ(listed(ada).size(), GetParam() ? 0U : 1U);
+}
+
 TEST_P(TwoSaves, AnAssignmentAfterAnAdditionIsNoAddition) {
   begin([](Saver& doc) { doc.put("10"), doc.counter(); });
   race([](Saver& doc) { doc.counter().add(24), doc.put("30"); }, saves("8"));
