@@ -359,10 +359,11 @@ bool reset_shares(A& access, Type type, Place place) {
 
 }  // namespace counter
 
-// Assigns a number to a counter in a document, for a writer who has read `seen`. Returns whether the counter
-// existed.
+// Assigns a number to a counter in a document, for a writer who has read `seen`. With `was_read_earlier`, the
+// counter may have left that number and returned to it. Returns whether the counter existed.
 template <LeafAccess A>
-[[gnu::noinline]] bool counter_assign(A& access, Place place, std::int64_t number, std::int64_t seen) {
+[[gnu::noinline]] bool counter_assign(A& access, Place place, std::int64_t number, std::int64_t seen,
+                                      bool was_read_earlier = false) {
   using namespace counter;
   const InDocument found = InDocument::read(access, place);
   const std::vector<Assignment>& earlier = found.assignments.live;
@@ -373,8 +374,12 @@ template <LeafAccess A>
                  .after = static_cast<std::uint64_t>(number),
                  .turnover = InDocument::turnover(access, place),
                  .before = static_cast<std::uint16_t>(read)};
+  const bool may_have_returned = was_read_earlier && !earlier.empty() &&
+                                 earlier.back().may_begin_with(read) &&
+                                 earlier.back().dot.actor != access.self();
   const Assignment* const last =
-      read != now && !earlier.empty() && earlier.back().after != read ? &earlier.back() : nullptr;
+      (read != now || may_have_returned) && !earlier.empty() && earlier.back().after != read ? &earlier.back()
+                                                                                             : nullptr;
   // The last assignment came after the read if no additions can have led from it to that number. Losing
   // assignments add to the turnover, too.
   const bool is_later = last != nullptr && (!last->may_have_led_to(read, now, own.turnover) ||

@@ -271,7 +271,7 @@ bool update_counter(Sink& sink, const Spot& counter, const Revision& revision) {
     return true;
   }
   if (revision.current->integer() != from && !may_have_read(sink, counter, *from)) return false;
-  counter_assign(sink, Place::at(content), *to, *from);
+  counter_assign(sink, Place::at(content), *to, *from, revision.base != revision.current);
   return true;
 }
 

@@ -268,6 +268,13 @@ TEST(Saving, ACountKeepsTheAdditionsSinceItsBase) {
   EXPECT_LT(conflicts, 150) << "only a form that opens where the last count began is in doubt";
 }
 
+TEST_P(TwoSaves, AnAssignmentIsAConflictAlthoughAdditionsHaveUndoneIt) {
+  begin([](Saver& doc) { doc.put("10"), doc.counter(); });
+  race([](Saver& doc) { doc.put("12"), doc.counter().add(-2); }, saves("7"));
+  EXPECT_EQ(ada.json(), "5");
+  EXPECT_THAT(listed(ada), ElementsAre(" 12"));
+}
+
 TEST_P(TwoSaves, TheNumberThatANewCounterBeginsWithIsNoAddition) {
   begin(putting("0"));
   race([](Saver& doc) { doc.erase(), doc.put("5"), doc.counter(); }, saves("7"));
