@@ -11,6 +11,8 @@ syncline_library(postgres UMBRELLA
     progress.h
     session.cc session.h
     database/alarm.cc database/alarm.h
+    database/cascades.cc
+    database/cascades.h
     database/catalog.cc database/catalog.h
     database/checks.cc database/checks.h
     database/connection.cc database/connection.h

@@ -17,7 +17,8 @@
 
 namespace syncline {
 
-// Which rows an edit may newly reference through a foreign key.
+// Which rows an edit may newly reference through a foreign key. A delete cascades through it into another
+// keyspace only if the options name `visible` or `any`.
 enum class PostgresReference {
   same,     // Those in the edit's keyspace, or in a fixed one.
   visible,  // Also those that PostgresOptions::write_role could select for the writer before the edit.

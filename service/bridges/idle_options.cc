@@ -43,8 +43,6 @@ class IdleOptions {
     warn_if(!table.guarded.empty() && !table.allows_update && !table.allows_delete, its("guarded"),
             "allow has neither update nor delete");
     warn_if(!table.counters.empty() && !table.allows_update, its("counters"), "allow lacks update");
-    warn_if(!table.references.empty() && !table.allows_insert && !table.allows_update, its("references"),
-            "allow has neither insert nor update");
     warn_if(table.lease_ids > 0 && !table.is_mirrored, its("lease-ids"), "the table isn't mirrored");
     warn_if(!table.key_name.empty() && !table.is_mirrored, its("key-name"), "the table isn't mirrored");
   }

@@ -53,15 +53,23 @@ class References(PostgresCase):
         ]:
             self.assertEqual(hub.code(rows), code, rows)
 
-    def test_check_warns_of_each_cascade_that_the_backend_can_lead_to_another_tenant(self):
-        self.sql("""ALTER TABLE invoice ADD UNIQUE (customer_id, id);
-            CREATE TABLE memo (id int PRIMARY KEY, customer_id int, tied int,
-              loose int REFERENCES invoice ON DELETE CASCADE,
-              FOREIGN KEY (customer_id, tied) REFERENCES invoice (customer_id, id) ON DELETE CASCADE);
-            CREATE TABLE part (id int PRIMARY KEY, whole int REFERENCES invoice ON DELETE CASCADE)""")
-        tables = table("invoice", BY_CUSTOMER, allow=ALL) + table("memo", BY_CUSTOMER, allow=ALL)
-        self.prepare(tables + table("part", via="whole", allow=ALL))
-        self.assertEqual(re.findall(r'the reference "(\w+)".* cascade', self.check()), ["loose"])
+    def test_a_delete_cascades_into_another_keyspace_only_if_the_reference_allows_it(self):
+        self.sql("""CREATE TABLE folder (id int PRIMARY KEY, customer_id int,
+              above int REFERENCES folder ON DELETE CASCADE);
+            CREATE TABLE page (id text PRIMARY KEY, folder int REFERENCES folder ON DELETE CASCADE);
+            CREATE TABLE link (id int PRIMARY KEY, customer_id int,
+              page text REFERENCES page ON DELETE SET NULL);
+            INSERT INTO folder VALUES (1, 1, NULL), (2, 2, 1), (3, 1, NULL), (4, 1, 3), (5, 1, 5), (6, 1, 5);
+            INSERT INTO page VALUES ('a', 4), ('b', 6); INSERT INTO link VALUES (1, 2, 'a'), (2, 1, 'b')""")
+        tables = table("folder", BY_CUSTOMER, allow=ALL) + table("page", via="folder")
+        hub = self.running_hub(tables + table("link", BY_CUSTOMER))
+        self.assertEqual([hub.code({f"folder/{id}": None}) for id in (1, 3, 5)], ["denied", "denied", None])
+        self.assertEqual(self.sql("SELECT id FROM folder ORDER BY id"), [(1,), (2,), (3,), (4,)])
+        self.assertEqual(self.sql("SELECT page FROM link ORDER BY id"), [("a",), (None,)])
+        hub.stop()
+        self.prepare(tables + table("link", BY_CUSTOMER, references={"page": "any"}))
+        hub.start()
+        self.assertEqual([hub.code({f"folder/{id}": None}) for id in (1, 3)], ["denied", None])
 
     def test_an_edit_waits_for_a_row_that_arrives_later_in_another_keyspace(self):
         self.sql("""CREATE TABLE tag (id int PRIMARY KEY, user_id text);
@@ -105,7 +113,6 @@ class References(PostgresCase):
         self.sql("ALTER TABLE project ENABLE ROW LEVEL SECURITY")
         self.prepare(tables, f'write-role = "app{self.user}"')
         self.assertNotIn("reaches all rows", self.check())
-        self.assertRegex(self.check(), r'(?s)is ready.*"author".* cascade')
         hub = self.hub("--dev")
         hub.reaches("running")
         ada = self.user_device(hub, "ada")

@@ -7,9 +7,9 @@
 #include <set>
 #include <utility>
 
+#include "bridges/postgres/database/cascades.h"
 #include "bridges/postgres/database/failure.h"
 #include "bridges/postgres/database/quoting.h"
-#include "bridges/postgres/database/references.h"
 
 namespace syncline::postgres {
 namespace {
@@ -212,6 +212,7 @@ class AccessCheck {
     if (its.allows_insert) need(writer, "INSERT", table, table.key);
     if (its.allows_update) need(writer, "UPDATE", table, {});
     if (its.allows_delete) need(writer, "DELETE", table, {});
+    if (its.allows_delete) check_cascades(table);
     if (its.allows_update || its.allows_delete) {
       for (const Table* each = &table; each != nullptr && each->id != 0; each = catalog_.parent_of(*each))
         need(writer, "SELECT", *each, columns_compared(*each));
@@ -221,6 +222,14 @@ class AccessCheck {
     for (const Reference& reference : table.references) {
       if (reference.rule != Reference::Rule::any) need(options_.user, "SELECT", table, reference.columns);
       if (reference.reads_parent()) check_parent(reference);
+    }
+  }
+
+  void check_cascades(const Table& table) {
+    for (const Cascade& each : cascades_to_check(catalog_, table)) {
+      need(options_.user, "SELECT", *each.table, each.reference->columns);
+      need(options_.user, "SELECT", *catalog_.find(each.reference->parent_id),
+           each.reference->parent_columns);
     }
   }
 
@@ -273,25 +282,6 @@ class AccessCheck {
 };
 
 bool has_circle(const Catalog& catalog) { return catalog.parents_first().size() < catalog.tables().size(); }
-
-bool cascades_across_keyspaces(const Catalog& catalog, const Table& table, const Reference& reference) {
-  if (!reference.cascades || !reference.parent) return false;
-  const Table& parent = catalog.tables()[*reference.parent];
-  const std::optional<KeyspacePattern>& here = catalog.root_of(table).pattern;
-  const std::optional<KeyspacePattern>& there = catalog.root_of(parent).pattern;
-  if (!parent.options->allows_delete || !here || !there) return false;
-  if (here->texts() != there->texts()) return true;
-  if (table.is_shared || (table.via && &table.references[*table.via] == &reference)) return false;
-  if (!table.pattern || !parent.pattern) return true;
-  // The backend obeys no rule of the bridge. Only a key with the tenant's columns keeps its rows together.
-  for (std::size_t i = 0; i < here->columns().size(); ++i) {
-    const auto place = static_cast<std::size_t>(std::ranges::find(reference.columns, here->columns()[i]) -
-                                                reference.columns.begin());
-    if (place == reference.columns.size() || reference.parent_columns[place] != there->columns()[i])
-      return true;
-  }
-  return false;
-}
 
 // The judge guards only the sequences of keys. Apps may have to write other numbers, such as positions.
 void warn_of_sequences(Connection& connection, const std::string& writer, const Table& table,
@@ -346,13 +336,6 @@ Problems find_warnings(Connection& connection, const PostgresOptions& options) {
       warnings.push_back({fmt::format("edits bypass the row security of the table \"{}\"", its.name),
                           "Set write-role to a role that the policies apply to."});
     warn_of_sequences(connection, writer, table, warnings);
-    for (const Reference& reference : table.references) {
-      if (cascades_across_keyspaces(*catalog, table, reference))
-        warnings.push_back(
-            {name_of(table, reference) + " lets a delete cascade into other keyspaces",
-             "If that is wrong, allow no delete of the referenced table, use ON DELETE RESTRICT, or add the "
-             "columns of keyspace to the foreign key."});
-    }
   }
   return warnings;
 }

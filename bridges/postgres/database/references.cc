@@ -15,7 +15,8 @@ namespace {
 constexpr const char* references_sql = R"(
   WITH tree AS (SELECT ARRAY(SELECT relid::oid FROM pg_partition_tree($1::oid)) || $1::oid AS ids)
   SELECT k.place = 1, parent.id, parent.id::regclass, here.attname, there.attname, confdeltype IN ('c', 'n', 'd'),
-    (SELECT string_agg(relid::oid::text, ', ') FROM pg_partition_tree(conrelid) WHERE conrelid <> $1::oid), conname
+    (SELECT string_agg(relid::oid::text, ', ') FROM pg_partition_tree(conrelid) WHERE conrelid <> $1::oid),
+    conname, confdeltype = 'c'
   FROM tree, pg_constraint c, unnest(conkey, confkey) WITH ORDINALITY k(own, other, place),
     pg_attribute here, pg_attribute there,
     coalesce((SELECT relid::oid FROM pg_partition_ancestors(confrelid) WHERE relid = ANY ($2::oid[]) LIMIT 1),
@@ -39,9 +40,11 @@ std::vector<Reference> merged_over_partitions(std::vector<Reference> all) {
     });
     if (equal == merged.end()) {
       merged.push_back(std::move(each));
-    } else if (!equal->partitions.empty()) {
-      append_item(equal->partitions, each.partitions);
+      continue;
     }
+    if (!equal->partitions.empty()) append_item(equal->partitions, each.partitions);
+    equal->cascades |= each.cascades;
+    equal->deletes |= each.deletes;
   }
   for (Reference& each : merged)
     if (std::ranges::count(merged, each.columns, &Reference::columns) == 1) each.partitions.clear();
@@ -92,6 +95,7 @@ void read_references(Connection& connection, const Catalog& catalog, Table& tabl
                      .parent_sql = std::string(rows.text(i, 2)),
                      .partitions = std::string(rows.text(i, 6)),
                      .cascades = rows.flag(i, 5),
+                     .deletes = rows.flag(i, 8),
                      .name = std::string(rows.text(i, 7))});
       if (const Table* const parent = catalog.find(all.back().parent_id))
         all.back().parent = catalog.place_of(*parent);

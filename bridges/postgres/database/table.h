@@ -58,6 +58,7 @@ struct Reference {
   std::string partitions{};  // The ids of those that have it, with commas. Empty if it applies to all rows.
   Rule rule = Rule::same;
   bool cascades = false;  // A delete of the parent changes or deletes the row.
+  bool deletes = false;   // A delete of the parent deletes the row.
   std::string name{};     // Of the constraint.
 
   // Returns whether the judge reads and locks the parent.

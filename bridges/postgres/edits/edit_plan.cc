@@ -394,6 +394,9 @@ class StepPlanner {
     }
     plan_tracer(where);
     keep_scalars(before);
+    step_.cascades = cascades_to_check(catalog_, table_);
+    if (!step_.cascades.empty())
+      step_.crossing.sql = crossing_sql(catalog_, step_.cascades, table_, own_row_sql(step_.crossing));
     for (std::size_t i = 0; i < table_.key.size(); ++i)
       if (table_.options->allows_insert && is_from_sequence(i)) step_.note = deletion_note(name_);
     const std::string tables = value_tables();

@@ -8,6 +8,7 @@
 #include <variant>
 #include <vector>
 
+#include "bridges/postgres/database/cascades.h"
 #include "bridges/postgres/edits/premises.h"
 #include "bridges/postgres/edits/verdict.h"
 
@@ -44,6 +45,8 @@ struct Step {
   std::map<std::string, std::string> scalars{};  // The short values of an inserted or deleted row, by column.
   std::string note{};                            // What to remember if `write` finds its row.
   std::vector<Statement> rewrites{};             // They note what has become of guarded values.
+  std::vector<Cascade> cascades{};               // Those of a delete that need a check.
+  Statement crossing{};                          // See crossing_sql(). It must run without the edit.
 };
 
 // Returns a step for each row, or a refusal if the bridge's options forbid one.

@@ -80,6 +80,7 @@ EditRun::EditRun(const JudgeContext& context, const std::string& keyspace, std::
 Objection EditRun::run() {
   Objection objection = write();
   if (objection && !failed_ && !missed_.empty()) objection = write_traced();
+  if (!objection) objection = check_cascades();
   if (!objection) objection = check_references();
   if (!objection) objection = write_notes();
   return failed_ && failed_->runs_team_code ? blame(*failed_) : objection;
@@ -212,8 +213,9 @@ void EditRun::queue_checks() {
   queue_role(true);  // Deferred triggers run now.
   queue_.push_back({.statement = {"SET CONSTRAINTS ALL IMMEDIATE"}, .runs_team_code = true});
   queue_role(false);  // Row security must not hide a row from the checks.
-  for (const Progress& row : rows_) {
+  for (Progress& row : rows_) {
     const auto check = [this, &row](const Rows& place) -> Objection {
+      row.is_gone = place.size() == 0;
       std::size_t i = 0;
       for (Values& values : referenced_in(place, row.step)) {
         if (values && values != row.referenced[i])
@@ -280,6 +282,23 @@ Objection EditRun::write_in_any_order() {
 }
 
 // ---- references ----
+
+// The onlooker still sees the rows that the deletes have reached, and the writer's locks keep those as they
+// are.
+Objection EditRun::check_cascades() {
+  for (const Progress& row : rows_) {
+    if (!row.is_gone || row.step.cascades.empty()) continue;
+    const auto check = [&step = row.step](const Rows& crossed) -> Objection {
+      if (crossed.size() == 0) return std::nullopt;
+      const Cascade& cascade = step.cascades.at(static_cast<std::size_t>(crossed.number(0, 0)));
+      return Refusal{"denied",
+                     fmt::format("{} can't be deleted, because {} would change a row of another keyspace",
+                                 step.key, name_of(*cascade.table, *cascade.reference))};
+    };
+    queue_.push_back({row.step.crossing, check});
+  }
+  return send(context_.onlooker);
+}
 
 Statement EditRun::select_parent(const NewReference& added, const std::string& what) const {
   const Reference& reference = *added.reference;

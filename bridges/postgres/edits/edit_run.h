@@ -40,6 +40,7 @@ class EditRun {
     Step step;
     bool has_written = false;  // Or a trigger has taken the place of the write.
     bool was_postponed = false;
+    bool is_gone = false;                         // After all writes.
     std::optional<std::string> traced_version{};  // The answer to Step::version, if the write is traced.
     std::vector<Values> referenced{};             // Before the edit, for each of Step::references.
   };
@@ -73,6 +74,7 @@ class EditRun {
   Objection write_traced();
   Objection write_notes();
   Objection write_in_any_order();
+  Objection check_cascades();
   Objection check_references();
   Objection check_visible(const std::vector<const NewReference*>& references);
   Statement select_parent(const NewReference& added, const std::string& what) const;
