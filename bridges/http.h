@@ -131,7 +131,8 @@ class Http {
     if (!names_authority) {
       authorities_.apply(easy);
     } else {
-      choose_other_authorities(easy);
+      // Otherwise libcurl would still trust the system's folder of authorities.
+      curl_easy_setopt(easy, CURLOPT_CAPATH, static_cast<const char*>(nullptr));
     }
     if (!files_.authority.empty()) curl_easy_setopt(easy, CURLOPT_CAINFO, files_.authority.c_str());
     if (!files_.authority_pem.empty()) {

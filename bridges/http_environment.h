@@ -123,11 +123,4 @@ class DefaultAuthorities {
   std::string unusable_file_;  // The value of SSL_CERT_FILE that libcurl couldn't load, or empty.
 };
 
-// Beside a named authority, libcurl trusts a folder with those of the system. SSL_CERT_DIR names another
-// folder, or none if it is empty.
-inline void choose_other_authorities(CURL* easy) {
-  if (const char* const folder = std::getenv("SSL_CERT_DIR"))
-    curl_easy_setopt(easy, CURLOPT_CAPATH, *folder == '\0' ? nullptr : folder);
-}
-
 }  // namespace syncline::bridges

@@ -24,7 +24,7 @@ struct S3Options {
   // request reads it again.
   std::string credentials_file{};
   std::string region = "us-east-1";
-  std::string authority_file{};  // Certificates to trust for https, beside the system's.
+  std::string authority_file{};  // Certificates to trust for https, instead of the system's.
   std::chrono::milliseconds patience = std::chrono::seconds(30);  // For a request that makes no progress.
   // Allows "http://" beyond loopback. Otherwise each request to such a bucket fails before it is sent.
   bool insecure_plaintext = false;

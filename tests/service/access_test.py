@@ -223,7 +223,7 @@ class WithTokens(TokensCase):
         self.assertIn("certificate", syncline(*words, SYNCLINE_TOKEN=self.tokens["reader"]).stderr)
 
     @needs("openssl")
-    def test_an_empty_ssl_cert_dir_leaves_only_the_named_authority(self):
+    def test_a_named_authority_replaces_those_of_the_system(self):
         os.mkdir("system")
         shutil.copy("authority.pem", "system")
         subprocess.run(["openssl", "rehash", "system"], check=True)
@@ -234,7 +234,7 @@ class WithTokens(TokensCase):
             words = ["get", "shop", "k", "--url", self.daemon.url, "--authority", authority]
             return syncline(*words, SYNCLINE_TOKEN=self.tokens["reader"], SSL_CERT_DIR=folder)
 
-        self.assertEqual(get("other.pem", "system").stdout, "1\n")
+        self.assertIn("certificate", get("other.pem", "system").stderr)
         self.assertIn("certificate", get("other.pem", "").stderr)
         self.assertEqual(get("authority.pem", "").stdout, "1\n")
 
