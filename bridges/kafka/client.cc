@@ -30,6 +30,19 @@ bool is_passing(const rd_kafka_error_t* error) {
          code == RD_KAFKA_RESP_ERR_LEADER_NOT_AVAILABLE;
 }
 
+// A topic has no entries if the client lacks the right DescribeConfigs.
+Settings configuration_in(rd_kafka_event_t* answer) {
+  std::size_t topics = 0, count = 0;
+  const auto* const described =
+      rd_kafka_DescribeConfigs_result_resources(rd_kafka_event_DescribeConfigs_result(answer), &topics);
+  const auto* const entries = topics > 0 ? rd_kafka_ConfigResource_configs(described[0], &count) : nullptr;
+  Settings found;
+  for (std::size_t i = 0; i < count; ++i)
+    if (const char* const value = rd_kafka_ConfigEntry_value(entries[i]))
+      found[rd_kafka_ConfigEntry_name(entries[i])] = value;
+  return found;
+}
+
 }  // namespace
 
 std::string topic_setting(const Settings& settings, const std::string& name) {
@@ -194,6 +207,42 @@ Result<std::vector<std::int32_t>> Client::partitions(const std::string& topic) c
   if (partitions.empty())
     return syncline::failure(Errc::network, "topic " + topic + " doesn't exist in Kafka at " + servers_);
   return partitions;
+}
+
+Result<Settings> Client::configuration(const std::string& topic) const {
+  const std::unique_ptr<rd_kafka_ConfigResource_t, decltype(&rd_kafka_ConfigResource_destroy)> resource(
+      rd_kafka_ConfigResource_new(RD_KAFKA_RESOURCE_TOPIC, topic.c_str()), rd_kafka_ConfigResource_destroy);
+  const std::unique_ptr<rd_kafka_AdminOptions_t, decltype(&rd_kafka_AdminOptions_destroy)> options(
+      rd_kafka_AdminOptions_new(handle_, RD_KAFKA_ADMIN_OP_DESCRIBECONFIGS), rd_kafka_AdminOptions_destroy);
+  const TopicPtr handle = this->topic(topic);
+  Settings found;
+  const auto asked = insist("reading the configuration of topic " + topic, [&](int limit) {
+    const std::unique_ptr<rd_kafka_queue_t, decltype(&rd_kafka_queue_destroy)> queue(
+        rd_kafka_queue_new(handle_), rd_kafka_queue_destroy);
+    // Any broker can answer. librdkafka would wait for the controller, which not each cluster names.
+    const struct rd_kafka_metadata* metadata = nullptr;
+    if (const auto code = rd_kafka_metadata(handle_, 0, handle.get(), &metadata, limit))
+      return error_from(code);
+    std::int32_t leader = -1;
+    for (int i = 0; i < metadata->topics[0].partition_cnt; ++i)
+      leader = std::max(leader, metadata->topics[0].partitions[i].leader);
+    rd_kafka_metadata_destroy(metadata);
+    if (leader < 0) return error_from(RD_KAFKA_RESP_ERR_LEADER_NOT_AVAILABLE);
+    rd_kafka_AdminOptions_set_broker(options.get(), leader, nullptr, 0);
+    rd_kafka_AdminOptions_set_request_timeout(options.get(), limit, nullptr, 0);
+    rd_kafka_ConfigResource_t* wanted = resource.get();
+    rd_kafka_DescribeConfigs(handle_, &wanted, 1, options.get(), queue.get());
+    // librdkafka always answers, at the latest with a timeout.
+    const std::unique_ptr<rd_kafka_event_t, decltype(&rd_kafka_event_destroy)> answer(
+        rd_kafka_queue_poll(queue.get(), -1), rd_kafka_event_destroy);
+    const rd_kafka_resp_err_t code =
+        answer ? rd_kafka_event_error(answer.get()) : RD_KAFKA_RESP_ERR__TIMED_OUT;
+    if (code != 0) return code == RD_KAFKA_RESP_ERR__UNSUPPORTED_FEATURE ? nullptr : error_from(code);
+    found = configuration_in(answer.get());
+    return error_from(code);
+  });
+  if (!asked) return tl::unexpected(asked.error());
+  return found;
 }
 
 // Before 2.3, rd_kafka_query_watermark_offsets() ignores its time limit while the leader is down.

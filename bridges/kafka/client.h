@@ -93,6 +93,8 @@ class Client {
   Result<std::vector<std::int32_t>> partitions(const std::string& topic) const;
   // Returns the offset that RD_KAFKA_OFFSET_BEGINNING or RD_KAFKA_OFFSET_END means in a partition.
   Result<std::int64_t> offset(const std::string& topic, std::int32_t partition, std::int64_t which) const;
+  // Returns the topic's configuration, which is empty if the brokers don't show it to this client.
+  Result<Settings> configuration(const std::string& topic) const;
   const std::optional<Landmark>& last_delivered() const { return last_delivered_; }
   // Returns why a message wasn't delivered, or nothing if none failed.
   const std::string& undelivered() const { return undelivered_; }

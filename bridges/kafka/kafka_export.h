@@ -38,6 +38,9 @@ struct KafkaExportOptions {
   std::string confirm{};
   // Allows `servers` beyond loopback without TLS, which otherwise fail with `invalid_argument`.
   bool insecure_plaintext = false;
+  // Allows a topic that deletes old messages, and so loses keys. Otherwise error() has `invalid_argument`,
+  // and the export writes nothing. It can only tell if it has the right DescribeConfigs.
+  bool allows_expiry = false;
 };
 
 // Counts since the export started.

@@ -54,6 +54,8 @@ class Producer {
 
   // Returns the topic's partitions. Fails if it doesn't exist. The producer stays usable.
   Result<std::vector<std::int32_t>> partitions() const { return client_->partitions(name_); }
+  // Like Client::configuration().
+  Result<Settings> configuration() const { return client_->configuration(name_); }
   // Like Client::offset(). The end also counts the messages of open transactions.
   Result<std::int64_t> offset(std::int32_t partition, std::int64_t which) const {
     return client_->offset(name_, partition, which);

@@ -225,6 +225,7 @@ Result<std::unique_ptr<TopicTable>> TopicTable::open(Replica& replica, const Kaf
   if (!landmark) return tl::unexpected(landmark.error());
   table->landmark_ = std::move(*landmark);
   if (const auto checked = table->check(); !checked) return tl::unexpected(checked.error());
+  if (const auto checked = table->check_retention(); !checked) return tl::unexpected(checked.error());
   if (const auto checked = table->check_landmark(); !checked) return tl::unexpected(checked.error());
   if (table->placement_ && table->placement_->hash() != Placement::hash_in(options.settings) &&
       !topic_setting(options.settings, "partitioner").empty())
@@ -253,6 +254,22 @@ Result<void> TopicTable::check() {
   if (placement_ && std::cmp_less(partitions->size(), placement_->partitions())) placement_.reset();
   if (landmark_ && std::ranges::count(*partitions, landmark_->partition) == 0) contents_ = Contents::lost;
   return check_length();
+}
+
+Result<void> TopicTable::check_retention() const {
+  if (options_.allows_expiry) return {};
+  auto topic = producer_->configuration();
+  if (!topic) return tl::unexpected(topic.error());
+  const std::string policy = (*topic)["cleanup.policy"];
+  if (policy.empty())
+    replica_.log(LogLevel::info, "a Kafka export can't check that its topic is compacted",
+                 {{"topic", options_.topic}, {"reason", "it needs the right DescribeConfigs"}});
+  const bool keeps_all =
+      (*topic)["retention.ms"].starts_with('-') && (*topic)["retention.bytes"].starts_with('-');
+  if (policy.find("delete") == std::string::npos || keeps_all) return {};
+  return failure(Errc::invalid_argument, "topic " + options_.topic + " has cleanup.policy=" + policy +
+                                             ", so Kafka would delete the keys that don't change: set "
+                                             "cleanup.policy=compact there, or give the export allow-expiry");
 }
 
 Result<void> TopicTable::check_length() {

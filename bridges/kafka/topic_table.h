@@ -92,6 +92,8 @@ class TopicTable {
 
   TopicTable(Replica& replica, KafkaExportOptions options, Hooks hooks);
   Result<void> connect();
+  // Fails if the brokers say that the topic deletes old messages, unless the options allow that.
+  Result<void> check_retention() const;
   // Both set `contents_`. The first only asks whether the landmark's partition has become shorter.
   Result<void> check_length();
   Result<void> check_landmark();

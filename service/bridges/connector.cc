@@ -59,6 +59,7 @@ Options options_for(const BridgeSettings& bridge, const Credentials& credentials
   if constexpr (requires { to.retry_max; }) to.retry_max = bridge.retry_max.value_or(to.retry_max);
   if constexpr (requires { to.confirm; }) to.confirm = bridge.confirm;
   if constexpr (requires { to.places; }) to.places = bridge.places;
+  if constexpr (requires { to.allows_expiry; }) to.allows_expiry = bridge.allows_expiry;
   if constexpr (requires { to.topic; }) {
     to.topic = bridge.topic;
     to.settings = credentials.properties;

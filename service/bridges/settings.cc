@@ -65,7 +65,7 @@ ConfigTable::Words options_of_kind(const BridgeKind& kind) {
   add(kind.role == BridgeRole::order, {"trim-period"});
   add(kind.role == BridgeRole::order && is_zookeeper, {"acl"});
   add(kind.role == BridgeRole::mirror && (is_consul || is_zookeeper), {"skip-forbidden"});
-  add(kind.role == BridgeRole::topic_export, {"places"});
+  add(kind.role == BridgeRole::topic_export, {"places", "allow-expiry"});
   add(kind.role == BridgeRole::topic_import, {"prefix", "format", "skip-bad-messages"});
   return words;
 }
@@ -200,6 +200,7 @@ void read_topic(const ConfigTable& table, BridgeSettings& bridge) {
   if (bridge.kind.role == BridgeRole::topic_export &&
       (bridge.places == bridge.keyspace || is_agreed(bridge.places)))
     throw table.wrong("places", "needs an ordinary keyspace other than the exported one");
+  bridge.allows_expiry = table.flag("allow-expiry").value_or(false);
   bridge.stores_text = table.choice("format", {"json", "text"}) == "text";
   bridge.skips_bad_messages = table.flag("skip-bad-messages").value_or(false);
   read_properties(table, bridge);

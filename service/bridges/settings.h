@@ -47,6 +47,7 @@ struct BridgeSettings {
   std::map<std::string, std::string> property_files;  // The files with the values of further properties.
   bool stores_text = false;                           // Otherwise an import stores JSON documents.
   bool skips_bad_messages = false;
+  bool allows_expiry = false;
 
   PostgresOptions postgres{};         // Without the password.
   std::vector<std::string> judged{};  // What the keyspaces of its tables begin with.

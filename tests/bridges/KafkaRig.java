@@ -210,6 +210,7 @@ class Broker {
         transaction.state.log.replication.factor=1
         transaction.state.log.min.isr=1
         transaction.abort.timed.out.transaction.cleanup.interval.ms=200
+        log.retention.ms=-1
         log.cleaner.backoff.ms=200
         log.cleaner.min.cleanable.ratio=0
         log.cleaner.delete.retention.ms=1

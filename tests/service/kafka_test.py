@@ -73,6 +73,21 @@ class Broker(BridgeCase):
         self.await_values(hub, commit=[1])
         self.assertIn(["0", "order", "gone"], self.messages())
 
+    def test_an_export_writes_to_no_topic_that_deletes_old_keys(self):
+        self.kafka("set", self.topic, "retention.ms", 604_800_000)
+        hub = Hub(self, "a", self.bridge("kafka-export", "shop", 'retry-max = "200ms"'))
+        hub.update({"reg": "k", "set": 1})
+        eventually(lambda: "set cleanup.policy=compact" in hub.doctor())
+        self.assertEqual(self.values(), {})
+        self.kafka("set", self.topic, "cleanup.policy", "compact")
+        eventually(lambda: self.values() == {"k": 1})
+
+    def test_an_export_may_allow_a_topic_that_deletes_old_keys(self):
+        self.kafka("set", self.topic, "retention.ms", 604_800_000)
+        hub = Hub(self, "a", self.bridge("kafka-export", "shop", "allow-expiry = true"))
+        hub.update({"reg": "k", "set": 1})
+        eventually(lambda: self.values() == {"k": 1})
+
     def test_an_oversized_key_is_left_out_and_reported(self):
         self.kafka("set", self.topic, "max.message.bytes", 10_000)
         hub = Hub(self, "a", self.there_and_back())
