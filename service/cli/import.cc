@@ -120,6 +120,8 @@ ImportReport write_import(const CommandLine& line, ImportReader& reader, ImportF
                           ImportNotes& notes, SignalNotice& notice) {
   Importer importer(line, reader.is_export() ? Importer::Source::keys : Importer::Source::records, notice);
   try {
+    if (const auto fingerprint = reader.unasked_fingerprint())
+      ImportCheck(line).check_generated(*fingerprint);
     if (check != nullptr && !reader.is_export()) check_records(reader, *check);
     reader.is_export() ? import_export(line, reader, check, importer)
                        : import_records(reader, file, importer);

@@ -22,6 +22,15 @@ std::string just_below(std::string key) {
   return key;
 }
 
+constexpr std::string_view fingerprint_digits = "0123456789abcdef";
+
+// Takes a key without its prefix.
+bool is_generated_key(std::string_view key, std::size_t fingerprint_size) {
+  return key.find_first_not_of(fingerprint_digits) == fingerprint_size && key[fingerprint_size] == '-' &&
+         key.size() > fingerprint_size + 1 &&
+         key.find_first_not_of("0123456789", fingerprint_size + 1) == key.npos;
+}
+
 Failure taken_key(const Importer::Entry& entry) {
   return {failed, "changed",
           fmt::format("line {}: the key {:.100} has another value already: give these records their own keys "
@@ -33,7 +42,7 @@ Failure taken_key(const Importer::Entry& entry) {
 
 Json ImportCheck::page(Fields query) {
   query["keyspace"] = line_.argument(0);
-  query["prefix"] = line_.option("key-prefix");
+  query["prefix"].insert(0, line_.option("key-prefix"));
   try {
     return client_.ask({Client::Method::get, "/v1/data", std::move(query), {}, whole_key_patience});
   } catch (const Failure& failure) {
@@ -47,6 +56,31 @@ Json ImportCheck::page(Fields query) {
 bool ImportCheck::has_keys() {
   const Json first = page({{"limit", "1"}});
   return !first.at("keys").empty() || !first.at("next").is_null();
+}
+
+// Jumps over the keys that begin like the last one of a page, if no generated key begins so.
+void ImportCheck::check_generated(const std::string& fingerprint) {
+  if (!page({{"prefix", fingerprint}, {"limit", "1"}}).at("keys").empty()) return;
+  const std::string prefix = line_.option("key-prefix");
+  for (std::string after = "/"; after < "g";) {
+    const Json stored = page({{"after", member_name(prefix + after)}, {"limit", "1000"}});
+    for (const auto& each : stored.at("keys").items()) {
+      if (!is_generated_key(name_of(each.key()).value_or(each.key()).substr(prefix.size()),
+                            fingerprint.size()))
+        continue;
+      throw Failure(
+          failed, "changed",
+          fmt::format("the records have no ids, and another file has left generated keys such as {:.100}: "
+                      "to add these records beside those, pass --generate-keys or another --key-prefix; to "
+                      "update records, erase those and name a key with --key-member",
+                      printable(json_text(each.key()))));
+    }
+    if (stored.at("next").is_null()) return;
+    const std::string next = stored.at("next");
+    after = name_of(next).value_or(next).substr(prefix.size());
+    if (const std::size_t odd = after.find_first_not_of(fingerprint_digits); odd < fingerprint.size())
+      after = std::max(after, after.substr(0, odd + 1) + "\xff");
+  }
 }
 
 void ImportCheck::add(Importer::Entry entry) {

@@ -19,6 +19,8 @@ class ImportCheck {
 
   // Returns whether the daemon has a key that begins with --key-prefix. If not, nothing needs comparing.
   bool has_keys();
+  // Throws if another file has left generated keys under --key-prefix, and this one hasn't.
+  void check_generated(const std::string& fingerprint);
   // Compares the entry soon.
   void add(Importer::Entry entry);
   // Compares the entries that still wait.

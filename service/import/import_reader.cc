@@ -38,8 +38,8 @@ ImportReader::ImportReader(ImportBytes& bytes, ImportOptions options, ImportNote
   } else if (!options_.generates_keys) {
     choose_keys();
   }
-  const bool has_records = (has_rows || !options_.key_member) && check_all() > 0;
-  if (has_records && !keys_ && !options_.generates_keys) replace_missing_ids();
+  has_records_ = (has_rows || !options_.key_member) && check_all() > 0;
+  if (unasked_fingerprint()) replace_missing_ids();
   source_->rewind(!options_.is_read_twice);
 }
 
@@ -47,6 +47,11 @@ void ImportReader::read_again() {
   if (keys_) keys_->forget_taken();
   number_ = 0;
   source_->rewind(true);
+}
+
+std::optional<std::string> ImportReader::unasked_fingerprint() const {
+  const bool is_unasked = has_records_ && !keys_ && !options_.generates_keys;
+  return is_unasked ? std::optional(fingerprint_) : std::nullopt;
 }
 
 bool ImportReader::has_table_name() const {

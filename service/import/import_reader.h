@@ -29,6 +29,8 @@ class ImportReader {
   ImportReader& operator=(const ImportReader&) = delete;
 
   bool is_export() const { return source_ == nullptr; }
+  // Returns what follows the prefix in all keys, if they are generated although no option asks for that.
+  std::optional<std::string> unasked_fingerprint() const;
   // Returns a reader of the members of an export. Call it once.
   RecordReader read_export();
   // Returns the next record of any other file, or nothing at the end. Throws a Refusal.
@@ -50,6 +52,7 @@ class ImportReader {
   ImportNotes& notes_;
   ImportText text_;
   std::unique_ptr<RecordSource> source_;
+  bool has_records_ = false;        // False for a stream, which isn't read ahead.
   std::optional<RecordKeys> keys_;  // Nothing if keys are generated, from the three fields below.
   std::string fingerprint_;
   std::size_t number_digits_ = 0;

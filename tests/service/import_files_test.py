@@ -463,8 +463,21 @@ class Keys(Files):
         for _ in range(2):
             daemon.cli("import", "shop", stdin=text)
         self.assertEqual([form["value"]["n"] for form in daemon.keys().values()], [i // 2 for i in range(12)])
-        daemon.cli("import", "shop", stdin="n,a\n0,x\n")
+        daemon.cli("import", "shop", "--generate-keys", stdin="n,a\n0,x\n")
+        daemon.cli("import", "shop", stdin=text)
         self.assertEqual(len(daemon.keys()), 13)
+
+    def test_a_changed_file_without_ids_doubles_no_records(self):
+        daemon = Daemon(self, "a")
+        others = "id,n\n" + "".join(f"{i},1\n" for i in range(1500))
+        daemon.cli("import", "shop", "--key-prefix=p/0/", stdin=others)
+        daemon.cli("import", "shop", "--key-prefix=p/", stdin="sku,price\ntea,3\njam,4\n")
+        changed = "sku,price\ntea,3\njam,5\n"
+        for more in [], ["--replace"]:
+            done = syncline("--data", "a", "import", "shop", "--key-prefix=p/", *more, stdin=changed)
+            self.assertEqual(done.returncode, 2)
+            self.assertRegex(done.stderr, "--generate-keys.*nothing was imported")
+        daemon.cli("import", "shop", "--key-prefix=q/", stdin=changed)
 
     def test_a_dry_run_and_a_bad_table_write_nothing(self):
         daemon = Daemon(self, "a")
