@@ -415,6 +415,45 @@ paths:
         4XX: {$ref: '#/components/responses/Refused'}
         5XX: {$ref: '#/components/responses/Failed'}
 
+  /v1/changes:
+    post:
+      operationId: readChanges
+      tags: [Data]
+      x-needs: read
+      summary: Read the keys that have changed since the first page of an export
+      parameters:
+        - $ref: '#/components/parameters/keyspace'
+        - $ref: '#/components/parameters/keyPrefix'
+        - name: force
+          in: query
+          allowEmptyValue: true
+          description: Reads what a new hub has before its first sync, instead of answering 503.
+          schema: {$ref: '#/components/schemas/Flag'}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [since]
+              additionalProperties: false
+              properties:
+                since: {type: string, description: The `state` of that page.}
+      responses:
+        '200':
+          description: Each key at one moment, as in an export, or `null` if it was erased.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [keys]
+                properties:
+                  keys: {type: object, additionalProperties: {type: [object, 'null']}}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '412': {$ref: '#/components/responses/Changed'}
+        4XX: {$ref: '#/components/responses/Refused'}
+        5XX: {$ref: '#/components/responses/Failed'}
+
   /v1/query:
     post:
       operationId: query
@@ -2638,6 +2677,7 @@ components:
       properties:
         keys: {type: object, additionalProperties: {$ref: '#/components/schemas/Entry'}}
         next: {$ref: '#/components/schemas/Next'}
+        state: {type: string, description: 'With `formats`, the first of several pages has it.'}
         overwritten:
           type: boolean
           description: With `formats`, the last page has it if a copy has overwritten the open store.

@@ -149,6 +149,7 @@ add_executable(syncline_program
   cli/import_check.cc cli/import_check.h
   cli/importer.cc cli/importer.h
   cli/signal_notice.cc cli/signal_notice.h
+  cli/spool.cc cli/spool.h
   cli/key_pieces.cc cli/key_pieces.h
   cli/keyspace_commands.cc
   cli/login_options.cc cli/login_options.h

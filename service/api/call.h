@@ -88,6 +88,7 @@ Response get_documents(Call& call);
 Operations write_document(Call& call);
 // reads.cc
 Response get_data(Call& call);
+Response post_changes(Call& call);
 Response get_events(Call& call);
 // queries.cc
 Response post_query(Call& call);

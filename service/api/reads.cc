@@ -3,11 +3,13 @@
 
 #include <xxhash.h>
 
+#include "calls/call.h"
 #include "crdt/reading.h"
 #include "net/crypto/identity.h"
 #include "service/api/grant_requests.h"
 #include "service/data/formats.h"
 #include "service/data/sequence_actions.h"
+#include "service/data/typed_path.h"
 #include "service/events/event_stream.h"
 #include "store/operations/json.h"
 
@@ -15,6 +17,7 @@ namespace syncline::service {
 namespace {
 
 constexpr std::size_t page_bytes_max = std::size_t{4} << 20;  // Reading a page holds the replica's lock.
+constexpr std::size_t changes_bytes_max = 16 * page_bytes_max;
 constexpr std::size_t writes_max = 1'000;
 
 JsonTypes types_asked(const Call& call) {
@@ -88,6 +91,25 @@ Keyspace fresh_keyspace(const Call& call) {
 // check_writable() looks at the files now, while health() alone knows only of earlier looks.
 bool is_overwritten(Replica& replica) { return !replica.check_writable() && replica.health().is_overwritten; }
 
+// Names the state that the reader sees. Versions don't show repairs.
+std::string state_text(const Reader& reader) {
+  return fmt::format("{} {}", reader.repairs(), calls::version_to_text(reader.version()));
+}
+
+// Returns the keys that have changed since a state_text(), or nothing if the replica can't tell.
+std::optional<std::vector<std::string>> keys_changed_since(const Reader& reader, std::string_view state) {
+  const std::size_t space = state.find(' ');
+  const auto version = space != state.npos ? calls::version_from_text(state.substr(space + 1)) : std::nullopt;
+  if (!version) throw invalid(R"("since" must be the "state" of a first page)");
+  const Version now = reader.version();
+  if (state.substr(0, space) != std::to_string(reader.repairs()) || !now.includes(*version))
+    return std::nullopt;
+  if (now == *version) return std::vector<std::string>();
+  auto keys = reader.changes_since(*version);
+  if (!keys && keys.error().code == Errc::version_too_old) return std::nullopt;
+  return or_refuse(std::move(keys));
+}
+
 }  // namespace
 
 Keyspace keyspace_to_read(const Call& call) {
@@ -130,14 +152,19 @@ Response get_page_of(const Call& call, const Keyspace& keyspace, PageOf content)
   if (call.has("limit")) query.keys_max = call.count_of("limit");
   const auto read = [&] {
     KeyPage page;
-    Result<void> done = keyspace.read([&](Reader& reader) { page = read_page(reader, query); });
+    std::string state;
+    Result<void> done = keyspace.read([&](Reader& reader) {
+      page = read_page(reader, query);
+      if (query.has_formats && !query.after && page.next)
+        state = R"("state":)" + json_text(state_text(reader)) + ",";
+    });
     // A row then fails its checksum because its pages come from two files, and no peer can repair that.
     if (!done && is_overwritten(call.daemon.replica))
       done.error().detail = "the store was overwritten, so reads may mix two states: run syncline doctor";
     or_refuse(std::move(done));
     const bool ends_export = query.has_formats && !page.next;
-    return fmt::format(R"({{"{}":{{{}}},"next":{}{}}})", content == PageOf::keys ? "keys" : "documents",
-                       page.members, page.next ? json_text(member_name(*page.next)) : "null",
+    return fmt::format(R"({{"{}":{{{}}},{}"next":{}{}}})", content == PageOf::keys ? "keys" : "documents",
+                       page.members, state, page.next ? json_text(member_name(*page.next)) : "null",
                        ends_export && is_overwritten(call.daemon.replica) ? R"(,"overwritten":true)" : "");
   };
   // The digest is read first. If a change comes between, the caller's next request gets the data again.
@@ -149,6 +176,31 @@ Response get_data(Call& call) {
   const Keyspace keyspace = keyspace_to_read(call);
   const auto key = call.request.parameter("key");
   return key ? get_key(call, keyspace, *key) : get_page_of(call, keyspace, PageOf::keys);
+}
+
+// It is no GET, because the state of a keyspace with many writers doesn't fit into a URL.
+Response post_changes(Call& call) {
+  const Json body = parse_json(call.request.body, 2);
+  if (!has_members(body, {"since"})) throw invalid(R"(the body must be like {"since":STATE})");
+  const std::string since = text_in(body, "since");
+  const std::string prefix = call.request.parameter("prefix").value_or("");
+  std::string members;
+  or_refuse(call.keyspace().read([&](Reader& reader) {
+    members.clear();
+    const auto keys = keys_changed_since(reader, since);
+    for (std::size_t i = 0; keys && i < keys->size() && members.size() <= changes_bytes_max; ++i) {
+      const std::string& key = (*keys)[i];
+      if (!key.starts_with(prefix)) continue;
+      Json form = key_form(reader, key, JsonTypes::always);
+      if (!form.is_null()) add_formats(reader, key, form);
+      append_item(members, json_text(member_name(key)) + ":" + json_text(form));
+    }
+    if (!keys || members.size() > changes_bytes_max)
+      throw Refusal(
+          412, "changed",
+          "too much has changed since the first page: try again, or export a backup with --from-backup");
+  }));
+  return {.body = fmt::format("{{\"keys\":{{{}}}}}\n", members)};
 }
 
 Response get_events(Call& call) {

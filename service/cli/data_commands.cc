@@ -1,9 +1,12 @@
 // The commands that read and write keys.
 #include <ctime>
+#include <exception>
 #include <future>
+#include <map>
 
 #include "crdt/document/json_scalars.h"
 #include "service/cli/pages.h"
+#include "service/cli/spool.h"
 #include "service/cli/updates.h"
 #include "service/data/exact_json.h"
 
@@ -31,38 +34,102 @@ std::optional<std::string> next_of_page(std::string_view body) {
   return std::string(next->string());
 }
 
-// Prints the keys of all pages, one in each line, and counts them in `printed`.
-void print_exported_keys(const CommandLine& line, std::size_t& printed) {
-  Client client(line);
-  Client::Ask ask = keys_request(line, {{"types", ""}, {"formats", ""}});
-  if (line.has("force") && !line.has("from-backup") && held_data_of(line) != "cluster")
-    ask.query.emplace("force", "");
-  std::string member;
-  for (std::string body = fetch_page(client, ask);;) {
-    // The daemon reads the following page while this one is parsed and printed.
+// Returns the members of an answer's "keys". They borrow from `answer`.
+std::span<const document::JsonNode> keys_in(const document::JsonTree& answer) {
+  const document::JsonNode* const keys = answer.root().member("keys");
+  if (keys == nullptr) throw Failure(failed, "unknown", "the answer isn't a page of keys: check --url");
+  return keys->children();
+}
+
+// Prints the keys of an export, one in each line.
+class ExportPrinter {
+ public:
+  std::size_t printed() const { return printed_; }
+
+  // Takes the answer of /v1/changes. Its keys take the place of those in the pages.
+  void replace_keys(const document::JsonTree& changes) {
+    for (const document::JsonNode& form : keys_in(changes)) newer_.emplace(form.name(), form.text());
+    unprinted_ = newer_.begin();
+  }
+  void print_page(const std::string& body) {
+    const document::JsonTree page = parse_answer(body);
+    for (const document::JsonNode& form : keys_in(page)) {
+      for (; unprinted_ != newer_.end() && unprinted_->first <= form.name(); ++unprinted_)
+        print(unprinted_->first, unprinted_->second);
+      if (!newer_.contains(form.name())) print(form.name(), form.text());
+    }
+    if (page.root().member("next") == nullptr)
+      throw Failure(failed, "unknown", "the answer isn't a page of keys: check --url");
+    if (page.root().member("overwritten") != nullptr)
+      throw Failure(failed, "damaged",
+                    "the store was overwritten, so this export may mix two states: run syncline doctor");
+  }
+  void print_rest() {
+    for (; unprinted_ != newer_.end(); ++unprinted_) print(unprinted_->first, unprinted_->second);
+  }
+
+ private:
+  using Forms = std::map<std::string, std::string, std::less<>>;
+
+  void print(std::string_view key, std::string_view form) {
+    if (form == "null") return;  // The key was erased meanwhile.
+    member_.clear();
+    document::append_string(member_, key);
+    member_.append(":").append(form);
+    fmt::print("{}\n{}", printed_++ == 0 ? '{' : ',', printable(member_, {.kept = kept_separators}));
+  }
+
+  Forms newer_;
+  Forms::const_iterator unprinted_ = newer_.end();
+  std::string member_;
+  std::size_t printed_ = 0;
+};
+
+// Calls `take` with the body of each page, from `first` on.
+void follow_pages(Client& client, Client::Ask ask, std::string first,
+                  absl::FunctionRef<void(std::string)> take) {
+  for (std::string body = std::move(first);;) {
+    // The daemon reads the following page while the caller takes this one.
     std::future<std::string> following;
     if (const auto after = next_of_page(body)) {
       ask.query["after"] = *after;
       following = std::async(std::launch::async, fetch_page, std::ref(client), ask);
     }
-    const document::JsonTree page = parse_answer(body);
-    const document::JsonNode* const keys = page.root().member("keys");
-    const document::JsonNode* const next = page.root().member("next");
-    if (keys == nullptr || next == nullptr ||
-        following.valid() != (next->kind() == document::JsonKind::string))
-      throw Failure(failed, "unknown", "the answer isn't a page of keys: check --url");
-    for (const document::JsonNode& form : keys->children()) {
-      member.clear();
-      document::append_string(member, form.name());
-      member.append(":").append(form.text());
-      fmt::print("{}\n{}", printed++ == 0 ? '{' : ',', printable(member, {.kept = kept_separators}));
-    }
-    if (page.root().member("overwritten") != nullptr)
-      throw Failure(failed, "damaged",
-                    "the store was overwritten, so this export may mix two states: run syncline doctor");
+    take(std::move(body));
     if (!following.valid()) return;
     body = following.get();
   }
+}
+
+// Pages show different moments. So this reads, at one last moment, all keys that have changed since the
+// first.
+void print_exported_keys(const CommandLine& line, ExportPrinter& printer) {
+  Client client(line);
+  Client::Ask ask = keys_request(line, {{"types", ""}, {"formats", ""}});
+  if (line.has("force") && !line.has("from-backup") && held_data_of(line) != "cluster")
+    ask.query.emplace("force", "");
+  std::string first = fetch_page(client, ask);
+  const auto print = [&printer](const std::string& body) { printer.print_page(body); };
+  std::string state;
+  if (!line.has("from-backup") && next_of_page(first)) {
+    const document::JsonTree page = parse_answer(first);
+    if (const document::JsonNode* const member = page.root().member("state")) state = member->text();
+  }
+  if (state.empty()) return follow_pages(client, ask, std::move(first), print);
+  Spool pages;
+  std::exception_ptr failure;
+  try {
+    follow_pages(client, ask, std::move(first), [&pages](std::string body) { pages.add(std::move(body)); });
+    for (const char* const name : {"types", "formats", "fresh"}) ask.query.erase(name);
+    printer.replace_keys(
+        parse_answer(fetch_page(client, {Client::Method::post, "/v1/changes", ask.query,
+                                         R"({"since":)" + state + "}", whole_key_patience})));
+  } catch (const Failure&) {
+    failure = std::current_exception();  // The pages before it may still rescue some data.
+  }
+  pages.read(print);
+  if (failure) std::rethrow_exception(failure);
+  printer.print_rest();
 }
 
 std::string time_text(const Json& write) {
@@ -145,18 +212,18 @@ int run_update(const CommandLine& line) {
 
 int run_export(const CommandLine& line) {
   if (!line.has("force") && !line.has("from-backup")) check_has_data(line);
-  std::size_t keys = 0;
+  ExportPrinter printer;
   try {
-    print_exported_keys(line, keys);
+    print_exported_keys(line, printer);
   } catch (const std::exception&) {
-    if (keys == 0 || !line.has("json")) throw;
+    if (printer.printed() == 0 || !line.has("json")) throw;
     // No key has this name, so `import` refuses the document.
     const Failure failure = current_failure();
     fmt::print(",\n\"$error\":{}\n}}\n", shown_json(failure_json(failure)));
     tell(failure.what());
     return failure.exit;
   }
-  fmt::print("{}}}\n", keys == 0 ? '{' : '\n');
+  fmt::print("{}}}\n", printer.printed() == 0 ? '{' : '\n');
   return done;
 }
 

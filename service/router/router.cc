@@ -90,6 +90,7 @@ constexpr Route routes[] = {
     write_route("PATCH", "/v1/data", write_key, of_key_writes),
     write_route("DELETE", "/v1/data", write_key, of_key_writes),
     write_route("POST", "/v1/update", post_update, "keyspace once confirm timeout seed"),
+    {"POST", "/v1/changes", Needs::read, Waits::for_disk, post_changes, "keyspace prefix force"},
     {"GET", "/v1/may-write", Needs::name, Waits::for_lock, get_may_write, "keyspace key"},
     {"POST", "/v1/rules/check", Needs::operating, Waits::for_disk, post_rules_check, "keyspace after"},
     {"GET", "/v1/edits", Needs::read, Waits::for_disk, get_edits, "keyspace"},

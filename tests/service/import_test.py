@@ -1,11 +1,13 @@
 """`syncline export` and `import` restore everything, and `import` takes the records that people have."""
 
+import itertools
 import json
 import os
 import pty
 import re
 import signal
 import subprocess
+import threading
 import unittest
 from pathlib import Path
 
@@ -48,6 +50,28 @@ class Exports(ImportCase):
         before = self.digest()
         self.cli("import", "shop", stdin=golden)
         self.assertEqual(self.digest(), before, "importing again writes nothing")
+
+    def test_an_export_of_many_pages_shows_one_moment(self):
+        for number in range(3 if IS_SMALL else 12):
+            self.daemon.update({"document": f"m{number}", "put": "x" * (4 << 20)})  # It fills a page.
+        self.daemon.update({"reg": "a0", "set": 0}, {"reg": "z0", "set": 0})
+        done = threading.Event()
+
+        def move_both_ends():
+            for turn in itertools.takewhile(lambda _: not done.is_set(), itertools.count()):
+                erasures = ({"erase": f"{end}{turn}"} for end in "az")
+                self.daemon.update(*erasures, *({"reg": f"{end}{turn + 1}", "set": turn + 1} for end in "az"))
+
+        writer = threading.Thread(target=move_both_ends)
+        writer.start()
+        try:
+            export = json.loads(self.cli("export", "shop"))
+        finally:
+            done.set()
+            writer.join()
+        ends = [key for key in export if key[0] != "m"]
+        self.assertEqual(ends, ["a" + ends[0][1:], "z" + ends[0][1:]])
+        self.assertEqual(len(export) - 2, 3 if IS_SMALL else 12)
 
     def test_a_copy_has_formats_that_grow_like_the_original(self):
         def mark(begin, end, attribute, value, expand):

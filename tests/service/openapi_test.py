@@ -198,7 +198,10 @@ class Answers(Case):
         self.call(hub, "GET /v1/data", keyspace="shop", formats="", types="")
         self.call(hub, "GET /v1/data", keyspace="shop", key="note", spans="", writes="")
         self.call(hub, "GET /v1/data", keyspace="shop", key="tasks", items="")
+        state = self.call(hub, "GET /v1/data", keyspace="shop", formats="", limit=1)["state"]
         self.call(hub, "DELETE /v1/data", keyspace="shop", key="a")
+        changes = self.call(hub, "POST /v1/changes", {"since": state}, keyspace="shop")
+        self.assertEqual(changes, {"keys": {"a": None}})
         self.call(hub, "DELETE /v1/documents", pointer="/tip", **order)
         self.call(hub, "GET /v1/events", keyspace="shop", edits="")
         self.call(hub, "GET /v1/may-write", **order)
