@@ -58,7 +58,8 @@ std::span<const Command> all_commands() {
       {"query", "SOURCE [SQL] [VALUE...]", "Run SQL on declared tables, or on the table keys of a keyspace",
        "live explain csv guard-text parameter name keyspace file" + reads, run_query,
        "With --live, --json prints lines: one JSON document for each event, and one for an error"},
-      {"export", "KEYSPACE [PREFIX]", "Print all keys as JSON", "fresh force" + reads, run_export},
+      {"export", "KEYSPACE [PREFIX]", "Print all keys as JSON", "fresh force without-files" + reads,
+       run_export},
       {"import", "KEYSPACE [FILE]", "Put the keys of an export, or JSON or CSV as documents",
        "dry-run show key-member generate-keys key-prefix replace format records encoding separator decimal "
        "header-line last-line columns text-columns null pad-rows no-quotes guard-text keep-apostrophes "
@@ -230,7 +231,7 @@ std::span<const Option> all_options() {
       {"s3-authority", "FILE", "Trust this authority for --s3-url"},
       {"s3-insecure-plaintext", "", "Allow an http:// bucket on another machine"},
       {"files", "DIR", "Also copy the attached files that this folder lacks"},
-      {"without-files", "", "Save only the store, because the attached files are safe elsewhere"},
+      {"without-files", "", "Save only the data, because the attached files are safe elsewhere"},
       {"uploaded", "", "Wait until a hub has the file"},
       {"log-level", "LEVEL", "Log from debug, info, warning or error on (default info)"},
       {"log-format", "FORMAT", "Log as text, as plain text without times, or as json (default text)"},

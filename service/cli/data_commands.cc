@@ -3,12 +3,14 @@
 #include <exception>
 #include <future>
 #include <map>
+#include <set>
 
 #include "crdt/document/json_scalars.h"
 #include "service/cli/pages.h"
 #include "service/cli/spool.h"
 #include "service/cli/updates.h"
 #include "service/data/exact_json.h"
+#include "sync/attachments/references.h"
 
 namespace syncline::service {
 namespace {
@@ -45,6 +47,8 @@ std::span<const document::JsonNode> keys_in(const document::JsonTree& answer) {
 class ExportPrinter {
  public:
   std::size_t printed() const { return printed_; }
+  // Returns how many attached files the printed keys refer to.
+  std::size_t files() const { return files_.size(); }
 
   // Takes the answer of /v1/changes. Its keys take the place of those in the pages.
   void replace_keys(const document::JsonTree& changes) {
@@ -76,6 +80,9 @@ class ExportPrinter {
     member_.clear();
     document::append_string(member_, key);
     member_.append(":").append(form);
+    std::vector<FileId> found;
+    find_references({}, member_, found);
+    files_.insert(found.begin(), found.end());
     fmt::print("{}\n{}", printed_++ == 0 ? '{' : ',', printable(member_, {.kept = kept_separators}));
   }
 
@@ -83,6 +90,7 @@ class ExportPrinter {
   Forms::const_iterator unprinted_ = newer_.end();
   std::string member_;
   std::size_t printed_ = 0;
+  std::set<FileId> files_;
 };
 
 // Calls `take` with the body of each page, from `first` on.
@@ -224,7 +232,12 @@ int run_export(const CommandLine& line) {
     return failure.exit;
   }
   fmt::print("{}}}\n", printer.printed() == 0 ? '{' : '\n');
-  return done;
+  if (printer.files() == 0 || line.has("without-files")) return done;
+  tell(fmt::format(
+      "this export omits the attached files that it refers to ({}): save them with syncline backup "
+      "--files DIR, or add --without-files",
+      printer.files()));
+  return answer_is_no;
 }
 
 }  // namespace syncline::service

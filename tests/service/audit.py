@@ -61,7 +61,7 @@ def read_copies(daemon: Daemon) -> dict[str, Any]:
     """Returns the keys of each keyspace, or None for one that can't be read."""
     names = syncline("--data", daemon.folder, "keyspaces", "--json").stdout
     rows = json.loads(names).get("keyspaces", [])
-    return {row["name"]: run(daemon, "export", row["name"], "--force") for row in rows}
+    return {row["name"]: run(daemon, "export", row["name"], "--force", "--without-files") for row in rows}
 
 
 def read_file(daemon: Daemon, keyspace: str, reference: str) -> bytes | None:

@@ -56,7 +56,8 @@ class DamageRound(Case):
         self.written |= documents
 
     def stored(self) -> dict[str, Any]:
-        return {key: form["value"] for key, form in json.loads(self.hub.cli("export", "shop")).items()}
+        export = json.loads(self.hub.cli("export", "shop", "--without-files"))
+        return {key: form["value"] for key, form in export.items()}
 
     def check_tables(self) -> None:
         titles = re.findall(r"title \d+\.", self.hub.cli("query", "cards", "SELECT title FROM cards"))

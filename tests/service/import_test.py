@@ -11,6 +11,7 @@ import threading
 import unittest
 from pathlib import Path
 
+from attached import keep
 from harness import IS_SMALL, PATIENCE, Case, Daemon, eventually, syncline
 
 GOLDEN = Path(__file__).resolve().parent / "golden"
@@ -72,6 +73,12 @@ class Exports(ImportCase):
         ends = [key for key in export if key[0] != "m"]
         self.assertEqual(ends, ["a" + ends[0][1:], "z" + ends[0][1:]])
         self.assertEqual(len(export) - 2, 3 if IS_SMALL else 12)
+
+    def test_an_export_that_omits_attached_files_exits_with_1(self):
+        keep(self.daemon, b"a photo")
+        done = syncline("--data", "a", "export", "shop")
+        self.assertEqual((done.returncode, done.stdout), (1, self.cli("export", "shop", "--without-files")))
+        self.assertIn("--without-files", done.stderr)
 
     def test_a_copy_has_formats_that_grow_like_the_original(self):
         def mark(begin, end, attribute, value, expand):
