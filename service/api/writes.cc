@@ -4,6 +4,8 @@
 #include <absl/cleanup/cleanup.h>
 #include <xxhash.h>
 
+#include <set>
+
 #include "calls/call.h"
 #include "crdt/document/json_tree.h"
 #include "net/admission/entrance.h"
@@ -12,6 +14,7 @@
 #include "service/data/document_puts.h"
 #include "service/data/exact_json.h"
 #include "store/keyspaces/keyspace_admin.h"
+#include "sync/attachments/references.h"
 #include "sync/own/printed_token.h"
 
 namespace syncline::service {
@@ -99,6 +102,31 @@ void check_members(const Json& form) {
                                 json_text(member.key())));
 }
 
+// Refuses a new reference to a file that is here only in another keyspace, which the caller may read.
+// Copying the file would leak it, if a backend stores a reference that one of its users has sent.
+void check_references(const Call& call) {
+  if (call.request.body.find(FileReference::prefix) == std::string::npos) return;
+  const std::string name = call.required("keyspace");
+  const Attachments files = call.daemon.replica.files();
+  std::vector<FileId> found;
+  find_references(name, call.request.body, found);
+  std::set<FileId> unknown;
+  for (const FileId& file : found)
+    if (files.file(name, FileReference{file.hash, file.size}.text()).state() == AttachmentState::elsewhere)
+      unknown.insert(file);
+  if (unknown.empty()) return;
+  for (const AttachmentReport& other : files.reports()) {
+    if (is_reserved(other.keyspace) || !call.caller.may(Access::read, other.keyspace)) continue;
+    for (const AttachmentStatus& each : files.list(other.keyspace)) {
+      const bool may_copy = each.is_readable && !(each.is_erased && call.caller.is_user());
+      if (!may_copy || !unknown.contains({name, each.file.hash, each.file.size})) continue;
+      throw invalid(fmt::format(R"(the file {} belongs to "{}", so "{}" would lack it: copy it first, )"
+                                "with syncline file copy or POST /v1/files/copy",
+                                each.reference, other.keyspace, name));
+    }
+  }
+}
+
 }  // namespace
 
 void admit(const Call& call) {
@@ -136,7 +164,9 @@ CheckedWrite::CheckedWrite(const Call& call, Operations operations)
       timeout_(call.wait_of("timeout")),
       is_seed_(is_seed_request(call, operations_)),
       keyspace_(keyspace_to_write(call, operations_)),
-      may_fetch_(!KeyspaceAdmin(call.daemon.replica).check_whole(call.required("keyspace"))) {}
+      may_fetch_(!KeyspaceAdmin(call.daemon.replica).check_whole(call.required("keyspace"))) {
+  check_references(call);
+}
 
 void CheckedWrite::apply(Update& update) {
   is_repeated_ = false;

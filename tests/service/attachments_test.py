@@ -126,6 +126,18 @@ class Http(Case):
 
         self.assertRefused(post(hub, revoking(), "own", **eve), 403, "denied")
 
+    def test_a_record_moves_to_another_keyspace_only_after_its_file(self) -> None:
+        hub = Daemon(self, "a")
+        file = keep(hub, b"tea")
+        export = hub.cli("export", "shop", "--without-files")
+        hub.cli("import", "archive", stdin=export, status=2)
+        put = hub.ask("PUT", "/v1/documents", {"file": file}, keyspace="archive", key="photo")
+        self.assertRefused(put, 400, "invalid_argument")
+        self.assertIn('belongs to "shop"', put.body["detail"])
+        hub.cli("file", "copy", "shop", file, "archive")
+        hub.cli("import", "archive", stdin=export)
+        self.assertEqual(get(hub, file, keyspace="archive").body, b"tea")
+
     def test_a_file_that_no_hub_has_is_not_found_and_is_no_trouble(self) -> None:
         a, b = self.pair()
         await_state(b, keep(a, b"tea"), "here")
