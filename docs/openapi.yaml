@@ -2650,7 +2650,7 @@ components:
         type: {$ref: '#/components/schemas/Type'}
         value: {$ref: '#/components/schemas/Value'}
         formats: {type: array, description: 'The formats of texts, as in an export.'}
-        places: {type: array, description: 'The texts and counters in documents, as in an export.'}
+        places: {type: array, description: 'The kinds of parts in documents, as in an export.'}
     Entry:
       type: object
       required: [type, value]

@@ -1,5 +1,6 @@
 #include "service/data/formats.h"
 
+#include <algorithm>
 #include <map>
 #include <optional>
 #include <set>
@@ -7,6 +8,9 @@
 #include <utility>
 #include <vector>
 
+#include "crdt/document/json_tree.h"
+#include "crdt/document/layout.h"
+#include "service/data/exact_json.h"
 #include "service/data/typed_path.h"
 #include "store/operations/json.h"
 #include "store/reading/leaf_group.h"
@@ -56,6 +60,48 @@ class SpanEdges {
 
   Edges begins_;
   Edges ends_;
+};
+
+// Finds the members of a document that are one value, although they are arrays or objects. Leaves out those
+// that are so only for their size or depth, as they will be again after an import.
+template <LeafReader R>
+class WholeFinder {
+ public:
+  WholeFinder(R& reader, Place place) : source_(reader), place_(place) {
+    bool may_have = false;
+    reader.scan(leaf_prefix(place, Type::document), [&](std::string_view, std::span<const LiveDotView> live) {
+      may_have = std::ranges::any_of(live, may_be_whole);
+      return !may_have;
+    });
+    const auto json = may_have ? document::Reading(source_, place).json() : std::nullopt;
+    if (json) visit(parse_document(*json).root(), false);
+  }
+
+  std::vector<std::string> take_pointers() { return std::move(pointers_); }
+
+ private:
+  static constexpr std::size_t bytes_max = std::size_t{256} << 10;
+
+  void visit(const document::JsonNode& json, bool is_element) {
+    if (json.levels() == 0 || (is_element && json.levels() == 1)) return;
+    const document::Spot spot = document::reach(source_, place_, steps_).spot;
+    if (spot.is_one_value()) {
+      if (!is_element && json.text().size() <= bytes_max && spot.depth() + 2 <= document::place_depth_max)
+        pointers_.push_back(document::pointer_of(steps_));
+      return;
+    }
+    std::size_t at = 0;
+    for (const document::JsonNode& child : json.children()) {
+      steps_.push_back(json.is_array() ? std::to_string(at++) : std::string(child.name()));
+      visit(child, json.is_array());
+      steps_.pop_back();
+    }
+  }
+
+  document::SourceOf<R> source_;
+  Place place_;
+  std::vector<std::string> steps_;
+  std::vector<std::string> pointers_;
 };
 
 // Walks through all objects under a key.
@@ -110,6 +156,8 @@ class FormatFinder {
       entry["type"] = type_name(inner.type);
       places_.push_back(std::move(entry));
     }
+    for (const std::string& pointer : WholeFinder<R>(reader_, place).take_pointers())
+      places_.emplace_back(here()).update({{"pointer", pointer}, {"type", "whole"}});
   }
 
   void add_text(Place place, const Json& where) {
@@ -135,7 +183,7 @@ class FormatFinder {
 
 // ---- writing ----
 
-// A text, or a counter in a document.
+// A text, or a place in a document.
 class EntryPlace {
  public:
   EntryPlace(const std::string& key, const Json& entry) : path_(key, entry) {
@@ -152,6 +200,19 @@ class EntryPlace {
     return Document::Writer<Transaction>(WriteHome<Transaction>(leaves, Place::at(place)))
         .at(pointer_.value_or(""));
   }
+  void make_whole(Transaction& leaves) const {
+    const std::string place = path_.place(leaves, Type::document);
+    const auto steps = document::parse_pointer(pointer_.value_or(""));
+    if (!steps) return leaves.fail(steps.error());
+    document::SourceOf source(leaves);
+    const document::Reach reached = document::reach(source, Place::at(place), *steps);
+    if (reached.spot.is_one_value() || !reached.rest.empty()) return;
+    Document::Writer<Transaction> part = in_document(leaves);
+    const std::optional<std::string> json = part.json();
+    if (!json) return;
+    part.put("null");  // A put of the same value would write nothing.
+    part.with_whole({""}).put(*json);
+  }
 
  private:
   TypedPath path_;
@@ -162,8 +223,11 @@ using EntryWrite = std::function<void(Transaction&)>;
 
 EntryWrite place_write(const std::string& key, const Json& entry) {
   const bool has_form = has_members(entry, {"pointer", "type"}, {"path"});
-  if (!has_form || (entry["type"] != "text" && entry["type"] != "pn_counter"))
-    throw invalid(R"(each of the "places" must be like {"pointer":"/body","type":"text"}, or a pn_counter)");
+  if (!has_form || (entry["type"] != "text" && entry["type"] != "pn_counter" && entry["type"] != "whole"))
+    throw invalid(
+        R"(each of the "places" must be like {"pointer":"/body","type":"text"}, a pn_counter, or whole)");
+  if (entry["type"] == "whole")
+    return [place = EntryPlace(key, entry)](Transaction& leaves) { place.make_whole(leaves); };
   return [place = EntryPlace(key, entry), is_text = entry["type"] == "text"](Transaction& leaves) {
     is_text ? static_cast<void>(place.text(leaves)) : static_cast<void>(place.in_document(leaves).counter());
   };
@@ -198,6 +262,11 @@ void write_entries(Transaction& leaves, const std::vector<EntryWrite>& writes) {
 }
 
 }  // namespace
+
+bool may_be_whole(const LiveDotView& dot) {
+  return dot.bytes.starts_with('{') || dot.bytes.starts_with('[') ||
+         dot.bytes.starts_with(static_cast<char>(document::Form::pieces));
+}
 
 void add_formats(Reader& reader, std::string_view key, Json& form) {
   FormatFinder<Reader> finder(reader, key);

@@ -1,7 +1,8 @@
 // What a key has besides its value, in two members of its form; docs/apps/import.md describes them.
 //
 //   "formats": [{"begin":9,"end":15,"attribute":"link","value":"/manual","expand":"none"}]
-//   "places":  [{"pointer":"/likes","type":"pn_counter"}], for the texts and counters in documents
+//   "places":  [{"pointer":"/likes","type":"pn_counter"}], for the texts, counters and whole values in
+//   documents
 //
 // An entry has a "path" (typed_path.h) if its object is nested, and a "pointer" if it is in a document.
 #pragma once
@@ -13,6 +14,9 @@
 #include "store/json/json.h"
 
 namespace syncline::service {
+
+// Returns false if this dot of a document can't belong to an array or object that is one value.
+bool may_be_whole(const LiveDotView& dot);
 
 // Adds both members to the form of a key, unless they would be empty.
 void add_formats(Reader& reader, std::string_view key, Json& form);

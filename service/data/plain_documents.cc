@@ -8,6 +8,7 @@
 
 #include "crdt/document/rendering.h"
 #include "crdt/document/snapshot.h"
+#include "service/data/formats.h"
 #include "store/reading/flat_documents.h"
 #include "store/reading/leaf_group.h"
 #include "store/reading/listed_leaves.h"
@@ -35,8 +36,8 @@ class WithheldLeaves final : public document::Source {
   bool were_wanted_ = false;
 };
 
-bool may_mark_counter(const LiveDotView& dot) {
-  return dot.bytes.starts_with(static_cast<char>(document::Form::counter));
+bool may_mark_place(const LiveDotView& dot) {
+  return dot.bytes.starts_with(static_cast<char>(document::Form::counter)) || may_be_whole(dot);
 }
 
 // Gathers the leaves of one document after the other.
@@ -50,7 +51,7 @@ class PlainDocumentScan {
   bool add(std::string_view leaf, std::span<const LiveDotView> live) {
     const bool continues = leaves_ && leaf.starts_with(path_);
     if (!continues && !begin_document(leaf)) return false;
-    if (std::ranges::any_of(live, may_mark_counter)) return false;
+    if (std::ranges::any_of(live, may_mark_place)) return false;
     leaves_->add(leaf, live);
     dots_ += live.size();
     return dots_ <= dots_max;
@@ -92,11 +93,13 @@ void for_each_plain_document(Reader& reader, std::string_view prefix, std::strin
   append_escaped_prefix(escaped_prefix, prefix);
   bool goes_on = true;
   std::optional<std::string> last_flat;
-  for_each_flat_document(reader, escaped_prefix, Place(first_key).path(),
-                         [&](std::string_view key, std::string_view json) {
-                           last_flat = key;
-                           return goes_on = take(key, json);
-                         });
+  for_each_flat_document(
+      reader, escaped_prefix, Place(first_key).path(),
+      [&](std::string_view key, std::string_view json) {
+        last_flat = key;
+        return goes_on = take(key, json);
+      },
+      true);
   if (!goes_on || reader.error()) return;
   PlainDocumentScan scan(take);
   scan_listed(reader, reader.is_judged(), escaped_prefix,

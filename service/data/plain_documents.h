@@ -1,6 +1,6 @@
 // Reads neighbouring documents in one scan, because starting a scan costs more than reading a record.
 //
-// A *plain* document is small, is alone under its key, and has no text, counter or edited array.
+// A *plain* document is small, is alone under its key, and has no text, counter, whole value or edited array.
 #pragma once
 
 #include <string_view>

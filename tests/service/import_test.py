@@ -80,6 +80,18 @@ class Exports(ImportCase):
         self.assertEqual((done.returncode, done.stdout), (1, self.cli("export", "shop", "--without-files")))
         self.assertIn("--without-files", done.stderr)
 
+    def test_whole_values_stay_whole(self):
+        golden = (GOLDEN / "export_with_wholes.json").read_text()
+        for key, form in json.loads(golden).items():
+            whole = [place["pointer"] for place in form.get("places", [])]
+            self.daemon.update({"document": key, "put": form["value"], "whole": whole})
+        self.assertEqual(self.cli("export", "shop"), golden)
+        self.cli("import", "copy", stdin=golden)
+        self.assertEqual(self.cli("export", "copy"), golden)
+        before = self.digest()
+        self.cli("import", "shop", stdin=golden)
+        self.assertEqual(self.digest(), before, "importing again writes nothing")
+
     def test_a_copy_has_formats_that_grow_like_the_original(self):
         def mark(begin, end, attribute, value, expand):
             span = dict(begin=begin, end=end, attribute=attribute, value=value, expand=expand)
