@@ -354,6 +354,10 @@ paths:
         - $ref: '#/components/parameters/confirm'
         - $ref: '#/components/parameters/timeout'
         - $ref: '#/components/parameters/idempotencyKey'
+        - name: Prefer
+          in: header
+          description: With `exact-integers`, a small change of an integer beyond 2^53 is an edit.
+          schema: {type: string}
         - name: seed
           in: query
           allowEmptyValue: true

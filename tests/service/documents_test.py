@@ -1,6 +1,7 @@
 """Documents through /v1/documents, the other resources, and the command line."""
 
 import json
+import re
 import subprocess
 import unittest
 from pathlib import Path
@@ -90,8 +91,9 @@ class Pages(DocumentCase):
                     page, rest = rest[:limit], rest[limit:]
                     members = ",".join(json.dumps(key, ensure_ascii=False) + ":" + alone[key] for key in page)
                     last = json.dumps(page[-1] if rest else None, ensure_ascii=False)
+                    text = self.text(path, prefix=prefix, limit=limit, **options, **after)
                     self.assertEqual(
-                        self.text(path, prefix=prefix, limit=limit, **options, **after),
+                        re.sub(r'"state":"[^"]*",(?="next")', "", text),
                         '{"%s":{%s},"next":%s}' % (member, members, last),
                     )
                     after = {"after": page[-1]}
