@@ -87,6 +87,9 @@ Result<void> GrantFreshness::prepare_change(std::chrono::milliseconds timeout) {
   }
   const std::vector<ActorId> voters = replica_.voters(keyspace());
   if (voters.size() != 1 || !is_alone()) return {};
+  // The backup says that this voter has caught up. With its vote, review() would end the restore unpaused.
+  if (is_restored())
+    if (auto cleared = host_.store_fact(caught_up_fact, {}); !cleared) return cleared;
   if (own_mark() != voters.front().view())
     if (auto voting = host_.vote_as(keyspace(), voters.front()); !voting) return voting;
   if (!is_restored()) return {};
