@@ -112,7 +112,7 @@ void check_references(const Call& call) {
   find_references(name, call.request.body, found);
   std::set<FileId> unknown;
   for (const FileId& file : found)
-    if (files.file(name, FileReference{file.hash, file.size}.text()).state() == AttachmentState::elsewhere)
+    if (!files.file(name, FileReference{file.hash, file.size}.text()).status().is_readable)
       unknown.insert(file);
   if (unknown.empty()) return;
   for (const AttachmentReport& other : files.reports()) {
