@@ -506,7 +506,8 @@ HeaderVerdict route(Daemon& daemon, const Request& request) {
     const Route& found = route_of(request);
     Caller caller = authorise(daemon.gate, request, found.needs);
     if (found.needs != Needs::write && found.handle != post_query && found.handle != post_rules_check &&
-        found.handle != post_accept && found.handle != put_tags && request.has_body)
+        found.handle != post_changes && found.handle != post_accept && found.handle != put_tags &&
+        request.has_body)
       throw invalid("this request takes no body: put its parameters into the query");
     if (request.method == "DELETE" && request.has_body)
       throw invalid("a DELETE takes no body: put its parameters into the query");
