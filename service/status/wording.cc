@@ -16,7 +16,7 @@ std::string for_operator(std::string_view message) {
       {"configure security, or set insecure_plaintext", "give the daemon --secret or certificates"},
       {"security needs ", "the daemon needs "},
       {"set attach, and neither listen nor join", "use --attach, and neither --listen nor --join"},
-      {"or call bootstrap() if", "or run syncline bootstrap if"},
+      {"or call bootstrap() on", "or run syncline bootstrap on"},
       {"or force the backup", "or add --force"},
       {"Set reuse_ids on", "Set --reuse-ids on"},
       {"clear `tokens`", "leave out --tokens"},

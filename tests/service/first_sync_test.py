@@ -26,7 +26,9 @@ class Beginning(Case):
         hub.start()
         self.assertEqual(hub.ask("GET", "/readyz").status, 503)
         hub.cli("backup", "empty.db", status=2)
-        self.assertEqual(hub.ask("POST", "/v1/voters", keyspace="agreed/jobs", found="").status, 503)
+        refusal = syncline("--data", "hub", "voters", "agreed/jobs", "--found")
+        self.assertNotEqual(refusal.returncode, 0)
+        self.assertIn("hasn't received its cluster's data", refusal.stderr)
 
     def test_a_hub_with_a_secret_waits_after_it_has_lost_its_disk(self) -> None:
         subprocess.run(["syncline-keys", "secret", "secret"], check=True, capture_output=True)
