@@ -101,7 +101,7 @@ TEST_F(Sql, EachLimitEndsAQueryWithItsName) {
       "too_large: the result exceeds the limit of 5000 bytes");
   std::string many_terms = "SELECT 0";
   for (int i = 0; i < 255; ++i) many_terms += " + length(zeroblob(" + std::to_string(1'000 + i) + "))";
-  EXPECT_EQ(run_within(with(&TablesOptions::value_bytes_max, 2'000), many_terms),
+  EXPECT_EQ(run_within(with(&TablesOptions::value_bytes_max, 2'000), many_terms + " AS n"),
             "too_large: a value exceeds the limit of 1001 bytes");
   EXPECT_EQ(run_within(with(&TablesOptions::sql_bytes_max, 100), "SELECT 1" + std::string(93, ' ')),
             "too_large: the SQL exceeds the limit of 100 bytes");
