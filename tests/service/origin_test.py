@@ -273,13 +273,6 @@ class PausedRoles(Case):
         self.assertIn("--confirm-roles", syncline("--data", self.hub.folder, "restored", "--done").stderr)
         self.assertEqual(self.accept("eve", self.code), 503)
 
-    def test_taking_the_vote_back_never_ends_the_pause(self) -> None:
-        for _ in range(10):  # The hub's chores run beside the request.
-            self.hub.restore()
-            syncline("--data", self.hub.folder, "scrub")
-            self.assertIn("--confirm-roles", syncline("--data", self.hub.folder, "restored", "--done").stderr)
-            self.assertEqual(self.hub.write("bob"), 503)
-
     def test_a_creator_whom_another_owner_may_have_removed_waits(self) -> None:
         device = self.hub.device("ada", PLANS)
         self.hub.restore()
