@@ -9,7 +9,15 @@ import { whenUploaded } from '../files/uploads.js';
 import { Grants } from '../grants/grants.js';
 import type { LinkedKeyspace, WaitOptions } from '../linked/index.js';
 import { type HubLogin, listAtHub } from './hub-api.js';
-import { type Evidence, HUB_ANSWER_MS, lastCopiesOf, lossIn, remedyOf, UNANSWERED } from './last-copies.js';
+import {
+  type Evidence,
+  HUB_ANSWER_MS,
+  lastCopiesOf,
+  lossIn,
+  remedyOf,
+  UNANSWERED,
+  unservedIn,
+} from './last-copies.js';
 import type { SetAside } from './set-aside.js';
 import type { Status } from './status.js';
 import { untilSynced } from './until.js';
@@ -280,7 +288,7 @@ export class Database {
       await this.#askHubAgain(); // Without an answer, the device goes by what it knew last.
       if (this.#isLoggedOut()) return true;
       this.#checkOpen();
-      count = await this.#countLosses();
+      count = await this.#countLosses(this.status.connection === 'connected');
     }
     const { unsynced, setAside, files, lost } = count;
     const evidence = this.#evidence();
@@ -306,13 +314,17 @@ export class Database {
     return true;
   }
 
-  async #countLosses(): Promise<{ unsynced: number; setAside: number; files: number; lost: LastCopy[] }> {
+  async #countLosses(
+    hasAskedHub = false,
+  ): Promise<{ unsynced: number; setAside: number; files: number; lost: LastCopy[] }> {
     const waiting = await this.#backend.countUnsynced();
     const setAside = this.setAside.list().length;
     const files = this.status.unsentFiles;
     // This device may have the last copy of what others wrote.
     const evidence = this.#evidence();
-    const lost = this.status.deliveries.flatMap((each) => lossIn(each, evidence) ?? []);
+    const lost = this.status.deliveries.flatMap(
+      (each) => lossIn(each, evidence) ?? (hasAskedHub ? unservedIn(each, evidence) : undefined) ?? [],
+    );
     return { unsynced: waiting + setAside + files + lost.length, setAside, files, lost };
   }
 

@@ -47,6 +47,20 @@ export function lossIn(delivery: Delivery, { grants, hubLacks }: Evidence): Last
   return undefined;
 }
 
+/** Returns a loss if a hub that has answered neither serves a keyspace with a role nor says why. */
+export function unservedIn(delivery: Delivery, { grants }: Evidence): LastCopy | undefined {
+  const { keyspace, cause, loaded, waiting, connected } = delivery;
+  if (!loaded || connected || waiting > 0 || cause !== null) return undefined;
+  if (!grants.some((each) => each.keyspace === keyspace && each.access !== 'none')) return undefined;
+  const reason = "the hub doesn't serve this keyspace, so it may have been restored";
+  return {
+    keyspace,
+    cause: 'unconfirmed',
+    reason,
+    remedy: "wait until the hub's operator confirms the roles",
+  };
+}
+
 function lastCopyIn(delivery: Delivery, evidence: Evidence): LastCopy | undefined {
   const { keyspace, state, waiting, loaded, connected, cause, reason, remedy } = delivery;
   if (state === 'refused' || (cause === 'no_access' && loaded && !lossIn(delivery, evidence)))

@@ -285,3 +285,24 @@ test('a new device that opens the keyspace of each role has no time before their
   await until(() => seen.has(true), true);
   assert.deepEqual([...seen], [true]);
 });
+
+test('logout() asks while a restored hub has paused the role', async (t) => {
+  const own = await startSite({ policy, rules });
+  t.after(() => own.stop());
+  const [name, backup, directory] = [
+    'team/ada/restored',
+    join(scratchFolder(), 'backup.db'),
+    scratchFolder(),
+  ];
+  own.hub.command('grant', name, 'bob', 'editor');
+  own.hub.command('doc', 'put', name, 'card/1', '{}');
+  own.hub.command('backup', backup);
+  const bob = await openDevice(t, own, 'bob', { directory });
+  await (await loaded(bob, name)).doc('card/2').put({ title: 'Later' }).synced();
+  await bob.close();
+  await own.hub.wipe({ backup });
+
+  const again = await openDevice(t, own, 'bob', { directory });
+  await until(() => again.status.connection, 'connected');
+  await assert.rejects(again.logout(), { code: 'unsynced', message: /confirms the roles/ });
+});
