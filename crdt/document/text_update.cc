@@ -47,7 +47,8 @@ class SplitText {
   // Returns these lines without the line feed behind them. There must be at least one.
   std::string_view words(TextRange range) const {
     const std::string_view last = lines_[range.end - 1];
-    return {lines_[range.begin].data(), last.data() + last.size() - feed_size_};
+    const char* const begin = lines_[range.begin].data();
+    return {begin, static_cast<std::size_t>(last.data() - begin) + last.size() - feed_size_};
   }
   std::string_view words(std::size_t line) const { return words({line, line + 1}); }
 

@@ -92,7 +92,7 @@ Result<void> check_no_overdraft(const KeyspaceState& keyspace, std::span<const R
     if (!own || own->spent <= own->added) continue;
     const std::string_view prefix = row.leaf.substr(0, object->prefix_size());
     bounded::Reading counter;
-    const auto scanned = keyspace.leaves().scan(
+    auto scanned = keyspace.leaves().scan(
         prefix,
         [&](std::string_view leaf, std::string_view value) {
           if (!leaf.starts_with(prefix)) return false;

@@ -96,7 +96,8 @@ class Reader:
             if done.returncode == status and matches(shown, before + done.stdout):
                 return done.stdout
             if not QUESTION.match(command) or time.monotonic() > until:
-                self._case.fail(f"{command}\nexited with {done.returncode}, and printed:\n{before}{done.stdout}")
+                printed = f"{before}{done.stdout}"
+                self._case.fail(f"{command}\nexited with {done.returncode}, and printed:\n{printed}")
             select.select([], [], [], 0.25)
 
     def _start(self, command: str, name: str) -> None:
