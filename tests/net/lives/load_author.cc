@@ -43,8 +43,10 @@ class LoadAuthor {
     const std::size_t writers = 1 + random_.below(3);
     start_hubs(writers, random_.chance(1, 4));
     const auto percent = pick<std::size_t>({120, 200, 200, 400});
-    start_streams(writers, width * percent / 100, pick<std::size_t>({300'000, 800'000, 1'500'000}));
-    add("watch 100s");
+    // Writers can outpace only a transfer that doesn't fit into the link's queues.
+    const auto data_bytes = pick<std::size_t>({300'000, 800'000, 4'000'000});
+    start_streams(writers, width * percent / 100, data_bytes);
+    add("watch {}s", data_bytes > 1'000'000 ? 240 : 100);
   }
 
   // Over a narrow link, the answers of the peers come one by one.

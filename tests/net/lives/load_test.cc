@@ -30,7 +30,7 @@ TEST(LoadStories, TheGiverOfAPassStaysSuspendedUntilTheNextOne) {
 }
 
 TEST(LoadStories, AnOverloadedInstanceAdvancesAndKeepsItsSize) {
-  expect_true_under_load("b", "stream b 300000 200 4000; watch 100s; calm");
+  expect_true_under_load("b", "stream b 300000 1000 4000; watch 240s; calm");
 }
 
 TEST(LoadStories, AnInstanceWarnsOfDataThatWaitsInItsLink) {
