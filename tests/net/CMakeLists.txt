@@ -66,6 +66,7 @@ syncline_test(net_topology_test
     address_test.cc
     adoptions_test.cc
     liveness_test.cc
+    relay_choice_test.cc
     topology_test.cc
     web_answers_test.cc
   LINKS syncline::net syncline_sim)
