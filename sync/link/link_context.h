@@ -12,7 +12,6 @@
 #include "sync/link/change_translator.h"
 #include "sync/link/link_obstacles.h"
 #include "sync/link/outbox.h"
-#include "sync/link/relay_link.h"
 #include "sync/link/request_queue.h"
 #include "sync/link/session_peer.h"
 #include "sync/link/slow_start.h"
@@ -63,8 +62,7 @@ struct LinkContext {
   EngineReports& reports;
   Admission& admission;
 
-  // With sorted `keyspaces`. Only PaceExchange::set_pace() changes them.
-  SessionOptions options;
+  const SessionOptions options;    // With sorted `keyspaces`.
   const std::uint64_t generation;  // The engine's, when the link began.
   const std::chrono::milliseconds began;
 
@@ -80,7 +78,6 @@ struct LinkContext {
   PassBorrower borrower;
   StallProbe stalls{borrower, questions};
   SlowStart slow_start;
-  RelayLink relaying;
   AckTimer acks{options.ack_delay};
   ChangeTranslator translator;
   std::size_t stranger_total = 0;     // Kept by Strangers. At most SessionOptions::strangers_max.

@@ -2,7 +2,6 @@
 #include <algorithm>
 #include <functional>
 #include <memory>
-#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -17,9 +16,8 @@
 namespace syncline {
 namespace {
 
-// Returns the hubs that take spare ids and stay. The lasting ones come first, and then the relays, which
-// new instances ask. Within each kind, the random ids of the nodes decide, so that a killed hub takes few
-// spare ids along.
+// Returns the hubs that take spare ids and stay. The lasting ones come first. Within each kind, the random
+// ids of the nodes decide, so that a killed hub takes few spare ids along.
 std::vector<std::shared_ptr<LinkState>> heirs_of_ids(const Links& links) {
   std::vector<std::shared_ptr<LinkState>> heirs = links.all();
   std::erase_if(heirs, [](const auto& link) {
@@ -33,9 +31,7 @@ std::vector<std::shared_ptr<LinkState>> heirs_of_ids(const Links& links) {
     const Session& hub = *link->session;
     NodeName distance{};
     std::ranges::transform(link->own_node, hub.peer_node(), distance.begin(), std::bit_xor<std::uint8_t>());
-    const LinkPace::Peer role = SessionInternals::role_of_peer(hub);
-    const bool is_relay = role == LinkPace::Peer::active_relay || role == LinkPace::Peer::fellow_relay;
-    return std::tuple(hub.is_to_ephemeral() || SessionInternals::is_to_memory(hub), !is_relay, distance);
+    return std::pair(hub.is_to_ephemeral() || SessionInternals::is_to_memory(hub), distance);
   });
   return heirs;
 }
