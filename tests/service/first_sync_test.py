@@ -1,6 +1,7 @@
 """A new hub begins no cluster unless it may, and serves no data until it has its cluster's."""
 
 import shutil
+import socket
 import subprocess
 import unittest
 from concurrent.futures import ThreadPoolExecutor
@@ -59,6 +60,11 @@ class EarlyRequests(Case):
         self.old.cli("doc", "put", "shop", "order/7", '{"status":"paid"}')
         self.old.keep_ports()
         self.old.stop()
+        for port in self.old.port, int(self.old.address.rsplit(":")[-1]):
+            # The kernel gives a bound port to no one who asks for any, but the hub may listen on it again.
+            holder = self.enterContext(socket.socket())
+            holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+            holder.bind(("127.0.0.1", port))
         self.new = Daemon(self, "new", "--join", self.old.address)
 
     def test_requests_for_data_get_503_also_after_a_seed_and_a_restart(self) -> None:
