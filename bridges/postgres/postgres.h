@@ -47,6 +47,9 @@ struct PostgresTable {
   // What stands for the table in keys and leases, if not `name`. After a rename, the former name lets
   // older apps find their documents.
   std::string key_name{};
+  // Lets all readers of a keyspace have its rows, although row security tells those apart. Otherwise such a
+  // table stops the bridge.
+  bool ignores_read_policies = false;
 };
 
 struct PostgresOptions {

@@ -12,7 +12,7 @@ namespace {
 
 PostgresTable postgres_table_in(const ConfigTable& table) {
   table.allow_only({"name", "keyspace", "via", "columns", "allow", "guarded", "counters", "references",
-                    "renamed", "lease-ids", "mirror", "key-name"});
+                    "renamed", "lease-ids", "mirror", "key-name", "ignore-read-policies"});
   const bool is_mirrored = table.flag("mirror").value_or(true);
   table.require({"name"});
   if (is_mirrored) table.require({"columns"});
@@ -26,7 +26,8 @@ PostgresTable postgres_table_in(const ConfigTable& table) {
       .counters = list("counters"),
       .lease_ids = static_cast<std::uint32_t>(table.number("lease-ids", 1, 10'000).value_or(0)),
       .is_mirrored = is_mirrored,
-      .key_name = table.text("key-name").value_or("")};
+      .key_name = table.text("key-name").value_or(""),
+      .ignores_read_policies = table.flag("ignore-read-policies").value_or(false)};
   const ConfigTable references = table.table("references").value_or(ConfigTable());
   for (const std::string& column : references.keys()) {
     const auto rule = references.choice(column, {"same", "visible", "any"});

@@ -127,12 +127,28 @@ class References(PostgresCase):
 
 
 class RowSecurity(PostgresCase):
+    def test_a_policy_that_tells_the_rows_of_a_keyspace_apart_stops_the_bridge(self):
+        self.sql(f"""ALTER TABLE invoice ENABLE ROW LEVEL SECURITY;
+            CREATE POLICY tenant ON invoice USING (customer_id::text = {SUBJECT}) WITH CHECK (total > 0);
+            CREATE POLICY unpaid ON invoice FOR DELETE USING (total = 0)""")
+        hub = self.running_hub(table("invoice", BY_CUSTOMER))
+        for test in f"note = {SUBJECT}", f"to_jsonb(invoice) ->> 'note' = {SUBJECT}":
+            self.sql(f"DROP POLICY IF EXISTS own ON invoice; CREATE POLICY own ON invoice USING ({test})")
+            self.assertRegex(self.check(), '(?s)its policy "own" hides.*ignore-read-policies')
+        self.sql("INSERT INTO invoice VALUES (7, 1, 'ada')")
+        self.assertIn('its policy "own" hides', hub.reaches("failing")["error"])
+        self.assertIsNone(hub.document("invoice/7"))
+        hub.stop()
+        self.prepare(table("invoice", BY_CUSTOMER, ignore_read_policies=True))
+        hub.start()
+        eventually(lambda: hub.document("invoice/7"))
+
     def test_policies_see_each_proven_user_and_no_edit_inherits_a_setting(self):
         self.sql(f"""CREATE TABLE memo (id int PRIMARY KEY, customer_id int DEFAULT 1,
               owner text DEFAULT {SUBJECT}, seen text DEFAULT current_setting('app.seen', true));
             ALTER TABLE memo ENABLE ROW LEVEL SECURITY; INSERT INTO memo VALUES (0, 1, 'bob', '');
             CREATE POLICY own ON memo USING (owner IS NOT DISTINCT FROM {SUBJECT})""")
-        memos = table("memo", BY_CUSTOMER, allow=ALL)
+        memos = table("memo", BY_CUSTOMER, allow=ALL, ignore_read_policies=True)
         self.prepare(memos)
         self.assertIn('edits would bypass the row security of the table "memo"', self.check())
         stopped = self.hub(folder="stopped")

@@ -153,7 +153,8 @@ class Edits(PostgresCase):
             ALTER TABLE line ENABLE ROW LEVEL SECURITY; CREATE POLICY live ON line USING (quantity > 0);
             CREATE POLICY cheap ON line AS RESTRICTIVE FOR DELETE
               USING (EXISTS (SELECT FROM invoice i WHERE i.id = invoice_id AND total < 15))""")
-        hub = self.running_hub(more=f'write-role = "app{self.user}"')
+        tables = TABLES + "ignore-read-policies = true\n"  # The last table is line.
+        hub = self.running_hub(tables, more=f'write-role = "app{self.user}"')
         for column, code in [("city", None), ("email", "changed")]:
             same = f"UPDATE customer SET {column} = 'x'"
             self.assertEqual(self.race(hub, {"customer/1": {column: "x"}}, same), code)
@@ -295,7 +296,8 @@ class Edits(PostgresCase):
               author text DEFAULT current_setting('syncline.user'), role name DEFAULT current_user);
             ALTER TABLE memo ENABLE ROW LEVEL SECURITY;
             CREATE POLICY own ON memo USING (author = current_setting('syncline.user'))""")
-        self.prepare(TABLES + table("memo", BY_CUSTOMER, allow=ALL), f'write-role = "app{self.user}"')
+        memos = table("memo", BY_CUSTOMER, allow=ALL, ignore_read_policies=True)
+        self.prepare(TABLES + memos, f'write-role = "app{self.user}"')
         Path("app.json").write_text(json.dumps({"customer/*": {"keys": {"memo/*": {"write": ["*"]}}}}))
         hub = self.hub("--dev", "--rules", "app.json")
         hub.reaches("running")

@@ -70,6 +70,7 @@ constexpr const char* shapes_sql = R"(
         LEFT JOIN pg_publication_rel r ON prpubid = p.oid AND prrelid = c.oid WHERE pubname = $2::name),
       ARRAY(SELECT n.oid FROM pg_publication_namespace n WHERE pnnspid = c.relnamespace ORDER BY 1)),
     concat(c.relacl, c.relrowsecurity, c.relforcerowsecurity, c.relhassubclass,
+      ARRAY(SELECT (oid, xmin) FROM pg_policy WHERE polrelid = c.oid ORDER BY oid),
       ARRAY(SELECT (a.xmin, (SELECT (typname, typnamespace::regnamespace) FROM pg_type WHERE oid = atttypid))
         FROM pg_attribute a WHERE attrelid = c.oid AND attnum > 0 ORDER BY attnum),
       ARRAY(SELECT (oid, confrelid::regclass,

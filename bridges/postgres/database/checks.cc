@@ -32,6 +32,18 @@ constexpr const char* row_security_sql = R"(
   SELECT relrowsecurity, rolsuper OR rolbypassrls OR (pg_has_role(r.oid, relowner, 'USAGE') AND NOT relforcerowsecurity)
   FROM pg_class c, pg_roles r WHERE c.oid = $1::oid AND rolname = $2::name)";
 
+// Returns a policy for reads that tests a column beside these, or the whole row. pg_depend also lists the
+// columns of WITH CHECK, and never the whole row.
+constexpr const char* read_policy_sql = R"(
+  SELECT polname FROM pg_policy p JOIN pg_class c ON c.oid = polrelid
+  WHERE polrelid = $1::oid AND relrowsecurity AND polcmd IN ('r', '*')
+    AND (polqual::text LIKE '%:varattno 0 %' OR EXISTS (
+      SELECT FROM pg_depend JOIN pg_attribute ON attrelid = refobjid AND attnum = refobjsubid
+      WHERE classid = 'pg_policy'::regclass AND objid = p.oid
+        AND refclassid = 'pg_class'::regclass AND refobjid = polrelid
+        AND attname <> ALL ($2::name[]) AND polqual::text LIKE '%:varattno ' || attnum || ' %'))
+  ORDER BY 1 LIMIT 1)";
+
 // Returns a row if the column is in a unique index, and the role has one of these rights on it.
 constexpr const char* writes_unique_sql = R"(
   SELECT FROM pg_index WHERE indrelid = $1::oid AND indisunique AND $2::int2 = ANY (indkey)
@@ -99,6 +111,7 @@ class AccessCheck {
       if (table.id == 0) continue;
       if (table.is_mirrored()) check_streaming(table, is_published);
       check_sees_all(table.id, table.options->name);
+      if (table.is_mirrored() && !table.options->ignores_read_policies) check_read_policies(table);
       check_key_operators(table);
       need(options_.user, "SELECT", table, columns_read(table));
       if (table.kind != Table::Kind::team) {
@@ -179,6 +192,21 @@ class AccessCheck {
                fmt::format("Run: ALTER ROLE {} BYPASSRLS. With write-role, it still applies to edits.",
                            quoted_name(options_.user)));
     }
+  }
+
+  // A policy that tests only the columns of the keyspace treats all its rows alike, as the hubs do.
+  void check_read_policies(const Table& table) {
+    ArrayValue columns;
+    if (table.pattern)
+      for (const std::string& name : table.pattern->columns()) columns.add(name);
+    const Rows found = connection_.ask({read_policy_sql, {std::to_string(table.id), columns.text()}});
+    if (found.size() == 0) return;
+    complain(
+        fmt::format(
+            R"(all readers of a keyspace would get the rows of the table "{}" that its policy "{}" hides)",
+            table.options->name, found.text(0, 0)),
+        "Make keyspace from the columns that the policy tests. If those readers may see all its rows, "
+        "give the table ignore-read-policies = true.");
   }
 
   // Returns the columns that select a row and its keyspace.
