@@ -125,6 +125,7 @@ syncline_library(store UMBRELLA
     calls/native/async_update_calls.cc
     calls/native/async_voter_calls.cc
     calls/native/attach_calls.cc
+    calls/native/attach_list_calls.cc
     calls/native/attachment_calls.cc
     calls/native/backup_calls.cc
     calls/native/blocking_calls.cc

@@ -240,6 +240,7 @@ Result<void> Node::Impl::start() {
   is_device = !options.attach.empty();
   keyspaces = options.keyspaces;
   const NodeTags tags = options.tags;
+  const std::vector<std::string> attach = options.attach;
   reuses_ids = options.reuse_ids;
   dials_urls = syncline::dials_urls(options);
   allows_plain_urls = options.insecure_plaintext;
@@ -260,6 +261,7 @@ Result<void> Node::Impl::start() {
   if (auto declared = is_ephemeral ? health.declare_ephemeral() : Result<void>(); !declared) return declared;
   const bool is_new = is_ephemeral || health.is_new_store();  // What an earlier life has left may be old.
   if (auto bound = bind_replica(*replica(), cluster, **opened, !is_device); !bound) return bound;
+  if (auto noted = is_device ? health.note_attach(attach) : Result<void>(); !noted) return noted;
   know(**opened);
   if (reuses_ids) health.begin_reusing_ids();
   health.begin_transport(entrance.session.node, (*opened)->first_surroundings(), is_new);

@@ -33,7 +33,8 @@ std::string_view take_until(std::string_view& text, char end) {
 bool may_change_cluster(ReplicaHealth& health, const Links& links, Engine& engine) {
   if (!health.joining().lacks_data() || !health.transports().empty() || !links.all().empty()) return false;
   return std::ranges::all_of(engine.keyspace_names(), [&](const std::string& name) {
-    return name == hubs_keyspace || engine.version(*engine.find_keyspace(name)).empty();
+    return name == hubs_keyspace || name == told_keyspace ||
+           engine.version(*engine.find_keyspace(name)).empty();
   });
 }
 

@@ -111,6 +111,9 @@ class SYNCLINE_EXPORT HealthAdmin {
   std::optional<Surroundings> surroundings() const;
   // Returns the agreed keyspaces in which this replica votes.
   std::vector<std::string> own_votes() const;
+  // Notes the hubs that a device was told to attach to. If it has known none of them, forgets the addresses
+  // that it has kept, because these may lead to another cluster of the same name. Fails only if it can't.
+  Result<void> note_attach(const std::vector<std::string>& hubs) const;
   // Begins a transport, before its first link. If the store `is_new`, the replica may await its first
   // sync; see Joining::handle_transport().
   void begin_transport(const NodeName& node, Surroundings around, bool is_new) const;

@@ -166,6 +166,26 @@ TEST_F(StoredDoubts, ADeviceRemembersThatItsHubDiffered) {
   expect_after_restarts("hub-differs-1.journal", LastCopy::Cause::damaged);
 }
 
+TEST_F(StoredDoubts, ADeviceForgetsItsAddressesOnlyIfItIsAttachedToStrangers) {
+  must(device->keep_addresses({{"successor:7946", "0123456789abcdef", true}}));
+  must(HealthAdmin(*device).note_attach({"first:7946", "second:7946"}));
+  must(shop().flush());
+  const std::string file = source_path("tests/store/golden_journal/attach-1.journal");
+  const std::string now = journal->take_entry(true)->bytes;
+  if (std::getenv("SYNCLINE_WRITE_GOLDEN_ATTACH") != nullptr) std::ofstream(file, std::ios::binary) << now;
+  std::ostringstream golden;
+  golden << std::ifstream(file, std::ios::binary).rdbuf();
+  for (const std::string& bytes : {now, golden.str()}) {
+    for (const std::string named : {"second:7946", "successor:7946", "stranger:7946"}) {
+      device.reset();
+      journal = must(Journal::open(bytes));
+      start_device();
+      must(HealthAdmin(*device).note_attach({named}));
+      EXPECT_EQ(device->addresses().empty(), named == "stranger:7946") << named;
+    }
+  }
+}
+
 TEST_F(StoredDoubts, ADeviceRemembersThatItsHubsWereEphemeral) {
   must(HealthAdmin(*hub).declare_ephemeral());
   put(*hub, "tea", 1);
