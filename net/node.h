@@ -331,8 +331,8 @@ class SYNCLINE_EXPORT Node {
   // In a callback on the node's thread, and inside an update, the node does this after that function has
   // returned. If another thread stops a node on the caller's loop, the loop does it in its next round.
   //
-  // A replica that is in memory or ephemeral logs an error if its linked hubs lack some of its data. Without
-  // ReplicaOptions::log, it prints that error to stderr. A replica without a link to a hub stops quietly.
+  // A replica that is in memory or ephemeral logs an error if its linked hubs lack some of its data, or if it
+  // is a device with unsent changes. Without ReplicaOptions::log, it prints that error to stderr.
   void stop();
   // Like stop(), but returns that error instead of logging it. The node has stopped even then, and the
   // replica still has its data for a backup or a new node.

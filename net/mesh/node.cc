@@ -112,6 +112,7 @@ struct Node::Impl final : Dependent, FindingSource {
   Departure::Terms plan_departure(bool leaves, std::chrono::milliseconds timeout, bool awaits_links) const;
   Result<void> check_majorities() const;
   Result<void> hand_over(Departure& departure, std::chrono::milliseconds timeout);
+  bool is_device_in_memory() const { return is_device && HealthAdmin(*replica()).is_in_memory(); }
   Departure::Terms plan_brief_departure() const;
   Result<void> hand_over_briefly(Departure& departure);
   Result<void> checked_stop();
@@ -304,7 +305,7 @@ Departure::Terms Node::Impl::plan_departure(bool leaves, std::chrono::millisecon
 
 Departure::Terms Node::Impl::plan_brief_departure() const {
   const auto patience = host.has_own_thread() ? brief_patience : std::chrono::milliseconds(0);
-  return plan_departure(host.leaves(), patience, is_ephemeral);
+  return plan_departure(host.leaves(), patience, is_ephemeral || is_device_in_memory());
 }
 
 Result<void> Node::Impl::check_majorities() const {
@@ -343,8 +344,8 @@ void Node::Impl::warn_of_leaving(const Result<void>& allowed) const {
                    {{"detail", allowed.error().detail}});
 }
 
-// Fails only if data ends with its process although a hub is linked, or an ephemeral node knows one that
-// hasn't left. Programs stop a lone replica on purpose.
+// Fails only if data ends with its process although a hub is linked, a device has unsent changes, or an
+// ephemeral node knows a hub that hasn't left. Programs stop a lone hub on purpose.
 Result<void> Node::Impl::hand_over_briefly(Departure& departure) {
   const bool is_forced = host.leaves() && !is_ephemeral;
   if (is_forced) warn_of_leaving(check_majorities());
@@ -352,7 +353,7 @@ Result<void> Node::Impl::hand_over_briefly(Departure& departure) {
   if (is_forced) warn_of_leaving(sent);
   if (is_forced || sent || sent.error().code == Errc::closed) return {};
   const bool is_fleeting = is_ephemeral || HealthAdmin(*replica()).is_in_memory();
-  if (is_fleeting && departure.has_hubs()) return sent;
+  if (is_fleeting && (departure.has_hubs() || (is_device && !is_ephemeral))) return sent;
   if (is_ephemeral && std::ranges::any_of(replica()->addresses(), &NodeAddress::reached)) return sent;
   const bool has_waited_in_vain =
       sent.error().code == Errc::timeout && host.has_own_thread() && !host.is_loop_thread();

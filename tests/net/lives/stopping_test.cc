@@ -213,6 +213,48 @@ TEST_F(Stopping, AHubInMemoryStopsQuietlyWithAnHeirOrAlone) {
   EXPECT_THAT(writer.warnings + reader.warnings, testing::Not(HasSubstr("with this process")));
 }
 
+TEST_F(Stopping, ADeviceInMemoryWaitsForItsFirstLinkAndFailsWithoutOne) {
+  Pod& hub = begin_cluster(lasting_hub());
+  const auto write_and_stop = [&] {
+    virt::Process& process = world_.start_process(world_.add_machine());
+    return world_.as(process, [&] {
+      Replica replica = Replica::open().value();
+      Node node =
+          Node::start(replica, {.cluster = "edge", .attach = {hub.address()}, .insecure_plaintext = true})
+              .value();
+      replica.keyspace("app").update([](Update& tx) { tx.counter("visits").add(1); }).value();
+      return node.checked_stop().has_value();
+    });
+  };
+  EXPECT_TRUE(write_and_stop());
+  EXPECT_EQ(visits_at(hub), 2);
+  vanish(hub);
+  EXPECT_FALSE(write_and_stop());
+}
+
+TEST_F(Stopping, ADeviceThatIsAttachedElsewhereLeavesItsFormerHub) {
+  const auto lone_hub = [this] {
+    ProfileOptions options = lasting_hub();
+    options.node.join.clear();
+    return options;
+  };
+  Pod& former = begin_cluster(lone_hub());
+  Pod& next = begin_cluster(lone_hub());
+  for (Pod* const hub : {&former, &next}) {
+    world_.as(world_.start_process(world_.add_machine()), [&] {
+      Replica replica = Replica::open({.path = folder_ / "device.db"}).value();
+      Node node =
+          Node::start(replica, {.cluster = "edge", .attach = {hub->address()}, .insecure_plaintext = true})
+              .value();
+      replica.keyspace("app").update([](Update& tx) { tx.counter("visits").add(10); }).value();
+      EXPECT_TRUE(node.wait_until_synced(10s));
+      EXPECT_EQ(node.peers().size(), 1U);
+    });
+  }
+  EXPECT_EQ(visits_at(former), 11);
+  EXPECT_EQ(visits_at(next), 22);
+}
+
 // ---- hubs that don't answer ----
 
 TEST_F(Stopping, AHubThatReturnsIsDialledAtOnce) {
