@@ -279,7 +279,10 @@ std::vector<Notice> Replica::notices() {
 }
 
 PastedKeyspace::PastedKeyspace(const Replica& front, std::string_view name)
-    : lock_(front.state_->gate), access_(lock_.open_access()), state_(engine().find_keyspace(name)) {}
+    : lock_(front.state_->gate),
+      access_(lock_.open_access()),
+      links_(front.state_->links),
+      state_(engine().find_keyspace(name)) {}
 
 Time Replica::now() const { return state_->gate.now(); }
 

@@ -158,10 +158,23 @@ const SummaryJudge::Names& SummaryJudge::unserved(Time now) {
 
 void SummaryJudge::handle_work(const Session& session, Time now) {
   constexpr Millis pause{250};
-  if (engine_.is_hub() || !(session.is_to_active_hub() || currency_.follows_hubs())) return;
+  if (engine_.is_hub()) return;
+  count_hubs();
+  if (!session.is_to_active_hub() && !currency_.follows_hubs()) return;
   if (is_current_ && now.monotonic < follow_at_) return currency_.listen(now);
   follow_at_ = now.monotonic + pause;
   follow(now);
+}
+
+// A hub that leaves a keyspace out causes no news about it; see HubDoubt::unserved.
+void SummaryJudge::count_hubs() {
+  const auto former = std::exchange(hubs_, {});
+  for (const auto& link : links_.all()) {
+    if (!link->session || !link->session->is_to_hub() || link->session->lists_revision() == 0) continue;
+    ++hubs_.first;
+    if (link->session->peer_vouches()) ++hubs_.second;
+  }
+  if (hubs_ != former) engine_.delivery_desk().note_links_changed();
 }
 
 bool SummaryJudge::is_attaching() const {

@@ -13,6 +13,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 
 #include "store/attachments/file_connector.h"
 #include "store/health/currency.h"
@@ -50,6 +51,7 @@ class SummaryJudge {
   // An idle device shouldn't write with each tick. So a crash makes the stored time at most this much early.
   static constexpr std::chrono::minutes storing_pause{5};
 
+  void count_hubs();
   void follow(Time now);
   void take_news(Time now);
   void judge(const std::string& name, Time now);
@@ -74,6 +76,7 @@ class SummaryJudge {
     std::uint64_t drops = 0;
     std::size_t opened = 0;
   } seen_;
+  std::pair<std::size_t, std::size_t> hubs_;  // How many have sent their lists, and how many of those vouch.
   bool is_store_gone_ = false;
 
   // ---- when the device was current ----

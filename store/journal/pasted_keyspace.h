@@ -11,12 +11,16 @@
 
 namespace syncline {
 
+class Links;
+
 // Holds a front's lock, and gives the state of one keyspace.
 class PastedKeyspace {
  public:
   PastedKeyspace(const Replica& front, std::string_view name);
 
   Engine& engine() const { return access_.engine(); }
+  const Links& links() const { return links_; }
+  Time now() const { return access_.now(); }
   // Returns null if the keyspace isn't open.
   KeyspaceState* state() const { return state_; }
   // Gives the empty keyspace the actors, version and digests of the copy. Fails as `damaged` if they don't
@@ -26,6 +30,7 @@ class PastedKeyspace {
  private:
   ReplicaLock lock_;
   WriteAccess access_;
+  const Links& links_;
   KeyspaceState* state_;
 };
 

@@ -41,6 +41,15 @@ bool differs_from_hubs(Engine& engine, const Links& links, const KeyspaceState& 
   return (has_differed || std::ranges::any_of(links.all(), differs)) && !is_equal_to_a_hub(links, name);
 }
 
+// A hub does so while it awaits its own first sync, and while it has paused the user's role.
+bool is_left_out(const Links& links, std::string_view keyspace, bool has_role) {
+  return std::ranges::any_of(links.all(), [&](const auto& link) {
+    if (!link->session || !link->session->is_to_hub() || link->session->lists_revision() == 0) return false;
+    const Session& hub = *link->session;
+    return (has_role || !hub.peer_vouches()) && !hub.peer_excludes(keyspace) && !hub.peer_lists(keyspace);
+  });
+}
+
 }  // namespace
 
 HubDoubt doubt_about_hubs(Engine& engine, const Links& links, std::string_view keyspace, Time now) {
@@ -51,9 +60,12 @@ HubDoubt doubt_about_hubs(Engine& engine, const Links& links, std::string_view k
   const std::optional<Grant> grant = engine.grants().entry(keyspace);
   const bool has_role = grant && !grant->role.empty() && grant->access > Access::none;
   const bool were_ephemeral = !engine.told().find(ephemeral_hubs_fact).empty();
-  if (!has_role && !were_ephemeral) return HubDoubt::none;
+  const bool may_be_unserved = is_left_out(links, keyspace, has_role);
+  if (!has_role && !were_ephemeral && !may_be_unserved) return HubDoubt::none;
   const Delivery delivery = tracker.state_of(*state, now);
   if (has_role && delivery.obstacle == Obstacle::no_access) return HubDoubt::lost_role;
+  if (may_be_unserved && delivery.loaded && !delivery.connected && !engine.version(*state).empty())
+    return HubDoubt::unserved;
   return were_ephemeral && !delivery.connected ? HubDoubt::fleeting : HubDoubt::none;
 }
 

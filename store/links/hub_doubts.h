@@ -18,6 +18,7 @@ enum class HubDoubt : std::uint8_t {
   none,
   differs,    // A hub has the same changes, but other data. So the copy here may be the only good one.
   lost_role,  // The hubs deny a keyspace in which no manager has ended the user's role.
+  unserved,   // The linked hubs leave the keyspace out without a word. They may be new, or restored.
   fleeting,   // No hub is connected, and the last ones were ephemeral. So they may have ended.
 };
 

@@ -5,6 +5,7 @@
 
 #include "bindings/js/module/boundary.h"
 #include "store/journal/pasted_keyspace.h"
+#include "store/links/hub_doubts.h"
 #include "store/replica.h"
 #include "sync/delivery/delivery_tracker.h"
 
@@ -23,7 +24,14 @@ SYNCLINE_CALL(keeper_knows_loss) bool keeper_knows_loss(Replica* keeper) {
   return keyspace != nullptr && locked.engine().delivery_desk().knows_loss(*keyspace);
 }
 
-// Input: a keyspace. Returns the Access if the keyspace is synced and writable, and the two calls above have
+// Input: a keyspace. Returns whether the hub leaves it out without a word; see HubDoubt::unserved.
+SYNCLINE_CALL(keeper_is_unserved) bool keeper_is_unserved(Replica* keeper) {
+  const PastedKeyspace locked(*keeper, {});
+  return doubt_about_hubs(locked.engine(), locked.links(), Input().bytes(), locked.now()) ==
+         HubDoubt::unserved;
+}
+
+// Input: a keyspace. Returns the Access if the keyspace is synced and writable, and the calls above have
 // nothing else to say. Otherwise returns 0.
 SYNCLINE_CALL(keeper_plain_access) int keeper_plain_access(Replica* keeper) {
   const auto keyspace = keeper->find_keyspace(Input().bytes());

@@ -25,6 +25,7 @@ interface ReplicationCalls {
   keeper_grants_revision(keeper: number): number;
   keeper_delivery(keeper: number): void;
   keeper_knows_loss(keeper: number): number;
+  keeper_is_unserved(keeper: number): number;
   keeper_plain_access(keeper: number): number;
   keeper_plain_at(keeper: number): number;
   keeper_news(keeper: number): number;
@@ -304,6 +305,11 @@ export class Keeper extends Device {
   /** Returns whether the hub lacks changes of other writers that it once had. It may only be behind. */
   knowsLoss(keyspace: string): boolean {
     return this.calls.keeper_knows_loss(this.about(keyspace)) !== 0;
+  }
+
+  /** Returns whether the connected hub leaves out a keyspace that this device has loaded, and gives no reason. */
+  isUnserved(keyspace: string): boolean {
+    return this.calls.keeper_is_unserved(this.about(keyspace)) !== 0;
   }
 
   /** Returns 0 unless all is well with a keyspace. Equal other numbers mean equal delivery() and knowsLoss(). */

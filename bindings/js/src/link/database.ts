@@ -9,15 +9,7 @@ import { whenUploaded } from '../files/uploads.js';
 import { Grants } from '../grants/grants.js';
 import type { LinkedKeyspace, WaitOptions } from '../linked/index.js';
 import { type HubLogin, listAtHub } from './hub-api.js';
-import {
-  type Evidence,
-  HUB_ANSWER_MS,
-  lastCopiesOf,
-  lossIn,
-  remedyOf,
-  UNANSWERED,
-  unservedIn,
-} from './last-copies.js';
+import { type Evidence, HUB_ANSWER_MS, lastCopiesOf, lossIn, remedyOf, UNANSWERED } from './last-copies.js';
 import type { SetAside } from './set-aside.js';
 import type { Status } from './status.js';
 import { untilSynced } from './until.js';
@@ -222,9 +214,9 @@ export class Database {
 
   /**
    * Resolves when a hub has this tab's changes, all that were saved on this device before, and the files that were
-   * attached here. Waits for as long as the device is offline, unless `timeout` is given. Rejects like saved() and
-   * uploaded(), with `denied` while the hub refuses some of these changes or if they are set aside during the wait, and
-   * with `no_peer` without a hub.
+   * attached here. Waits while the device is offline, or a new or restored hub doesn't serve one of its keyspaces,
+   * unless `timeout` is given. Rejects like saved() and uploaded(), with `denied` while the hub refuses some of these
+   * changes or if they are set aside during the wait, and with `no_peer` without a hub.
    */
   synced(options: WaitOptions = {}): Promise<void> {
     return untilSynced(options, async () => {
@@ -288,7 +280,7 @@ export class Database {
       await this.#askHubAgain(); // Without an answer, the device goes by what it knew last.
       if (this.#isLoggedOut()) return true;
       this.#checkOpen();
-      count = await this.#countLosses(this.status.connection === 'connected');
+      count = await this.#countLosses();
     }
     const { unsynced, setAside, files, lost } = count;
     const evidence = this.#evidence();
@@ -314,17 +306,13 @@ export class Database {
     return true;
   }
 
-  async #countLosses(
-    hasAskedHub = false,
-  ): Promise<{ unsynced: number; setAside: number; files: number; lost: LastCopy[] }> {
+  async #countLosses(): Promise<{ unsynced: number; setAside: number; files: number; lost: LastCopy[] }> {
     const waiting = await this.#backend.countUnsynced();
     const setAside = this.setAside.list().length;
     const files = this.status.unsentFiles;
     // This device may have the last copy of what others wrote.
     const evidence = this.#evidence();
-    const lost = this.status.deliveries.flatMap(
-      (each) => lossIn(each, evidence) ?? (hasAskedHub ? unservedIn(each, evidence) : undefined) ?? [],
-    );
+    const lost = this.status.deliveries.flatMap((each) => lossIn(each, evidence) ?? []);
     return { unsynced: waiting + setAside + files + lost.length, setAside, files, lost };
   }
 
@@ -370,7 +358,7 @@ export class Database {
     const { board } = this.#workspace;
     return {
       grants: this.grants.mine(),
-      hubLacks: (name) => board.workIn(name)?.hubLacks === true,
+      workIn: (name) => board.workIn(name),
       problems: board.status.summary.problems,
     };
   }

@@ -1,5 +1,6 @@
 // What would be lost with this device. This follows the states of delivery.
 import type { Delivery, Grant, LastCopy, SetAside, SyncProblem } from '../core/records.js';
+import type { Work } from './status.js';
 
 const ADOPT = "ask the hub's operator to adopt this device";
 
@@ -15,8 +16,7 @@ export const UNANSWERED: LastCopy = {
 /** What a device knows beside the states of delivery. */
 export interface Evidence {
   readonly grants: readonly Grant[];
-  /** See Work.hubLacks. */
-  readonly hubLacks: (keyspace: string) => boolean;
+  readonly workIn: (keyspace: string) => Work | undefined;
   readonly problems: readonly SyncProblem[];
 }
 
@@ -26,12 +26,19 @@ export function remedyOf({ problems }: Evidence, kind: SyncProblem['kind'], keys
 }
 
 /** Returns why the hub may lack changes of a keyspace in which none of this device wait. */
-export function lossIn(delivery: Delivery, { grants, hubLacks }: Evidence): LastCopy | undefined {
+export function lossIn(delivery: Delivery, { grants, workIn }: Evidence): LastCopy | undefined {
   const { keyspace, cause, loaded, waiting } = delivery;
   const [reason, remedy] = [delivery.reason ?? '', delivery.remedy ?? ''];
   if (waiting > 0) return undefined;
   if (cause === 'hub_lost_data') return { keyspace, cause: 'refused', reason, remedy: ADOPT };
-  if (hubLacks(keyspace))
+  if (workIn(keyspace)?.isUnserved)
+    return {
+      keyspace,
+      cause: 'unconfirmed',
+      reason: "the hub doesn't serve this keyspace, so it may be new or restored",
+      remedy: "wait until the hub's operator has brought its data back, and confirms the roles",
+    };
+  if (workIn(keyspace)?.hubLacks)
     return {
       keyspace,
       cause: 'unconfirmed',
@@ -45,20 +52,6 @@ export function lossIn(delivery: Delivery, { grants, hubLacks }: Evidence): Last
   if (cause === 'no_access' && grants.some((each) => each.keyspace === keyspace))
     return { keyspace, cause: 'refused', reason, remedy: "ask for the user's role again" };
   return undefined;
-}
-
-/** Returns a loss if a hub that has answered neither serves a keyspace with a role nor says why. */
-export function unservedIn(delivery: Delivery, { grants }: Evidence): LastCopy | undefined {
-  const { keyspace, cause, loaded, waiting, connected } = delivery;
-  if (!loaded || connected || waiting > 0 || cause !== null) return undefined;
-  if (!grants.some((each) => each.keyspace === keyspace && each.access !== 'none')) return undefined;
-  const reason = "the hub doesn't serve this keyspace, so it may have been restored";
-  return {
-    keyspace,
-    cause: 'unconfirmed',
-    reason,
-    remedy: "wait until the hub's operator confirms the roles",
-  };
 }
 
 function lastCopyIn(delivery: Delivery, evidence: Evidence): LastCopy | undefined {

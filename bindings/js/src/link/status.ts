@@ -67,6 +67,8 @@ export interface Work {
   readonly delivery: Delivery;
   /** The hub lacks changes of other writers that it once had. `delivery` may not say so yet. */
   readonly hubLacks?: boolean;
+  /** See Keeper.isUnserved(). */
+  readonly isUnserved?: boolean;
   /** The keyspace has no change. It is only given with `delivery.cause`. */
   readonly isEmpty?: boolean;
   /** Why the first sync can't come at present. */

@@ -89,7 +89,7 @@ export class Uplink {
       return;
     }
     this.#refresh();
-    const names = keyspace === undefined ? this.work.unsynced.map((each) => each.keyspace) : [keyspace];
+    const names = keyspace === undefined ? this.work.awaited : [keyspace];
     this.#waits.add({
       asker,
       dot,
@@ -159,6 +159,7 @@ export class Uplink {
         const work = this.work.get(keyspace);
         const fate = wait.dot && this.#keeper.fateOf(keyspace, wait.dot);
         if (fate === 'set-aside') problem = setAsideIn(keyspace);
+        else if (work?.isUnserved && !work.unsynced) continue;
         else if (fate === 'delivered' || !work?.unsynced || this.#connection.link?.peerHas(keyspace, version))
           wait.versions.delete(keyspace);
         else if (this.#isRefused(work.delivery, wait)) problem = refusal(work.delivery);

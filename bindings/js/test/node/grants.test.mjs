@@ -305,4 +305,23 @@ test('logout() asks while a restored hub has paused the role', async (t) => {
   const again = await openDevice(t, own, 'bob', { directory });
   await until(() => again.status.connection, 'connected');
   await assert.rejects(again.logout(), { code: 'unsynced', message: /confirms the roles/ });
+  assert.equal(again.status.summary.safe, false);
+  await assert.rejects(again.synced({ timeout: 50 }), { code: 'timeout' });
+});
+
+test('nothing is safe while a hub that has lost its disk awaits bootstrap', async (t) => {
+  const own = await startSite({ policy, rules });
+  t.after(() => own.stop());
+  const directory = scratchFolder();
+  const bob = await openDevice(t, own, 'bob', { directory });
+  await (await loaded(bob, 'open/bob')).doc('note').put({ title: 'Mine' }).synced();
+  await bob.close();
+  await own.hub.wipe({ bootstrap: false });
+
+  const again = await openDevice(t, own, 'bob', { directory });
+  await until(() => again.status.summary.safe, false);
+  await assert.rejects(again.synced({ timeout: 50 }), { code: 'timeout' });
+  await assert.rejects(again.logout(), { code: 'unsynced', message: /brought its data back/ });
+  own.hub.command('bootstrap');
+  await again.synced();
 });

@@ -56,7 +56,7 @@ export async function startHub({ policy = 'user:* * write', origins = [], rules,
     command: (...words) =>
       execFileSync(daemonProgram(), ['--data', 'data', ...words], { cwd: folder, encoding: 'utf8' }),
 
-    async start() {
+    async start({ bootstrap = !more.includes('--join') } = {}) {
       const flags = `serve --data data --http 127.0.0.1:0 --behind-proxy --policy policy.txt
         --jwt-keys keys.json --jwt-issuer ${ISSUER} --jwt-audience syncline`.split(/\s+/);
       if (origins.length > 0) flags.push('--allow-origin', origins.join(','));
@@ -68,18 +68,18 @@ export async function startHub({ policy = 'user:* * write', origins = [], rules,
         if (child.exitCode !== null) throw new Error(`the daemon has ended: ${output}`);
         return /http:\/\/(127\.0\.0\.1:\d+)\D/.exec(output)?.[1];
       });
-      if (!more.includes('--join')) hub.command('bootstrap');
+      if (bootstrap) hub.command('bootstrap');
     },
 
     /** Starts the daemon again without its data, or with that of a backup. */
-    async wipe({ backup } = {}) {
+    async wipe({ backup, bootstrap } = {}) {
       await hub.stop();
       rmSync(join(folder, 'data'), { recursive: true });
       if (backup) {
         mkdirSync(join(folder, 'data'), { mode: 0o700 });
         copyFileSync(backup, join(folder, 'data/replica.db'));
       }
-      await hub.start();
+      await hub.start({ bootstrap });
     },
 
     /** Deletes the attached files behind the back of the running daemon. */
