@@ -239,9 +239,10 @@ class SYNCLINE_EXPORT Keyspace {
   Result<Subscription> read_and_watch(std::string_view prefix, absl::FunctionRef<void(Reader&)> look,
                                       std::function<void(const EventBatch&)> notify, WatchOptions options);
   // Calls `notify` each time this replica drops the keyspace, also in Replica::start_over() and rejoin(). All
-  // data is gone then, but other watchers get no events for that. So clear what you mirror. `notify` runs
-  // like them: after all batches from before the drop, and before all later ones. Ends with the Subscription,
-  // which is empty if the replica is closed.
+  // data is gone then, so clear what you mirror. `notify` runs like the other watchers: after all batches
+  // from before the drop, and before all later ones. Ends with the Subscription, which is empty if the
+  // replica is closed. While a keyspace has no such watch, its watchers get a drop as removals, except on a
+  // hub.
   Subscription watch_drop(std::function<void()> notify);
   // Waits until this replica has all of `version`. Fails with `timeout`, measured on the system's steady
   // clock and not on ReplicaOptions::clock. Don't call it on the thread that has to receive the version, such

@@ -63,6 +63,7 @@ class Watchers {
   // Like add() and remove(), for watchers of drops. They need no events, so they don't count for empty().
   void add_for_drops(std::shared_ptr<Watcher> watcher) { of_drops_.push_back(std::move(watcher)); }
   void remove_for_drops(const std::shared_ptr<Watcher>& watcher) { std::erase(of_drops_, watcher); }
+  bool hear_of_drops() const { return !of_drops_.empty(); }
   // Returns the leaves that the watchers need. It follows as they come and go.
   std::shared_ptr<const WatchedLeaves> leaves() const { return leaves_; }
   // Returns false if the events of this key may lack their details. The rest is as in TypedChange.

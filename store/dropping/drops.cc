@@ -1,5 +1,6 @@
 #include "store/dropping/drops.h"
 
+#include <optional>
 #include <span>
 #include <string>
 #include <utility>
@@ -23,11 +24,14 @@ Result<void> Drops::let_go_of(const WriteAccess& access, std::span<const std::st
   if (auto noted = quorums_.doubt(access, names); !noted) return noted;
   const Error why{Errc::closed, "the keyspace was dropped"};
   for (const std::string& name : names) {
+    KeyspaceSlot* const slot = keyspaces_.find_slot(name);
+    std::optional<TypedChange> removal =
+        slot != nullptr ? notifier_.prepare_drop(access, *slot) : std::nullopt;
     if (auto dropped = links_.drop_keyspace(access.engine(), name, why); !dropped) return dropped;
     if (is_agreed(name)) agreements_.forget(access, name);
-    if (KeyspaceSlot* const slot = keyspaces_.find_slot(name)) {
+    if (slot != nullptr) {
       keyspaces_.note_dropped(*slot, access.engine().grants().refusal(access.engine(), name).value_or(why));
-      notifier_.add_drop(*slot);
+      notifier_.add_drop(*slot, std::move(removal));
     }
   }
   return {};

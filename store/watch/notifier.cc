@@ -108,8 +108,20 @@ void Notifier::limit_backlog(const WriteAccess& access, KeyspaceSlot& slot) {
   });
 }
 
-void Notifier::add_drop(KeyspaceSlot& slot) {
+// The data of a hub lives on at other hubs, so a program that exports its events must not erase it.
+std::optional<TypedChange> Notifier::prepare_drop(const WriteAccess& access, KeyspaceSlot& slot) {
+  if (!os::has_threads || slot.watchers.empty() || slot.watchers.hear_of_drops() || access.engine().is_hub())
+    return std::nullopt;
+  const KeyspaceState* const keyspace = slot.find(access);
+  if (keyspace == nullptr) return std::nullopt;
+  const ReadAccess on_disk = view_of_start(access, keyspace);
+  Result<TypedChange> removal = typed_removal(on_disk.engine(), *keyspace, slot, indexes_);
+  return removal ? std::optional(*std::move(removal)) : std::nullopt;  // Damage must not prevent a drop.
+}
+
+void Notifier::add_drop(KeyspaceSlot& slot, std::optional<TypedChange> removal) {
   slot.watchers.forget_version();
+  if (removal) queue_.add(slot.watchers, *std::move(removal));
   queue_.add_drop(slot.watchers);
   presence_.notify(slot.name);
   indexes_.drop(&slot);

@@ -79,7 +79,9 @@ class Notifier {
   void add_changes(const WriteAccess& access, std::vector<LeavesChanged> changes);
   void add_offer(const std::vector<std::string>& names) { queue_.add_offer(names); }
   void add_signal(const std::shared_ptr<Watcher>& watcher) { queue_.add_signal({&watcher, 1}); }
-  void add_drop(KeyspaceSlot& slot);
+  // Returns what the watchers must hear of a drop as events, if anything. Call it while the data is there.
+  std::optional<TypedChange> prepare_drop(const WriteAccess& access, KeyspaceSlot& slot);
+  void add_drop(KeyspaceSlot& slot, std::optional<TypedChange> removal);
   // Tells everybody what a call changed: writes the log, wakes links, and calls watchers, all without the
   // lock. Doesn't wake `caller`, which looks for work itself. The lock stays released.
   void tell(ReplicaLock& lock, const LinkState* caller, Room room);

@@ -312,6 +312,32 @@ std::vector<TypedChange> typed_changes(const Engine& engine, const KeyspaceState
   return told;
 }
 
+Result<TypedChange> typed_removal(const Engine& engine, const KeyspaceState& keyspace,
+                                  const KeyspaceSlot& slot, WatchedIndexes& indexes) {
+  const WatchedLeaves& watched = *slot.watchers.leaves();
+  TypedChange removal;
+  LeavesChanged erased;  // Each leaf with its present value.
+  LeavesChanged created;
+  const auto scanned =
+      engine.scan_prefix(keyspace, {}, {}, [&](std::string_view leaf, std::string_view stored) {
+        if (!watched.has(leaf)) return true;
+        erased.leaves.push_back({std::string(leaf), std::string(stored)});
+        created.leaves.push_back({std::string(leaf), {}});
+        return erased.leaves.size() <= watched.leaves_max();
+      });
+  if (!scanned) return tl::unexpected(scanned.error());
+  removal.is_judged = engine.records_edits(slot.name);
+  removal.leaves = erased.leaves.size();
+  removal.batch.is_too_large = removal.leaves > watched.leaves_max();
+  if (removal.batch.is_too_large) return removal;
+  Past before(engine, keyspace);
+  Past after(engine, keyspace);
+  after.undo(created);
+  removal.events =
+      events_of(erased, before, after, {&indexes, &slot, nullptr, &slot.watchers, removal.is_judged});
+  return removal;
+}
+
 Result<TypedChange> typed_replay(const Engine& engine, const KeyspaceState& keyspace, std::string_view prefix,
                                  const Version& since) {
   auto touched = engine.changed_since(keyspace, since);

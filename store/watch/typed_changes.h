@@ -18,6 +18,10 @@ namespace syncline {
 std::vector<TypedChange> typed_changes(const Engine& engine, const KeyspaceState& keyspace,
                                        const KeyspaceSlot& slot, std::span<LeavesChanged> changes,
                                        WatchedIndexes& indexes);
+// Returns the change that would erase all that the slot's watchers follow. A ReadAccess must hide newer
+// changes. Fails like a read.
+Result<TypedChange> typed_removal(const Engine& engine, const KeyspaceState& keyspace,
+                                  const KeyspaceSlot& slot, WatchedIndexes& indexes);
 // Returns what changed after `since` under keys that start with `prefix`, as one change with the values of
 // now. A ReadAccess must hide newer changes. Fails like Engine::changed_since().
 Result<TypedChange> typed_replay(const Engine& engine, const KeyspaceState& keyspace, std::string_view prefix,

@@ -94,7 +94,36 @@ TEST_F(Dropping, WatchersHearOfItBetweenTheOldAndTheNewChanges) {
   EXPECT_EQ(heard, "change drop(closed) change ");
   drops.reset();
   must(ada.drop_keyspace("shop"));
-  EXPECT_EQ(heard, "change drop(closed) change ");
+  EXPECT_EQ(heard, "change drop(closed) change change ") << "Now the drop comes as a removal.";
+}
+
+TEST_F(Dropping, OtherWatchersGetTheRemovalOfWhatTheyMirror) {
+  must(adas.update([](Update& tx) {
+    tx.counter("a/count").add(3);
+    tx.doc("a/doc").put(R"({"lines":["tea"]})");
+    tx.text("a/text").assign("Hello");
+    tx.reg("b").set(1);
+  }));
+  std::vector<EventBatch> heard;
+  const auto changes = adas.watch("a/", [&](const EventBatch& batch) { heard.push_back(batch); });
+  must(ada.drop_keyspace("shop"));
+  ASSERT_EQ(heard.size(), 1U);
+  EXPECT_TRUE(heard[0].version.empty());
+  const Events& events = heard[0].events;
+  ASSERT_EQ(events.size(), 3U);
+  EXPECT_EQ(events[0].before, Value(3));
+  EXPECT_EQ(events[0].after, std::nullopt);
+  EXPECT_EQ(events[1].patch, R"([{"op":"remove","path":""}])");
+  EXPECT_EQ(events[2].text, (std::vector<TextEdit>{{0, 5, ""}}));
+}
+
+TEST_F(Dropping, TheWatchersOfAHubGetNoRemoval) {
+  ada.declare_hub();
+  count(ada, "shop");
+  int batches = 0;
+  const auto changes = adas.watch("", [&](const EventBatch&) { ++batches; });
+  must(ada.drop_keyspace("shop"));
+  EXPECT_EQ(batches, 0);
 }
 
 TEST_F(Dropping, AWatchMayOutliveItsReplica) {

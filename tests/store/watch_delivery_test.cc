@@ -101,7 +101,7 @@ TEST_F(WatchTest, ADroppedKeyspaceThatComesBackIsWatchedStill) {
   must(replica.drop_keyspace("shop"));
   Keyspace again = replica.keyspace("shop");
   must(again.update([](auto& tx) { tx.reg("r").set(2); }));
-  EXPECT_THAT(take(), ElementsAre("r -->1", "r -->2"));
+  EXPECT_THAT(take(), ElementsAre("r -->1", "r 1->-!", "r -->2"));
 }
 
 // The watcher of the first commit waits until another thread has made a second commit. The first thread then

@@ -60,7 +60,8 @@ TEST_F(WatchVersions, ARecreatedKeyspaceStartsWithAnEmptyVersion) {
   must(ada.drop_keyspace("shop"));
   Keyspace again = ada.keyspace("shop");
   must(again.update([](auto& tx) { tx.set("s").insert(2); }));
-  ASSERT_EQ(batches.size(), 2U);
+  ASSERT_EQ(batches.size(), 3U);
+  EXPECT_TRUE(batches[1].version.empty()) << "The removal of the data.";
   EXPECT_EQ(batches.back().version, again.version());
 }
 
