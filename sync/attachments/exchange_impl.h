@@ -189,6 +189,7 @@ class FileExchange::Impl {
   void handle_unremoved(Entry& entry);
   void discard_partials(Entry& entry, Millis used_until);
   bool is_garbage(const Entry& entry, Garbage garbage) const;
+  bool is_missed_elsewhere(const Entry& entry) const;
   void do_hourly_work();
 
   // ---- file_status.cc ----

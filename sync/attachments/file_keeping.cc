@@ -334,6 +334,15 @@ bool FileExchange::Impl::is_garbage(const Entry& entry, Garbage garbage) const {
          entry.record.touched <= now_.wall - std::chrono::hours(1);
 }
 
+// A record may move to another keyspace without its file. This copy is then the only one, so it stays.
+bool FileExchange::Impl::is_missed_elsewhere(const Entry& entry) const {
+  return entry.is_here() && !entry.record.is_dropped && std::ranges::any_of(shelves_, [&](const auto& each) {
+           const auto other = each.second.entries.find({entry.file().hash, entry.file().size});
+           return other != each.second.entries.end() && other->second.is_referenced() &&
+                  !other->second.is_here();
+         });
+}
+
 bool FileExchange::has_garbage(std::string_view keyspace, Garbage garbage, Time now) const {
   const std::vector<Impl::Entry*> all = impl_->at(now).entries_of(keyspace);
   return std::any_of(all.begin(), all.end(),
@@ -345,7 +354,8 @@ std::size_t FileExchange::collect(std::string_view keyspace, Garbage garbage, Ti
   std::size_t count = 0;
   std::multimap<Impl::Millis, Impl::Entry*> by_age;
   for (Impl::Entry* const entry : self.entries_of(keyspace))
-    if (self.is_garbage(*entry, garbage)) by_age.emplace(entry->idle_since, entry);
+    if (self.is_garbage(*entry, garbage) && !self.is_missed_elsewhere(*entry))
+      by_age.emplace(entry->idle_since, entry);
   for (const auto& [since, entry] : by_age) {
     if (!self.is_garbage(*entry, garbage)) continue;  // The older ones have made enough room.
     if (entry->takes_room()) ++count;

@@ -288,6 +288,19 @@ TEST_F(StoredFiles, AHiddenEditKeepsItsFileUntilItIsRemoved) {
   EXPECT_EQ(replica->purge().value().files_deleted, 1U);
 }
 
+TEST_F(StoredFiles, AFileStaysWhileItsRecordHasMovedWithoutIt) {
+  const std::string photo = attach("tea");
+  Keyspace archive = replica->keyspace("archive");
+  ASSERT_TRUE(archive.update([&](Update& tx) { tx.reg("photo").set(photo); }));
+  run();
+  now += 40 * 24h;
+  EXPECT_EQ(replica->files().collect().value(), 0U);
+  EXPECT_EQ(replica->purge().value().files_deleted, 0U);
+  ASSERT_TRUE(archive.update([&](Update& tx) { tx.erase("photo"); }));
+  run();
+  EXPECT_EQ(replica->purge().value().files_deleted, 1U);
+}
+
 TEST_F(StoredFiles, TimeCountsOnlyWhileTheReplicaRuns) {
   attach("tea");
   now += 20 * 24h;
