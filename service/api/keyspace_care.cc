@@ -7,6 +7,7 @@
 #include "net/crypto/identity.h"
 #include "service/api/call.h"
 #include "service/daemon/restore_steps.h"
+#include "store/health/health_admin.h"
 #include "store/keyspaces/keyspace_admin.h"
 #include "sync/transaction/erasing.h"
 
@@ -16,6 +17,13 @@ namespace {
 constexpr std::size_t named_keyspaces_max = 100;  // An answer only counts further ones.
 // A drop waits this long for the answers of hubs, and a millisecond for each keyspace.
 constexpr milliseconds drop_patience{5'000};
+
+bool belongs_to_other_group(Replica& replica, const std::string& name) {
+  if (KeyspacePrefixes(replica.held_prefixes()).covers(name)) return false;
+  const HealthFacts facts = HealthAdmin(replica).facts();
+  return facts.is_hub &&
+         (KeyspaceAdmin(replica).is_on_hub(name) || (facts.around && facts.around->held_apart.covers(name)));
+}
 
 Json loss_to_json(const KeyspaceAdmin::Loss& loss) {
   Json json{{"unsound", loss.is_unsound},
@@ -249,6 +257,9 @@ milliseconds patience_to_prove(const Call& call) {
 
 Refusal Call::missing_keyspace(const std::string& name) const {
   const Result<void> whole = KeyspaceAdmin(daemon.replica).check_whole(name);
+  if (whole && belongs_to_other_group(daemon.replica, name))
+    return {Errc::no_peer,
+            fmt::format("other hubs replicate \"{}\": ask one of them, or run syncline fetch here", name)};
   const std::string reason = is_agreed(name)
                                  ? ": if it is new, an operator must run syncline voters KEYSPACE --found"
                              : whole ? ""

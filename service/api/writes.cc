@@ -27,7 +27,11 @@ constexpr milliseconds fetch_patience{5'000};
 std::optional<Keyspace> keyspace_to_write(const Call& call, const Operations& operations) {
   const std::string name = call.required("keyspace");
   if (is_agreed(name) || operations.expects_a_key()) return call.keyspace();
-  return call.daemon.replica.find_keyspace(name);
+  std::optional<Keyspace> found = call.daemon.replica.find_keyspace(name);
+  if (found) return found;
+  // A new copy would lack the data of the group that has this keyspace.
+  if (Refusal missing = call.missing_keyspace(name); missing.status != 404) throw missing;
+  return std::nullopt;
 }
 
 // Returns a hash of what the request writes. A retry may wait differently, and lay its JSON out differently.

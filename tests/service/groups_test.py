@@ -186,6 +186,8 @@ class Groups(Case):
         device.stop()
         eventually(lambda: "no data to exchange" in status_of(a)["summary"])
         eventually(lambda: "b/shop" in a.cli("keyspaces", "--offered"))
+        for words in ("get", "b/shop", "key"), ("put", "b/shop", "key", "2", "--if-absent"):
+            self.assertIn("other hubs replicate", syncline("--data", a.folder, *words).stderr)
         a.cli("fetch", "b/shop")
         await_keys(a, "key", keyspace="b/shop")
         b.kill()
