@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <thread>
 
 #include "service/api/call.h"
 #include "service/attachments/file_words.h"
@@ -16,6 +17,19 @@ namespace syncline::service {
 namespace {
 
 constexpr std::chrono::hours whole_store_patience{24};
+
+// Lets a command follow `syncline serve &` in a script.
+void await_daemon(const CommandLine& line) {
+  constexpr std::chrono::milliseconds pause{100};
+  for (std::chrono::milliseconds left{5'000}; left.count() > 0; left -= pause) {
+    try {
+      return void(Client(line).ask({Client::Method::get, "/livez"}));
+    } catch (const Failure& failure) {
+      if (!failure.is_unreachable()) return;
+    }
+    std::this_thread::sleep_for(pause);
+  }
+}
 
 std::string damaged_keys_text(const Json& damage) {
   std::string text;
@@ -104,6 +118,7 @@ int run_join(const CommandLine& line) {
 }
 
 int run_bootstrap(const CommandLine& line) {
+  await_daemon(line);
   const Json answer = Client(line).ask({Client::Method::post, "/v1/bootstrap"});
   return show(line, answer,
               answer.at("began") ? "This hub has begun the cluster.\n"
