@@ -32,7 +32,7 @@ class DocWriter<T : Any> internal constructor(
         val stored = peek()
         val rereader = rereaderOf(stored, codec.read(stored, key)?.let(codec::encode))
         val read = base?.let(codec::encode)?.utf8()
-        return writeTyped(value) { update, json ->
+        return writeTyped(value, read) { update, json ->
             Native.saveDoc(update, name, placeOf(""), json, read, rereader) != 0L
         }
     }
@@ -107,9 +107,9 @@ class DocWriter<T : Any> internal constructor(
     private fun rereaderOf(stored: Utf8, shown: String?) =
         if (codec === TextCodec) null else Rereader(codec, key, stored, shown)
 
-    private fun <R> writeTyped(value: T, call: (update: Long, json: Utf8) -> R): R {
+    private fun <R> writeTyped(value: T, base: Utf8? = null, call: (update: Long, json: Utf8) -> R): R {
         val json = codec.encode(value)
-        return write(json.utf8(), codec.wholeParts(json), call)
+        return write(json.utf8(), codec.wholeParts(json) { (base ?: peek()).text().ifEmpty { null } }, call)
     }
 
     private fun writePlain(value: Any?, call: (update: Long, json: Utf8) -> Unit) =

@@ -70,8 +70,8 @@ internal interface Codec<T : Any> {
 
     fun decode(json: String, key: String): T?
 
-    /** Returns the pointers of the parts that are one value each, in JSON from [encode]. */
-    fun wholeParts(json: String): List<String> = emptyList()
+    /** Returns the pointers of the parts that are one value each, in JSON from [encode] that follows [former]. */
+    fun wholeParts(json: String, former: () -> String?): List<String> = emptyList()
 
     /** Returns null for an absent place. */
     fun read(json: Utf8, key: String): T? = if (json.isEmpty()) null else decode(json.text(), key)
@@ -91,7 +91,8 @@ internal class SerialCodec<T : Any>(private val format: Json, private val type: 
         refuse("can't write a ${type.descriptor.serialName}: ${error.message}", error)
     }
 
-    override fun wholeParts(json: String) = AnnotatedParts(format, type.descriptor).of(json)
+    override fun wholeParts(json: String, former: () -> String?) =
+        AnnotatedParts(format, type.descriptor).of(json, former)
 
     override fun decode(json: String, key: String): T? = try {
         format.decodeFromString(type.nullable, json)

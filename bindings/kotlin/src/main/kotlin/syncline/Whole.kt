@@ -41,39 +41,57 @@ internal fun wholeParts(value: Any?, pointer: String = ""): List<String> = when 
     else -> emptyList()
 }
 
-/** Finds what [Whole] has marked in the JSON of a class. */
+/**
+ * Finds what [Whole] has marked in the JSON of a class, and each sealed property that gets another subclass. A peer's
+ * edit of the former subclass must not land in that one.
+ */
 internal class AnnotatedParts(private val format: Json, private val root: SerialDescriptor) {
-    fun of(json: String): List<String> {
+    fun of(json: String, former: () -> String?): List<String> {
         if (!hasAny.getOrPut(root) { reaches(root, HashSet()) }) return emptyList()
-        return find(root, Json.parseToJsonElement(json), "")
+        return find(root, Json.parseToJsonElement(json), former()?.let(Json::parseToJsonElement), "")
     }
 
     private fun reaches(type: SerialDescriptor, seen: MutableSet<SerialDescriptor>): Boolean {
         val parts = 0 until type.elementsCount
         if (type.annotations.hasWhole() || parts.any { type.getElementAnnotations(it).hasWhole() }) return true
+        if (type.kind == PolymorphicKind.SEALED) return true
         return seen.add(type) && type.elementDescriptors.any { reaches(it, seen) }
     }
 
-    private fun find(type: SerialDescriptor, json: JsonElement, pointer: String): List<String> = when {
-        json is JsonPrimitive -> emptyList()
-        type.annotations.hasWhole() -> listOf(pointer)
-        type.isInline -> findIn(type, 0, json, pointer)
-        json is JsonArray && type.kind == StructureKind.LIST ->
-            json.flatMapIndexed { at, each -> find(type.getElementDescriptor(0), each, pointer.below(at)) }
-        json !is JsonObject -> emptyList()
-        type.kind == StructureKind.MAP ->
-            json.flatMap { (name, each) -> find(type.getElementDescriptor(1), each, pointer.below(name)) }
-        type.kind == PolymorphicKind.SEALED -> subclassOf(type, json)?.let { find(it, json, pointer) }.orEmpty()
-        else -> (0 until type.elementsCount).flatMap { at ->
-            val name = nameOf(type, at)
-            json[name]?.let { findIn(type, at, it, pointer.below(name)) }.orEmpty()
+    private fun find(type: SerialDescriptor, json: JsonElement, former: JsonElement?, pointer: String): List<String> {
+        val members = (former as? JsonObject).orEmpty()
+        return when {
+            json is JsonPrimitive -> emptyList()
+            type.annotations.hasWhole() -> listOf(pointer)
+            type.isInline -> findIn(type, 0, json, former, pointer)
+            json is JsonArray && type.kind == StructureKind.LIST ->
+                json.flatMapIndexed { at, each -> find(type.getElementDescriptor(0), each, null, pointer.below(at)) }
+            json !is JsonObject -> emptyList()
+            type.kind == StructureKind.MAP -> json.flatMap { (name, each) ->
+                find(type.getElementDescriptor(1), each, members[name], pointer.below(name))
+            }
+            type.kind != PolymorphicKind.SEALED -> (0 until type.elementsCount).flatMap { at ->
+                val name = nameOf(type, at)
+                json[name]?.let { findIn(type, at, it, members[name], pointer.below(name)) }.orEmpty()
+            }
+            pointer.isNotEmpty() && hasOtherSubclass(json, members) -> listOf(pointer)
+            else -> subclassOf(type, json)?.let { find(it, json, former, pointer) }.orEmpty()
         }
     }
 
-    private fun findIn(type: SerialDescriptor, at: Int, json: JsonElement, pointer: String): List<String> {
+    private fun findIn(
+        type: SerialDescriptor,
+        at: Int,
+        json: JsonElement,
+        former: JsonElement?,
+        pointer: String,
+    ): List<String> {
         val isMarked = json !is JsonPrimitive && type.getElementAnnotations(at).hasWhole()
-        return if (isMarked) listOf(pointer) else find(type.getElementDescriptor(at), json, pointer)
+        return if (isMarked) listOf(pointer) else find(type.getElementDescriptor(at), json, former, pointer)
     }
+
+    private fun hasOtherSubclass(json: JsonObject, former: Map<String, JsonElement>) =
+        json.entries.firstOrNull()?.let { (name, subclass) -> (former[name] ?: subclass) != subclass } == true
 
     private fun nameOf(type: SerialDescriptor, at: Int): String {
         val name = type.getElementName(at)
@@ -89,7 +107,7 @@ internal class AnnotatedParts(private val format: Json, private val root: Serial
     private fun List<Annotation>.hasWhole() = any { it is Whole }
 
     private companion object {
-        /** Spares the classes without the annotation a second parse of their JSON. */
+        /** Spares the classes without such parts a second parse of their JSON. */
         val hasAny = ConcurrentHashMap<SerialDescriptor, Boolean>()
     }
 }

@@ -144,6 +144,16 @@ class SavesTest : Case() {
         assertEquals(listOf("/geos/a~1b/0", "/size"), adas.conflicts().map { it.pointer }.sorted())
     }
 
+    @Test fun `an edit of one subclass doesn't land in another`() = test {
+        val site = inMemory().keyspace("shop").doc<Site>("site")
+        val base = Site(payment = Cash(fee = 1))
+        site.put(base)
+        site.edit { it.copy(payment = Card(fee = 1)) }
+        site.save(Site(payment = Cash(fee = 2)), base)
+        assertTrue(site.get()?.payment != Card(fee = 2))
+        assertTrue(site.conflicts().isNotEmpty())
+    }
+
     @Test fun `a text field keeps what was typed since its base`() = test {
         val shop = inMemory().keyspace("shop")
         shop.update { text("note").assign("Buy oat milk") }
