@@ -1,6 +1,7 @@
 #include "store/watch/document_events.h"
 
 #include <algorithm>
+#include <deque>
 #include <vector>
 
 #include "crdt/document/differences.h"
@@ -13,18 +14,37 @@ namespace {
 // Uses the engine's index of an array that hasn't changed since, and else builds one.
 class PastSource final : public document::SourceOf<Past> {
  public:
-  explicit PastSource(Past& past) : SourceOf(past), past_(past) {}
+  PastSource(Past& past, BurstIndexes& built) : SourceOf(past), past_(past), built_(built) {}
 
   const sequence::Index& index(std::string_view object) override {
     if (const sequence::Index* const present = past_.present_index(object)) return *present;
-    if (!built_ || built_->object != object) built_ = sequence::Index::build(object, past_.page_scan());
-    return *built_;
+    auto found = built_.find(object);
+    if (found == built_.end())
+      found = built_.emplace(object, sequence::Index::build(object, past_.page_scan())).first;
+    return found->second;
   }
 
  private:
   Past& past_;
-  std::optional<sequence::Index> built_;
+  BurstIndexes& built_;
 };
+
+// Brings the indexes from the state before a change to the state after it. `leaves` are sorted.
+void follow(BurstIndexes& indexes, std::span<const ChangedLeaf> leaves, Past& before, Past& after) {
+  for (auto each = leaves.begin(); each != leaves.end();) {
+    const auto index = indexes.find(sequence::object_of_page(each->leaf));
+    if (index == indexes.end()) {
+      ++each;
+      continue;
+    }
+    std::deque<std::string> values;
+    std::vector<sequence::PageChange> pages;
+    for (; each != leaves.end() && sequence::object_of_page(each->leaf) == index->first; ++each)
+      pages.push_back({each->leaf, before.runs_of(each->before),
+                       after.runs_of(values.emplace_back(after.value(each->leaf)))});
+    index->second.follow(pages, after.page_scan());
+  }
+}
 
 bool has_only_formats(std::string_view leaf) {
   return !sequence::object_of_page(leaf, sequence::LeafKind::spans).empty() && !document::is_line_note(leaf);
@@ -34,11 +54,14 @@ bool has_only_formats(std::string_view leaf) {
 
 // Conflicts cost a walk over the whole document. An ordinary edit has an event anyway, so it needs none.
 void add_document_patch(Event& event, Place document, std::span<const ChangedLeaf> leaves, Past& before,
-                        Past& after, bool is_one_change) {
+                        Past& after, bool is_one_change, BurstIndexes& indexes) {
+  if (!is_one_change) indexes.clear();  // A pass may bring back a lost page, which an index still has.
+  follow(indexes, leaves, before, after);
   std::vector<std::string_view> keys;
   keys.reserve(leaves.size());
   for (const ChangedLeaf& leaf : leaves) keys.emplace_back(leaf.leaf);
-  PastSource old_state(before), new_state(after);
+  BurstIndexes former;
+  PastSource old_state(before, former), new_state(after, indexes);
   event.patch = document::patch_between(document, {old_state, new_state, keys, is_one_change});
   if (!event.patch.empty() || std::ranges::all_of(keys, has_only_formats)) return;
   const document::Reading was(old_state, document), is(new_state, document);
@@ -47,7 +70,8 @@ void add_document_patch(Event& event, Place document, std::span<const ChangedLea
 }
 
 std::string whole_document_patch(Place document, Past& now) {
-  PastSource state(now);
+  BurstIndexes indexes;
+  PastSource state(now, indexes);
   return document::patch_to_whole(state, document);
 }
 

@@ -24,6 +24,7 @@ struct EventBasis {
   const Version* since = nullptr;
   const Watchers* watchers = nullptr;
   bool is_judged = false;
+  BurstIndexes* of_documents = nullptr;
 };
 
 // Creates the events of one change, object by object.
@@ -66,6 +67,9 @@ class Teller {
   void tell_key(const LeafGroup& group, std::span<const ChangedLeaf> leaves) {
     events_.push_back(event_at(group.key, group.type, {}));
     events_.back().lacks_details = true;
+    std::erase_if(*basis_.of_documents, [path = Place(group.key).path()](const auto& each) {
+      return each.first.starts_with(path);
+    });
     for (const ChangedLeaf& leaf : leaves) {
       const std::string_view object = sequence::object_of_page(leaf.leaf);
       if (auto* const index = object.empty() ? nullptr : basis_.indexes->find(basis_.owner, object))
@@ -165,7 +169,8 @@ class Teller {
     if (basis_.since != nullptr) {
       event.patch = whole_document_patch(place, after_);
     } else {
-      add_document_patch(event, place, leaves, before_, after_, change_.origin.has_value());
+      add_document_patch(event, place, leaves, before_, after_, change_.origin.has_value(),
+                         *basis_.of_documents);
     }
     if (!event.patch.empty() && !before_.error() && !after_.error()) events_.push_back(std::move(event));
   }
@@ -294,6 +299,7 @@ std::vector<TypedChange> typed_changes(const Engine& engine, const KeyspaceState
     if (i > 0) after.undo(changes[i]);
   }
   std::vector<TypedChange> told;
+  BurstIndexes of_documents;
   for (std::size_t i = 0; i < changes.size(); ++i) {
     if (i > 0) before.redo(changes[i - 1]), after.redo(changes[i]);
     LeavesChanged& change = changes[i];
@@ -304,8 +310,8 @@ std::vector<TypedChange> typed_changes(const Engine& engine, const KeyspaceState
     typed.batch.is_too_large = change.is_too_large;
     typed.is_judged = engine.records_edits(slot.name);
     typed.leaves = change.leaves.size();
-    typed.events =
-        events_of(change, before, after, {&indexes, &slot, nullptr, &slot.watchers, typed.is_judged});
+    typed.events = events_of(change, before, after,
+                             {&indexes, &slot, nullptr, &slot.watchers, typed.is_judged, &of_documents});
     typed.lowered = std::move(change.lowered);
     typed.raised = std::move(change.raised);
   }
@@ -333,8 +339,9 @@ Result<TypedChange> typed_removal(const Engine& engine, const KeyspaceState& key
   Past before(engine, keyspace);
   Past after(engine, keyspace);
   after.undo(created);
-  removal.events =
-      events_of(erased, before, after, {&indexes, &slot, nullptr, &slot.watchers, removal.is_judged});
+  BurstIndexes of_documents;
+  removal.events = events_of(erased, before, after,
+                             {&indexes, &slot, nullptr, &slot.watchers, removal.is_judged, &of_documents});
   return removal;
 }
 
