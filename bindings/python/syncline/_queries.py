@@ -1,5 +1,7 @@
 """SQL and live queries; see docs/apps/queries.md."""
 
+import functools
+import itertools
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from decimal import Decimal
@@ -8,7 +10,7 @@ from typing import Any
 from . import _native
 from ._calls import Encoded, call, call_async, in_ms, integer, named, watch
 from ._conversions import converted
-from ._errors import SynclineError, WrongTypeError
+from ._errors import LimitError, SynclineError, WrongTypeError
 from ._library import close_and_wait, in_thread
 from ._streams import QUEUE_BYTES, Stream
 from ._values import (
@@ -26,6 +28,7 @@ Parameters = Sequence[Any] | Mapping[str, Any]
 class Row(tuple[Any, ...]):
     """A tuple that also takes the names of its columns: row[0], row["key"], row.key and dict(row)."""
 
+    __slots__ = ()
     _columns: Mapping[str, int] = {}
     _fields: tuple[str, ...]  # As in a named tuple. pandas labels its columns with them.
 
@@ -34,6 +37,9 @@ class Row(tuple[Any, ...]):
         if len(values) == 1 and isinstance(values[0], Iterable) and not isinstance(values[0], (str, bytes)):
             return super().__new__(cls, values[0])
         return super().__new__(cls, values)
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return _row_of, (tuple(getattr(self, "_fields", ())), tuple(self))
 
     def keys(self) -> Iterable[str]:
         return self._columns.keys()
@@ -57,18 +63,30 @@ class Row(tuple[Any, ...]):
         raise AttributeError(f"the row has no column {name!r}")
 
 
+@functools.lru_cache(maxsize=256)
+def _row_class(columns: tuple[str, ...]) -> type[Row]:
+    """The class has the names of the columns, so that each row is only a tuple."""
+    positions = {name: columns.index(name) for name in columns}
+    return type("Row", (Row,), {"__slots__": (), "_columns": positions, "_fields": columns})
+
+
+def _row_of(columns: tuple[str, ...], values: Iterable[Any]) -> Row:
+    return tuple.__new__(_row_class(columns), values)
+
+
 class Rows(list[Row]):
     """The result of a query."""
 
-    def __init__(self, columns: Sequence[str] = (), rows: Iterable[Any] = ()) -> None:
+    def __init__(self, columns: Sequence[str] = (), rows: Iterable[Any] = (), is_plain: bool = False) -> None:
+        """`is_plain` says that no cell has a form with $."""
         self.columns = tuple(columns)
-        self._positions = {name: self.columns.index(name) for name in columns}
-        super().__init__(map(self._row, rows))
+        if is_plain:
+            self.extend(map(tuple.__new__, itertools.repeat(_row_class(self.columns)), rows))
+        else:
+            self.extend(map(self._row, rows))
 
     def _row(self, parsed: Iterable[Any]) -> Row:
-        row = tuple.__new__(Row, map(value_of, parsed))
-        row._columns, row._fields = self._positions, self.columns
-        return row
+        return _row_of(self.columns, map(value_of, parsed))
 
 
 @dataclass(frozen=True)
@@ -110,13 +128,15 @@ class _LiveResult:
 
 
 def _parameter(value: Any) -> bytes:
+    if plain := _native.plain_scalar(value):
+        return plain
     if isinstance(value := converted(value), Decimal):  # SQL rounds the numbers of documents likewise.
         value = nearest_number(value) if value.as_tuple().exponent == 0 or value.is_nan() else float(value)
     return encode_json(value) if isinstance(value, (list, tuple)) else encode_value(value)
 
 
 def _parameters(given: Parameters) -> bytes:
-    if isinstance(given, Mapping):
+    if type(given) not in (list, tuple) and isinstance(given, Mapping):  # The test for Mapping is slow.
         return b"{%s}" % b",".join(encode_json(name) + b":" + _parameter(given[name]) for name in given)
     if isinstance(given, (str, bytes)):
         raise WrongTypeError("the parameters are a single string: pass a list or a dict")
@@ -138,11 +158,14 @@ class Tables:
 
     def query(self, sql: str = "", parameters: Parameters = (), **options: str) -> Rows:
         """Runs a query that sees all earlier writes. First waits until the tables are built."""
-        self.wait()
-        found = decode_json(
-            _native.sl_query(self._handle, sql, _parameters(parameters), encode_options(options))
-        )
-        return Rows(found["columns"], found["rows"])
+        given = _parameters(parameters), encode_options(options) if options else b"{}"
+        try:
+            text = _native.sl_query(self._handle, sql, *given)
+        except LimitError:
+            self.wait()
+            text = _native.sl_query(self._handle, sql, *given)
+        found = decode_json(text)
+        return Rows(found["columns"], found["rows"], b'{"$' not in text)
 
     async def query_async(self, sql: str = "", parameters: Parameters = (), **options: str) -> Rows:
         await self.wait_async()
