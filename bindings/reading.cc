@@ -11,6 +11,7 @@
 #include "bindings/step.h"
 #include "bindings/text_units.h"
 #include "crdt/document/layout.h"
+#include "crdt/document/pointer.h"
 #include "store/keyspaces/keyspace_admin.h"
 #include "store/operations/json.h"
 #include "store/reading/leaf_group.h"
@@ -33,6 +34,20 @@ std::string objects_to_text(R& reader, const operations::Path& path) {
       objects[type_name(type)] = object_to_json(reader, place, type, JsonTypes::always);
   }
   return dump(objects);
+}
+
+template <LeafReader R>
+bool exists_at(R& reader, sl_text place, sl_text type, sl_text pointer) {
+  const std::optional<Type> wanted = view(type).empty() ? std::nullopt : std::optional(parse_type(type));
+  if (wanted != Type::document && !view(pointer).empty())
+    refuse("only a document takes a `pointer`: leave it empty");
+  take(document::parse_pointer(view(pointer)));
+  const auto found = parse_place(place).to_read(reader);
+  if (!found) return false;
+  if (!wanted) return !types_at(reader, Place::at(*found)).empty();
+  if (wanted != Type::document) return object_exists(reader, Place::at(*found), *wanted);
+  document::SourceOf<R> source(reader);
+  return document::Reading(source, Place::at(*found), view(pointer)).exists();
 }
 
 // Passes reads on, and notes each document whose root a scan has shown. Right after a first sync, reading a
@@ -141,6 +156,23 @@ sl_code sl_keys(sl_keyspace* keyspace, sl_text prefix, sl_text first, size_t cou
     read_repeatable(keyspace,
                     [&](Reader& reader) { keys = keys_from(reader, view(prefix), view(first), count); });
     out = copy_out(dump(keys));
+  });
+}
+
+sl_code sl_exists(sl_keyspace* keyspace, sl_text place, sl_text type, sl_text pointer, int* exists) {
+  return call([&] {
+    int& out = required(exists, "exists");
+    bool found = false;
+    read_repeatable(keyspace, [&](Reader& reader) { found = exists_at(reader, place, type, pointer); });
+    out = found ? 1 : 0;
+  });
+}
+
+sl_code sl_peek_exists(sl_update* update, sl_text place, sl_text type, sl_text pointer, int* exists) {
+  return step(update, [&](Transaction& transaction) {
+    int& out = required(exists, "exists");
+    const bool found = exists_at(transaction, place, type, pointer);
+    if (!transaction.failed()) out = found ? 1 : 0;
   });
 }
 

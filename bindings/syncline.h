@@ -306,6 +306,7 @@ sl_code sl_rights_take_over(sl_update* update, sl_text place, sl_text lost);
 // names a string in the document at `place`. Positions count as in sl_splice().
 
 // Returns the length of a text. Also counts the elements of an array in a document, and of the type list.
+// With the type of a set or map, counts its elements or names, which takes O(leaves).
 // Anything else in a document has the size 0, and so has an absent place.
 sl_code sl_size(sl_keyspace* keyspace, sl_text place, sl_text type, sl_text pointer, size_t* size);
 // Like sl_size(), but sees the writes of this update.
@@ -347,6 +348,11 @@ sl_code sl_json(sl_keyspace* keyspace, sl_text prefix, sl_bytes* json);
 // Returns a JSON array of the keys that start with `prefix`, in byte order. It begins at the first key that
 // isn't below `first`, and has at most `count` keys. To go on, pass the last key and a zero byte as `first`.
 sl_code sl_keys(sl_keyspace* keyspace, sl_text prefix, sl_text first, size_t count, sl_bytes* json);
+// Returns whether a place has an object of this type, or of any type if `type` is empty. For a document,
+// `pointer` may name a place in it. Reads no content.
+sl_code sl_exists(sl_keyspace* keyspace, sl_text place, sl_text type, sl_text pointer, int* exists);
+// Like sl_exists(), but sees the writes of this update.
+sl_code sl_peek_exists(sl_update* update, sl_text place, sl_text type, sl_text pointer, int* exists);
 // Returns all objects at a place by their types, such as {"lww_map":{"name":"Ada"}}, or {} if there are none.
 // Objects inside them have the form {"$types":{TYPE:JSON}}.
 sl_code sl_objects(sl_keyspace* keyspace, sl_text place, sl_bytes* json);

@@ -14,7 +14,9 @@
 #include "bindings/step.h"
 #include "bindings/text_units.h"
 #include "crdt/document/pointer.h"
+#include "crdt/reading.h"
 #include "crdt/text_history.h"
+#include "store/operations/json.h"
 
 using namespace syncline;
 using namespace syncline::bindings;
@@ -62,17 +64,20 @@ void apply_for_caller(sl_update& update, const operations::Operation& operation)
   text.writer().splice(erased.begin, erased.end - erased.begin, splice->inserted);
 }
 
-// A text or list at a place, or a place in a document.
+// A text or a collection at a place, or a place in a document.
 class SequenceAddress {
  public:
-  enum class Lists { refuse, accept };
+  enum class Collections { refuse, accept };
   using Look = absl::FunctionRef<void(const sequence::Index&)>;
 
   // Refuses malformed arguments.
-  SequenceAddress(sl_text place, sl_text type, sl_text pointer, Lists lists = Lists::refuse)
+  SequenceAddress(sl_text place, sl_text type, sl_text pointer, Collections collections = Collections::refuse)
       : path_(parse_place(place)), type_(parse_type(type)), pointer_(view(pointer)) {
-    if (type_ != Type::text && type_ != Type::document && (type_ != Type::list || lists == Lists::refuse))
-      refuse_text(type, lists == Lists::accept ? "text, list or document" : "text or document");
+    const bool takes_all = collections == Collections::accept;
+    const bool is_collection =
+        type_ == Type::list || type_ == Type::lww_map || operations::is_set(type_) || is_map(type_);
+    if (type_ != Type::text && type_ != Type::document && !(takes_all && is_collection))
+      refuse_text(type, takes_all ? "text, list, document, or the type of a set or map" : "text or document");
     if (type_ != Type::document && !pointer_.empty())
       refuse("only a document takes a `pointer`: leave it empty");
     take(document::parse_pointer(pointer_));
@@ -82,6 +87,7 @@ class SequenceAddress {
   std::size_t size(R& reader, Positions positions) const {
     const auto place = path_.to_read(reader);
     if (!place) return 0;
+    if (!is_sequence(type_) && type_ != Type::document) return count_names(reader, Place::at(*place));
     document::SourceOf<R> source(reader);
     std::size_t size =
         type_ == Type::document ? document::Reading(source, Place::at(*place), pointer_).size() : 0;
@@ -105,6 +111,20 @@ class SequenceAddress {
   }
 
  private:
+  // One name of a map may have objects of several types.
+  template <LeafReader R>
+  std::size_t count_names(R& reader, Place place) const {
+    std::size_t count = 0;
+    std::string last;
+    const auto see = [&](std::string_view name, const auto& /*content*/) {
+      if (count == 0 || name != last) ++count;
+      last = name;
+      return true;
+    };
+    is_map(type_) ? for_each_child(reader, place, type_, {}, see) : for_each_shown(reader, place, type_, see);
+    return count;
+  }
+
   void read(document::Source& source, Place place, Look look) const {
     if (type_ != Type::document) return look(source.index(leaf_prefix(place, type_)));
     const document::Reading reading(source, place, pointer_);
@@ -207,7 +227,7 @@ sl_code sl_assign(sl_update* update, sl_text place, sl_text text, sl_text base) 
 sl_code sl_size(sl_keyspace* keyspace, sl_text place, sl_text type, sl_text pointer, size_t* size) {
   return call([&] {
     size_t& out = required(size, "size");
-    const SequenceAddress address(place, type, pointer, SequenceAddress::Lists::accept);
+    const SequenceAddress address(place, type, pointer, SequenceAddress::Collections::accept);
     std::size_t found = 0;
     read_repeatable(keyspace, [&](Reader& reader) { found = address.size(reader, keyspace->positions); });
     out = found;
@@ -217,7 +237,7 @@ sl_code sl_size(sl_keyspace* keyspace, sl_text place, sl_text type, sl_text poin
 sl_code sl_peek_size(sl_update* update, sl_text place, sl_text type, sl_text pointer, size_t* size) {
   return step(update, [&](Transaction& transaction) {
     size_t& out = required(size, "size");
-    const SequenceAddress address(place, type, pointer, SequenceAddress::Lists::accept);
+    const SequenceAddress address(place, type, pointer, SequenceAddress::Collections::accept);
     const std::size_t found = address.size(transaction, update->positions);
     if (!transaction.failed()) out = found;
   });

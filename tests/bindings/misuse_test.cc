@@ -27,11 +27,11 @@ TEST(CMisuse, EachFunctionRefusesNull) {
       sl_doc_spans, sl_doc_put, sl_doc_put_with_base, sl_doc_merge, sl_doc_patch, sl_doc_erase, sl_doc_insert,
       sl_doc_move, sl_doc_make, sl_doc_splice, sl_doc_mark, sl_doc_add, sl_begin, sl_commit, sl_update_error,
       sl_size, sl_peek_size, sl_anchor, sl_anchor_find, sl_history_open, sl_history_splice, sl_history_mark,
-      sl_history_end_step, sl_undo, sl_redo, sl_keys, sl_objects, sl_peek_objects, sl_pending, sl_watch_log,
-      sl_queue_open, sl_queue_take, sl_queue_descriptor, sl_presence_set, sl_presence, sl_watch_presence,
-      sl_node_wait, sl_node_log_in, sl_node_reload, sl_write_as, sl_link_status, sl_waiting_edits,
-      sl_rejections, sl_dismiss_rejection, sl_judged, sl_watch_edits, sl_doc_save, sl_assign, sl_doc_edit,
-      sl_doc_put_if_absent, sl_doc_declare);
+      sl_history_end_step, sl_undo, sl_redo, sl_keys, sl_objects, sl_peek_objects, sl_exists, sl_peek_exists,
+      sl_pending, sl_watch_log, sl_queue_open, sl_queue_take, sl_queue_descriptor, sl_presence_set,
+      sl_presence, sl_watch_presence, sl_node_wait, sl_node_log_in, sl_node_reload, sl_write_as,
+      sl_link_status, sl_waiting_edits, sl_rejections, sl_dismiss_rejection, sl_judged, sl_watch_edits,
+      sl_doc_save, sl_assign, sl_doc_edit, sl_doc_put_if_absent, sl_doc_declare);
   EXPECT_THAT(codes, ::testing::Each(sl_invalid_argument));
 }
 

@@ -149,6 +149,24 @@ TEST(CTexts, AnchorsFollowEditsAndUndoTakesBackOnlyItsOwn) {
   sl_history_free(history);
 }
 
+TEST(CListing, SetsAndMapsHaveSizesAndPlacesExistByType) {
+  const CReplica shop;
+  shop.merge(R"({"tags":{"$types":{"or_set":[1,2,3]}},"order":{"$types":{"document":{"lines":[7]}}}})");
+  const sl_text tags = R"(["tags"])"_t, users = R"(["users"])"_t, order = R"(["order"])"_t;
+  shop.write([&](sl_update* update) {
+    EXPECT_EQ(output_of<int>(sl_peek_exists, update, users, none, none), 0);
+    sl_add(update, R"(["users","ada"])"_t, "pn_counter"_t, 5);
+    sl_add(update, R"(["users","bob","visits"])"_t, "pn_counter"_t, 1);
+    EXPECT_EQ(output_of<int>(sl_peek_exists, update, users, none, none), 1);
+  });
+  EXPECT_EQ(output_of<std::size_t>(sl_size, shop.keyspace, tags, "or_set"_t, none), 3U);
+  EXPECT_EQ(output_of<std::size_t>(sl_size, shop.keyspace, users, "or_map"_t, none), 2U);
+  EXPECT_EQ(output_of<int>(sl_exists, shop.keyspace, tags, "or_set"_t, none), 1);
+  EXPECT_EQ(output_of<int>(sl_exists, shop.keyspace, tags, "lww_map"_t, none), 0);
+  EXPECT_EQ(output_of<int>(sl_exists, shop.keyspace, order, "document"_t, "/lines/0"_t), 1);
+  EXPECT_EQ(output_of<int>(sl_exists, shop.keyspace, order, "document"_t, "/lines/1"_t), 0);
+}
+
 TEST(CListing, KeysComeInPagesAndObjectsByType) {
   const CReplica shop;
   shop.merge(R"({"a/1":{"$types":{"lww_register":1,"pn_counter":0}},"a/2":2,"a/3":3,"b":4})");

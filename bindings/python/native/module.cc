@@ -252,6 +252,8 @@ std::array module_methods = {
     OFFER(sl_spans),
     OFFER(sl_json),
     OFFER(sl_keys),
+    OFFER(sl_exists),
+    OFFER(sl_peek_exists),
     OFFER(sl_objects),
     OFFER(sl_peek_objects),
     OFFER(sl_describe),

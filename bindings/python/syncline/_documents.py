@@ -66,7 +66,12 @@ class Doc(Bound):
         return self._read().decode() or None
 
     def exists(self) -> bool:
-        return bool(self._read())
+        return self._has(document_place(self._key), "document", self._pointer)
+
+    def _size(self) -> int:
+        """Returns the length of an array or a string, and 0 for anything else."""
+        size = _native.sl_peek_size if self._is_update else _native.sl_size
+        return size(self._target, document_place(self._key), "document", self._pointer)
 
     def conflicts(self) -> list[dict[str, Any]]:
         """Returns the writes here and below that don't show, because of a concurrent write or erasure.
@@ -219,17 +224,18 @@ class Doc(Bound):
         child.erase()
 
     def __contains__(self, wanted: object) -> bool:
+        if isinstance(wanted, str) and not self._size():
+            return self._child(wanted).exists()
         return wanted in self.get(())
 
     def __iter__(self) -> Iterator[Any]:
         return iter(self._view(()))
 
     def __len__(self) -> int:
-        size = _native.sl_peek_size if self._is_update else _native.sl_size
-        return size(self._target, document_place(self._key), "document", self._pointer) or len(self.get(()))
+        return self._size() or len(self.get(()))
 
     def __bool__(self) -> bool:
-        return bool(self.get())
+        return bool(self._size() or self.get())
 
     def __repr__(self) -> str:
         return f"<syncline document at {self._key!r}, {self._pointer!r}>"

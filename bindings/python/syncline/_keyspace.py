@@ -133,7 +133,7 @@ class Scope(Bound):
         self.erase(key)
 
     def __contains__(self, key: object) -> bool:
-        return isinstance(key, str) and bool(self._objects(encode_place(key)))
+        return isinstance(key, str) and self._has(encode_place(key))
 
 
 class Transaction(Scope):

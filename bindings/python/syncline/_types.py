@@ -12,12 +12,14 @@ from ._errors import InvalidArgumentError
 from ._native import Handle, plain_scalar, sl_add, sl_put
 from ._values import (
     ItemId,
+    Step,
     Value,
     decode_json,
     encode_json,
     encode_step,
     encode_value,
     object_of,
+    objects_of,
     value_of,
 )
 
@@ -41,6 +43,10 @@ class Bound:
                 f"{call}() doesn't work in an update: call it on the keyspace, afterwards"
             )
         return self._target
+
+    def _has(self, place: bytes, kind: str = "", pointer: str = "") -> bool:
+        ask = _native.sl_peek_exists if self._is_update else _native.sl_exists
+        return bool(ask(self._target, place, kind, pointer))
 
     def _objects(self, place: bytes) -> dict[str, Any]:
         read = _native.sl_peek_objects if self._is_update else _native.sl_objects
@@ -68,8 +74,19 @@ class Object(Bound):
     def _whole(self, absent: Any) -> Any:
         return object_of(self._type, self._objects(self._place).get(self._type, absent))
 
+    def _inside(self, step: Step) -> bytes:
+        return b"%s,%s]" % (self._place[:-1], encode_step(step))
+
     def _remove(self, element: bytes) -> None:
         _native.sl_remove(self._target, self._place, self._type, element)
+
+    def _clear(self) -> None:
+        def write(update: Handle) -> None:
+            found = decode_json(_native.sl_peek_objects(update, self._place)).get(self._type, [])
+            for name in object_of(self._type, found):
+                _native.sl_remove(update, self._place, self._type, encode_value(name))
+
+        self._atomically(write)
 
     def __repr__(self) -> str:
         return f"<syncline {self._type} at {self._place.decode()}>"
@@ -136,7 +153,14 @@ class Set(Object, MutableSet[Value]):
         return iter(self._whole([]))
 
     def __len__(self) -> int:
-        return len(self._whole([]))
+        return self._size()
+
+    def __bool__(self) -> bool:
+        return self._has(self._place, self._type)
+
+    def clear(self) -> None:
+        """Removes all elements in one change."""
+        self._clear()
 
 
 class Map(Object, MutableMapping[str, Any]):
@@ -149,11 +173,17 @@ class Map(Object, MutableMapping[str, Any]):
         return fields
 
     def __getitem__(self, name: str) -> Any:
-        if self._type != "lww_map":
-            return read_only(self.to_dict()[name], self._type)
-        if found := self._read(encode_value(name)):
-            return value_of(decode_json(found))
+        if self._type == "lww_map":
+            if found := self._read(encode_value(name)):
+                return value_of(decode_json(found))
+        elif name in self:
+            return read_only(objects_of(self._objects(self._inside(name))), self._type)
         raise KeyError(name)
+
+    def __contains__(self, name: object) -> bool:
+        if self._type == "lww_map":
+            return bool(self._read(encode_value(name)))
+        return isinstance(name, str) and bool(self) and self._has(self._inside(name))
 
     def __setitem__(self, name: str, value: Value) -> None:
         field = plain_scalar(name) or encode_value(name)
@@ -168,7 +198,14 @@ class Map(Object, MutableMapping[str, Any]):
         return iter(self.to_dict())
 
     def __len__(self) -> int:
-        return len(self.to_dict())
+        return self._size()
+
+    def __bool__(self) -> bool:
+        return self._has(self._place, self._type)
+
+    def clear(self) -> None:
+        """Removes all names in one change."""
+        self._clear()
 
     def items(self) -> ItemsView[str, Any]:
         return self._shown().items()
@@ -222,7 +259,7 @@ class List(Object):
             raise IndexError(f"the list has no element {at}")
         if "value" in (item := decode_json(found)):
             return value_of(item["value"])
-        inside = self._objects(b"%s,%s]" % (self._place[:-1], encode_step(ItemId(item["id"]))))
+        inside = self._objects(self._inside(ItemId(item["id"])))
         kind = item["type"]
         return read_only(object_of(kind, inside[kind]), kind) if kind in inside else None
 

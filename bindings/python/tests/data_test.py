@@ -207,6 +207,31 @@ class Types(Case):
         self.assertEqual((dict(self.shop), json.loads(self.shop.to_json())), (wanted, wanted))
         self.assertEqual(self.shop.describe("best")[0]["type"], "max_register")
 
+    def test_sets_and_maps_answer_questions_and_clear_in_one_change(self):
+        tags, users = self.shop.set("tags"), self.shop.map("users", type="or_map")
+        prices = self.shop.map("prices")
+        self.assertFalse(tags or users or prices or "tags" in self.shop)
+        tags |= {1, "a", b"b"}
+        prices.update({"$tea": 1, "jam": 2})
+        self.shop.counter("users", "ada", "visits").add(2)
+        self.shop.register("users", "bob").set("away")
+        self.assertEqual([len(tags), len(users), len(prices)], [3, 2, 2])
+        self.assertEqual([users["ada"], users["bob"], users.get("eve")], [{"visits": 2}, "away", None])
+        self.assertNotIn(0, users)
+        with self.shop.watch() as changes:
+            for each in tags, users, prices:
+                each.clear()
+            keys = [{event.key for event in changes.next(5).events} for _ in range(3)]
+        self.assertEqual(keys, [{"tags"}, {"users"}, {"prices"}])
+        self.assertEqual(list(self.shop), [])
+
+    def test_a_place_knows_its_members_and_its_elements(self):
+        self.shop["order"] = {"a/b": None, "lines": ["tea"], "note": "Ring twice"}
+        order = self.shop.doc("order")
+        self.assertEqual(["a/b" in order, "tea" in order, order.at("/none").exists()], [True, False, False])
+        self.assertEqual([each in order.at("/lines") for each in ("tea", "0")], [True, False])
+        self.assertIn("twice", order.at("/note"))
+
     def test_lists_have_positions_and_ids(self):
         tasks = self.shop.list("tasks")
         tasks.append("a")
