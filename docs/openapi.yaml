@@ -401,8 +401,10 @@ paths:
         - name: edits
           in: query
           allowEmptyValue: true
-          description: Leaves out the value of a key if it follows from its entry in `edited`.
-          schema: {$ref: '#/components/schemas/Flag'}
+          description: >-
+            Leaves out the value of a key if it follows from its entry in `edited`. With `all`, sets and maps
+            have such entries, too.
+          schema: {type: string, enum: ['', all]}
         - name: Last-Event-ID
           in: header
           description: Resumes like `from`, and wins against it.

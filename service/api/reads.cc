@@ -211,6 +211,7 @@ Response get_events(Call& call) {
   EventStream::Options options{call.request.parameter("prefix").value_or(""), cursor,
                                daemon.gate.watch(call.caller)};
   options.takes_edits = call.has("edits");
+  options.takes_elements = call.request.parameter("edits") == "all";
   return event_response(std::make_shared<EventStream>(
       daemon.replica, daemon.journals.open(call.required("keyspace")), std::move(options)));
 }

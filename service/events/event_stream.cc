@@ -32,7 +32,7 @@ EventStream::EventStream(Replica& replica, std::shared_ptr<Journal> journal, Opt
 }
 
 EventStream::~EventStream() {
-  journal_->forget(wake_);
+  journal_->forget(sleeper_);
   journal_->listeners().leave(options_.prefix, need(), replica_.now().monotonic + Journals::linger);
 }
 
@@ -61,7 +61,7 @@ std::string EventStream::next_part() {
 std::string EventStream::part_of(Following&) {
   std::string events;
   while (events.size() < options_.part_bytes) {
-    const Journal::Next next = journal_->after(cursor_, wake_);
+    const Journal::Next next = journal_->after(cursor_, sleeper_);
     if (next.is_lost) {
       catch_up();
       return events + next_part();
@@ -98,7 +98,9 @@ std::optional<std::string> EventStream::event_of(const Journal::Entry& entry, st
   std::string edits;
   for (const JournalEntry::Key& key : entry.keys_with(options_.prefix)) {
     if (gets_edits && !key.edits.empty()) append_item(edits, key.edits);
-    if (options_.takes_edits && key.is_edited_only) continue;
+    const bool has_elements = options_.takes_elements && !key.elements.empty();
+    if (gets_edits && has_elements) append_item(edits, key.elements);
+    if (has_elements || (options_.takes_edits && key.is_edited_only)) continue;
     if (key.member.empty() || dots != entry.dots) return std::nullopt;
     append_item(members, key.member);
   }

@@ -24,13 +24,14 @@ class EventStream final : public Stream {
     std::size_t part_bytes = 64 * 1024;  // Snapshots come in parts of about this size.
     // A part also has up to this much of what changed since the part before. Later parts bring the rest.
     std::size_t changed_bytes_max = std::size_t{4} << 20;
-    bool takes_edits = false;  // Leaves out the value of a key if edits describe its change.
+    bool takes_edits = false;     // Leaves out the value of a key if edits describe its change.
+    bool takes_elements = false;  // With `takes_edits`, also gets the edits of sets and maps.
   };
 
   EventStream(Replica& replica, std::shared_ptr<Journal> journal, Options options);
   ~EventStream() override;
 
-  void start(std::function<void()> wake) override { wake_ = std::move(wake); }
+  void start(std::function<void()> wake) override { sleeper_.wake = std::move(wake); }
   std::optional<std::string> poll() override;
   milliseconds patience() const override;
 
@@ -56,7 +57,8 @@ class EventStream final : public Stream {
   bool was_undone();
   bool add_changed(Reader& reader, const std::optional<std::string>& last, std::string& members);
   Listeners::Need need() const {
-    return options_.takes_edits ? Listeners::Need::edits : Listeners::Need::value;
+    if (!options_.takes_edits) return Listeners::Need::value;
+    return options_.takes_elements ? Listeners::Need::all_edits : Listeners::Need::edits;
   }
   std::optional<std::string> event_of(const Journal::Entry& entry, std::uint64_t dots);
   void read(absl::FunctionRef<void(Reader&)> look);
@@ -65,7 +67,7 @@ class EventStream final : public Stream {
   Replica& replica_;
   const std::shared_ptr<Journal> journal_;
   const Options options_;
-  std::function<void()> wake_;
+  Journal::Sleeper sleeper_{options_.prefix};
   Cursor cursor_;  // Where the reader is, or will be once it follows again.
   std::variant<Following, Replaying, Copying> state_;
   Moment read_at_;

@@ -84,13 +84,40 @@ void Journal::handle_drop() {
 
 // Counts a change. Without an entry, all readers fall behind and read the keyspace itself.
 void Journal::append(std::shared_ptr<const Entry> entry) {
+  wake_readers(entry.get());
   ++head_.cursor.number;
   if (entry) {
     bytes_ += entry->bytes;
     entries_.push_back(entry);
   }
   trim(entry ? bytes_max_.load() : 0);
-  for (const auto* const wake : std::exchange(waiting_, {})) (*wake)();
+}
+
+// Wakes those whose prefixes the entry touches, or all without an entry. They get it once the lock is free.
+void Journal::wake_readers(const Entry* entry) {
+  std::set<const std::set<Sleeper*>*> groups;
+  const auto add = [&](const std::set<Sleeper*>& group) { return groups.insert(&group), false; };
+  if (entry == nullptr) {
+    for (const auto& [prefix, group] : waiting_) add(group);
+  } else {
+    for (const Entry::Key& key : entry->keys) any_prefix_of(waiting_, key.name, add);
+  }
+  for (const std::set<Sleeper*>* const group : groups) {
+    const std::string prefix = (*group->begin())->prefix;
+    for (Sleeper* const reader : *group) {
+      reader->skips_to = head_.cursor.number;
+      reader->wake();
+    }
+    waiting_.erase(prefix);
+  }
+}
+
+// Returns whether the reader was waiting.
+bool Journal::stop_waiting(Sleeper& reader) {
+  const auto group = waiting_.find(reader.prefix);
+  if (group == waiting_.end() || group->second.erase(&reader) == 0) return false;
+  if (group->second.empty()) waiting_.erase(group);
+  return true;
 }
 
 void Journal::trim(std::size_t bytes_max) {
@@ -107,18 +134,20 @@ std::size_t Journal::bytes() const {
   return bytes_;
 }
 
-Journal::Next Journal::after(const Cursor& cursor, const std::function<void()>& wake) {
+Journal::Next Journal::after(Cursor& cursor, Sleeper& reader) {
   const std::lock_guard lock(mutex_);
+  if (stop_waiting(reader)) reader.skips_to = head_.cursor.number;
+  cursor.number = std::exchange(reader.skips_to, {}).value_or(cursor.number);
   const std::uint64_t behind = head_.cursor.number - cursor.number;  // Huge for a number that is ahead.
   if (cursor.run != head_.cursor.run || behind > entries_.size()) return {.is_lost = true};
   if (behind > 0) return {entries_[entries_.size() - behind]};
-  waiting_.insert(&wake);
+  waiting_[reader.prefix].insert(&reader);
   return {};
 }
 
-void Journal::forget(const std::function<void()>& wake) {
+void Journal::forget(Sleeper& reader) {
   const std::lock_guard lock(mutex_);
-  waiting_.erase(&wake);
+  stop_waiting(reader);
 }
 
 std::optional<std::vector<std::string>> Journal::keys_after(const Cursor& cursor) {

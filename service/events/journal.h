@@ -29,6 +29,13 @@ class Journal {
     bool is_lost = false;                // The journal doesn't reach back to the cursor.
   };
 
+  // A reader that may wait for entries. Only the journal uses its last member.
+  struct Sleeper {
+    std::string prefix;
+    std::function<void()> wake{};             // Must not call the journal.
+    std::optional<std::uint64_t> skips_to{};  // No entry up to this number has concerned it.
+  };
+
   // The keyspace need not exist yet. `bytes_max` must outlive the journal.
   Journal(Replica& replica, std::string keyspace, Bookmarks bookmarks,
           const std::atomic<std::size_t>& bytes_max);
@@ -46,10 +53,10 @@ class Journal {
   std::uint64_t drops() const { return drops_; }
   // Returns the memory of the entries.
   std::size_t bytes() const;
-  // Returns what follows the cursor. If nothing does yet, calls `wake` once when something does, unless
-  // forget() was called before. `wake` must not call the journal.
-  Next after(const Cursor& cursor, const std::function<void()>& wake);
-  void forget(const std::function<void()>& wake);
+  // Returns what follows the cursor. If nothing does yet, wakes the reader once when something comes under
+  // its prefix, unless forget() was called before. The next call moves the cursor over what came for others.
+  Next after(Cursor& cursor, Sleeper& reader);
+  void forget(Sleeper& reader);
   // Returns at least the keys that changed after the cursor, sorted. Returns nothing if they aren't known.
   std::optional<std::vector<std::string>> keys_after(const Cursor& cursor);
 
@@ -68,6 +75,8 @@ class Journal {
   void handle_batch(const Keyspace& keyspace, const EventBatch& batch);
   void handle_drop();
   void append(std::shared_ptr<const Entry> entry);
+  void wake_readers(const Entry* entry);
+  bool stop_waiting(Sleeper& reader);
   void trim(std::size_t bytes_max);
 
   Replica& replica_;
@@ -80,7 +89,7 @@ class Journal {
   std::deque<std::shared_ptr<const Entry>> entries_;  // The last one has the number of `head_`.
   std::size_t bytes_ = 0;
   Bookmarks bookmarks_;
-  std::set<const std::function<void()>*> waiting_;
+  PrefixMap<std::set<Sleeper*>> waiting_;
 
   Version shown_;  // The state that a reader has after the newest entry. The replica's lock guards it.
 

@@ -48,6 +48,30 @@ bool edits_say_all(const Event& event) {
          std::none_of(event.list.begin(), event.list.end(), inserts_object);
 }
 
+// Returns the edit of a key's own set or map, or an empty text if the events tell of anything else.
+std::string edit_of_elements(std::span<const Event> events) {
+  const Event& first = events.front();
+  const auto is_alike = [&](const Event& each) { return each.type == first.type && each.path.empty(); };
+  const bool has_fields = first.type == Type::lww_map;
+  if (!(has_fields || operations::is_set(first.type)) || !std::ranges::all_of(events, is_alike)) return {};
+  Json inserted = has_fields ? Json::object() : Json::array();
+  Json erased = Json::array();
+  for (const Event& each : events) {
+    if (each.after) {
+      (has_fields ? inserted[member_name(each.element)] : inserted.emplace_back()) =
+          value_to_json(*each.after);
+    } else {
+      erased.push_back(has_fields ? Json(member_name(each.element))
+                                  : value_to_json(each.before.value_or(Value())));
+    }
+  }
+  return json_text(for_javascript({{"key", member_name(first.key)},
+                                   {"path", Json::array()},
+                                   {"type", type_name(first.type)},
+                                   {"insert", std::move(inserted)},
+                                   {"erase", std::move(erased)}}));
+}
+
 // Fills one entry, within its limit.
 class EntryWriter {
  public:
@@ -85,8 +109,10 @@ class EntryWriter {
     if (!fits(0)) return nullptr;
     for (std::size_t i = 0; i < entry_->keys.size(); ++i) {
       JournalEntry::Key& key = entry_->keys[i];
+      const bool lacks_edits =
+          needs_[i] == Need::edits || (needs_[i] == Need::all_edits && key.elements.empty());
       const bool is_needed =
-          needs_[i] == Need::value || (needs_[i] == Need::edits && !key.is_edited_only && entry_->is_exact());
+          needs_[i] == Need::value || (lacks_edits && !key.is_edited_only && entry_->is_exact());
       if (!is_needed && (needs_[i] == Need::nothing || !is_small_key(reader, key.name))) continue;
       std::string member = key_member(reader, key.name);
       if (!fits(member.size())) break;
@@ -111,6 +137,11 @@ class EntryWriter {
     entry_->bytes += edits.size();
     key.edits = std::move(edits);
     key.is_edited_only = std::all_of(events.begin(), events.end(), edits_say_all);
+    // Without room for them, readers get the value.
+    if (std::string elements = edit_of_elements(events); fits(2 * elements.size())) {
+      entry_->bytes += elements.size();
+      key.elements = std::move(elements);
+    }
     return true;
   }
 

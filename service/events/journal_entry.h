@@ -21,6 +21,7 @@ struct JournalEntry {
     // What key_member() returned soon after the change. Empty if no reader needed it, or if it didn't fit.
     std::string member{};
     std::string edits{};          // Of its texts, lists and documents, as items of a JSON array.
+    std::string elements{};       // The edit of its set or map, if that is all that has changed.
     bool is_edited_only = false;  // The edits turn the key's last value into its new one.
   };
 

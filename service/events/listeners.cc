@@ -9,6 +9,7 @@ void Listeners::join(const std::string& prefix, Need need) {
   const auto [at, is_new] = prefixes_.try_emplace(prefix);
   if (at->second.all++ == 0 && !is_new) --left_;
   if (need == Need::value) ++at->second.of_values;
+  if (need == Need::edits) ++at->second.of_edits;
 }
 
 void Listeners::leave(const std::string& prefix, Need need, std::chrono::milliseconds until) {
@@ -16,6 +17,7 @@ void Listeners::leave(const std::string& prefix, Need need, std::chrono::millise
   const auto at = prefixes_.find(prefix);
   at->second.until = until;
   if (need == Need::value) --at->second.of_values;
+  if (need == Need::edits) --at->second.of_edits;
   if (--at->second.all > 0) return;
   if (left_ < left_max) {
     ++left_;
@@ -34,7 +36,10 @@ Listeners::Need Listeners::need_of(std::string_view key) const {
   const std::lock_guard lock(mutex_);
   Need need = Need::nothing;
   any_prefix_of(prefixes_, key, [&need](const Readers& readers) {
-    need = std::max(need, readers.of_values > 0 ? Need::value : readers.all > 0 ? Need::edits : Need::little);
+    need = std::max(need, readers.of_values > 0  ? Need::value
+                          : readers.of_edits > 0 ? Need::edits
+                          : readers.all > 0      ? Need::all_edits
+                                                 : Need::little);
     return need == Need::value;
   });
   return need;

@@ -18,14 +18,15 @@ class Listeners {
   // What the readers need of a key that changed. Each includes those before it.
   enum class Need {
     nothing,
-    little,  // A reader left and may return: the edits, and the value if it is small.
-    edits,   // The value only if no edits describe the change.
+    little,     // A reader left and may return: the edits, and the value if it is small.
+    all_edits,  // Like `edits`, but those of sets and maps also describe a change.
+    edits,      // The value only if no edits describe the change.
     value,
   };
   // Of so many prefixes, it remembers that their readers left.
   static constexpr std::size_t left_max = 1'024;
 
-  // `need` is `edits` or `value`.
+  // `need` is at least `all_edits`.
   void join(const std::string& prefix, Need need);
   // Takes back one join(). The prefix needs `little` until expire() gets a time behind `until`.
   void leave(const std::string& prefix, Need need, std::chrono::milliseconds until);
@@ -36,6 +37,7 @@ class Listeners {
  private:
   struct Readers {
     std::size_t of_values = 0;
+    std::size_t of_edits = 0;
     std::size_t all = 0;
     std::chrono::milliseconds until{0};
   };

@@ -204,6 +204,7 @@ void check_flag(std::string_view parameter, std::string_view value) {
   constexpr std::string_view flags[] = {"brief",   "commits", "conflicts",     "dry_run", "edits", "existing",
                                         "explain", "fetch",   "formats",       "found",   "lines", "live",
                                         "offered", "status",  "trouble_first", "types",   "writes"};
+  if (parameter == "edits" && value == "all") return;
   if (!value.empty() && value != "1" && value != "true" && std::ranges::count(flags, parameter) > 0)
     throw invalid(fmt::format("the parameter {} takes no value: leave it out to turn it off", parameter));
 }

@@ -107,6 +107,32 @@ TEST_F(EditReaders, ChangesThatArriveTogetherStillComeAsEdits) {
   for (const Json& event : events) EXPECT_TRUE(event["keys"].empty() && event["edited"].size() == 1) << event;
 }
 
+TEST_F(EditReaders, AReaderOfAllEditsGetsOnlyTheChangedElementsOfSetsAndMaps) {
+  must(bobs.update([](Update& tx) {
+    for (int i = 0; i < 2'000; ++i) tx.set("ids").insert(i);
+    tx.map("prices").set("jam", 2);
+  }));
+  EventStream all(bob, journals.open("shop"),
+                  {.is_allowed = [] { return true; }, .takes_edits = true, .takes_elements = true});
+  all.start([] {});
+  receive(all);
+  const auto others = open("prices", true);
+  receive(*others);
+  const std::size_t before = journals.bytes();
+  must(bobs.update([](Update& tx) {
+    tx.set("ids").insert("new"), tx.set("ids").erase(7);
+    tx.map("prices").set("$tea", 3), tx.map("prices").erase("jam");
+  }));
+  EXPECT_LT(journals.bytes() - before, 1'000U);
+  const Json event = receive(all).at(0);
+  EXPECT_TRUE(event["keys"].empty());
+  EXPECT_EQ(event["edited"], Json::parse(R"([
+      {"key":"ids","path":[],"type":"or_set","insert":["new"],"erase":[7]},
+      {"key":"prices","path":[],"type":"lww_map","insert":{"$$tea":3},"erase":["jam"]}])"));
+  const Json whole = receive(*others).at(0);
+  EXPECT_TRUE(whole["keys"].contains("prices") && !whole.contains("edited")) << whole;
+}
+
 TEST_F(EditReaders, AnInsertedObjectComesWithTheValue) {
   const auto reader = open("", true);
   receive(*reader);

@@ -105,6 +105,18 @@ TEST_F(Reading, GetsNoEditThatItsValueHasAlready) {
   EXPECT_TRUE(has(*events.poll(), "edited"));
 }
 
+TEST_F(Reading, SleepsThroughTheChangesOfOtherKeysAndKeepsItsPlace) {
+  write("k0");
+  receive_all();
+  wakes = snapshots = 0;
+  for (int i = 0; i < 10; ++i) write("other");  // More than the journal keeps.
+  EXPECT_EQ(wakes, 0U);
+  write("k1");
+  EXPECT_EQ(wakes, 1U);
+  const std::string event = *stream->poll();
+  EXPECT_TRUE(event.starts_with("event: change\n") && event.find("\"writer\"") != std::string::npos) << event;
+}
+
 TEST_F(Reading, GetsAnEmptySnapshotAfterADrop) {
   write("k0");
   receive_all();
