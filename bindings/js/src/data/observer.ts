@@ -19,7 +19,7 @@ interface Source {
 export class Observer {
   readonly #watchers = new Watchers();
   readonly #taps = new Set<(batch: Batch) => void>();
-  #cache = new ReadCache();
+  #cache = this.#newCache();
   #source!: Source;
   #hasSource = false;
   #resets = 0;
@@ -37,12 +37,15 @@ export class Observer {
     const receiver: Receiver = {
       note: (batch) => this.#note(batch),
       tell: (batch, number) => {
-        if (this.#source.receiver === receiver) this.#watchers.tell(batch, number);
+        if (this.#source.receiver !== receiver) return;
+        if (!core.failure) this.#cache.releaseUnread();
+        this.#watchers.tell(batch, number);
       },
     };
     const id = queue.add(receiver);
     this.#source = { core, queue, id, handle: open(id), receiver, isWatched: false };
     this.#hasSource = true;
+    this.#cache.forgetFollowed();
     return this.#source.handle;
   }
 
@@ -63,7 +66,7 @@ export class Observer {
   end(): void {
     for (const watcher of this.#watchers.all()) this.#watchers.remove(watcher);
     this.#source.queue.remove(this.#source.id);
-    this.#cache = new ReadCache();
+    this.#cache = this.#newCache();
   }
 
   /** Returns the cache, which then knows of all changes. */
@@ -101,7 +104,11 @@ export class Observer {
     return () => void this.#taps.delete(note);
   }
 
-  #wantDetails({ prefix, needsDetails }: Watcher, isWanted: boolean): void {
+  #newCache(): ReadCache {
+    return new ReadCache((prefix, isWanted) => this.#wantDetails({ prefix, needsDetails: true }, isWanted));
+  }
+
+  #wantDetails({ prefix, needsDetails }: Pick<Watcher, 'prefix' | 'needsDetails'>, isWanted: boolean): void {
     const { core, handle } = this.#source;
     core.input().name(prefix); // Also checks the prefix.
     if (needsDetails) core.calls<DataCalls>().keyspace_want_details(handle, isWanted);
@@ -113,6 +120,6 @@ export class Observer {
       ++this.#resets;
       this.#cache.noteChangeOfAll();
     }
-    for (const { key } of batch.events) this.#cache.noteChange(key);
+    for (const event of batch.events) this.#cache.noteChange(event);
   }
 }

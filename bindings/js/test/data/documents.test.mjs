@@ -3,6 +3,7 @@ import { test } from 'node:test';
 
 import { counter, pointer, text } from '../../dist/data/index.js';
 import { batchesOf, newKeyspace } from '../support/module.mjs';
+import { Random } from '../support/random.mjs';
 
 const order = { status: 'open', lines: [{ id: 1, item: 'tea' }], address: { city: 'Bern' } };
 
@@ -156,5 +157,47 @@ test('a small change of a long integer is saved', async () => {
   for (const n of [2n ** 53n + 1n, 2n ** 53n]) {
     doc.put({ n });
     assert.equal(doc.json(), `{"n":${n}}`);
+  }
+});
+
+test('a large document that follows its patches reads like its JSON', async () => {
+  const random = new Random(1);
+  const shop = await newKeyspace();
+  const doc = shop.doc('board');
+  const task = (id) => ({ id, title: random.text(5), 'a/b': [id], note: text('Hi'), likes: counter(0) });
+  const fill = () => doc.put({ tasks: Array.from({ length: 100 }, (_, id) => task(id)) });
+  let lastId = 100;
+  const any = () => random.below(doc.at('/tasks').length);
+  const edits = [
+    (step) => doc.at(`/tasks/${any()}/title`).set(step),
+    (step) => doc.at(`/tasks/${any()}/m${random.below(3)}`).set({ step: 2n ** 60n + BigInt(step) }),
+    () => doc.at(`/tasks/${any()}/m${random.below(3)}`).erase(),
+    (step) => doc.at(`/tasks/${any()}/a~1b`).set([step, null]),
+    () => doc.at(`/tasks/${any()}/note`).text().splice(0, 0, random.text(2)),
+    () => doc.at(`/tasks/${any()}/likes`).counter().add(1),
+    () => doc.at('/tasks').insert(any(), task(++lastId)),
+    () => doc.at(`/tasks/${any()}`).erase(),
+    () => doc.at('/tasks').move(any(), any()),
+  ];
+  const abort = (step) => () => {
+    edits[0](step);
+    throw new Error('undone');
+  };
+  fill();
+  for (let step = 0; step < 600; ++step) {
+    const before = doc.get();
+    const count = step % 200 === 100 ? 70 : 1 + random.below(2);
+    for (let left = count; left > 0; --left) random.pick(edits)(step);
+    if (step % 50 === 0) assert.throws(() => shop.update(abort(step)), /undone/);
+    if (step % 250 === 249) shop.erase('board') && fill();
+    let fresh;
+    shop.update(() => void (fresh = doc.get()));
+    for (const value of [doc.get(), shop.get('board')]) {
+      assert.deepEqual(value, fresh, `step ${step}`);
+      assert.deepEqual(value.tasks.map(Object.keys), fresh.tasks.map(Object.keys));
+      assert.ok(Object.isFrozen(value.tasks) && value.tasks.every(Object.isFrozen));
+    }
+    const kept = doc.get().tasks.filter((each) => before.tasks.includes(each));
+    if (step % 250 !== 249) assert.ok(kept.length >= before.tasks.length - count, `step ${step}`);
   }
 });
