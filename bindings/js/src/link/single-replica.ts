@@ -207,10 +207,11 @@ export class SingleReplica implements Backend {
     const dueIn = Math.min(this.#uplink.collect(outbox), this.#files.collect());
     this.#followRoles();
     this.#workspace.handleFiles(this.#fileNews.take());
-    for (const { progress } of open) outbox.push(progress.noteSaved.bind(progress, progress.written));
+    const unsaved = open.filter(({ progress }) => progress.unsaved > 0);
+    for (const { progress } of unsaved) outbox.push(progress.noteSaved.bind(progress, progress.written));
     this.#lost.clear();
     const report = this.#uplink.takeReport();
-    const isAwaited = this.#emptied.size > 0 || open.some(({ progress }) => progress.unsaved > 0);
+    const isAwaited = this.#emptied.size > 0 || unsaved.length > 0;
     if (isAwaited || !repeats(this.#lastReport, report))
       outbox.push(this.#handleReport.bind(this, report, ++this.#reports));
     this.#lastReport = report;

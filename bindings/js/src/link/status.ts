@@ -167,11 +167,16 @@ export class StatusBoard {
     return this.#work.get(keyspace);
   }
 
+  /** Returns `delivery(keyspace).loaded`. */
+  isLoaded(keyspace: string): boolean {
+    return this.#work.get(keyspace)?.delivery.loaded === true && !this.#incomplete.has(keyspace);
+  }
+
   /** Adds this tab's unsaved changes to the keeper's state. Returns the same object until it changes. */
   delivery(keyspace: string): Delivery {
     const next = { keyspace, ...(this.#work.get(keyspace)?.delivery ?? UNREPORTED) };
     const waiting = next.waiting + (this.#open.get(keyspace)?.progress.unsaved ?? 0);
-    const loaded = next.loaded && !this.#incomplete.has(keyspace);
+    const loaded = this.isLoaded(keyspace);
     const connected = next.connected && this.#report.connection !== 'offline';
     let { state, progress }: Delivery = next;
     if (loaded !== next.loaded && (state === 'sending' || state === 'synced')) state = 'loading';

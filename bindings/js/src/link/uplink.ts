@@ -70,7 +70,7 @@ export class Uplink {
 
   /** Why the hub isn't reached, or else why it refuses some work. */
   get problem(): Problem | null {
-    const refused = this.work.unsynced.find((each) => each.refused > 0);
+    const refused = this.work.firstRefused;
     return this.#connection.problem ?? (refused ? refusal(refused.delivery) : null);
   }
 

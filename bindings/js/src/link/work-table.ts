@@ -18,6 +18,7 @@ export class WorkTable {
   /** It has the order of Keeper.keyspaces(). */
   #all = new Map<string, Work>();
   readonly #unsynced = new Set<string>();
+  readonly #refused = new Set<string>();
   readonly #unserved = new Set<string>();
   /** The keyspaces whose state changes without news: those of votes, and those whose data is arriving. */
   readonly #polled = new Set<string>();
@@ -35,6 +36,11 @@ export class WorkTable {
   /** The work of the keyspaces with changes that wait for the hub, sorted by name. */
   get unsynced(): Work[] {
     return [...this.#unsynced].sort().flatMap((name) => this.#all.get(name) ?? []);
+  }
+
+  /** The work of the first keyspace whose changes the hub refuses. */
+  get firstRefused(): Work | undefined {
+    return this.#all.get([...this.#refused].sort()[0] ?? '');
   }
 
   /** The keyspaces with changes that wait for the hub, and those that it doesn't serve. */
@@ -89,7 +95,7 @@ export class WorkTable {
   #list(count: number): void {
     const former = this.#all;
     this.#all = new Map(this.#keeper.keyspaces().map((name) => [name, former.get(name) ?? this.#read(name)]));
-    for (const names of [this.#unsynced, this.#unserved, this.#polled, this.#plain])
+    for (const names of [this.#unsynced, this.#refused, this.#unserved, this.#polled, this.#plain])
       for (const name of names.keys()) if (!this.#all.has(name)) names.delete(name);
     this.#count = count;
     this.#changed = undefined;
@@ -100,6 +106,7 @@ export class WorkTable {
     const { state, waiting, access, progress } = delivery;
     this.#plain.set(keyspace, state === 'synced' ? this.#keeper.plainState(keyspace) : 0);
     this.#unsynced[waiting > 0 ? 'add' : 'delete'](keyspace);
+    this.#refused[state === 'refused' && waiting > 0 ? 'add' : 'delete'](keyspace);
     this.#polled[progress || keyspace.startsWith('votes/') ? 'add' : 'delete'](keyspace);
     const isUnserved = !delivery.connected && this.#keeper.isUnserved(keyspace);
     this.#unserved[isUnserved ? 'add' : 'delete'](keyspace);

@@ -13,7 +13,7 @@ import { ListCopy } from './list-copy.js';
 import { Listeners } from './listeners.js';
 import { errorOf, evictionOf, type Problem } from './problem.js';
 import { Progress } from './progress.js';
-import { type Report, StatusBoard, type StorageState } from './status.js';
+import { type Report, StatusBoard, type StorageState, type Work } from './status.js';
 import { UNKNOWN } from './summary.js';
 import type { UnsavedWrites } from './unsaved-writes.js';
 
@@ -53,6 +53,8 @@ export interface OpenKeyspace {
   readonly progress: Progress;
   readonly firstSync: FirstSync;
   readonly writes: UnsavedWrites | undefined;
+  /** What the waits of the keyspace were told last. */
+  followed?: { work: Work; saved: number; isLoaded: boolean } | undefined;
 }
 
 export class Workspace {
@@ -175,6 +177,7 @@ export class Workspace {
   handleGivenUp(name: string, kind: GivenUp['kind']): void {
     const open = this.#open.get(name);
     if (!open) return;
+    open.followed = undefined;
     open.progress.noteTakenBack();
     if (kind === 'move') return;
     const message = `the waiting changes of the keyspace "${name}" were given up: \`setAside\` has the saved ones`;
@@ -263,10 +266,15 @@ export class Workspace {
   #follow(name: string): void {
     const [open, work] = [this.#open.get(name), this.board.workIn(name)];
     if (!open || !work) return;
+    const { followed, progress } = open;
+    const isLoaded = this.board.isLoaded(name);
+    if (followed?.work === work && followed.saved === progress.saved && followed.isLoaded === isLoaded)
+      return;
+    open.followed = { work, saved: progress.saved, isLoaded };
     const { waiting, cause } = work.delivery;
     if (waiting === 0) open.progress.noteSynced();
     else if (cause === 'hub_lost_data' || cause === 'log_lost') open.progress.doubtSynced();
     if (work.loadingProblem) open.firstSync.set(errorOf(work.loadingProblem));
-    else open.firstSync.set(this.board.delivery(name).loaded ? 'loaded' : 'awaited');
+    else open.firstSync.set(isLoaded ? 'loaded' : 'awaited');
   }
 }
