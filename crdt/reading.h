@@ -138,6 +138,26 @@ void for_each_shown(R& reader, Place place, Type type, Fn&& fn) {
               });
 }
 
+// Returns whether a summary has seen a value. Unlike its count, that usually takes one leaf.
+template <LeafReader R>
+bool summary_exists(R& reader, Place place, Type type) {
+  const std::string prefix = leaf_prefix(place, type);
+  std::string buffer;
+  bool exists = false;
+  reader.scan(std::string_view(prefix),
+              [&](std::string_view leaf, std::span<const LiveDotView> live) -> bool {
+                std::string_view element;
+                if (!flat_element(leaf, prefix.size(), buffer, element)) return true;
+                if (type == Type::uniques) {
+                  exists = element.size() == 1 && uniques_registers(live).ranks != RegisterGroup().ranks;
+                } else if (const auto group = histogram::Element::from_bytes(element)) {
+                  exists = histogram::counts_of(group->owner, live).counts != BucketGroup().counts;
+                }
+                return !exists;
+              });
+  return exists;
+}
+
 template <LeafReader R>
 bool object_exists(R& reader, Place place, Type type);
 
@@ -177,6 +197,7 @@ bool object_exists(R& reader, Place place, Type type) {
   switch (shape_of(type)) {
     case Shape::scalar:
     case Shape::items:
+      if (is_summary(type)) return summary_exists(reader, place, type);
       return is_sequence(type) ? sequence::has_content(reader, place, type)
                                : scalar_reading(reader, place, type).has_value();
     case Shape::elements:
