@@ -59,7 +59,11 @@ std::optional<std::string> Reading::json() const {
 }
 
 std::optional<Value> Reading::value() const {
-  const auto text = json();
+  const auto steps = parse_pointer(pointer_);
+  const auto reached = reach_pointer(source_, document_, steps);
+  if (!reached || reached->spot.form() == Form::object || reached->spot.form() == Form::array)
+    return std::nullopt;
+  const auto text = reached->rest.empty() ? render(source_, reached->spot) : json();
   return text ? value_of(*text) : std::nullopt;
 }
 
