@@ -40,6 +40,7 @@ class PassClearing {
   const Intake& intake_;
   std::shared_ptr<const void> drain_;  // Null unless a pass waits.
   Millis drain_began_{0};
+  Millis pass_began_{0};
   bool is_catching_up_ = false;  // The pass brings what pushes would bring.
   bool is_covered_ = false;
   std::optional<Millis> first_chunk_;

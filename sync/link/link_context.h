@@ -77,6 +77,7 @@ struct LinkContext {
   RequestQueue requests;
   PassBorrower borrower;
   StallProbe stalls{borrower, questions};
+  std::chrono::milliseconds last_pass_time{0};  // How long the last pass from the peer took, in any keyspace.
   SlowStart slow_start;
   AckTimer acks{options.ack_delay};
   ChangeTranslator translator;

@@ -42,11 +42,11 @@ class Suspension {
     links_.push_back(link);
   }
   // Returns whether pushes are still arriving. A link that is silent has none in its queue. One that takes
-  // longer than a pass may stall is probably slow by itself, and then doesn't hinder the others.
-  bool awaits_pushes(Millis now) const {
-    return std::ranges::any_of(links_, [now](const std::weak_ptr<const Draining>& each) {
+  // longer than `patience` is probably slow by itself, and then doesn't hinder the others.
+  bool awaits_pushes(Millis patience, Millis now) const {
+    return std::ranges::any_of(links_, [patience, now](const std::weak_ptr<const Draining>& each) {
       const auto draining = each.lock();
-      return draining != nullptr && now < draining->since + draining->link.timeout() &&
+      return draining != nullptr && now < draining->since + patience &&
              now < draining->link.heard() + silence_max;
     });
   }
