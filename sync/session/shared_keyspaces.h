@@ -223,6 +223,7 @@ class SharedKeyspaces final : public RivalOrders::Siblings {
   std::uint32_t next_unmet_ = 0;    // All before this one were met.
   std::size_t meets_left_ = 0;      // How many to meet before the next tick, however slowly the peer answers.
   bool answers_come_ = false;       // The peer sent digests since its last tick that differed.
+  std::size_t unequal_ticks_ = 0;   // Decides which keyspaces repeat their question.
   std::size_t silent_ticks_ = 0;    // Ticks in a row that differed for no known reason: see doubt().
   std::uint32_t next_doubted_ = 0;  // The keyspace whose status doubt() sends next.
 };

@@ -89,7 +89,12 @@ void SharedKeyspaces::tell_changes() {
 
 void SharedKeyspaces::handle_unequal_tick() {
   const bool answers_come = std::exchange(answers_come_, false);
-  for (const std::uint32_t number : restless_) open(number).handle_unequal_tick(answers_come);
+  // The answers may only be waiting in a slow link. So few keyspaces ask again with each tick, in turn.
+  constexpr std::size_t repeats_max = 16;
+  const std::uint64_t turns = 1 + restless_.size() / repeats_max;
+  std::uint64_t turn = ++unequal_ticks_;
+  for (const std::uint32_t number : restless_)
+    open(number).handle_unequal_tick(answers_come || turn++ % turns != 0);
   tells_unmet_ = true;
   doubt(restless_.empty() && unmet_ == 0);
 }
