@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <chrono>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "sync/peer_gap.h"
@@ -24,18 +25,59 @@ struct Staleness {
   std::chrono::milliseconds age{0};
   std::chrono::milliseconds link_delay{0};  // How long the peer's messages wait in the link's queues.
   bool is_advancing = false;                // Something of the keyspace has just arrived.
+  bool follows_outage = false;              // Most of the age has passed before the link was back.
+};
+
+// Says since when the changes may exist that a hub's messages show for the first time.
+//
+// That is the time of the last messages that this replica has looked at. After an outage, or when a long
+// queue has just emptied, it is long ago.
+class HubNews {
+ public:
+  using Millis = std::chrono::milliseconds;
+  // After an outage, the first statuses and a short transfer get this time. Neither causes a warning.
+  static constexpr Millis grace{4'000};
+  struct Link {
+    Millis began;
+    Millis heard;  // When its last bytes came.
+    Millis delay;  // How long those have waited in its queues.
+  };
+
+  explicit HubNews(Millis sent_at) : sent_at_(sent_at) {}
+
+  // `was_stopped` says that this process hasn't run since the last look.
+  void look(const Link& link, bool was_stopped, Millis now) {
+    const bool is_back = std::exchange(link_began_, link.began) != link.began || was_stopped;
+    if (!is_returning(now)) {
+      since_ = is_back ? std::min(sent_at_, now - link.delay) : now - std::max(delay_, link.delay);
+      if (is_back) back_at_ = now;
+    }
+    delay_ = link.delay;
+    sent_at_ = link.heard - link.delay;
+  }
+  Millis since() const { return since_; }
+  // Returns when the hub has sent the last message that came.
+  Millis sent_at() const { return sent_at_; }
+  Millis back_at() const { return back_at_; }
+  bool is_returning(Millis now) const { return now < back_at_ + grace; }
+
+ private:
+  Millis sent_at_;
+  Millis since_{0};
+  Millis delay_{0};
+  Millis link_began_ = Millis::min();
+  Millis back_at_ = Millis::min();
 };
 
 class DataAge {
  public:
   using Millis = std::chrono::milliseconds;
 
-  // Takes a gap of the kind `unreceived`, as the peer's messages showed it `link_delay` ago.
-  void look(const PeerGap& gap, Millis link_delay, Millis now) {
+  // Takes a gap of the kind `unreceived`, whose newest changes may exist since `at`.
+  void look(const PeerGap& gap, Millis at) {
     const auto is_reached = [&gap](const Note& note) {
       return std::ranges::none_of(gap.next, [&](const Dot& dot) { return note.had.contains(dot); });
     };
-    const Millis at = now - link_delay;
     const Millis last_news = notes_.empty() ? at : notes_.back().at;
     std::erase_if(notes_, is_reached);
     // A long transfer holds up the peer's statuses. What it didn't bring may be as old as the last of them.

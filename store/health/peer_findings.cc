@@ -69,6 +69,7 @@ std::pair<std::string, const char*> staleness_words(const Staleness& stale, cons
   if (cannot_store) return {"this replica can't store what arrives", "Follow the other findings."};
   if (pass != nullptr && pass->stage == PassProgress::Stage::merging)
     return {"a large state transfer is still being merged", "Wait until it is, or use a faster disk."};
+  if (stale.follows_outage) return {"this replica is still catching up after an outage", widen};
   if (pass != nullptr && pass->stage == PassProgress::Stage::receiving && stale.is_advancing)
     return {fmt::format("the link is too slow for what is written: a state transfer arrives at {} kB/s",
                         pass->bytes_per_second / 1'000),
@@ -292,9 +293,10 @@ void Diagnosis::check_staleness() {
   const auto pass = std::ranges::find(passes_, oldest->keyspace, &PassProgress::keyspace);
   const auto [cause, remedy] =
       staleness_words(*oldest, pass == passes_.end() ? nullptr : &*pass, cannot_store);
-  // A slow queue alone doesn't show that the hub has written anything.
-  const std::string data =
-      oldest->keyspace.empty() ? "here may be" : fmt::format("of \"{}\" is", oldest->keyspace);
+  // A slow queue alone doesn't show that the hub has written anything, and an outage doesn't show when.
+  const std::string data = oldest->keyspace.empty() ? "here may be"
+                                                    : fmt::format("of \"{}\" {}", oldest->keyspace,
+                                                                  oldest->follows_outage ? "may be" : "is");
   Finding& finding = add(Code::data_stale, Level::warning, label,
                          fmt::format("The data {} {} older than that of {}, because {}", data,
                                      duration_text(oldest->age), label, cause),

@@ -6,6 +6,7 @@
 
 #include "store/links/links.h"
 #include "store/reading/members.h"
+#include "store/system/thread.h"
 #include "sync/delivery/delivery_tracker.h"
 #include "sync/names/names.h"
 #include "sync/session/health_exchange.h"
@@ -47,19 +48,25 @@ void GapTimer::look(const PeerGap& gap, std::chrono::milliseconds elapsed, bool 
   if (length_ < usual_gap_patience / 2) patience_ = std::max(patience_, patience_with(gap.kind, backlog));
 }
 
-std::size_t PeerProgress::look(Engine& engine, const Links& links, std::chrono::milliseconds now,
-                               IsExplained is_explained) {
+std::size_t PeerProgress::look(Engine& engine, const Links& links, Time now, IsExplained is_explained) {
   // After a longer pause, this process itself was stopped.
   constexpr std::chrono::milliseconds elapsed_max = std::chrono::seconds(15);
-  const std::chrono::milliseconds elapsed = std::min(now - std::exchange(looked_at_, now), elapsed_max);
+  const std::chrono::milliseconds elapsed =
+      std::min(now.monotonic - std::exchange(looked_at_, now.monotonic), elapsed_max);
   ++looks_;
   staleness_.clear();
   std::set<Key> closed;
+  std::optional<std::chrono::milliseconds> last_news = last_news_;
   for (const auto& link : links.all()) {
     if (!link->session || !link->session->established()) continue;
-    look_at(*link->session, elapsed, is_explained);
+    // A device's link may go quiet for longer.
+    const bool was_stopped = elapsed == elapsed_max && engine.is_hub();
+    const HubNews* const news = os::has_threads ? look_at_hub(*link->session, was_stopped, now) : nullptr;
+    if (news != nullptr) last_news = std::max(last_news.value_or(news->sent_at()), news->sent_at());
+    look_at(*link->session, elapsed, news, is_explained);
     close_gaps_of(*link->session, closed);
   }
+  last_news_ = last_news;
   std::size_t unlinked = 0;
   for (auto each = gaps_.begin(); each != gaps_.end();) {
     auto& [key, watched] = *each;
@@ -72,7 +79,22 @@ std::size_t PeerProgress::look(Engine& engine, const Links& links, std::chrono::
   return links.all().size() + gaps_.size();
 }
 
-void PeerProgress::look_at(const Session& session, std::chrono::milliseconds elapsed,
+// Returns null unless the peer is a hub. What an unknown hub has may be as old as the last news of any other.
+const HubNews* PeerProgress::look_at_hub(const Session& session, bool was_stopped, Time now) {
+  constexpr std::size_t hubs_max = 4'096;
+  const HealthExchange* const hub = session.health();
+  if (hub == nullptr || !session.is_to_hub()) return nullptr;
+  if (hubs_.size() >= hubs_max)
+    std::erase_if(hubs_,
+                  [&](const auto& each) { return each.second.sent_at() + relink_patience < looked_at_; });
+  const auto start = changed_at_.count() == 0 ? looked_at_ : looked_at_ - (now.wall - changed_at_);
+  HubNews& news =
+      hubs_.try_emplace(member_id_of(session.peer_node()), last_news_.value_or(start)).first->second;
+  news.look({hub->link_began(), hub->heard_at(), hub->link_delay()}, was_stopped, looked_at_);
+  return &news;
+}
+
+void PeerProgress::look_at(const Session& session, std::chrono::milliseconds elapsed, const HubNews* news,
                            IsExplained is_explained) {
   const std::uint64_t frames = session.metrics().frames_in;
   std::vector<PeerGap> gaps = session.gaps();
@@ -88,6 +110,7 @@ void PeerProgress::look_at(const Session& session, std::chrono::milliseconds ela
     Watched& watched = entry->second;
     const std::uint64_t last_look = std::exchange(watched.look, looks_);
     if (last_look == looks_) continue;  // A peer may have two links for a moment.
+    if (is_new) watched.found_at = looked_at_;
     std::chrono::milliseconds linked = is_new ? std::chrono::milliseconds(0) : elapsed;
     // A device doesn't look while it is offline, so it learns only now how long that was.
     if (last_look + 1 != looks_) {
@@ -95,13 +118,25 @@ void PeerProgress::look_at(const Session& session, std::chrono::milliseconds ela
       if (gap.kind != PeerGap::Kind::ahead && looked_at_ >= watched.seen_at + relink_patience) {
         watched.timer = {};
         watched.age = {};
+        watched.found_at = looked_at_;
       }
     }
     watched.timer.look(gap, linked, std::exchange(watched.frames, frames) != frames, backlog);
-    if (gap.kind == PeerGap::Kind::unreceived && session.is_to_hub() && !has_votes(gap.keyspace)) {
-      watched.age.look(gap, oldest.link_delay, looked_at_);
-      if (const std::chrono::milliseconds age = watched.age.age(looked_at_); age > oldest.age)
-        oldest = {{}, gap.keyspace, age, oldest.link_delay, watched.timer.length() < Staleness::age_max / 2};
+    if (gap.kind == PeerGap::Kind::unreceived && os::has_threads && news != nullptr &&
+        !has_votes(gap.keyspace)) {
+      // Only the first sight of a gap can be as old as the outage.
+      const bool is_known =
+          news->is_returning(looked_at_) && looked_at_ > std::max(watched.found_at, news->back_at());
+      watched.age.look(gap, is_known ? looked_at_ - oldest.link_delay : news->since());
+      const bool is_early =
+          news->is_returning(watched.found_at) && looked_at_ < watched.found_at + HubNews::grace;
+      if (const std::chrono::milliseconds age = watched.age.age(looked_at_); age > oldest.age && !is_early)
+        oldest = {{},
+                  gap.keyspace,
+                  age,
+                  oldest.link_delay,
+                  watched.timer.length() < Staleness::age_max / 2,
+                  looked_at_ - news->back_at() < age / 2};
     }
     if (gap.kind == PeerGap::Kind::ahead) watched.surplus = std::move(gap.surplus);
     watched.only_reads = gap.only_reads;

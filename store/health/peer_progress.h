@@ -86,10 +86,12 @@ class PeerProgress {
   // Says whether another report has the cause of a keyspace's gaps. Their time doesn't count then.
   using IsExplained = absl::FunctionRef<bool(const std::string& keyspace)>;
 
+  // `changed_at` is the wall time of the newest change that the store had at its opening, or 0.
+  explicit PeerProgress(std::chrono::milliseconds changed_at) : changed_at_(changed_at) {}
+
   // Looks at all links. Call it every few seconds while there are gaps. Returns how many links and gaps it
   // has looked at.
-  std::size_t look(Engine& engine, const Links& links, std::chrono::milliseconds now,
-                   IsExplained is_explained);
+  std::size_t look(Engine& engine, const Links& links, Time now, IsExplained is_explained);
   bool has_gaps() const { return !gaps_.empty(); }
   // Returns the result of the last look, sorted by peer.
   std::vector<Stall> stalls() const;
@@ -113,14 +115,20 @@ class PeerProgress {
     bool only_reads = false;
     std::uint64_t frames = 0;  // That the peer had sent at the last look.
     std::uint64_t look = 0;    // The last one that found the gap.
+    std::chrono::milliseconds found_at{0};
     std::chrono::milliseconds seen_at{0};
   };
 
-  void look_at(const Session& session, std::chrono::milliseconds elapsed, IsExplained is_explained);
+  void look_at(const Session& session, std::chrono::milliseconds elapsed, const HubNews* news,
+               IsExplained is_explained);
+  const HubNews* look_at_hub(const Session& session, bool was_stopped, Time now);
   void close_gaps_of(const Session& session, std::set<Key>& closed) const;
   bool is_worth_keeping(Engine& engine, const Key& key, const Watched& watched) const;
 
+  const std::chrono::milliseconds changed_at_;
   std::map<Key, Watched> gaps_;
+  std::map<std::string, HubNews> hubs_;                 // By store.
+  std::optional<std::chrono::milliseconds> last_news_;  // Of any hub, before this look.
   std::vector<Staleness> staleness_;
   std::uint64_t looks_ = 0;
   std::chrono::milliseconds looked_at_{0};

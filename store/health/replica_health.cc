@@ -24,6 +24,7 @@ ReplicaHealth::ReplicaHealth(Engine& engine, const ScrubbedFile& file, const Fil
       links_(links),
       waits_(waits),
       app_gate_(app_gate),
+      progress_(EngineInternals::changed_at(engine)),
       joining_(engine, links, transports_, progress_, log,
                file.store() ? store_path_of(file) : std::string()) {
   engine.delivery_desk().follow(*this);
@@ -170,9 +171,8 @@ std::optional<Obstacle> ReplicaHealth::obstacle_in(const KeyspaceState& keyspace
 }
 
 std::size_t ReplicaHealth::look_at_links(Time now) {
-  const std::size_t count = progress_.look(engine_, links_, now.monotonic, [&](const std::string& keyspace) {
-    return has_other_obstacle(keyspace, now);
-  });
+  const std::size_t count = progress_.look(
+      engine_, links_, now, [&](const std::string& keyspace) { return has_other_obstacle(keyspace, now); });
   if (engine_.is_hub()) return count;
   std::vector<std::string> differing;
   for (Stall& each : progress_.stalls())

@@ -14,6 +14,8 @@ class SYNCLINE_EXPORT EngineInternals {
  public:
   // Returns the writers' ids that this replica may take over, or hand on.
   static SpareIds& spare_ids(Engine& engine);
+  // Returns the wall time of the newest change that this replica has made or received, or 0.
+  static std::chrono::milliseconds changed_at(Engine& engine);
   // See Intake::removed_keys().
   static std::vector<RemovedKeys>& removed_keys(Engine& engine);
   // Makes the links list a keyspace, if it is open, although it has no changes. Wake them afterwards.

@@ -57,8 +57,12 @@ bool HealthExchange::must_compare_clocks(Time now) const {
 }
 
 // Silence is no delay. The peer may only be waiting for its next tick.
-HealthExchange::Millis HealthExchange::link_delay() const {
-  return delay_.delay(std::max(link_.borrower.heard(), link_.began));
+HealthExchange::Millis HealthExchange::link_delay() const { return delay_.delay(heard_at()); }
+
+HealthExchange::Millis HealthExchange::link_began() const { return link_.began; }
+
+HealthExchange::Millis HealthExchange::heard_at() const {
+  return std::max(link_.borrower.heard(), link_.began);
 }
 
 // The last stamp wakes a device whose link has gone quiet. So a short burst gets none.

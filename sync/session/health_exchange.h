@@ -42,6 +42,9 @@ class SYNCLINE_EXPORT HealthExchange {
 
   // Returns about how long the messages of the peer, another hub, wait in the link's queues.
   Millis link_delay() const;
+  Millis link_began() const;
+  // Returns when the peer's last bytes came.
+  Millis heard_at() const;
 
   // Tells the peer this hub's doubts, which must be within a message's limits. Returns whether they are new.
   bool set_doubts(const HubDoubts& doubts);

@@ -164,7 +164,7 @@ void Load::watch(Micros length) {
 // A replica learns of newer data only through its links.
 void Load::check_warning(Host& host, Micros age, Micros watched) {
   const std::vector<Finding> findings = host.findings();
-  if (std::min(age, watched) > warning_age + warning_slack && is_healthy(findings))
+  if (age > warning_age + warning_slack && watched > warning_slack && is_healthy(findings))
     oracle_.report("load/stale-and-healthy",
                    fmt::format("{} is healthy, but {:.0f} s behind", host.name(), in_seconds(age)));
   const auto warning =
