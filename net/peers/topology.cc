@@ -230,7 +230,10 @@ bool Topology::is_linked(const std::string& address, const AddressBook::Entry& e
   if (entry.node && links.lead_to(*entry.node)) return true;
   if (has_tenant(entry, links)) return false;
   // Another store may claim the address at which one has answered. Only a dial shows who is there now.
-  return entry.reason == AddressBook::Reason::reached ? links.is_greeting(address) : links.lead_to(address);
+  // So does the new record of a name, although the link to its former one lasts.
+  const bool needs_dial = entry.reason == AddressBook::Reason::reached ||
+                          (entry.joined && !entry.node && !numeric(entry.address));
+  return needs_dial ? links.is_greeting(address) : links.lead_to(address);
 }
 
 bool Topology::may_dial(const std::string& address, const AddressBook::Entry& entry,

@@ -86,6 +86,11 @@ TEST(Stories, APartialAnswerIsNotTheLastWord) {
       "dns b partial; start a ephemeral; start b ephemeral; await a; calm");
 }
 
+TEST(Stories, ANameWhoseOnlyRecordChangesIsDialledBesideItsOldLink) {
+  expect_to_pass(
+      "option a hold tenant/; start a lasting; dns b partial; start b lasting; wait 13s; expect-ready b");
+}
+
 TEST(Stories, ANewHubWaitsForTheKeyspaceOfItsVersion) {
   for (const char* const hold : {"tenant/", "nothing", "all"})
     expect_to_pass(fmt::format(
