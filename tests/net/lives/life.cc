@@ -152,7 +152,11 @@ class Life {
   }
 
   void sync(Host& host, bool is_strict) {
-    const Writes writes = ledger_.held_by(host) & ~(is_strict ? Writes() : ledger_.of(Ledger::Sort::order));
+    // Only the strict wait covers the keyspaces that the policy denies to a device.
+    Writes denied = ledger_.of(Ledger::Sort::order);
+    if (!host.kind().is_hub && site_.keyring().links() == Keyring::Links::certificates)
+      denied |= ledger_.of(Ledger::Sort::tenant);
+    const Writes writes = ledger_.held_by(host) & ~(is_strict ? Writes() : denied);
     const std::vector<std::string> peers = host.linked_stores();
     const std::uint64_t connections = site_.world().network().connections();
     if (!host.call([&](Replica& /*replica*/, Node& node) {
