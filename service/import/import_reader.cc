@@ -33,7 +33,13 @@ ImportReader::ImportReader(ImportBytes& bytes, ImportOptions options, ImportNote
     open_json();
     if (is_export()) return;
   }
-  if (options_.key_member) {
+  // A Relative JSON Pointer names the position of an element like this.
+  const bool wants_positions = !has_rows && options_.key_member == "0#";
+  if (wants_positions) {
+    if (check_all() > 0 && !source_->name_by_position(false))
+      throw invalid("--key-member 0# needs the records in one array: name a member, or pass --generate-keys");
+    keys_.emplace(std::nullopt, options_.key_prefix, false);
+  } else if (options_.key_member) {
     keys_.emplace(options_.key_member, options_.key_prefix, has_rows);
   } else if (!options_.generates_keys) {
     choose_keys();
@@ -121,9 +127,13 @@ void ImportReader::choose_keys() {
 }
 
 void ImportReader::replace_missing_ids() {
-  if (source_->name_by_position()) {
+  if (source_->name_by_position(true)) {
     keys_.emplace(std::nullopt, options_.key_prefix, false);
     notes_.add("the first record has no id and the array has gaps, so the keys are the positions, from 0 on");
+  } else if (options_.records && source_->name_by_position(false)) {
+    throw invalid(
+        "the first record has no id: pass --key-member 0# if the positions are the keys, as in an export of "
+        "Firebase. Otherwise name a member, or pass --generate-keys");
   } else {
     notes_.add(
         "the first record has no id, so the keys are generated; to update these records from a later file, "

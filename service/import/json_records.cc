@@ -151,8 +151,8 @@ void JsonRecords::rewind(bool is_last) {
 }
 
 // Firebase writes children with small numbers as their names in this way.
-bool JsonRecords::name_by_position() {
-  names_by_position_ = has_holes_ && is_one_array_;
+bool JsonRecords::name_by_position(bool needs_gaps) {
+  names_by_position_ = is_one_array_ && (has_holes_ || !needs_gaps);
   return names_by_position_;
 }
 

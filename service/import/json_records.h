@@ -25,7 +25,7 @@ class JsonRecords final : public RecordSource {
 
   void rewind(bool is_last) override;
   std::optional<SourceRecord> next() override;
-  bool name_by_position() override;
+  bool name_by_position(bool needs_gaps) override;
 
  private:
   void recognise(const ImportOptions& options,

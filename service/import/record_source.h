@@ -34,9 +34,9 @@ class RecordSource {
   virtual void rewind(bool is_last) = 0;
   // Returns nothing at the end.
   virtual std::optional<SourceRecord> next() = 0;
-  // If the records are one array with null for the missing ones, names each by its position from now on, and
-  // returns true. Call it at the end.
-  virtual bool name_by_position() { return false; }
+  // If the records are one array, names each by its position from now on, and returns true. With
+  // `needs_gaps`, the array must have null for a missing record. Call it at the end.
+  virtual bool name_by_position(bool /*needs_gaps*/) { return false; }
   // Compares the number of documents with what the file says about itself, if it does. Call it at the end.
   virtual void check_count(std::size_t /*live*/) const {}
 };

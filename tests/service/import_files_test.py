@@ -304,6 +304,16 @@ class Wrappers(Files):
         self.assertEqual(list(self.read('[null,{"id":7}]')), ["7"])
         self.assertEqual(len(self.read(users * 2, "--records=/users", note="keys are generated")), 4)
 
+    def test_a_chosen_array_without_gaps_or_ids_needs_a_choice_of_keys(self):
+        users = [{"name": "Ada"}, {"name": "Bob"}]
+        for value, pointer in ({"users": users}, "/users"), (users, ""):
+            text, chosen = json.dumps(value), ("--records", pointer)
+            self.assertStops(text, "--key-member 0# if the positions", *chosen)
+            self.assertEqual(self.read(text, *chosen, "--key-member=0#"), {"0": users[0], "1": users[1]})
+            self.assertEqual(len(self.read(text, *chosen, "--generate-keys")), 2)
+        self.assertEqual(list(self.read('[{"id":7}]', "--key-member=0#")), ["0"])
+        self.assertStops('{"a":1}\n{"a":2}', "in one array", "--key-member=0#")
+
     def test_records_by_name_that_resemble_an_export_get_the_option_that_reads_them(self):
         for record in {"date": "2030-05-01", "value": 21}, {"type": "heat", "value": 21}, {"name": "Ada"}:
             text = json.dumps({"-Na1": record})
