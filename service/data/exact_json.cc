@@ -25,6 +25,11 @@ Refusal refusal_of(const Error& error) {
   return {Errc::malformed, "this isn't JSON: " + error.detail};
 }
 
+Refusal too_many_values() {
+  return {Errc::too_large,
+          "the JSON has more than " + std::to_string(other_values_max) + " values: split it"};
+}
+
 Json exact_number(std::string_view text) {
   Json number = Json::parse(text, nullptr, false);
   return number.is_number() && number.dump() == text ? number : raw_json(text);
@@ -100,16 +105,19 @@ JsonTree parse_answer(std::string_view text) {
 Json parse_exact(std::string_view text) { return converted(parse_answer(text).root(), exact_number); }
 
 Json parse_writes(std::string_view text) {
-  const auto tree = JsonTree::parse(text, {enveloped_levels_max, document_values_max});
+  // Only a text that can name a document may take the memory for its values.
+  const bool may_name_document =
+      text.find("document") != std::string_view::npos || text.find("\\u") != std::string_view::npos;
+  const auto tree = JsonTree::parse(
+      text, {enveloped_levels_max, may_name_document ? document_values_max : other_values_max + 1});
+  if (!tree && !may_name_document && tree.error().detail.ends_with(" values")) throw too_many_values();
   if (!tree && tree.error().code == Errc::too_large) throw refusal_of(tree.error());
   if (!tree) return parse_json(text, other_values_max);  // Refuses it, unless it only ends with a zero.
   const JsonNode& root = tree->root();
   const auto writes = root.is_array() ? root.children() : std::span(&root, 1);
   std::size_t values = root.is_array() ? writes.size() : 0;
   for (const JsonNode& write : writes) values += names_a_document(write) ? 0 : values_below(write);
-  if (values > other_values_max)
-    throw Refusal(Errc::too_large,
-                  "the JSON has more than " + std::to_string(other_values_max) + " values: split it");
+  if (values > other_values_max) throw too_many_values();
   if (!root.is_array()) return write_of(root);
   Json all = Json::array();
   for (const JsonNode& write : writes) all.push_back(write_of(write));
