@@ -6,6 +6,7 @@
 #include <set>
 
 #include "crdt/document/json_scalars.h"
+#include "service/cli/key_pieces.h"
 #include "service/cli/pages.h"
 #include "service/cli/spool.h"
 #include "service/cli/updates.h"
@@ -25,6 +26,27 @@ std::string fetch_page(Client& client, const Client::Ask& ask) {
   std::string body;
   client.stream(ask, [&](std::string_view bytes) { body += bytes; });
   return body;
+}
+
+// Erases a key that is larger than a change, as an import would.
+void erase_in_pieces(Client& client, const std::string& keyspace, const std::string& key) {
+  const Fields query = {{"keyspace", keyspace}, {"key", key}, {"types", ""}};
+  const Json present = client.ask({Client::Method::get, "/v1/data", query, {}, whole_key_patience});
+  bool has_begun = false;
+  try {
+    for (std::string& update : erasure_updates(member_name(key), present)) {
+      client.ask({Client::Method::post,
+                  "/v1/update",
+                  {{"keyspace", keyspace}},
+                  std::move(update),
+                  whole_key_patience});
+      has_begun = true;
+    }
+  } catch (const Failure& failure) {
+    if (!has_begun) throw;
+    throw Failure(failure.exit, failure.error,
+                  std::string(failure.what()) + "; a part of the key is erased, so repeat the command");
+  }
 }
 
 // Returns the key after which the following page starts. Parses only the end of the page, where `next` is.
@@ -210,7 +232,15 @@ int run_add(const CommandLine& line) {
 int run_erase(const CommandLine& line) {
   const Fields query = with_options({{"keyspace", line.argument(0)}, {"key", line.argument(1)}}, line,
                                     {"once", "confirm", "timeout"});
-  return show_write(line, Client(line).ask({Client::Method::remove, "/v1/data", query}));
+  Client client(line);
+  const Client::Ask erasure{Client::Method::remove, "/v1/data", query, {}, whole_key_patience};
+  try {
+    return show_write(line, client.ask(erasure));
+  } catch (const Failure& failure) {
+    if (failure.error != "too_large") throw;
+  }
+  erase_in_pieces(client, line.argument(0), line.argument(1));
+  return show_write(line, client.ask(erasure));  // Takes the token, and waits for the confirmation.
 }
 
 int run_update(const CommandLine& line) {

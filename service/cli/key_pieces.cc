@@ -507,6 +507,12 @@ std::vector<std::string> value_updates(const std::string& key, const Json& prese
   return std::move(cutter).finish();
 }
 
+std::vector<std::string> erasure_updates(const std::string& key, const Json& present) {
+  PieceCutter cutter(Json::object());
+  cutter.cut_place(PieceTarget(key), objects_in_form(present, {}), {});
+  return std::move(cutter).finish();
+}
+
 std::vector<std::string> format_updates(const std::string& key, const Json& present, const Json& wanted) {
   const auto entries = [](const Json& form, const char* member) {
     return form.contains(member) ? form[member] : Json::array();

@@ -28,5 +28,7 @@ bool has_other_value(const std::string& key, const Json& present, const Json& wa
 std::vector<std::string> value_updates(const std::string& key, const Json& present, const Json& wanted);
 // Call it when the key has its value.
 std::vector<std::string> format_updates(const std::string& key, const Json& present, const Json& wanted);
+// Like value_updates(), but leaves nothing under the key.
+std::vector<std::string> erasure_updates(const std::string& key, const Json& present);
 
 }  // namespace syncline::service

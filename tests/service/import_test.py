@@ -203,6 +203,12 @@ class LargeKeys(ImportCase):
         self.assertRestores({LONG: self.all_types([*range(10), *range(400, 650), 299])})
         self.assertRestores({LONG: {"type": "lww_register", "value": 1}})
 
+    def test_erase_removes_a_key_that_is_larger_than_a_change(self):
+        self.assertRestores({LONG: self.all_types(range(600))})
+        self.assertEqual(self.daemon.ask("DELETE", "/v1/data", key=LONG).status, 413)
+        self.cli("erase", "shop", LONG, "--once", "a")
+        self.assertEqual(json.loads(self.cli("export", "shop")), {})
+
     def test_a_large_text_keeps_its_formats_also_in_a_document(self):
         bold = {"attribute": "bold", "begin": 399_990, "end": 399_999, "expand": "none", "value": True}
         text = "tea é 🍵 x\n" * 40_000
