@@ -60,7 +60,7 @@ sl_code sl_hold(sl_keyspace* keyspace, sl_text key, sl_text value, uint32_t ttl_
     sl_lease*& out = required(lease, "lease");
     const std::chrono::milliseconds ttl(ttl_ms);
     const std::chrono::milliseconds timeout(timeout_ms);
-    out = new sl_lease{take(unwrap(keyspace).hold(view(key), parse_value(value), ttl, timeout))};
+    out = new sl_lease{take(unwrap(keyspace).hold(name_view(key), parse_value(value), ttl, timeout))};
   });
 }
 

@@ -168,6 +168,27 @@ std::string_view view(sl_text text) {
   return {&required(text.data, "sl_text.data"), text.size};
 }
 
+std::string_view name_view(sl_text text) {
+  constexpr std::size_t bytes_max = std::size_t{16} << 20;
+  if (text.size <= bytes_max) return view(text);
+  throw Error{Errc::too_large, "a key, name or place of " + std::to_string(text.size) + " bytes: shorten it"};
+}
+
+void check_values(std::string_view json) {
+  constexpr std::size_t values_max = 1'000'000;
+  if (json.size() <= values_max) return;
+  std::size_t values = 0;
+  bool in_string = false;
+  for (std::size_t i = 0; i < json.size(); ++i) {
+    const char c = json[i];
+    if (c == '\\') ++i;
+    if (c == '"') in_string = !in_string;
+    if (!in_string && (c == '[' || c == '{' || c == ',') && ++values > values_max)
+      throw Error{Errc::too_large,
+                  "an argument has more than " + std::to_string(values_max) + " values: split it"};
+  }
+}
+
 sl_bytes copy_out(std::string_view bytes) {
   char* const data = new char[bytes.size() + 1];
   data[bytes.copy(data, bytes.size())] = '\0';

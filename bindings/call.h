@@ -66,6 +66,10 @@ T& required(T* argument, const char* name) {
 
 // Returns the bytes of `text`. Refuses a size without data.
 std::string_view view(sl_text text);
+// Like view(), but for a key, a name or a place. Throws `too_large` far beyond their limits, before any copy.
+std::string_view name_view(sl_text text);
+// Throws `too_large` if JSON has so many values that its tree would fill the memory.
+void check_values(std::string_view json);
 // Returns a copy that sl_free() frees.
 sl_bytes copy_out(std::string_view bytes);
 

@@ -23,6 +23,7 @@ namespace operations = syncline::operations;
 using syncline::Transaction;
 using syncline::bindings::call;
 using syncline::bindings::copy_out;
+using syncline::bindings::name_view;
 using syncline::bindings::PinnedJson;
 using syncline::bindings::required;
 using syncline::bindings::step;
@@ -50,7 +51,7 @@ sl_code edit_document(sl_update* update, sl_text key, sl_text pointer,
                       absl::FunctionRef<operations::Action()> parse) {
   return step(update, [&](Transaction&) {
     std::string place(checked_pointer(pointer));
-    operations::Path path(owned(key));
+    operations::Path path(std::string(name_view(key)));
     operations::Action action = parse();
     syncline::bindings::apply_for_caller(*update, {std::move(path),
                                                    {syncline::Type::document},
@@ -66,7 +67,7 @@ class OpenPlace {
   OpenPlace(sl_update& update, sl_text key, sl_text pointer)
       : sink_(update.transaction),
         pointer_(checked_pointer(pointer)),
-        path_(syncline::Place(view(key)).path()),
+        path_(syncline::Place(name_view(key)).path()),
         id_member_(update.id_member),
         integers_(update.integers),
         declared_(update.declared) {}
@@ -143,14 +144,15 @@ struct FormSave {
 sl_code sl_doc_get(sl_keyspace* keyspace, sl_text key, sl_text pointer, sl_bytes* json) {
   return call([&] {
     sl_bytes& out = required(json, "json");
-    out = copy_out(take(unwrap(keyspace).doc(view(key)).at(checked_pointer(pointer)).json()).value_or(""));
+    out =
+        copy_out(take(unwrap(keyspace).doc(name_view(key)).at(checked_pointer(pointer)).json()).value_or(""));
   });
 }
 
 sl_code sl_doc_peek(sl_update* update, sl_text key, sl_text pointer, sl_bytes* json) {
   return step(update, [&](Transaction& transaction) {
     sl_bytes& out = required(json, "json");
-    const auto found = syncline::Update(transaction).doc(view(key)).at(checked_pointer(pointer)).json();
+    const auto found = syncline::Update(transaction).doc(name_view(key)).at(checked_pointer(pointer)).json();
     if (!transaction.failed()) out = copy_out(found.value_or(""));
   });
 }
@@ -159,7 +161,7 @@ sl_code sl_doc_get_pinned(sl_keyspace* keyspace, sl_text key, sl_text pointer, s
                           sl_bytes* identities) {
   return call([&] {
     const std::string_view place = checked_pointer(pointer);
-    const std::string path = syncline::Place(view(key)).path();
+    const std::string path = syncline::Place(name_view(key)).path();
     PinnedJson found;
     take(unwrap(keyspace).read([&](syncline::Reader& reader) {
       syncline::document::SourceOf source(reader);
@@ -174,7 +176,7 @@ sl_code sl_doc_peek_pinned(sl_update* update, sl_text key, sl_text pointer, sl_b
   return step(update, [&](Transaction& transaction) {
     const std::string_view place = checked_pointer(pointer);
     syncline::document::SinkOf source(transaction);
-    const PinnedJson found = PinnedJson::read(source, syncline::Place(view(key)).path(), place);
+    const PinnedJson found = PinnedJson::read(source, syncline::Place(name_view(key)).path(), place);
     if (!transaction.failed()) found.copy_to(json, identities);
   });
 }
@@ -195,7 +197,7 @@ sl_code sl_doc_locate(sl_update* update, sl_text key, sl_text pointer, sl_bytes*
 sl_code sl_doc_conflicts(sl_keyspace* keyspace, sl_text key, sl_bytes* json) {
   return call([&] {
     sl_bytes& out = required(json, "json");
-    const auto conflicts = take(unwrap(keyspace).doc(view(key)).conflicts());
+    const auto conflicts = take(unwrap(keyspace).doc(name_view(key)).conflicts());
     out = copy_out(syncline::bindings::dump(conflicts_to_json(conflicts, operations::Dialect::library)));
   });
 }
@@ -204,7 +206,7 @@ sl_code sl_doc_spans(sl_keyspace* keyspace, sl_text key, sl_text pointer, sl_byt
   return call([&] {
     sl_bytes& out = required(json, "json");
     syncline::Keyspace& data = unwrap(keyspace);
-    const std::string_view name = view(key);
+    const std::string_view name = name_view(key);
     const std::string_view place = checked_pointer(pointer);
     std::vector<syncline::TextSpan> spans;
     take(data.read([&](syncline::Reader& reader) {
@@ -237,7 +239,7 @@ sl_code sl_doc_try_put(sl_update* update, sl_text key, sl_text json, int* is_put
   return step_in_document(update, key, {}, [&](OpenPlace& place) {
     int& out = required(is_put, "is_put");
     const bool is_free = place.reading().exists() ||
-                         syncline::types_at(update->transaction, syncline::Place(view(key))).empty();
+                         syncline::types_at(update->transaction, syncline::Place(name_view(key))).empty();
     auto writer = place.declaring();
     if (is_free) writer.put(view(json));
     if (!update->transaction.failed()) out = is_free ? 1 : 0;

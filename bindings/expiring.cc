@@ -51,7 +51,7 @@ sl_code sl_expiry_get(sl_keyspace* keyspace, sl_text key, sl_expiry* expiry, sl_
   return call([&] {
     sl_bytes& out = required(json, "json");
     const Expiry& rules = unwrap_expiry(expiry);
-    const std::string_view name = view(key);
+    const std::string_view name = name_view(key);
     std::string found;
     take(unwrap(keyspace).read([&](Reader& reader) { found = unexpired_json(rules, reader, name); }));
     out = copy_out(found);
@@ -61,27 +61,27 @@ sl_code sl_expiry_get(sl_keyspace* keyspace, sl_text key, sl_expiry* expiry, sl_
 sl_code sl_expiry_peek(sl_update* update, sl_text key, sl_expiry* expiry, sl_bytes* json) {
   return expiry_step(update, expiry, [&](Expiry& rules, Update& tx) {
     sl_bytes& out = required(json, "json");
-    const std::string found = unexpired_json(rules, tx, view(key));
+    const std::string found = unexpired_json(rules, tx, name_view(key));
     if (!tx.failed()) out = copy_out(found);
   });
 }
 
 sl_code sl_expiry_is_over(sl_update* update, sl_text key, sl_expiry* expiry, int* is_over) {
   return expiry_step(update, expiry, [&](Expiry& rules, Update& tx) {
-    required(is_over, "is_over") = rules.is_over(tx, view(key)) ? 1 : 0;
+    required(is_over, "is_over") = rules.is_over(tx, name_view(key)) ? 1 : 0;
   });
 }
 
 sl_code sl_expiry_put(sl_update* update, sl_text key, sl_expiry* expiry, sl_text json, int64_t ttl_ms) {
   return expiry_step(update, expiry, [&](Expiry& rules, Update& tx) {
-    const auto edit = [&] { tx.doc(view(key)).identified_by(update->id_member).put(view(json)); };
-    rules.replace(tx, view(key), edit, std::chrono::milliseconds(ttl_ms));
+    const auto edit = [&] { tx.doc(name_view(key)).identified_by(update->id_member).put(view(json)); };
+    rules.replace(tx, name_view(key), edit, std::chrono::milliseconds(ttl_ms));
   });
 }
 
 sl_code sl_expiry_renew(sl_update* update, sl_text key, sl_expiry* expiry, int64_t ttl_ms, int* renewed) {
   return expiry_step(update, expiry, [&](Expiry& rules, Update& tx) {
-    required(renewed, "renewed") = rules.renew(tx, view(key), std::chrono::milliseconds(ttl_ms)) ? 1 : 0;
+    required(renewed, "renewed") = rules.renew(tx, name_view(key), std::chrono::milliseconds(ttl_ms)) ? 1 : 0;
   });
 }
 

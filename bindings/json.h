@@ -14,6 +14,7 @@
 namespace syncline::bindings {
 
 inline Json parse(sl_text text) {
+  check_values(view(text));
   Json json = Json::parse(view(text), nullptr, false);
   if (json.is_discarded()) refuse_text(text, "JSON, with quotes around each string");
   take(check_integers(view(text)));

@@ -12,7 +12,7 @@ namespace syncline::bindings {
 namespace {
 
 std::string parse_name(sl_text element) {
-  if (const auto plain = plain_string(view(element))) return std::string(*plain);
+  if (const auto plain = plain_string(name_view(element))) return std::string(*plain);
   const auto name = parse_value(element).text();
   if (!name) refuse_text(element, "a name as a JSON string");
   return *name;
@@ -66,7 +66,7 @@ std::string read_at(R& reader, sl_text place, sl_text type, sl_text element) {
 }  // namespace
 
 operations::Path parse_place(sl_text place) {
-  if (const std::string_view json = view(place); json.starts_with('[') && json.ends_with(']')) {
+  if (const std::string_view json = name_view(place); json.starts_with('[') && json.ends_with(']')) {
     if (const auto key = plain_string(json.substr(1, json.size() - 2)))
       return operations::Path(std::string(*key));
   }
@@ -98,6 +98,14 @@ operations::MarkText parse_mark(TextRange range, sl_text attribute, sl_text valu
 }
 
 void Object::put(sl_text element, sl_text value) const {
+  name_view(element);
+  // JSON takes up to six bytes for one. A text or a document may keep most of what it has.
+  const LeafLimits& limits = transaction_.leaf_limits();
+  if (type_ != Type::text && type_ != Type::document &&
+      value.size / 6 > std::max<std::size_t>(limits.value_bytes_max, 1U << 20))
+    throw Error{Errc::too_large, "JSON of " + std::to_string(value.size) + " bytes for a value of at most " +
+                                     std::to_string(limits.value_bytes_max) +
+                                     ": use a document, or attach a file"};
   if (type_ == Type::lww_map) {
     const std::string name = parse_name(element);
     const Value field = parse_value(value);
@@ -153,6 +161,7 @@ void Object::add(std::int64_t by) const {
 }
 
 void Object::remove(sl_text element) const {
+  name_view(element);
   if (type_ == Type::or_set || type_ == Type::rw_set) {
     apply(operations::EraseElement{parse_value(element)});
   } else if (type_ == Type::lww_map || type_ == Type::or_map) {

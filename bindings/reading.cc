@@ -145,7 +145,7 @@ sl_code sl_spans(sl_keyspace* keyspace, sl_text place, sl_bytes* json) {
 sl_code sl_json(sl_keyspace* keyspace, sl_text prefix, sl_bytes* json) {
   return call([&] {
     sl_bytes& out = required(json, "json");
-    out = copy_out(take(unwrap(keyspace).to_json(view(prefix))));
+    out = copy_out(take(unwrap(keyspace).to_json(name_view(prefix))));
   });
 }
 
@@ -153,8 +153,9 @@ sl_code sl_keys(sl_keyspace* keyspace, sl_text prefix, sl_text first, size_t cou
   return call([&] {
     sl_bytes& out = required(json, "json");
     Json keys;
-    read_repeatable(keyspace,
-                    [&](Reader& reader) { keys = keys_from(reader, view(prefix), view(first), count); });
+    read_repeatable(keyspace, [&](Reader& reader) {
+      keys = keys_from(reader, name_view(prefix), name_view(first), count);
+    });
     out = copy_out(dump(keys));
   });
 }
@@ -198,8 +199,8 @@ sl_code sl_describe(sl_keyspace* keyspace, sl_text key, sl_bytes* json) {
   return call([&] {
     sl_bytes& out = required(json, "json");
     Json writes = Json::array();
-    for (const LiveWrite& write : operations::condensed(take(unwrap(keyspace).describe(view(key)))))
-      writes.push_back(operations::write_to_json(view(key), write, operations::Dialect::library));
+    for (const LiveWrite& write : operations::condensed(take(unwrap(keyspace).describe(name_view(key)))))
+      writes.push_back(operations::write_to_json(name_view(key), write, operations::Dialect::library));
     out = copy_out(dump(writes));
   });
 }

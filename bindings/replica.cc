@@ -199,7 +199,7 @@ sl_code sl_member(sl_replica* replica, sl_text id, sl_text label, int listed) {
 sl_code sl_keyspace_open(sl_replica* replica, sl_text name, sl_keyspace** keyspace) {
   return call([&] {
     sl_keyspace*& out = required(keyspace, "keyspace");
-    const Keyspace opened = unwrap(replica).keyspace(view(name));
+    const Keyspace opened = unwrap(replica).keyspace(name_view(name));
     take(KeyspaceAdmin::check_open(opened));  // A keyspace reports an invalid name only when it is used.
     out = new sl_keyspace{opened, replica->positions, replica->integers};
   });

@@ -184,6 +184,9 @@ sl_code sl_insert(sl_update* update, sl_text place, size_t at, sl_text type, sl_
 sl_code sl_move(sl_update* update, sl_text place, sl_text element, size_t to);
 // Removes everything under a key, which is plain text. Concurrent writes of other replicas survive.
 sl_code sl_erase(sl_update* update, sl_text key);
+// Like sl_erase(), but makes as many changes as a key of any size needs. Readers may see a part of the key
+// meanwhile, or after an error. Then call it again.
+sl_code sl_erase_in_parts(sl_keyspace* keyspace, sl_text key);
 // Writes each member of a JSON object to the key of its name, and keeps existing data. An array for a new key
 // or a document needs a type, as in {"cart":{"$types":{"or_set":["tea"]}}}. Otherwise the update fails.
 sl_code sl_merge_json(sl_update* update, sl_text json);

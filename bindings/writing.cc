@@ -5,6 +5,7 @@
 #include "bindings/object.h"
 #include "bindings/step.h"
 #include "bindings/text_units.h"
+#include "crdt/key_logic.h"
 #include "store/keyspaces/open_update.h"
 
 using namespace syncline;
@@ -67,6 +68,44 @@ sl_code step_at(sl_update* update, sl_text place, Type type, absl::FunctionRef<o
   return step(update, [&](Transaction&) {
     apply_for_caller(*update, {parse_place(place), {type}, parse(), operations::OtherTypes::ignore});
   });
+}
+
+// Fails the update, as Update::erase() would, if the key has something that can't be removed.
+void check_erasable(Transaction& transaction, const std::string& path) {
+  std::optional<Error> refusal;
+  transaction.scan(path, [&](std::string_view leaf, std::span<const LiveDotView> live) {
+    Erasure erasure;
+    if (!erasure.see(leaf, live)) refusal = erasure.refused();
+    return !refusal;
+  });
+  if (refusal)
+    transaction.fail({refusal->code, "erase " + place_text(Place::at(path)) + ": " + refusal->detail});
+}
+
+// Keeps what is written meanwhile, so that a new value of the key stays whole.
+Result<void> erase_in_parts(Keyspace& keyspace, std::string_view key) {
+  constexpr std::size_t row_bytes = 128;  // Besides the leaf. A counter leaves a floor behind.
+  const std::string path = Place(key).path();
+  const Version began = keyspace.version();
+  const auto is_old = [&began](const LiveDotView& each) { return began.contains(each.dot); };
+  for (std::string from = path, next; !from.empty(); from = std::exchange(next, {})) {
+    const auto written = keyspace.update([&](Update& tx) {
+      Transaction& transaction = tx.leaves();
+      transaction.begin_erasure(path);
+      if (from == path) check_erasable(transaction, path);
+      Erasure erasure;
+      std::size_t bytes = 0;
+      transaction.scan_from(path, from, [&](std::string_view leaf, std::span<const LiveDotView> live) {
+        if (bytes > transaction.leaf_limits().change_bytes_max / 4) return next = leaf, false;
+        bytes += row_bytes + leaf.size();
+        if (std::ranges::all_of(live, is_old)) erasure.see(leaf, live);
+        return true;
+      });
+      erasure.write(transaction);
+    });
+    if (!written) return tl::unexpected(written.error());
+  }
+  return {};
 }
 
 }  // namespace
@@ -172,7 +211,11 @@ sl_code sl_move(sl_update* update, sl_text place, sl_text element, size_t to) {
 }
 
 sl_code sl_erase(sl_update* update, sl_text key) {
-  return step(update, [&](Transaction& transaction) { Update(transaction).erase(view(key)); });
+  return step(update, [&](Transaction& transaction) { Update(transaction).erase(name_view(key)); });
+}
+
+sl_code sl_erase_in_parts(sl_keyspace* keyspace, sl_text key) {
+  return call([&] { take(erase_in_parts(unwrap(keyspace), name_view(key))); });
 }
 
 sl_code sl_merge_json(sl_update* update, sl_text json) {

@@ -210,6 +210,7 @@ std::array module_methods = {
     OFFER(sl_insert),
     OFFER(sl_move),
     OFFER(sl_erase),
+    OFFER(sl_erase_in_parts),
     OFFER(sl_merge_json),
     OFFER(sl_peek),
     OFFER(sl_doc_get),

@@ -11,7 +11,7 @@ from ._block import Block
 from ._calls import call, call_async, flag, in_ms, integer, named, subscribe, watch
 from ._documents import NOTHING, Doc
 from ._editing import run_step
-from ._errors import InvalidArgumentError, WrongTypeError
+from ._errors import InvalidArgumentError, TooLargeError, WrongTypeError
 from ._events import Batch, batch_of
 from ._files import Content, File, attach, use_files
 from ._in_place import Remembering, save_difference
@@ -86,8 +86,16 @@ class Scope(Bound):
         return objects_of(objects) if objects else default
 
     def erase(self, key: str) -> None:
-        """Removes everything under the key, if there is anything."""
-        _native.sl_erase(self._target, key)
+        """Removes everything under the key, if there is anything.
+
+        Outside an update, a key that is larger than a change is erased by several changes.
+        """
+        try:
+            _native.sl_erase(self._target, key)
+        except TooLargeError:
+            if self._is_update:
+                raise
+            _native.sl_erase_in_parts(self._target, key)
 
     def merge_json(self, members: Mapping[str, Any]) -> None:
         """Writes each member to the key of its name, and keeps existing data.

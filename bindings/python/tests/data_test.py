@@ -146,6 +146,14 @@ class Values(Case):
                 self.shop["k"] = value
         self.assertNotIn("k", self.shop)
 
+    def test_a_key_that_is_larger_than_a_change_is_erased_outside_an_update(self):
+        for n in range(1_200):
+            self.shop.set("k").add(f"{n:015000}")
+        with self.assertRaises(syncline.TooLargeError), self.shop.update() as tx:
+            tx.erase("k")
+        del self.shop["k"]
+        self.assertNotIn("k", self.shop)
+
     def test_a_loop_over_keys_ends_although_it_adds_later_ones(self):
         self.shop.merge_json({f"a/{n}": n for n in range(1000)})
         for count, key in enumerate(self.shop):
