@@ -17,6 +17,9 @@ export interface HubRequest {
   readonly codes?: readonly ErrorCode[];
 }
 
+// No answer, and a proxy's answers without its hub. Users meet these daily, so only the cause has the details.
+const UNREACHABLE = new Set([0, 502, 503, 504]);
+
 export async function askHub(
   { identity: { hub, name: own }, fetchToken }: HubLogin,
   request: HubRequest,
@@ -42,8 +45,12 @@ export async function askHub(
     refusal = new SynclineError(code, detail);
   } catch (cause) {
     signal?.throwIfAborted();
-    const message = `${url.origin}${url.pathname} can't be loaded: ${messageOf(cause)}`;
-    throw new SynclineError(status === 401 || status === 403 ? 'denied' : 'network', message, { cause });
+    const failure = `${url.origin}${url.pathname} can't be loaded: ${messageOf(cause)}`;
+    if (UNREACHABLE.has(status))
+      throw new SynclineError('network', "the server can't be reached: check the connection, and try again", {
+        cause: new Error(failure, { cause }),
+      });
+    throw new SynclineError(status === 401 || status === 403 ? 'denied' : 'network', failure, { cause });
   }
   throw refusal;
 }

@@ -92,6 +92,17 @@ test('each failure of a call has its code', async (t) => {
   await assert.rejects(ada.grants.of(name), { code: 'closed' });
 });
 
+test('a call without a network has a message for users, and its cause has the address', async (t) => {
+  const db = await openDevice(t, site, 'ada', { online: false });
+  t.mock.method(globalThis, 'fetch', () => Promise.reject(new TypeError('Failed to fetch')));
+  const { code, message, cause } = await db.grants.of('team/ada/away').catch((error) => error);
+  assert.deepEqual(
+    [code, message],
+    ['network', "the server can't be reached: check the connection, and try again"],
+  );
+  assert.match(cause.message, /\/v1\/grants can't be loaded: Failed to fetch/);
+});
+
 test('a signal ends a call while the token function hangs', async (t) => {
   const db = await openDevice(t, site, 'ada', { token: () => new Promise(() => undefined), online: false });
   const controller = new AbortController();
