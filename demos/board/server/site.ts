@@ -62,7 +62,7 @@ export function createSite(folder: string, login: Login, hubPort: number): Serve
     const [path = '', query] = (request.url ?? '').split('?');
     if (path !== '/token') return files.get(path) ?? [404, plain, 'there is no such page'];
     const user = new URLSearchParams(query).get('user') ?? '';
-    if (!/^[\w-]{1,40}$/.test(user)) return [400, plain, "a user's name has 1 to 40 letters, digits, - or _"];
+    if (!/^[\w-]{1,40}$/.test(user)) return [400, plain, 'A name has 1 to 40 letters, digits, - or _.'];
     return [200, plain, login.token(user)];
   };
   return createServer((request, response) => {

@@ -1,13 +1,13 @@
 import { lazy, Suspense, useLayoutEffect } from 'react';
-import { useKeyspace, useStatus } from 'syncline/react';
+import { useKeyspace, useStatus, type KeyspaceState } from 'syncline/react';
 import { Bar } from './Bar.js';
 import { BoardList } from './BoardList.js';
 import { isTeamBoard, useAddress } from './boards.js';
 import { seedBoard } from './cards.js';
 import { Columns } from './Columns.js';
-import { Login } from './Login.js';
+import { LoggedOut } from './Login.js';
 import { Note } from './Note.js';
-import { Boundary, Problem } from './Problem.js';
+import { Boundary, messageOf, Problem } from './Problem.js';
 import { RefusedWork } from './RefusedWork.js';
 import { hasCode, options, type Account, type Session } from './session.js';
 import { Invitation } from './Share.js';
@@ -42,14 +42,23 @@ function Board({ session }: { session: Session }) {
   );
 }
 
+/** Says why the page can't show the board. Empty columns would look like lost work. */
+function absenceOf(name: string, { state, keyspace, error }: KeyspaceState): string | undefined {
+  if (keyspace && (!isTeamBoard(name) || keyspace.delivery.loaded)) return undefined;
+  if (hasCode(error, 'denied')) return 'You are not a member of this board, or it was deleted.';
+  if (keyspace?.has('note') || keyspace?.delivery.waiting) return undefined; // The user has created it here.
+  if (state === 'offline') return "This board isn't in this browser yet. Go online to load it.";
+  return error ? messageOf(error) : 'Loading…';
+}
+
 export function App({ account }: { account: Account }) {
-  const { db } = account;
+  const { db, user } = account;
   const { name, invitation } = useAddress();
   const status = useStatus(db);
-  const { state, keyspace, error } = useKeyspace(db, name);
-  if (status.storage === 'logged_out') return <Login />;
-  const board =
-    state === 'forbidden' && isTeamBoard(name) && !keyspace.delivery.loaded ? undefined : keyspace;
+  const opened = useKeyspace(db, name);
+  if (status.storage === 'logged_out') return <LoggedOut user={user} />;
+  const absence = absenceOf(name, opened);
+  const board = absence === undefined ? opened.keyspace : undefined;
   return (
     <div className="page">
       <Bar account={account} board={board} status={status} />
@@ -58,9 +67,9 @@ export function App({ account }: { account: Account }) {
       <RefusedWork db={db} />
       {invitation !== null && <Invitation db={db} code={invitation} />}
       <Boundary key={name}>{board && <Board session={{ ...account, board }} />}</Boundary>
-      {!board && error && (
+      {absence !== undefined && (
         <p className="notice" role="status" data-testid="no-board">
-          {error.code === 'denied' ? 'You are not a member of this board, or it was deleted.' : error.message}
+          {absence}
         </p>
       )}
     </div>

@@ -3,7 +3,7 @@ import type { LinkedKeyspace, Status } from 'syncline';
 import { usePresence } from 'syncline/react';
 import { Logout } from './Logout.js';
 import { Avatar, labelOf, userOf } from './people.js';
-import type { Account, Session } from './session.js';
+import { setOnline, type Account, type Session } from './session.js';
 import { SyncNow } from './SyncNow.js';
 
 const peopleShownMax = 5;
@@ -80,15 +80,13 @@ export function Bar({ account, board, status }: Props) {
           <i className="dot" />
           {words}
         </p>
-        <SyncNow db={account.db} summary={status.summary} />
+        <SyncNow account={account} summary={status.summary} />
         <button
           className="switch"
           role="switch"
           aria-checked={isOffline}
           data-testid="offline"
-          onClick={() => {
-            account.db.setOnline(isOffline);
-          }}
+          onClick={() => setOnline(account, isOffline)}
         >
           Work offline <i />
         </button>

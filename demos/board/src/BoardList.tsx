@@ -2,7 +2,7 @@
 import { useEffect, useState } from 'react';
 import type { Database, Keyspace } from 'syncline';
 import { useGrants, useStatus } from 'syncline/react';
-import { isTeamBoard, newBoardName, publicBoard, showBoard, teamPrefix, titleOf } from './boards.js';
+import { createBoard, isTeamBoard, publicBoard, showBoard, teamPrefix, titleOf } from './boards.js';
 import { Icon } from './Icon.js';
 import { labelOf } from './people.js';
 import type { Account } from './session.js';
@@ -56,7 +56,7 @@ export function BoardList({ account, name, board }: Props) {
         className="new-card"
         onSubmit={(event) => {
           event.preventDefault();
-          if (title.trim() !== '') showBoard(newBoardName(user, title.trim()));
+          if (title.trim() !== '') createBoard(db, user, title.trim()).catch(reportError);
           setTitle('');
         }}
       >

@@ -94,7 +94,7 @@ export function CardDetails({ session: { board, user }, card, comments, onClose 
             accept="image/png,image/jpeg,image/gif,image/webp,image/avif"
             onChange={({ target }) => {
               const photo = target.files?.[0];
-              if (photo) run(() => setPhoto(board, card.key, photo));
+              if (photo) run(() => setPhoto(board, card, photo));
               target.value = '';
             }}
           />

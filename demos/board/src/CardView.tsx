@@ -1,22 +1,14 @@
-import { useState, type KeyboardEventHandler, type PointerEventHandler } from 'react';
-import type { Keyspace, LinkedKeyspace } from 'syncline';
+import type { KeyboardEventHandler, PointerEventHandler } from 'react';
+import type { LinkedKeyspace } from 'syncline';
 import { editCard, tags, titleLengthMax, voteFor, type Card } from './cards.js';
 import { Icon } from './Icon.js';
 import { labelOf, styleOf } from './people.js';
 import { Photo } from './Photo.js';
 
-function Title({ board, card }: { board: Keyspace; card: Card }) {
-  // While the user edits, this is the title with which the edit began.
-  const [original, setOriginal] = useState<string>();
-  if (original === undefined) {
+function Title({ board, card, isRenamed, onRename }: Props) {
+  if (!isRenamed) {
     return (
-      <button
-        className="title"
-        title="Rename"
-        onClick={() => {
-          setOriginal(card.title);
-        }}
-      >
+      <button className="title" title="Rename" onClick={() => onRename(card)}>
         {card.title}
       </button>
     );
@@ -26,17 +18,17 @@ function Title({ board, card }: { board: Keyspace; card: Card }) {
       className="title"
       aria-label="Title"
       autoFocus
-      defaultValue={original}
+      defaultValue={card.title}
       maxLength={titleLengthMax}
       onBlur={({ target }) => {
         const title = target.value.trim();
-        setOriginal(undefined);
-        if (title !== '' && title !== original) editCard(board, card.key, { title });
+        onRename(undefined);
+        if (title !== '' && title !== card.title) editCard(board, card, { title });
       }}
       onKeyDown={(event) => {
         if (event.nativeEvent.isComposing || (event.key !== 'Enter' && event.key !== 'Escape')) return;
         event.preventDefault();
-        if (event.key === 'Escape') event.currentTarget.value = original;
+        if (event.key === 'Escape') event.currentTarget.value = card.title;
         event.currentTarget.parentElement?.querySelector<HTMLElement>('.grip')?.focus();
       }}
     />
@@ -53,6 +45,10 @@ interface Props {
   isLifted: boolean;
   /** The dragged card would land above this one. */
   isTarget: boolean;
+  /** The user is typing a new title. */
+  isRenamed: boolean;
+  onRename: (card: Card | undefined) => void;
+  onDelete: () => void;
   onPress: PointerEventHandler;
   onGripKey: KeyboardEventHandler;
   onOpen: () => void;
@@ -77,7 +73,7 @@ export function CardView(props: Props) {
     >
       {holder !== undefined && <span className="holder">{labelOf(holder)}</span>}
       {card.photo !== undefined && <Photo board={board} reference={card.photo} />}
-      {mayEdit ? <Title board={board} card={card} /> : <p className="title">{card.title}</p>}
+      {mayEdit ? <Title {...props} /> : <p className="title">{card.title}</p>}
       {mayEdit && (
         <button
           className="icon-button grip"
@@ -96,7 +92,7 @@ export function CardView(props: Props) {
           value={card.tag}
           data-tag={card.tag}
           onChange={(event) => {
-            editCard(board, card.key, { tag: event.target.value });
+            editCard(board, card, { tag: event.target.value });
           }}
         >
           {tags.map((tag) => (
@@ -107,7 +103,9 @@ export function CardView(props: Props) {
           <button
             className="icon-button erase"
             aria-label={`Delete: ${card.title}`}
-            onClick={() => board.erase(card.key)}
+            onClick={() => {
+              if (confirm(`Delete "${card.title}" for all members?`)) props.onDelete();
+            }}
           >
             <Icon name="cross" />
           </button>

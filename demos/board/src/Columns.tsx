@@ -11,6 +11,7 @@ import type { Keyspace } from 'syncline';
 import { useEntries, useMayWrite, usePresence } from 'syncline/react';
 import {
   addCard,
+  byRank,
   columnNames,
   columns,
   membersOf,
@@ -23,7 +24,8 @@ import {
 } from './cards.js';
 import { CardDetails } from './CardDetails.js';
 import { CardView } from './CardView.js';
-import { readComments } from './comments.js';
+import { eraseCard, readComments } from './comments.js';
+import { HiddenWork } from './HiddenWork.js';
 import { Icon } from './Icon.js';
 import { userOf } from './people.js';
 import type { Session } from './session.js';
@@ -74,11 +76,18 @@ export function Columns({ session }: { session: Session }) {
   const { board } = session;
   const mayEdit = useMayWrite(board, 'card/new');
   const entries = useEntries(board, 'card/');
-  const cards = useMemo(() => readCards(entries), [entries]);
+  const stored = useMemo(() => readCards(entries), [entries]);
+  // While the user types into a card, it stays, even if another user moves or deletes it.
+  const [renamed, setRenamed] = useState<Card>();
+  const [opened, setOpened] = useState<Card>();
+  if (renamed && !mayEdit) setRenamed(undefined);
+  const cards = useMemo(
+    () => (renamed ? [...stored.filter(({ key }) => key !== renamed.key), renamed].sort(byRank) : stored),
+    [stored, renamed],
+  );
+  const openCard = cards.find(({ key }) => key === opened?.key) ?? opened;
   const comments = readComments(useEntries(board, 'comment/'));
   const commentsOn = ({ key }: Card) => comments.filter(({ card }) => card === key);
-  const [openKey, setOpenKey] = useState<string>();
-  const openCard = cards.find(({ key }) => key === openKey);
   const container = useGlide<HTMLDivElement>(cards);
   const { drag, begin } = useDrag(
     useCallback(
@@ -119,6 +128,7 @@ export function Columns({ session }: { session: Session }) {
 
   return (
     <div ref={container} className={drag ? 'columns dragging' : 'columns'}>
+      {mayEdit && <HiddenWork session={session} cards={stored} comments={comments} />}
       {columns.map((column) => {
         const shown = cards.filter((card) => card.column === column);
         const target = drag?.place?.column === column ? drag.place : undefined;
@@ -143,7 +153,10 @@ export function Columns({ session }: { session: Session }) {
                   card={card}
                   comments={commentsOn(card).length}
                   mayEdit={mayEdit}
-                  onOpen={() => setOpenKey(card.key)}
+                  isRenamed={card === renamed}
+                  onRename={setRenamed}
+                  onDelete={() => eraseCard(board, card.key, comments)}
+                  onOpen={() => setOpened(card)}
                   holder={holderOf(card.key)}
                   isLifted={card.key === held}
                   isTarget={card.key === target?.before}
@@ -167,7 +180,7 @@ export function Columns({ session }: { session: Session }) {
           session={session}
           card={openCard}
           comments={commentsOn(openCard)}
-          onClose={() => setOpenKey(undefined)}
+          onClose={() => setOpened(undefined)}
         />
       )}
       {drag && (

@@ -9,7 +9,10 @@ interface Props {
 
 export function Dialog({ title, onClose, children }: Props) {
   const dialog = useRef<HTMLDialogElement>(null);
-  useEffect(() => dialog.current?.showModal(), []);
+  useEffect(() => {
+    dialog.current?.showModal();
+    dialog.current?.querySelector<HTMLElement>('form input')?.focus();
+  }, []);
   return (
     <dialog ref={dialog} className="sheet" aria-label={title} onClose={onClose}>
       <header>

@@ -1,7 +1,7 @@
 import { useAddress } from './boards.js';
 import { Avatar, labelOf } from './people.js';
 import { messageOf } from './Problem.js';
-import { addressFor, hasCode } from './session.js';
+import { addressFor, forget, hasCode } from './session.js';
 
 export function Login() {
   useAddress(); // A pasted invitation changes only the fragment, which the links must keep.
@@ -22,6 +22,13 @@ export function Login() {
       </div>
     </main>
   );
+}
+
+/** Each tab shows this after a logout. The browser's Back button can bring the user's address back. */
+export function LoggedOut({ user }: { user: string }) {
+  useAddress();
+  forget(user); // The links of the login must begin from the new address.
+  return <Login />;
 }
 
 export function Failure({ error }: { error: unknown }) {

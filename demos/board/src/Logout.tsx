@@ -1,20 +1,29 @@
 import { useRef, useState } from 'react';
 import type { Database, Status } from 'syncline';
 import { useSetAside } from 'syncline/react';
+import { titleOf } from './boards.js';
 import { Icon } from './Icon.js';
 import { messageOf } from './Problem.js';
-import { addressFor } from './session.js';
 
 export function Logout({ db, status }: { db: Database; status: Status }) {
   const dialog = useRef<HTMLDialogElement>(null);
   const [failure, setFailure] = useState<string>();
-  const count = status.unsynced + status.unsentFiles + useSetAside(db).length;
-  const losesWork = count > 0;
+  const [hasOtherWork, setOtherWork] = useState(false);
+  const count = status.unsynced + status.unsentFiles;
+  const setAside = new Set(useSetAside(db).map(({ keyspace }) => titleOf(keyspace)));
+  const warnings = [
+    count > 0 &&
+      `${count === 1 ? '1 change has' : `${String(count)} changes have`} not reached the server, and would be lost.`,
+    count > 0 && status.connection !== 'connected' && 'Go online first to keep your work.',
+    setAside.size > 0 && `Your set-aside changes to ${[...setAside].join(', ')} would be lost.`,
+    hasOtherWork && 'This browser may have work that the server lacks.',
+  ].filter(Boolean);
+  const losesWork = warnings.length > 0;
 
   const logOut = async () => {
     try {
       // Another tab may write after the click. Give up work only if the dialog has warned of it.
-      if (await db.logout({ confirm: () => losesWork })) history.replaceState(null, '', addressFor());
+      setOtherWork(!(await db.logout({ confirm: () => losesWork })));
     } catch (error) {
       setFailure(messageOf(error));
     }
@@ -36,8 +45,7 @@ export function Logout({ db, status }: { db: Database; status: Status }) {
         <p className="muted">This removes your boards and photos from this browser, in all its tabs.</p>
         {losesWork && (
           <p className="problem" role="alert" data-testid="logout-warning">
-            {count === 1 ? '1 change has' : `${String(count)} changes have`} not reached the server, and would
-            be lost. Go online first to keep your work.
+            {warnings.join(' ')}
           </p>
         )}
         {failure !== undefined && <p className="problem">{failure}</p>}

@@ -1,8 +1,18 @@
 // Tells the user what went wrong.
 import { Component, useEffect, useState, type ReactNode } from 'react';
 import type { Status } from 'syncline';
+import { titleOf } from './boards.js';
+import { hasCode } from './session.js';
 
-export const messageOf = (error: unknown) => (error instanceof Error ? error.message : String(error));
+/** Returns a sentence for the user. It names a board by its title, and not by its keyspace. */
+export function messageOf(error: unknown): string {
+  if (hasCode(error, 'timeout') || hasCode(error, 'no_peer'))
+    return "The server doesn't answer. Try again later.";
+  const message = error instanceof Error ? error.message : String(error);
+  return message.replace(/team\/[^\s"]+|keyspace/g, (word) =>
+    word === 'keyspace' ? 'board' : titleOf(word),
+  );
+}
 
 const storageProblems: Partial<Record<Status['storage'], string>> = {
   stalled: "The browser doesn't save at the moment. Keep this tab open.",
@@ -54,8 +64,8 @@ export function Problem({ status }: { status: Status }) {
   ].filter(Boolean);
   if (sentences.length === 0) return null;
   return (
-    <p className="problem" role="alert" data-testid="problem">
-      {sentences.join(' ')} {status.error && `(${status.error.message})`}
+    <p className="problem" role="alert" data-testid="problem" title={status.error?.message}>
+      {sentences.join(' ')}
     </p>
   );
 }

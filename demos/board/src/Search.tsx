@@ -13,9 +13,8 @@ const cards = { prefix: 'card/', columns: ['title', 'tag', 'votes', { name: 'sta
 const sql = `SELECT key, title, tag, votes, stage
 FROM cards
 WHERE :tag IN (tag, 'all')
-  AND instr(lower(title), lower(:text))
-ORDER BY votes DESC, key
-LIMIT 20`;
+  AND instr(fold(title), fold(:text))
+ORDER BY votes DESC, key`;
 
 // The odd parts are the keywords.
 const highlighted = sql
@@ -107,7 +106,7 @@ export default function Search({ session: { db, board } }: { session: Session })
       </header>
       <div>
         {tables ? (
-          <Results tables={tables} tag={tag} text={text} />
+          <Results tables={tables} tag={tag} text={text.trim()} />
         ) : (
           <ul className="results">
             <li className="muted">{notice}</li>

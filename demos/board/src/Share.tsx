@@ -8,6 +8,8 @@ import { Avatar, labelOf } from './people.js';
 import type { Account } from './session.js';
 import { useAction } from './useAction.js';
 
+const refreshMs = 3_000;
+
 function Invite({ db, name }: { db: Database; name: string }) {
   const { run, failure } = useAction();
   const [link, setLink] = useState<string>();
@@ -52,7 +54,14 @@ interface Props {
 export function Share({ account: { db, user: self }, name, isOwner, onClose }: Props) {
   const { run, failure } = useAction();
   const [members, setMembers] = useState<readonly Member[]>([]);
-  useEffect(() => run(() => db.grants.of(name).then(setMembers)), [run, db, name]);
+  const { run: loadFirst, failure: loadFailure } = useAction();
+  // A device hears only of its own user's roles, so the list asks for the others again.
+  useEffect(() => {
+    const load = () => db.grants.of(name).then(setMembers);
+    loadFirst(load);
+    const timer = setInterval(() => void load().catch(() => undefined), refreshMs);
+    return () => clearInterval(timer);
+  }, [loadFirst, db, name]);
   const setRole = (user: string, role: string | null) =>
     run(async () => {
       await db.grants.set(name, user, role);
@@ -92,7 +101,7 @@ export function Share({ account: { db, user: self }, name, isOwner, onClose }: P
           </li>
         ))}
       </ul>
-      {failure}
+      {failure || (members.length === 0 && loadFailure)}
       {isOwner && <Invite db={db} name={name} />}
       <footer>
         <button
@@ -115,13 +124,14 @@ export function Share({ account: { db, user: self }, name, isOwner, onClose }: P
 }
 
 export function Invitation({ db, code }: { db: Database; code: string }) {
-  const { run, failure } = useAction();
+  const { run, isBusy, failure } = useAction();
   return (
     <>
       <div className="notice row">
         <p>You are invited to a board.</p>
         <button
           className="button primary"
+          disabled={isBusy}
           onClick={() => run(async () => showBoard((await db.grants.accept(code)).keyspace))}
         >
           Accept

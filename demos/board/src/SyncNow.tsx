@@ -1,8 +1,9 @@
 // Says how old the data is, and fetches the newest on request.
 import { useState } from 'react';
-import type { Database, Summary } from 'syncline';
+import type { Summary } from 'syncline';
 import { Icon } from './Icon.js';
 import { messageOf } from './Problem.js';
+import { setOnline, type Account } from './session.js';
 
 function ageOf({ current, currentAt }: Summary): string {
   if (current) return 'Up to date';
@@ -12,15 +13,16 @@ function ageOf({ current, currentAt }: Summary): string {
   return `As of ${at.toLocaleString([], isToday ? { timeStyle: 'short' } : { dateStyle: 'medium' })}`;
 }
 
-export function SyncNow({ db, summary }: { db: Database; summary: Summary }) {
+export function SyncNow({ account, summary }: { account: Account; summary: Summary }) {
   const [isBusy, setBusy] = useState(false);
   const [failure, setFailure] = useState<string>();
   if (failure !== undefined && summary.current) setFailure(undefined);
   const sync = () => {
     setBusy(true);
     setFailure(undefined);
-    db.setOnline(true); // This also replaces a connection that has died silently.
-    db.catchUp({ timeout: 30_000 })
+    setOnline(account, true); // This also replaces a connection that has died silently.
+    account.db
+      .catchUp({ timeout: 30_000 })
       .catch((error: unknown) => setFailure(messageOf(error)))
       .finally(() => setBusy(false));
   };

@@ -34,6 +34,8 @@ export function membersOf(value: unknown): Record<string, unknown> {
   return typeof value === 'object' && value !== null ? { ...value } : {};
 }
 
+export const byRank = (a: Card, b: Card) => a.rank - b.rank || (a.key < b.key ? -1 : 1);
+
 /** Returns the cards in their order. Any writer can store any JSON, so each member has a fallback. */
 export function readCards(entries: readonly (readonly [string, unknown])[]): Card[] {
   const objects = entries.filter(([, value]) => typeof value === 'object');
@@ -49,7 +51,7 @@ export function readCards(entries: readonly (readonly [string, unknown])[]): Car
       photo: typeof photo === 'string' ? photo : undefined,
     };
   });
-  return cards.sort((a, b) => a.rank - b.rank);
+  return cards.sort(byRank);
 }
 
 function cardsIn(tx: Transaction, column: Column): Card[] {
@@ -86,8 +88,25 @@ export function moveCard(board: Keyspace, key: string, { column, before }: Place
   });
 }
 
-export function editCard(board: Keyspace, key: string, edit: { title: string } | { tag: string }): void {
-  if (board.doc(key).exists()) board.doc<StoredCard>(key).merge(edit);
+export function editCard(board: Keyspace, { key, ...shown }: Card, edit: Partial<StoredCard>): void {
+  const card = board.doc<StoredCard>(key);
+  if (card.exists()) card.merge(edit);
+  else card.save({ ...shown, ...edit }, shown); // Another user has deleted it, so this becomes a hidden edit.
+}
+
+/** Returns the members that users have written into deleted cards, by the keys of those cards. */
+export function hiddenEdits(board: Keyspace): Map<string, Record<string, unknown>> {
+  const edits = new Map<string, Record<string, unknown>>();
+  for (const key of board.keysWithConflicts('card/').filter((each) => !board.has(each)))
+    for (const { pointer, value } of board.doc(key).conflicts())
+      if (['/title', '/tag', '/photo', '/column'].includes(pointer))
+        edits.set(key, { ...edits.get(key), [pointer.slice(1)]: value });
+  return edits;
+}
+
+/** Creates a deleted card again. That also ends its hidden edits. */
+export function bringBack(board: Keyspace, { key, ...card }: Card): void {
+  board.doc(key).put({ ...card, votes: counter(card.votes) });
 }
 
 export function voteFor(board: Keyspace, key: string): void {

@@ -1,5 +1,5 @@
 // A comment has the key `comment/<author>/<id>`. The rules let only that author write there.
-import type { Keyspace } from 'syncline';
+import type { Keyspace, LinkedKeyspace } from 'syncline';
 import { membersOf } from './cards.js';
 
 export const commentLengthMax = 500;
@@ -21,6 +21,15 @@ export function readComments(entries: readonly (readonly [string, unknown])[]): 
     return [{ key, author: key.split('/')[1] ?? '', card, text, time }];
   });
   return comments.sort((a, b) => a.time - b.time);
+}
+
+/** Erases a card with its hidden edits, and those of its comments that the user may remove. */
+export function eraseCard(board: LinkedKeyspace, card: string, comments: readonly Comment[]): void {
+  const removable = comments.filter((comment) => comment.card === card && board.mayRemove(comment.key));
+  board.update((tx) => {
+    tx.doc(card).erase();
+    for (const { key } of removable) tx.erase(key);
+  });
 }
 
 export function addComment(board: Keyspace, user: string, card: string, text: string): void {

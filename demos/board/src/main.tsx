@@ -16,14 +16,14 @@ const show = (page: ReactNode) => {
 
 const user = options.get('user');
 if (user) {
-  openAccount(user).then(
-    (account) => {
-      show(<App account={account} />);
-    },
-    (error: unknown) => {
-      show(<Failure error={error} />);
-    },
-  );
+  let hasFailed = false;
+  const fail = (error: unknown) => {
+    hasFailed = true;
+    show(<Failure error={error} />);
+  };
+  openAccount(user, fail).then((account) => {
+    if (!hasFailed) show(<App account={account} />);
+  }, fail);
 } else {
   show(<Login />);
 }

@@ -72,7 +72,9 @@ test('two editors type offline and close, and the hub gets their text later', as
   await browser.closeTabs();
   assert.equal(await site.hub.value('editors', 'note'), undefined);
 
-  await synced(await openBoard(browser, site, 'editors'));
+  const again = await openBoard(browser, site, 'editors');
+  await again.getByTestId('sync-now').click();
+  await synced(again);
   assert.equal(await site.hub.value('editors', 'note'), text);
 });
 

@@ -2,13 +2,14 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
 import { get } from 'node:http';
 import { join } from 'node:path';
 import { after, afterEach, before, test } from 'node:test';
 
 import { build } from 'vite';
 
-import { addCard, shows, synced } from './harness/board.mjs';
+import { addCard, saved, shows, synced } from './harness/board.mjs';
 import { launch } from './harness/chromium.mjs';
 import { checkout, daemonProgram, endProcess, scratchFolder } from './harness/programs.mjs';
 import { buildBoard } from './harness/site.mjs';
@@ -53,6 +54,45 @@ const idsIn = (page, column) =>
     .getByTestId('card')
     .evaluateAll((cards) => cards.map(({ dataset }) => dataset.key.slice(5)).join(' '));
 const noteIn = (page) => page.evaluate(() => window.board.editor.state.doc.toString());
+
+const press = (page, name) => page.getByRole('button', { name, exact: true }).click();
+const titleOf = (page, id) => card(page, id).locator('.title').allTextContents();
+const hiddenWork = (page) => page.getByTestId('hidden-work').locator('p').allTextContents();
+const boardsIn = (page) => page.locator('.boards nav button').allTextContents();
+
+async function enter(page, label, text) {
+  await page.getByLabel(label, { exact: true }).fill(text);
+  await page.keyboard.press('Enter');
+}
+
+async function setOnline(page, online) {
+  await page.getByTestId('offline').click();
+  await shows(page, 'connection', online ? 'connected' : 'offline');
+}
+
+async function createBoard(page, title) {
+  await enter(page, 'New board', title);
+  const isOpen = () => window.board.keyspace.name === new URLSearchParams(location.search).get('board');
+  await until(() => page.evaluate(isOpen));
+}
+
+async function deleteCard(page, id) {
+  page.once('dialog', (question) => question.accept());
+  await card(page, id).locator('.erase').click();
+  await card(page, id).waitFor({ state: 'detached' });
+}
+
+/** Waits until `to` has all changes of `from`. */
+async function pass(from, to) {
+  await synced(from);
+  await to.evaluate(() => window.board.keyspace.catchUp({ timeout: 120_000 }));
+}
+
+/** Waits until a logout has ended. A page that leaves earlier would interrupt it. */
+async function loggedOut(page) {
+  await page.getByTestId('login-guest-1').waitFor();
+  await page.evaluate(() => window.board.db.close());
+}
 
 async function pointIn(locator, height = 0.5) {
   const box = await locator.boundingBox();
@@ -158,9 +198,195 @@ test('logging out warns of unsynced work, and removes it', async () => {
     /^1 change has not reached the server/,
   );
   await page.getByTestId('logout-confirm').click();
-  await page.waitForURL((address) => !address.searchParams.has('user'));
+  await loggedOut(page);
   await logIn();
   assert.equal(await page.getByTestId('card').count(), 7);
+});
+
+test('an empty board counts as work, and no tab keeps its address or its user after a logout', async () => {
+  const page = await visit('leaves', 'lea');
+  await synced(page);
+  await setOnline(page, false);
+  await createBoard(page, 'Secret');
+  await saved(page);
+  const second = await browser.visit(page.url());
+  await second.getByTestId('board').waitFor();
+  await page.getByTestId('logout').click();
+  await page.getByTestId('logout-warning').getByText('1 change has not reached').waitFor();
+  await page.getByTestId('logout-confirm').click();
+  for (const each of [page, second]) {
+    await until(() => each.evaluate(() => location.search), '?sql=no');
+    assert.equal(await each.getByTestId('login-guest-1').getAttribute('href'), '/?sql=no&user=guest-1');
+  }
+  await loggedOut(page);
+});
+
+test('edits and comments that a deletion has hidden show, and bring their card back', async () => {
+  const [other, page] = [await visit('hidden', 'hal'), await visit('hidden', 'hera')];
+  await synced(page);
+  await setOnline(page, false);
+  for (const id of [1, 3]) {
+    await card(page, id).locator('.title').click();
+    await enter(page, 'Title', `Renamed ${id}`);
+  }
+  await card(page, 2).locator('.details').click();
+  await enter(page, 'Write a comment', 'Keep this');
+  await press(page, 'Close');
+  other.once('dialog', (question) => question.dismiss());
+  await card(other, 4).locator('.erase').click();
+  for (const id of [1, 2, 3]) await deleteCard(other, id);
+  await synced(other);
+
+  await setOnline(page, true);
+  const edits = [1, 3].map(
+    (id) => `The card “Renamed ${id}” was deleted, with an edit made at the same time.`,
+  );
+  const comment = 'The card “Go offline, and keep working” was deleted, with your comments.Keep this';
+  await until(() => hiddenWork(page), [edits[0], comment, edits[1]]);
+  await until(() => hiddenWork(other), edits);
+  const choose = (words, choice) =>
+    page.getByTestId('hidden-work').filter({ hasText: words }).getByRole('button', { name: choice }).click();
+  await choose('Keep this', 'Bring it back');
+  await choose('Renamed 3', 'Discard');
+  await saved(page);
+  await page.reload(); // The page then knows only the hidden edit.
+  await choose('Renamed 1', 'Bring it back');
+
+  await until(() => titleOf(other, 1), ['Renamed 1']);
+  for (const each of [page, other]) await until(() => hiddenWork(each), []);
+  assert.deepEqual([await idsIn(other, 'todo'), await idsIn(other, 'doing')], ['1 2', '4 5']);
+  assert.deepEqual(await card(other, 2).locator('.details, .votes').allTextContents(), ['1', '5']);
+});
+
+test('what a user is typing stays while another user moves or deletes the card', async () => {
+  const [other, page] = [await visit('typing', 'tom'), await visit('typing', 'tia')];
+  async function typeAround(interruption) {
+    await page.keyboard.insertText('Plant ');
+    await interruption();
+    await pass(other, page);
+    await page.keyboard.insertText('roses');
+    await page.keyboard.press('Enter');
+  }
+  async function rename(id) {
+    await card(page, id).locator('.title').click();
+    await page.getByLabel('Title', { exact: true }).clear();
+  }
+  await rename(1);
+  await typeAround(() => card(other, 1).locator('.grip').press('ArrowRight'));
+  await until(() => titleOf(other, 1), ['Plant roses']);
+  await until(() => idsIn(page, 'doing'), '1 4 5');
+
+  await rename(2);
+  await typeAround(() => deleteCard(other, 2));
+  await page.getByTestId('hidden-work').getByText('“Plant roses” was deleted').waitFor();
+
+  await card(page, 3).locator('.details').click();
+  await until(() => page.evaluate(() => document.activeElement.ariaLabel), 'Write a comment');
+  await typeAround(() => deleteCard(other, 3));
+  await press(page, 'Close');
+  await page.getByTestId('hidden-work').locator('q').getByText('Plant roses').waitFor();
+});
+
+test('the offline switch outlives a reload, and a board that never loaded says so', async () => {
+  const laptop = await launch();
+  try {
+    const first = await laptop.visit(`${url}?user=olga&sql=no`);
+    await first.getByTestId('board').waitFor();
+    await createBoard(first, 'Garden');
+    await addCard(first, 'Dig');
+    await synced(first);
+  } finally {
+    await laptop.close();
+  }
+  const page = await visit('switch', 'olga');
+  await until(() => boardsIn(page), ['Everyone', 'Garden']);
+  await synced(page);
+  await setOnline(page, false);
+  await addCard(page, 'Not yet');
+  await saved(page);
+  await page.reload();
+  await page.getByText('Saved here, 1 to sync').waitFor();
+  assert.equal(await page.getByTestId('offline').getAttribute('aria-checked'), 'true');
+
+  await press(page, 'Garden');
+  await page.getByTestId('no-board').getByText("isn't in this browser yet").waitFor();
+  assert.equal(await page.getByTestId('board').count(), 0);
+  await setOnline(page, true);
+  await page.getByTestId('card').getByText('Dig').waitFor();
+});
+
+test('a board has any title, and errors name it in words for users', async () => {
+  const page = await visit('titles', 'nina');
+  const titles = ['C++', 'C#', '🎉🎉', 'a_b/c 100%2f "d"*', '庭'.repeat(40)];
+  for (const title of titles) await createBoard(page, title);
+  await synced(page);
+  const roles = () => page.evaluate(() => window.board.db.grants.mine().length);
+  await until(roles, titles.length);
+  assert.deepEqual((await boardsIn(page)).sort(), ['Everyone', ...titles].sort());
+
+  await press(page, 'C#');
+  await press(page, 'Share');
+  await page.getByTestId('member').waitFor();
+  page.once('dialog', (question) => question.accept());
+  await press(page, 'Leave'); // The last owner can't.
+  const problems = () => page.locator('[open] .problem').allTextContents();
+  const [refusal] = await until(problems, (all) => all.length > 0);
+  assert.doesNotMatch(refusal, /team\/|keyspace/);
+  await page.route('**/v1/grants/invite*', (route) => route.abort());
+  await press(page, 'Invite a viewer');
+  await until(problems, [refusal, "the server can't be reached: check the connection, and try again"]);
+});
+
+test('the search knows all scripts, ignores outer spaces, and shows each match', async () => {
+  const page = await visit('search', 'sam', 'yes');
+  await page.evaluate(() => {
+    const titles = ['Äpfel kaufen', 'Привет мир', ...Array(15).fill('More')];
+    titles.forEach((title, at) => window.board.keyspace.doc(`card/new-${at}`).put({ title }));
+  });
+  await until(() => page.getByTestId('result').count(), 24);
+  for (const [typed, found] of Object.entries({
+    äpfel: 'Äpfel kaufen',
+    привет: 'Привет мир',
+    'kaufen ': 'Äpfel kaufen',
+  })) {
+    await page.getByTestId('filter').fill(typed);
+    await until(() => page.getByTestId('result').locator('.title').allTextContents(), [found]);
+  }
+});
+
+test('a file that is no picture gets a message', async () => {
+  const page = await visit('photos', 'pia');
+  await card(page, 1).locator('.details').click();
+  const attach = (buffer) =>
+    page.locator('[type=file]').setInputFiles({ name: 'a.png', mimeType: 'image/png', buffer });
+  await attach(Buffer.from('Only text'));
+  await page.getByText("a.png isn't a picture").waitFor();
+  assert.equal(await page.getByTestId('photo').count(), 0);
+  await attach(readFileSync(join(checkout, 'docs/board.png')));
+  await card(page, 1).locator('img').waitFor();
+
+  await page.evaluate(async () => {
+    const { keyspace } = window.board;
+    keyspace.doc('card/2').merge({ photo: await keyspace.attach(new Blob(['Only text']), 'image/png') });
+  });
+  await card(page, 2).getByText('Not a picture').waitFor();
+});
+
+test('a refused name shows the reason of the server', async () => {
+  const page = await browser.visit(`${url}?user=a+b&sql=no`);
+  await page.getByTestId('problem').getByText('1 to 40 letters').waitFor();
+});
+
+test('the status fits a phone with large text', async () => {
+  const page = await visit('large', 'lars');
+  await page.setViewportSize({ width: 320, height: 640 });
+  await page.addStyleTag({ content: '.link, .link * { font-size: 26px !important }' });
+  await page.getByText('Saved and synced').waitFor();
+  const overflowing = (all) =>
+    all
+      .filter((each) => each.scrollWidth > each.clientWidth + 1 || each.scrollHeight > each.clientHeight + 4)
+      .map((each) => each.className);
+  assert.deepEqual(await page.locator('.link, .link > *').evaluateAll(overflowing), []);
 });
 
 test('cards with other JSON, and ranks without room between them, do no harm', async () => {
@@ -193,6 +419,7 @@ test('a link invites a guest who has yet to log in, and works once', async () =>
     await page.getByText('Accept').click();
     await page.locator(outcome).waitFor();
   }
+  await until(() => owner.getByTestId('member').locator('b').allTextContents(), ['Guest 1', 'Guest 2']);
 });
 
 test('the server gives tokens only to its own pages, and says if its port is taken', async () => {
@@ -214,6 +441,14 @@ test('the board reloads without a network, with its cards and its search', async
   await addCard(page, 'Kept');
   await synced(page);
   await page.evaluate(() => navigator.serviceWorker.ready);
+  // The system accepts connections for a stopped server, which then never answers.
+  own.kill('SIGSTOP');
+  try {
+    await page.reload({ waitUntil: 'commit' });
+    await page.getByTestId('card').getByText('Kept').waitFor();
+  } finally {
+    own.kill('SIGCONT');
+  }
   await endProcess(own);
 
   await page.goto(`${address}?user=ada`);

@@ -49,6 +49,7 @@ test('two tabs work offline, outlive a reload and the keeper, sync, and log out'
 
   await second.reload({ timeout: PATIENCE_MS });
   await find(second, 'board');
+  await click(second, 'sync-now');
   await synced(second);
   assert.deepEqual(await titlesAtHub(site.hub, 'board'), ['alone', 'offline', 'online']);
   assert.equal(await writersOf(second), 2);

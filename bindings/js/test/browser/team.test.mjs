@@ -103,7 +103,7 @@ const steps = {
     name = new URL(ada.url()).searchParams.get('board');
     await ada.getByTestId('role').waitFor();
     await addCard(ada, 'Secret plan');
-    await sees(ada, { role: 'owner', status: 'Saved here, 1 to sync' });
+    await sees(ada, { role: 'owner', status: 'Saved here, 2 to sync' });
     await setOnline(ada, true);
     await sees(ada, { role: 'owner' });
     for (const site of sites) await until(() => statusFor(site, 'ada'), 200);
@@ -173,6 +173,14 @@ const steps = {
     await sees(bob, { ...editor, cards: ['Secret plan', 'Offline idea'], status: 'Saved here, 1 to sync' });
     await setOnline(bob, true);
     await sees(bob, { ...viewer, setAside: ['Offline idea'] });
+    assert.deepEqual(await bob.getByTestId('set-aside').getByRole('button').allTextContents(), ['Discard']);
+    assert.doesNotMatch(await bob.getByTestId('set-aside').textContent(), /hub|device/);
+    await press(bob, 'Log out');
+    assert.equal(
+      await bob.getByTestId('logout-warning').textContent(),
+      'Your set-aside changes to Garden would be lost.',
+    );
+    await press(bob, 'Stay');
     await Promise.all([sees(ada, owner), sees(carl, viewer)]);
   },
 
@@ -234,9 +242,10 @@ const steps = {
     const laptop = await openDevice(t, sites[0], 'ada');
     await (await openDevice(t, sites[1], 'bob')).grants.accept(await laptop.grants.invite(name, 'editor'));
     await bob.getByRole('button', { name: 'Garden' }).waitFor();
-    await press(bob, 'Restore');
+    await bob.getByRole('button', { name: 'Restore', exact: true }).dblclick();
     await until(() => titlesAtHub(sites[0].hub, name), [...cards, 'Offline idea'].toSorted());
     await until(() => bob.getByTestId('set-aside').count(), 0);
+    assert.deepEqual(await bob.locator('.page > .problem').allTextContents(), []);
     await browser.closeTabs();
   },
 };
