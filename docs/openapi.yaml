@@ -2697,7 +2697,7 @@ components:
         name: {type: string, description: 'The name of the writer, if the daemon knows it.'}
         counter: {type: integer}
         time: {$ref: '#/components/schemas/Time'}
-        values: {type: array, items: {$ref: '#/components/schemas/Value'}}
+        values: {type: array, items: {$ref: '#/components/schemas/Value'}, description: 'In a document, plain JSON.'}
         lost: {type: boolean}
         concurrent: {type: boolean}
         local: {type: boolean}

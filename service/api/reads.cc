@@ -4,9 +4,11 @@
 #include <xxhash.h>
 
 #include "calls/call.h"
+#include "crdt/document/pointer.h"
 #include "crdt/reading.h"
 #include "net/crypto/identity.h"
 #include "service/api/grant_requests.h"
+#include "service/data/exact_json.h"
 #include "service/data/formats.h"
 #include "service/data/sequence_actions.h"
 #include "service/data/typed_path.h"
@@ -41,7 +43,13 @@ void add_writes(const Call& call, const Keyspace& keyspace, const std::string& k
   for (std::size_t i = 0; i < std::min(writes.size(), writes_max); ++i) {
     Json& json =
         form["writes"].emplace_back(operations::write_to_json(key, writes[i], operations::Dialect::http));
-    json["values"] = for_javascript(std::move(json["values"]));
+    if (writes[i].type == Type::document) {  // Its element is a pointer, and its values are JSON texts.
+      for (const std::string& step : or_refuse(document::parse_pointer(writes[i].element)))
+        json["path"].push_back(member_name(step));
+      for (Json& value : json["values"]) value = parse_exact(value.get<std::string>());
+    } else {
+      json["values"] = for_javascript(std::move(json["values"]));
+    }
     json["concurrent"] =
         (i > 0 && leaf_of(i - 1) == leaf_of(i)) || (i + 1 < writes.size() && leaf_of(i + 1) == leaf_of(i));
     json["local"] = writes[i].dot.actor == own;

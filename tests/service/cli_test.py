@@ -19,6 +19,12 @@ class OneDaemon(Case):
         self.daemon = Daemon(self, "a")
         self.cli = self.daemon.cli
 
+    def test_the_writes_of_a_document_name_their_fields(self):
+        self.cli("doc", "put", "shop", "check", '{"paid":1.50,"to":{"name":"Ada"}}')
+        rows = self.cli("get", "shop", "check", "--writes")
+        self.assertRegex(rows, r"\n/paid +this daemon .* 1.50\n")
+        self.assertRegex(rows, r'\n/to/name +this daemon .* "Ada"\n')
+
     def test_put_get_list_and_erase(self):
         self.assertEqual(self.cli("put", "shop", "cart/42", '["apples"]', "--type=or_set"), "")
         self.assertEqual(self.cli("get", "shop", "cart/42"), '["apples"]\n')
