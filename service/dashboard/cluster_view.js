@@ -1,7 +1,7 @@
 // The view for operators. Trouble comes first, and no part grows with the number of keyspaces or devices.
 
 import {showChart} from './charts.js';
-import {askJson, keyspaceName} from './daemon.js';
+import {askJson, plainName} from './daemon.js';
 import {showFiles} from './files_view.js';
 import {showGrants} from './grants_view.js';
 import { $, bytes, count, dataLink, duration, element, fill, fillTable, moment } from './page.js';
@@ -29,7 +29,7 @@ function troubleCell(trouble) {
 }
 
 function keyspaceRow({name, keys = 0, more_keys: hasMore, trouble}) {
-  const keyspace = keyspaceName(name);
+  const keyspace = plainName(name);
   const copies = `#cluster?${new URLSearchParams({keyspace})}`;
   return [
     element('a', {href: dataLink({keyspace})}, keyspace),
@@ -69,7 +69,8 @@ function standingCell(peer) {
   if (isOnItsWay) return badge('syncing', 'quiet');
   if (peer.state === 'absent') return badge('doesn\'t hold it', 'quiet');
   const queued = peer.queued_bytes ? `${bytes(peer.queued_bytes)} queued` : '';
-  const details = [lackWords(peer), queued, peer.last_error && `last error: ${peer.last_error}`];
+  const error = peer.last_error && peer.state !== 'equal' ? `last error: ${peer.last_error}` : '';
+  const details = [lackWords(peer), queued, error];
   return [badge(peer.state), ...details.filter(Boolean).map((words) => hint(words))];
 }
 

@@ -25,13 +25,13 @@ export function escapedKey(name) {
   return [...atob(name.slice(8))].map((byte) => `%${byte.charCodeAt(0).toString(16).padStart(2, '0')}`).join('');
 }
 
-// Returns a keyspace's name as requests take it. Like a key, it has another name in JSON if it begins with $.
-export const keyspaceName = (name) => name.replace(/^\$\$/, '$');
+// Returns the name of a keyspace, a key or a member as its user wrote it. JSON doubles a first $.
+export const plainName = (name) => name.replace(/^\$\$/, '$');
 
 // Returns the first names of keyspaces that contain a text.
 export async function findKeyspaces(contains) {
   const {keyspaces} = await askJson(`v1/keyspaces?${new URLSearchParams({contains, limit: 30})}`);
-  return keyspaces.map(({name}) => keyspaceName(name));
+  return keyspaces.map(({name}) => plainName(name));
 }
 
 // Yields the events of a response. EventSource would do that, but it can't send a token.

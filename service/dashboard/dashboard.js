@@ -10,9 +10,9 @@ let firstKeyspace = ''; // The data view shows it if the URL names none.
 let browser = null;
 const queryView = new QueryView();
 
-// A screen reader only hears when the verdict changes, because the numbers change every second.
+// A screen reader hears the verdict without its numbers, because those change every second.
 function showSummary(sentence, verdict) {
-  if ($('summary').className !== verdict) fill($('announcement'), sentence);
+  fill($('announcement'), sentence.replace(/^\d+ of \d+ replicas .*/s, "Some replicas aren't in sync.").replace(/ \d+ /g, ' '));
   $('summary').className = verdict;
   fill($('summary'), sentence);
 }

@@ -1,6 +1,6 @@
 // The view for developers: the keys of a keyspace, one key in detail, and live changes.
 
-import { ask, askJson, escapedKey, eventsOf, parseExact, pause } from './daemon.js';
+import { ask, askJson, escapedKey, eventsOf, parseExact, pause, plainName } from './daemon.js';
 import { DocumentEditor } from './document_editor.js';
 import { DocumentTree } from './document_tree.js';
 import { $, clock, count, dataLink, element, fill, fillTable, moment, preview } from './page.js';
@@ -114,7 +114,7 @@ export class Browser {
   }
 }
 
-const keyLink = (key, place) => element('a', { href: dataLink({ ...place, key }) }, key || '(empty key)');
+const keyLink = (key, place) => element('a', { href: dataLink({ ...place, key }) }, plainName(key) || '(empty key)');
 
 function showKeys({ keys = {}, error }, place) {
   const rows = Object.entries(keys).map(([key, form]) => [keyLink(key, place), form]);
@@ -128,7 +128,7 @@ function showChanges(changes, place) {
 
 function showKey(key, form) {
   const isDocument = form.conflicts !== undefined;
-  fill($('key'), key);
+  fill($('key'), plainName(key));
   $('document').hidden = !isDocument;
   $('other-type').hidden = isDocument;
   showWrites(form);
@@ -144,7 +144,7 @@ function showKey(key, form) {
 function showWrites({ value, writes = [], writes_total: total = 0, error }) {
   const outcome = (word) => element('strong', { class: word }, word);
   const rowOf = (write) => [
-    `/${write.path.join('/')}`,
+    `/${write.path.map(plainName).join('/')}`,
     write.values.length ? write.values.map(preview) : write.type,
     write.local ? 'this daemon' : write.name ?? write.writer.slice(0, 8),
     moment(write.time),

@@ -108,7 +108,8 @@ const char* advice_for_link(LinkFault fault, bool was_dialled) {
       return "The peer isn't a Syncline daemon, or its data was damaged. Check the address. If that is "
              "right, run on the peer: syncline doctor";
     case LinkFault::no_greeting:
-      return "A program listens there, but not as a daemon does for peers. Check the address.";
+      return "A program listens there, but doesn't answer. If it is the peer, it is frozen or overloaded. If "
+             "the peer has never answered there, use the address of its --listen.";
     case LinkFault::unknown_name:
     case LinkFault::unresolved:
       return "Check the spelling of the host's name, and the name service of this machine.";

@@ -146,6 +146,19 @@ class Dashboard(Case):
         a.kill()
         self.wait_for("#summary", "doesn't answer")
 
+    def test_a_peer_joins_freezes_and_recovers(self):
+        a = Daemon(self, "a")
+        self.browser.get(a.url)
+        eventually(lambda: "no peers" in self.find("[role=status]").get_attribute("textContent"))
+        b = Daemon(self, "b")
+        a.cli("join", b.address)
+        eventually(lambda: "All replicas" in self.find("[role=status]").get_attribute("textContent"))
+        b.process.send_signal(signal.SIGSTOP)
+        self.addCleanup(b.process.send_signal, signal.SIGCONT)
+        self.wait_for("#findings", "it is frozen")
+        b.process.send_signal(signal.SIGCONT)
+        self.wait_for("#links tbody", f"^{b.address} equal hub")
+
     def test_a_large_cluster_shows_trouble_first_in_small_pages(self):
         cluster = LargeCluster(self)
         late, device = cluster.late_keyspace, cluster.late_device
@@ -399,7 +412,9 @@ class Dashboard(Case):
         self.wait_for("#grid", "shop")
         self.tab_to_and_enter("shop")
         self.wait_for("#keys", "other")
-        self.tab_to_and_enter("$$a&b #?%+é")
+        self.tab_to_and_enter("$a&b #?%+é")
+        self.wait_for("#key", r"^\$a&b")
+        self.wait_for("#writes", '/n "one" this daemon')
         self.wait_for("#tree", "one")
         self.browser.refresh()
         self.wait_for("#tree", "one")
