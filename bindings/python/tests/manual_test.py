@@ -31,6 +31,24 @@ class Manual(Case):
             with self.subTest(name):
                 self.check(OPENING, *blocks_of(f"apps/{name}.md"), "db.close()")
 
+    def test_the_search_box_lists_all_rows_while_it_is_empty(self) -> None:
+        [sql] = (block for block in blocks_of("apps/queries.md", "text") if ":skipped" in block)
+        orders = {"prefix": "order/", "columns": ["title"], "search": ["title"]}
+        tables = self.enterContext(
+            self.db.tables("sales", {"keyspaces": "shop", "tables": {"orders": orders}})
+        )
+        with self.shop.update() as tx:
+            for number in range(60):
+                tx[f"order/{number}"] = {"title": f"Lamp {number}" if number else "Chair"}
+        for text, skipped, rows, total in (
+            ("", 0, 50, 60),
+            (" ", 50, 10, 60),
+            ("lam", 50, 9, 59),
+            ("ch", 0, 1, 1),
+        ):
+            page = tables.query(sql, {"text": text, "skipped": skipped})
+            self.assertEqual((len(page), page[0].total), (rows, total))
+
     def test_the_examples_with_two_replicas_print_what_their_pages_say(self) -> None:
         types = {f"types/{page.name}" for page in (ROOT / "docs/types").glob("*.md")} - {"types/examples.md"}
         for name in "apps/presence.md", *sorted(types):
