@@ -32,6 +32,12 @@ std::pair<LastCopy::Cause, std::string_view> trouble_with(Heir best) {
   return {Cause::unconfirmed, "check the links, or allow more time"};
 }
 
+// A device never uploads a file whose reference was erased.
+bool has_last_files(const Departure::Parts& parts, const std::string& keyspace) {
+  return parts.access.engine().is_hub() ? parts.files.has_files(keyspace, true)
+                                        : !parts.files.unsent(keyspace).empty();
+}
+
 // A device without a hub goes by what it knew last.
 LastCopy::Cause cause_while_offline(const Departure::Parts& parts, const std::string& name) {
   using Cause = LastCopy::Cause;
@@ -153,7 +159,7 @@ void Departure::judge(const Parts& parts, const std::string& keyspace, Goal& goa
     Session& hub = peer.session();
     Heir found = proof_ ? proof_->judge(parts.access, peer.link(), keyspace, goal.version)
                         : CopyProof::reach(parts.access, hub, keyspace, goal.version);
-    if (needs_all && found == Heir::heir && parts.files.has_files(keyspace, true)) found = Heir::lacks_files;
+    if (needs_all && found == Heir::heir && has_last_files(parts, keyspace)) found = Heir::lacks_files;
     if (found == Heir::behind || found == Heir::unanswered) {
       has_straggler = has_straggler || !peer.is_silent;
       if (peer.probes() < probes_max && !peer.awaits_probe()) peer.probe();

@@ -35,6 +35,15 @@ class Files(Case):
         file.pin()
         self.assertTrue(asyncio.run(file.fetch_async(PATIENCE)).status.pinned)
 
+    def test_a_device_in_memory_stops_without_a_file_that_it_has_replaced(self):
+        for photo in b"first", b"second":
+            self.shop["photo"] = self.shop.attach(photo)
+            self.db.files("shop")
+        node = self.db.start_node(attach=self.daemon().split()[-1])
+        node.wait_synced(timeout=PATIENCE)
+        node.stop()
+        self.assertEqual(self.db.summary().problems, ())
+
     def test_a_refused_file_says_why_and_stays_with_work_that_is_set_aside(self):
         node = self.db.start_node(attach=self.daemon("--files-keyspace-mib", "0").split()[-1])
         reference = self.shop.attach(bytearray(b"tea"))
