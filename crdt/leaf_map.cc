@@ -177,8 +177,7 @@ void LeafMap::merge(const LeafMap& other) {
   const auto merge_leaf = [&](std::string_view key, std::span<const LiveDot> theirs) {
     const std::span<const LiveDot> mine = dots_at(key);
     if (std::ranges::equal(mine, theirs)) return;
-    if (indexes_ && indexes_->contains(sequence::object_of_any_page(key)))
-      indexed.emplace(key, copy_of(mine));
+    if (indexes_ && indexes_->contains(sequence::indexed_object_of(key))) indexed.emplace(key, copy_of(mine));
     if (mine.empty() && theirs.size() == 1 && !context_.contains(theirs.front().dot))  // Most new leaves.
       return add(open(key), theirs.front().dot, Payload(theirs.front().payload));
     LiveDots merged;
@@ -206,13 +205,17 @@ sequence::Index& LeafMap::open_index(std::string_view object) const {
 }
 
 void LeafMap::forget_index(std::string_view leaf) {
-  if (indexes_) indexes_->erase(std::string(sequence::object_of_any_page(leaf)));
+  if (!indexes_) return;
+  const auto kept = indexes_->find(sequence::indexed_object_of(leaf));
+  if (kept != indexes_->end() &&
+      (!sequence::object_of_any_page(leaf).empty() || kept->second->depends_on(leaf)))
+    indexes_->erase(kept);
 }
 
 void LeafMap::follow(const Leaves& before) {
   std::map<std::string_view, std::vector<sequence::PageChange>> objects;
   for (const auto& [leaf, dots] : before) {
-    sequence::PageChange& page = objects[sequence::object_of_any_page(leaf)].emplace_back();
+    sequence::PageChange& page = objects[sequence::indexed_object_of(leaf)].emplace_back();
     page.leaf = leaf;
     for (const LiveDot& live : dots)
       page.before.push_back({live.dot, {live.payload.stamp, live.payload.bytes}});

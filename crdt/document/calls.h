@@ -91,8 +91,8 @@ class SYNCLINE_EXPORT Writing {
 
   // Removes those of hidden_edits() that are due. O(leaves of the document).
   void remove_hidden(std::span<const Dot> due) const;
-  // Removes all hidden edits, and the overwritten values that the positions of elements carry. Such an
-  // element then outlives a concurrent erasure. Writes nothing if there is nothing to remove.
+  // Removes all hidden edits, and the overwritten values that the positions of elements carry. Writes
+  // nothing if there is nothing to remove.
   void purge() const;
 
  private:

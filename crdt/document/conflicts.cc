@@ -257,7 +257,7 @@ class ConflictWalk {
     add_leaves(found_.size() > first ? found_[first] : add(Kind::hidden, place.pointer, {}, last), all);
   }
 
-  // A move of an erased element has lost no value.
+  // Neither a move nor a purge of an erased element has lost a value.
   void add_hidden_elements(const Visited& place, const std::string& content, Leaves leaves) {
     std::map<sequence::ElementId, Leaves> elements = take_elements(content, leaves);
     std::set<sequence::ElementId> present;
@@ -266,6 +266,7 @@ class ConflictWalk {
         const auto position = ElementDot::from({live.dot, {live.stamp, live.bytes}});
         if (position && position->kind == ElementDot::Kind::presence) present.insert(position->id);
         if (!position || position->kind == ElementDot::Kind::presence || position->stamp > weakest_stamp ||
+            position->is_tied ||
             (position->kind == ElementDot::Kind::object && !present.contains(position->id)))
           continue;
         const auto its = elements.extract(position->id);

@@ -57,8 +57,11 @@ class ShiftFinder {
     std::erase_if(removed_, [this](const auto& each) { return added_.erase(each.first) != 0; });
   }
 
-  // Returns nothing if the old position of an element can't be found.
+  // Returns nothing if the old position of an element can't be found, or may not have counted.
   std::optional<Shifts> find(const sequence::Index& index) const {
+    for (const Dots* const dots : {&removed_, &added_})
+      for (const auto& [dot, element] : *dots)
+        if (element && element->is_tied) return std::nullopt;
     std::map<sequence::ElementId, sequence::Elements> old_dots;
     for (const auto& [dot, element] : added_)
       if (element) old_dots[element->id];
@@ -196,6 +199,15 @@ class PatchWriter {
     return true;
   }
 
+  // Returns whether the leaf is the register of a tied position, and has come or gone.
+  bool changes_tie(const Spot& array, std::string_view leaf) {
+    if (!sequence::element_of_register(leaf) || !array.elements(after_).depends_on(leaf)) return false;
+    bool was_there = false, is_there = false;
+    before_.for_each_live(leaf, [&](const LiveDotView&) { was_there = true; });
+    after_.for_each_live(leaf, [&](const LiveDotView&) { is_there = true; });
+    return was_there != is_there;
+  }
+
   // Returns false, and writes nothing, if the array must be compared as a whole.
   bool compare_elements(const Spot& array, const std::string& pointer, Keys keys) {
     const std::string content = array.content();
@@ -204,7 +216,8 @@ class PatchWriter {
     if (!pages.empty() && !difference_.is_one_change) return false;
     const ShiftFinder finder(difference_, pages);
     const auto shifts = finder.find(array.elements(after_));
-    if (!shifts) return false;
+    if (!shifts || std::ranges::any_of(keys, [&](std::string_view key) { return changes_tie(array, key); }))
+      return false;
     for (const auto& [at, is_added] : shifts->sorted)
       append_operation(patch_, is_added ? "add" : "remove", below(pointer, std::to_string(at)),
                        is_added ? render(after_, array.element(after_, at)) : std::nullopt);

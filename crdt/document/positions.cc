@@ -20,6 +20,7 @@ using sequence::ElementDot;
 // a seed never change, so there only a value does.
 ElementDot position_to_carry(Source& source, const Spot& array, std::size_t position, bool is_seed = false) {
   ElementDot dot = array.elements(source).element_at(position);
+  dot.is_tied = false;
   const Spot element = array.element(source, dot);
   const bool had_value = dot.kind == ElementDot::Kind::value, has_value = element.form() == Form::value;
   if (element.write().counter == 0 || (is_seed ? !had_value || !has_value : !had_value && !has_value))
@@ -76,6 +77,13 @@ void renew_element(Sink& sink, const Spot& array, std::size_t position) {
   const std::string content = array.content();
   if (!sequence::Editor<Sink>(sink, Place::at(content), Type::list).has(position, 1)) return;
   renew_position(sink, Place::at(content), position, position_to_carry(sink, array, position));
+}
+
+void purge_element(Sink& sink, const Spot& array, std::size_t position) {
+  ElementDot dot = position_to_carry(sink, array, position);
+  dot.is_tied = dot.kind == ElementDot::Kind::value && array.element(sink, dot).write().counter != 0;
+  const std::string content = array.content();
+  renew_position(sink, Place::at(content), position, std::move(dot));
 }
 
 void renew_position(Sink& sink, Place place, std::size_t position, ElementDot dot) {

@@ -19,7 +19,10 @@ bool can_renew(Sink& sink, const Spot& array, std::size_t position);
 // Gives an element a new position in the same place, which carries its present value. So it outlives a
 // concurrent erasure. It stays in its place, unless a peer moves it.
 void renew_element(Sink& sink, const Spot& array, std::size_t position);
-// Like renew_element(), for any list. `dot` is the element's position, with the value that it shall carry.
+// Like renew_element(), but the position is tied to the element's register, so a concurrent erasure still
+// counts.
+void purge_element(Sink& sink, const Spot& array, std::size_t position);
+// Like these two, for any list. `dot` is the element's position, with the value that it shall carry.
 void renew_position(Sink& sink, Place place, std::size_t position, sequence::ElementDot dot);
 // Returns whether a position of the element still carries a value that was overwritten.
 bool carries_old_value(Source& source, const Spot& array, std::size_t position);

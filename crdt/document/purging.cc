@@ -45,6 +45,8 @@ std::size_t size_of(Source& source, const Spot& array) {
   return array.form() == Form::array ? array.elements(source).size() : 0;
 }
 
+std::string list_of(const Spot& array) { return array.content() + static_cast<char>(Type::list); }
+
 // Returns the formats that have a value, but no characters any more.
 std::vector<sequence::Mark> empty_marks(Source& source, std::string_view text) {
   std::vector<sequence::Mark> marks = sequence::read_marks(text, sequence::scan_of(source));
@@ -67,17 +69,38 @@ std::vector<std::pair<std::size_t, sequence::ElementDot>> overwritten_items(Sour
     sequence::ElementDot dot = elements.element_at(at);
     const auto set = values->find(dot.id);
     if (set == values->end() || dot.kind != sequence::ElementDot::Kind::value) continue;
-    dot.content = set->second.to_bytes();
+    dot.content = set->second.to_bytes(), dot.is_tied = true;
     if (carries_other_value(elements, dot)) items.emplace_back(at, std::move(dot));
   }
   return items;
 }
 
+// Returns the tied positions whose elements were erased. They still carry a value.
+std::vector<Dot> loose_positions(Source& source, std::string_view list) {
+  const sequence::Index& index = source.index(list);
+  std::vector<Dot> loose;
+  for (const sequence::ElementId id : index.tied)
+    for (const sequence::ElementDot* const each : index.elements.dots_of(id))
+      if (each->is_tied && each->kind != sequence::ElementDot::Kind::value &&
+          each != index.elements.shown(id))
+        loose.push_back(each->dot);
+  return loose;
+}
+
+void remove_loose_positions(Sink& sink, std::string_view list) {
+  std::string page;
+  for (const Dot& dot : loose_positions(sink, list)) {
+    sink.index(list).elements.remove(dot);
+    sink.remove(sequence::page_key(page, list, sequence::LeafKind::content, dot), dot, 1);
+  }
+}
+
 }  // namespace
 
 bool sequence_has_erased_data(Source& source, std::string_view object) {
-  return sequence::type_of(object) == Type::text ? !empty_marks(source, object).empty()
-                                                 : !overwritten_items(source, object).empty();
+  return sequence::type_of(object) == Type::text
+             ? !empty_marks(source, object).empty()
+             : !overwritten_items(source, object).empty() || !loose_positions(source, object).empty();
 }
 
 void purge_sequence(Sink& sink, std::string_view object) {
@@ -87,6 +110,7 @@ void purge_sequence(Sink& sink, std::string_view object) {
       sequence::Editor<Sink>(sink, place, Type::text).remove(mark);
     return;
   }
+  remove_loose_positions(sink, object);
   for (auto& [at, dot] : overwritten_items(sink, object))
     if (!sink.failed()) renew_position(sink, place, at, std::move(dot));
 }
@@ -96,6 +120,7 @@ bool has_erased_data(Source& source, Place document) {
     const Spot array = reach(source, document, *parse_pointer(pinned.pointer)).spot;
     for (std::size_t at = size_of(source, array); at-- > 0;)
       if (carries_old_value(source, array, at)) return true;
+    if (array.form() == Form::array && !loose_positions(source, list_of(array)).empty()) return true;
   }
   for (const std::string& text : texts_of(source, document))
     if (!NotedLines(source, text).leaves_with_erased_words().empty() || !erased_twins(source, text).empty() ||
@@ -107,8 +132,9 @@ bool has_erased_data(Source& source, Place document) {
 void purge_content(Sink& sink, Place document) {
   for (const PinnedArray& pinned : Reading(sink, document).arrays()) {
     const Spot array = reach(sink, document, *parse_pointer(pinned.pointer)).spot;
+    if (array.form() == Form::array) remove_loose_positions(sink, list_of(array));
     for (std::size_t at = size_of(sink, array); at-- > 0 && !sink.failed();)
-      if (carries_old_value(sink, array, at)) renew_element(sink, array, at);
+      if (carries_old_value(sink, array, at)) purge_element(sink, array, at);
   }
   std::string page;
   for (const std::string& text : texts_of(sink, document)) {

@@ -93,6 +93,7 @@ class Editor {
   // Removes all positions of an element, and with `for_good` also its presence.
   void take_out(ElementId id, bool for_good) {
     if (const auto at = index_.position_of(id)) index_.order.erase(*at, 1);
+    index_.tied.erase(id);
     for (const ElementDot* const each : index_.elements.dots_of(id)) {
       if (each->kind == ElementDot::Kind::presence && !for_good) continue;
       const Dot dot = each->dot;
@@ -134,7 +135,8 @@ class Editor {
   }
   void add(ElementDot dot) {
     dot.dot = next();
-    append(LeafKind::content, {0, dot.to_payload()}, 1);
+    append(LeafKind::content, {dot.is_tied ? ElementDot::tied_stamp : 0, dot.to_payload()}, 1);
+    if (dot.is_tied) index_.tied.insert(dot.id);
     index_.elements.add(std::move(dot));
   }
   void append(LeafKind kind, const PayloadView& payloads, std::uint64_t count) {

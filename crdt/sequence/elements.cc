@@ -3,6 +3,7 @@
 #include <charconv>
 
 #include "crdt/bytes.h"
+#include "crdt/sequence/pages.h"
 #include "crdt/sequence/radix_sort.h"
 
 namespace syncline::sequence {
@@ -36,6 +37,19 @@ std::optional<ElementId> element_named(std::string_view name) {
   return element_name(id) == name ? std::optional(id) : std::nullopt;
 }
 
+// In a document, the name follows the list directly.
+std::optional<std::pair<std::string_view, ElementId>> element_of_register(std::string_view leaf) {
+  constexpr char list_end[] = {0, 1, static_cast<char>(Type::list)};
+  constexpr std::size_t name_bytes = name_digits + 2;
+  if (leaf.size() <= name_bytes) return std::nullopt;
+  std::string_view list = leaf.substr(0, leaf.size() - name_bytes);
+  if (!list.ends_with({list_end, sizeof list_end}) && list.back() == static_cast<char>(LeafKind::value))
+    list.remove_suffix(1);
+  if (!list.ends_with({list_end, sizeof list_end})) return std::nullopt;
+  const auto id = element_named(leaf.substr(leaf.size() - name_bytes, name_digits));
+  return id ? std::optional(std::pair(list, *id)) : std::nullopt;
+}
+
 ElementDot ElementDot::make(const Dot& next, std::uint64_t hlc, Kind kind, std::string content) {
   ElementId id = stir(stir(0, hlc), next.counter);
   for (const std::string_view bytes : {next.actor.view(), std::string_view(content)})
@@ -58,6 +72,7 @@ std::optional<ElementDot> ElementDot::from(const DotRun& dot) {
   if (!head || !moved) return std::nullopt;
   ElementDot read{dot.dot, static_cast<Kind>(head->front()), 0, *moved, std::string(in.rest())};
   for (const char byte : head->substr(1)) read.id = read.id << 8 | static_cast<std::uint8_t>(byte);
+  read.is_tied = read.kind == Kind::value && dot.payload.stamp == tied_stamp;
   const bool fits = (read.kind == Kind::value && Value::from_bytes(read.content)) ||
                     (read.kind == Kind::object && read.content.size() == 1 && read.content[0] != 0) ||
                     (read.kind == Kind::presence && read.content.empty());

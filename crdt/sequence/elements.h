@@ -7,12 +7,17 @@
 //
 // A move can't carry an object, such as a map. So an object also has a dot for its *presence*, which only a
 // deletion removes. Without it, the element is hidden.
+//
+// A purge replaces a position that carries an overwritten value. The new one must not outlive a deletion, so
+// it is *tied* to the register with the present value: it counts only while that register has a write.
 #pragma once
 
 #include <cstdint>
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
+#include <utility>
 #include <vector>
 
 #include "../run.h"
@@ -29,6 +34,10 @@ std::uint64_t stir(std::uint64_t hash, std::uint64_t number);
 SYNCLINE_EXPORT std::string element_name(ElementId id);
 SYNCLINE_EXPORT std::optional<ElementId> element_named(std::string_view name);
 
+// Returns the list and the element if the leaf is the register of an element. O(1).
+SYNCLINE_EXPORT std::optional<std::pair<std::string_view, ElementId>> element_of_register(
+    std::string_view leaf);
+
 // A dot of a list that isn't a header.
 struct SYNCLINE_EXPORT ElementDot {
   enum class Kind : char { value = 'v', object = 'o', presence = 'p' };
@@ -38,6 +47,9 @@ struct SYNCLINE_EXPORT ElementDot {
   ElementId id = 0;
   std::uint64_t stamp = 0;  // 0 until the element moves.
   std::string content;      // The canonical bytes of the value, or the type of the object.
+  bool is_tied = false;
+
+  static constexpr std::uint64_t tied_stamp = 1;  // Of the payload, which has none otherwise.
 
   // Returns the position of a new element. Copies of a store make equal dots, so the time and the content go
   // into the id, too.

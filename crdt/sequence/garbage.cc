@@ -27,13 +27,16 @@ Garbage Garbage::find(std::string_view object, const PageScan& scan) {
   std::map<Dot, Dot> parents;  // Of all headers.
   std::vector<Dot> needed;     // The bunches of these dots must stay.
   Elements list;
+  std::vector<ElementDot> tied;
   const auto add_header = [&](const Header& header) { parents.emplace(header.dot, header.parent); };
   const auto add_content = [&](const DotRun& run) {
     if (type == Type::text) return needed.push_back(run.dot);
-    if (auto dot = ElementDot::from(run)) list.add(std::move(*dot));
+    if (auto dot = ElementDot::from(run))
+      dot->is_tied ? tied.push_back(std::move(*dot)) : list.add(std::move(*dot));
   };
   for_each_run(scan, object, LeafKind::content,
                [&](const DotRun& run) { for_each_part(type, run, add_header, add_content); });
+  for (ElementDot& position : tied) list.add(resolve_tied(std::move(position), object, scan));
   for (const Mark& mark : read_marks(object, scan))
     needed.insert(needed.end(), {mark.begin.character, mark.end.character});
   for (const BaseCopy& copy : BaseCopy::all_of(object, scan)) needed.push_back(copy.first);

@@ -131,6 +131,15 @@ bool follow_list(Index& index, const PageDifference& difference, std::vector<Lis
   return true;
 }
 
+bool changes_ties(const Index& index, std::span<const PageChange> pages, const PageDifference& difference) {
+  const auto comes_or_goes = [&](const PageChange& leaf) {
+    return leaf.before.empty() != leaf.after.empty() && index.depends_on(leaf.leaf);
+  };
+  return std::ranges::any_of(pages, comes_or_goes) ||
+         std::ranges::any_of(difference.added,
+                             [](const DotRun& run) { return run.payload.stamp == ElementDot::tied_stamp; });
+}
+
 // Returns the payloads of a list's positions, in order. A follow_list() that failed may have removed some.
 std::vector<std::string> payloads_of(const Index& index) {
   std::vector<std::string> payloads;
@@ -228,6 +237,30 @@ void for_each_ascending(const std::vector<Id>& ids, const Visit& visit) {
 
 }  // namespace
 
+std::string_view indexed_object_of(std::string_view leaf) {
+  if (const std::string_view object = object_of_any_page(leaf); !object.empty()) return object;
+  const auto element = element_of_register(leaf);
+  return element ? element->first : std::string_view();
+}
+
+ElementDot resolve_tied(ElementDot position, std::string_view list, const PageScan& scan) {
+  bool has_register = false;
+  for (std::string own : {std::string(list), leaves_of(list, LeafKind::value)}) {
+    append_escaped(own, element_name(position.id));
+    scan(own, [&](std::string_view leaf, std::span<const DotRun> runs) {
+      has_register = has_register || (leaf == own && !runs.empty());
+    });
+  }
+  if (has_register) return position;
+  const std::string type(1, static_cast<char>(Type::document));
+  return {position.dot, ElementDot::Kind::object, position.id, 0, type, true};
+}
+
+bool Index::depends_on(std::string_view leaf) const {
+  const auto element = tied.empty() ? std::nullopt : element_of_register(leaf);
+  return element && element->first == object && tied.contains(element->second);
+}
+
 void Index::read_marks_from(const PageScan& scan) {
   marks.emplace();
   for (Mark& mark : read_marks(object, scan)) marks->add(std::move(mark), order);
@@ -238,8 +271,10 @@ Index Index::build(std::string_view object, const PageScan& scan) {
   const Type type = type_of(object);
   Order::Builder builder;
   const auto add_header = [&](const Header& header) { builder.add(header); };
+  std::vector<ElementDot> tied;
   const auto add_element = [&](const DotRun& run) {
-    if (auto dot = ElementDot::from(run)) index.elements.add(std::move(*dot));
+    if (auto dot = ElementDot::from(run))
+      dot->is_tied ? tied.push_back(std::move(*dot)) : index.elements.add(std::move(*dot));
   };
   if (BaseCopies copies(object, scan); !copies.empty()) {
     builder.add_text(object, scan, std::move(copies));
@@ -247,6 +282,10 @@ Index Index::build(std::string_view object, const PageScan& scan) {
     for_each_run(scan, object, LeafKind::content, [&](const DotRun& run) {
       type == Type::text ? builder.add_parts(run) : for_each_part(type, run, add_header, add_element);
     });
+  }
+  for (ElementDot& position : tied) {
+    index.tied.insert(position.id);
+    index.elements.add(resolve_tied(std::move(position), object, scan));
   }
   for (const ElementDot* const shown : index.elements.all_shown()) builder.add(character_for(shown->dot));
   index.order = std::move(builder).finish();
@@ -259,6 +298,7 @@ void Index::follow(std::span<const PageChange> pages, const PageScan& scan, Edit
   Edits unwanted;
   Edits& made = edits != nullptr ? *edits : unwanted;
   const bool has_followed = keeps_base && !order.is_outdated() && difference.removed_headers.empty() &&
+                            (type_of(object) == Type::text || !changes_ties(*this, pages, difference)) &&
                             order.add(difference.added_headers) &&
                             (type_of(object) == Type::text ? follow_text(order, difference, edits)
                                                            : follow_list(*this, difference, made.list));

@@ -1,8 +1,10 @@
 // The index of one text or list, which turns positions into dots and back.
 //
-// It is a cache: it follows from the object's pages, and can be dropped at any time.
+// It is a cache: it follows from the object's pages and the registers of tied positions (elements.h), and can
+// be dropped at any time.
 #pragma once
 
+#include <set>
 #include <span>
 #include <string>
 #include <vector>
@@ -16,7 +18,7 @@ namespace syncline::sequence {
 // The character that stands for an element in the order of a list.
 inline constexpr std::string_view element_character = ".";
 
-// Two states of a page, each sorted by dot.
+// Two states of a page or of a register that an index depends on, each sorted by dot.
 struct PageChange {
   std::string_view leaf;
   std::vector<DotRun> before;
@@ -37,6 +39,8 @@ struct SYNCLINE_EXPORT Index {
   // Brings the index up to date after pages have changed. `pages` must be sorted, and `scan` must read the
   // new state. Usually takes O(changed dots · log items), but builds the index again if a header was removed.
   void follow(std::span<const PageChange> pages, const PageScan& scan, Edits* edits = nullptr);
+  // Returns whether the leaf is the register of a tied position. follow() must get those, too.
+  bool depends_on(std::string_view leaf) const;
   // Returns from how many changed pages on build() is faster than follow().
   std::size_t followed_pages_max() const {
     return 32 + size() / (type_of(object) == Type::text ? 2'048 : 128);
@@ -64,9 +68,17 @@ struct SYNCLINE_EXPORT Index {
   Elements elements;  // Empty for a text.
   LastPage last_page{};
   std::optional<MarkIndex> marks{};  // Of a text, once a writer has needed them.
+  std::set<ElementId> tied{};        // Has each element with a tied position.
 };
 
-// Returns whether this leaf shows that its text or list isn't empty.
+// Returns the text or list whose index may depend on this leaf, or an empty view. O(1).
+SYNCLINE_EXPORT std::string_view indexed_object_of(std::string_view leaf);
+
+// Returns a tied position as readers take it. Without its register, that is like the position of an erased
+// object, which never shows and is garbage.
+ElementDot resolve_tied(ElementDot position, std::string_view list, const PageScan& scan);
+
+// Returns whether this leaf shows that its text or list isn't empty. It trusts a tied position.
 SYNCLINE_EXPORT bool shows_content(std::string_view leaf, std::span<const LiveDotView> live);
 
 // Returns fn(const Index&). Builds an index if the reader doesn't keep them. `fn` must not use another index.
@@ -80,7 +92,7 @@ auto with_index(R& reader, Place place, Type type, Fn&& fn) {
   }
 }
 
-// Returns whether the text or list has any content. Needs no index.
+// Returns whether the text or list has any content. Needs an index only for tied positions.
 template <LeafReader R>
 bool has_content(R& reader, Place place, Type type) {
   const std::string object = leaf_prefix(place, type);
@@ -90,13 +102,14 @@ bool has_content(R& reader, Place place, Type type) {
       return true;
   }
   const std::string pages = leaves_of(object, LeafKind::content);
-  bool found = false;
-  reader.scan(std::string_view(pages),
-              [&found](std::string_view leaf, std::span<const LiveDotView> live) -> bool {
-                found = shows_content(leaf, live);
-                return !found;
-              });
-  return found;
+  bool found = false, is_unsure = false;
+  reader.scan(std::string_view(pages), [&](std::string_view leaf, std::span<const LiveDotView> live) -> bool {
+    found = shows_content(leaf, live);
+    for (const LiveDotView& dot : live)
+      if (found && dot.stamp == ElementDot::tied_stamp) found = false, is_unsure = true;
+    return !found;
+  });
+  return found || (is_unsure && Index::build(object, scan_of(reader)).size() > 0);
 }
 
 }  // namespace syncline::sequence

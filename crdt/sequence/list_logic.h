@@ -154,6 +154,7 @@ void list_move(A& access, Place place, std::size_t from, std::size_t to) {
   Editor editor(access, place, Type::list);
   if (!editor.has(from, 1) || !editor.has(to, 1) || from == to) return;
   ElementDot position = editor.index().element_at(from);
+  position.is_tied = false;
   position.stamp = stamp_above(access.hlc(), position.stamp > stamp_limit(access) ? 0 : position.stamp);
   if (position.kind == ElementDot::Kind::value)
     position.content = with_set_value(access, place, position.to_item()).value.to_bytes();

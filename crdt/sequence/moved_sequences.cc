@@ -32,7 +32,10 @@ void copy_again(Editor<LeafEdit>& editor, const BaseCopy& copy, const PageScan& 
 }  // namespace
 
 void MovedSequences::see(std::string_view leaf, const LiveDotView& live, bool moves) {
-  const Payload payload{live.stamp, std::string(live.bytes)};
+  // No registers are here, so a tied position is an ordinary one until it is written.
+  const bool is_tied = live.stamp == ElementDot::tied_stamp && !object_of_page(leaf).empty();
+  if (is_tied) tied_.emplace(live.bytes);
+  const Payload payload{is_tied ? 0 : live.stamp, std::string(live.bytes)};
   const std::string_view object = object_of_any_page(leaf);
   if (moves) {
     objects_.emplace(object);
@@ -107,7 +110,8 @@ std::vector<MovedSequences::Write> MovedSequences::writes(const ActorId& fresh) 
     const std::string_view object = object_of_page(leaf);
     const bool continues_text = !object.empty() && type_of(object) == Type::text && !all.empty() &&
                                 all.back().leaf == leaf && !all.back().payload.bytes.empty();
-    if (!continues_text) all.push_back({std::string(leaf), {payload->stamp, {}}, 0});
+    const std::uint64_t stamp = tied_.contains(payload->bytes) ? ElementDot::tied_stamp : payload->stamp;
+    if (!continues_text) all.push_back({std::string(leaf), {stamp, {}}, 0});
     all.back().payload.bytes += payload->bytes;
     ++all.back().count;
   }

@@ -55,6 +55,7 @@ class SYNCLINE_EXPORT MovedSequences {
   std::set<std::string> objects_;
   std::map<Dot, std::pair<std::uint64_t, Dot>> placed_;  // The number of the call, and its `behind`.
   std::map<std::string_view, std::set<Dot>> left_out_;   // By object, and without headers.
+  std::set<std::string> tied_;                           // The payloads of tied positions.
   std::vector<Link> links_;
 };
 

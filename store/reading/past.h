@@ -71,7 +71,11 @@ class Past {
     const std::string pages = sequence::leaves_of(object, sequence::LeafKind::content);
     const auto changed = was_.lower_bound(pages);
     if (changed != was_.end() && changed->first.starts_with(pages)) return nullptr;
-    return engine_.index(keyspace_, object).value_or(nullptr);
+    const sequence::Index* const index = engine_.index(keyspace_, object).value_or(nullptr);
+    if (index == nullptr || index->tied.empty()) return index;
+    for (auto each = was_.lower_bound(pages); each != was_.end() && each->first.starts_with(object); ++each)
+      if (index->depends_on(each->first)) return nullptr;
+    return index;
   }
 
   // Returns why a read failed, or nothing.

@@ -27,7 +27,7 @@ void add_edits(Event& event, std::string_view object, std::span<const ChangedLea
   std::deque<std::string> values;
   std::vector<sequence::PageChange> pages;
   for (const auto& [leaf, was] : leaves) {
-    if (sequence::object_of_page(leaf) == object)
+    if (sequence::object_of_page(leaf) == object || index->depends_on(leaf))
       pages.push_back({leaf, before.runs_of(was), after.runs_of(values.emplace_back(after.value(leaf)))});
     if (sequence::object_of_page(leaf, sequence::LeafKind::spans) == object) event.has_new_spans = true;
   }

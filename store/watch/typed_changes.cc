@@ -71,7 +71,7 @@ class Teller {
       return each.first.starts_with(path);
     });
     for (const ChangedLeaf& leaf : leaves) {
-      const std::string_view object = sequence::object_of_page(leaf.leaf);
+      const std::string_view object = sequence::indexed_object_of(leaf.leaf);
       if (auto* const index = object.empty() ? nullptr : basis_.indexes->find(basis_.owner, object))
         index->reset();
     }

@@ -14,13 +14,16 @@ void OpenIndexes::keep_older(std::size_t bytes_max) {
 }
 
 OpenIndexes::Entry* OpenIndexes::entry_of_page(const KeyspaceState& keyspace, std::string_view leaf) {
-  const std::string_view object = sequence::object_of_any_page(leaf);
-  return object.empty() ? nullptr : cache_.find(&keyspace, object);
+  const std::string_view object = sequence::indexed_object_of(leaf);
+  Entry* const entry = object.empty() ? nullptr : cache_.find(&keyspace, object);
+  if (entry == nullptr || !sequence::object_of_any_page(leaf).empty()) return entry;
+  return entry->index && entry->index->depends_on(leaf) ? entry : nullptr;
 }
 
 void OpenIndexes::remember(const KeyspaceState& keyspace, std::string_view leaf, std::string_view before) {
   Entry* const entry = entry_of_page(keyspace, leaf);
-  if (entry == nullptr || !entry->index || entry->change == change_ || entry->before.contains(leaf)) return;
+  if (entry == nullptr || !entry->index || entry->before.contains(leaf)) return;
+  if (entry->change == change_ && !entry->index->depends_on(leaf)) return;
   entry->before.emplace(leaf, before);
   if (entry->before.size() > entry->index->followed_pages_max()) *entry = {};
 }

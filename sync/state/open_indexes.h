@@ -59,7 +59,7 @@ class OpenIndexes {
     if (!counters_.empty()) counters_.note_write(keyspace, leaf, before);
     persisted_.note_write(keyspace, leaf, before);
   }
-  // Drops the index that has this page, if the leaf is a page.
+  // Drops the index that depends on this leaf.
   void forget_page(const KeyspaceState& keyspace, std::string_view leaf) {
     if (Entry* const entry = cache_.size() > 0 ? entry_of_page(keyspace, leaf) : nullptr) *entry = {};
   }

@@ -73,6 +73,16 @@ Result<void> PersistedIndexes::catch_up(const KeyspaceState& keyspace, std::stri
   Result<void> scanned;
   if (!entry.index) entry.index = sequence::Index::build(object, scan_of_disk(keyspace, scanned));
   if (!changes.empty()) entry.index->follow(changes, scan_of_disk(keyspace, scanned));
+  std::vector<std::string> registers;
+  const auto add_register = [&](std::string_view leaf, std::string_view) {
+    if (entry.index->depends_on(leaf)) registers.emplace_back(leaf);
+  };
+  if (!entry.index->tied.empty()) leaves.for_each_pending(add_register, object);
+  for (const std::string& leaf : registers) {
+    const auto found = leaves.find_persisted(leaf);
+    if (!found) return tl::unexpected(found.error());
+    stored[leaf] = found->value_or("");
+  }
   std::erase_if(stored, [&](const auto& page) { return !leaves.has_pending(page.first); });
   entry.known = std::move(stored);
   return scanned;
@@ -82,9 +92,10 @@ Result<void> PersistedIndexes::catch_up(const KeyspaceState& keyspace, std::stri
 // hold while a large pass lies between the two.
 void PersistedIndexes::remember(const KeyspaceState& keyspace, std::string_view leaf,
                                 std::string_view before) {
-  const std::string_view object = sequence::object_of_page(leaf);
+  const std::string_view object = sequence::indexed_object_of(leaf);
   Entry* const entry = object.empty() ? nullptr : cache_.find(&keyspace, object);
   if (entry == nullptr || !entry->index || entry->known.contains(leaf)) return;
+  if (sequence::object_of_page(leaf).empty() && !entry->index->depends_on(leaf)) return;
   entry->known.emplace(leaf, before);
   if (keyspace.is_showing_pass() || entry->known.size() > entry->index->followed_pages_max()) *entry = {};
 }

@@ -1,4 +1,7 @@
 // Backups and purged stores have no erased or overwritten values, and still deliver every write.
+#include <set>
+
+#include "sim/rng.h"
 #include "tests/store/file_fixture.h"
 
 namespace syncline {
@@ -113,6 +116,75 @@ TEST_P(PurgeAnyStore, RemovesReplacedItemsAndTheFormatsOfErasedText) {
   const Version purged = shop.version();
   must(replica.purge());
   EXPECT_EQ(shop.version(), purged);
+}
+
+TEST_P(PurgeAnyStore, RevivesNoElementThatAPeerHasErased) {
+  Replica replica = open_any();
+  Keyspace shop = replica.keyspace("shop");
+  const std::vector<std::string> keys{"a", "b"};
+  for (const std::string& key : keys) {
+    must(shop.update([&](Update& tx) {
+      for (const char* const item : {"tea", "jam"}) tx.list("list/" + key).push_back(item);
+      tx.doc("doc/" + key).put(R"({"l":["tea","jam"]})");
+    }));
+    must(shop.update([&](Update& tx) {
+      tx.list("list/" + key).set(0, "SECRET"), tx.doc("doc/" + key).at("/l/0").set("SECRET");
+    }));
+  }
+  ASSERT_TRUE(Wire(clock, replica, hub).sync());
+  must(hubs.update([](Update& tx) {
+    tx.list("list/a").erase(0), tx.doc("doc/a").at("/l/0").erase();
+    tx.erase("list/b"), tx.doc("doc/b").at("/l").erase();
+  }));
+  must(replica.purge());
+  EXPECT_EQ(must(shop.list("list/a").size()), 2U);
+  std::string patches;
+  std::vector<ListEdit> edits;
+  const Subscription watching = shop.watch("", [&](const EventBatch& batch) {
+    for (const Event& event : batch.events) {
+      if (event.key == "doc/a") patches += event.patch;
+      if (event.key == "list/a") edits.insert(edits.end(), event.list.begin(), event.list.end());
+    }
+  });
+  ASSERT_TRUE(Wire(clock, replica, hub).sync());
+  EXPECT_EQ(shop_json(replica), R"({"doc/a":{"l":["jam"]},"doc/b":{},"list/a":["jam"]})");
+  EXPECT_EQ(shop_json(hub), shop_json(replica));
+  EXPECT_EQ(must(shop.list("list/a").size()), 1U);
+  EXPECT_THAT(must(shop.doc("doc/b").conflicts()), ::testing::IsEmpty());
+  EXPECT_EQ(patches, R"([{"op":"replace","path":"/l","value":["jam"]}])");
+  EXPECT_THAT(edits, ::testing::ElementsAre(ListEdit{0, 1, {}}));
+
+  EXPECT_EQ(must(replica.purge()).hidden_kept, 0U);
+  must(replica.backup(saved));
+  EXPECT_THAT(leaks(saved), ::testing::IsEmpty());
+}
+
+// Each value is written once.
+TEST_P(PurgeAnyStore, InRandomHistoriesNoErasedValueReturns) {
+  Replica replica = open_any();
+  Keyspace shop = replica.keyspace("shop");
+  sim::Rng random(7);
+  std::set<std::int64_t> gone;
+  std::int64_t next = 0;
+  const auto values_in = [](const Keyspace& keyspace) { return must(keyspace.list("l").values()); };
+  for (int step = 0; step < 300; ++step) {
+    const bool is_hub = random.one_in(2);
+    Keyspace& writer = is_hub ? hubs : shop;
+    const std::vector<Value> values = values_in(writer);
+    const auto at = static_cast<std::size_t>(random.below(values.size() + 1));
+    if (random.one_in(4)) must((is_hub ? hub : replica).purge());
+    ASSERT_EQ(values_in(writer), values) << step;
+    must(writer.update([&](Update& tx) {
+      if (at == values.size() || random.one_in(5)) return void(tx.list("l").insert(at, ++next));
+      gone.insert(*values[at].integer());
+      random.one_in(3) ? tx.list("l").erase(at) : tx.list("l").set(at, ++next);
+    }));
+    if (!random.one_in(3)) continue;
+    ASSERT_TRUE(Wire(clock, replica, hub).sync());
+    ASSERT_EQ(values_in(shop), values_in(hubs)) << step;
+    for (const Value& value : values_in(shop)) ASSERT_FALSE(gone.contains(*value.integer())) << step;
+  }
+  EXPECT_FALSE(values_in(shop).empty());
 }
 
 TEST_P(PurgeAnyStore, ABackupAndItsOriginalCountEachWriteOnce) {
