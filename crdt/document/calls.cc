@@ -46,11 +46,6 @@ std::vector<Conflict> conflicts_below(Source& source, Place document, std::strin
                       pointer_of(Steps(*steps).first(steps->size() - reached.rest.size())));
 }
 
-bool is_hidden_edit(const Conflict& conflict) {
-  return (conflict.kind == Conflict::Kind::hidden || conflict.kind == Conflict::Kind::former) &&
-         (!conflict.leaf.empty() || !conflict.leaves.empty());
-}
-
 }  // namespace
 
 std::optional<std::string> Reading::json() const {
@@ -97,7 +92,7 @@ std::vector<DocumentConflict> Reading::conflicts() const {
 std::vector<Dot> Reading::hidden_edits() const {
   std::vector<Dot> dots;
   for (const Conflict& conflict : conflicts_below(source_, document_, pointer_))
-    if (is_hidden_edit(conflict)) dots.push_back(conflict.dot);
+    if (conflict.is_hidden_edit()) dots.push_back(conflict.dot);
   return dots;
 }
 
@@ -283,14 +278,14 @@ void Writing::declare_counter() const {
 
 void Writing::remove_hidden(std::span<const Dot> due) const {
   for (const Conflict& conflict : conflicts_below(sink_, document_, {}))
-    if (is_hidden_edit(conflict) && std::ranges::count(due, conflict.dot) > 0)
+    if (conflict.is_hidden_edit() && std::ranges::count(due, conflict.dot) > 0)
       remove_conflict(sink_, conflict);
   remove_idle_notes(sink_, document_);
 }
 
 void Writing::purge() const {
   for (const Conflict& conflict : conflicts_below(sink_, document_, {}))
-    if (is_hidden_edit(conflict)) remove_conflict(sink_, conflict);
+    if (conflict.is_hidden_edit()) remove_conflict(sink_, conflict);
   remove_idle_notes(sink_, document_);
   purge_content(sink_, document_);
 }

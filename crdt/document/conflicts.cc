@@ -68,13 +68,16 @@ class ConflictWalk {
     const Leaves below = leaves.subspan(has_register ? 1 : 0);
     Held shown = place.otherwise;
     const LiveDotView* const winner = place.is_shown ? winner_of(live, shown, place.former) : nullptr;
+    const auto noted = FormerEdits::of(live, place.former);
+    const FormerEdits* const former_members = noted ? noted.get() : place.former;
     std::vector<std::pair<Held, std::size_t>> markers;  // That don't show, with their places in `found_`.
     for (const LiveDotView& dot : live) {
       const Held held = Held::from(dot.bytes);
       if (&dot == winner || held.form == Form::absent) continue;
-      add_register(place, dot, winner, below);
+      add_register(place, dot, winner, below, former_members);
       markers.emplace_back(held, found_.size() - 1);
     }
+    const std::size_t first_below = found_.size();
     for (Leaves rest = below; !rest.empty();) {
       const auto [step, its] = take_step(rest, place.path);
       const auto owner =
@@ -84,7 +87,7 @@ class ConflictWalk {
         if (!found_[owner->second].write.json.empty()) add_losers_inside(place, step, its);
       } else if (const auto name = step.member_name()) {
         visit({its.front().key.substr(0, step.end), pointer_below(place.pointer, *name), owns(shown, step),
-               place.former},
+               former_members},
               its);
       } else if (step.type == Type::list || (step.type == Type::document && !step.is_member())) {
         const std::string content(
@@ -93,6 +96,9 @@ class ConflictWalk {
                           : visit_hidden_content(place, content, its);
       }
     }
+    if (noted &&
+        std::ranges::count(std::span(found_).subspan(first_below), Kind::former, &Conflict::kind) == 0)
+      for (const Dot& note : noted->notes()) add(Kind::idle_note, place.pointer, {}, note).leaf = place.path;
     // A loser that reads like the winner may be a branch of its counter, so it must stay.
     for (const auto& [held, at] : markers)
       if (found_[at].kind == Kind::lost && found_[at].write.json.empty())
@@ -109,14 +115,16 @@ class ConflictWalk {
   }
 
   // A write with the same result as the winner has lost nothing, and neither has a default.
-  void add_register(const Visited& place, const LiveDotView& dot, const LiveDotView* winner, Leaves below) {
+  void add_register(const Visited& place, const LiveDotView& dot, const LiveDotView* winner, Leaves below,
+                    const FormerEdits* former_members) {
     const Held held = Held::from(dot.bytes);
     std::string json;
     if (winner == nullptr || dot.bytes != winner->bytes) json = render_held(source_, place.path, below, held);
     const bool has_yielded = !json.empty() && is_default(dot, winner, json, below);
-    const bool is_idle = json.empty() || has_yielded ||
-                         (winner != nullptr && json == render_held(source_, place.path, below,
-                                                                   Held::from(winner->bytes), place.former));
+    const bool is_idle =
+        json.empty() || has_yielded ||
+        (winner != nullptr &&
+         json == render_held(source_, place.path, below, Held::from(winner->bytes), former_members));
     // Nobody misses a default that has yielded, so it can go like a hidden edit. An empty one has no data.
     const bool may_count =
         place.is_shown &&
@@ -253,7 +261,10 @@ class ConflictWalk {
         type == Type::text ? source_.index(content + static_cast<char>(Type::text)).text() : "";
     if (!text.empty()) add(Kind::hidden, place.pointer, json_string(text), last);
     // They depend on each other, so the first one has all leaves.
-    for (std::size_t at = first; at < found_.size(); ++at) found_[at].leaf.clear(), found_[at].leaves.clear();
+    for (std::size_t at = first; at < found_.size(); ++at) {
+      found_[at].leaf.clear(), found_[at].leaves.clear();
+      if (found_[at].kind == Kind::idle_note) found_[at].kind = Kind::hidden;
+    }
     add_leaves(found_.size() > first ? found_[first] : add(Kind::hidden, place.pointer, {}, last), all);
   }
 
@@ -347,11 +358,8 @@ void remove_conflict(Sink& sink, const Conflict& conflict) {
 }
 
 void remove_idle_notes(Sink& sink, Place document) {
-  const Spot root = Spot::root(sink, document);
-  if (root.former_edits() == nullptr) return;
-  const auto is_former = [](const Conflict& each) { return each.kind == Kind::former; };
-  if (std::ranges::any_of(conflicts_at(sink, root, {}), is_former)) return;
-  for (const Dot& note : root.former_edits()->notes()) remove_dot(sink, root.path(), note);
+  for (const Conflict& conflict : conflicts_at(sink, Spot::root(sink, document), {}))
+    if (conflict.kind == Kind::idle_note) remove_conflict(sink, conflict);
 }
 
 }  // namespace syncline::document

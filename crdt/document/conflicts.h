@@ -19,7 +19,8 @@ struct Conflict {
   enum class Kind {
     lost,          // It has lost against a concurrent write, or met one in a line. It may still count.
     hidden,        // Something above it was erased or replaced.
-    former,        // It was meant for a former record.
+    former,        // It was meant for a former record or nested object.
+    idle_note,     // It is the note of such writes, and hides none any more.
     wrong_element  // It shows, but it was meant for a former record, or it stands in another array, too.
   };
 
@@ -28,6 +29,10 @@ struct Conflict {
   Dot dot;
   std::string leaf;                 // Has `dot` beside dots that must stay, unless it is empty.
   std::vector<std::string> leaves;  // These go as a whole.
+
+  bool is_hidden_edit() const {
+    return (kind == Kind::hidden || kind == Kind::former) && (!leaf.empty() || !leaves.empty());
+  }
 };
 
 // Returns the conflicts at and below a place. `pointer` leads to it. O(leaves there).
@@ -38,7 +43,7 @@ std::vector<Conflict> conflicts_of_absent(Source& source, const Reach& reached, 
 
 // Removes the leaves of a conflict. That doesn't change what readers see.
 void remove_conflict(Sink& sink, const Conflict& conflict);
-// Removes the notes of a document's former records, if they hide nothing any more.
+// Removes the notes of a document's former objects, if they hide nothing any more.
 void remove_idle_notes(Sink& sink, Place document);
 
 }  // namespace syncline::document

@@ -158,12 +158,14 @@ class PatchWriter {
 
   void compare(const Spot& was, const Spot& is, const std::string& pointer, Keys keys) {
     const bool is_same = was.form() == is.form() && was.held().bytes == is.held().bytes;
-    if (is_same && is.form() == Form::object) return compare_members(was, is, pointer, keys);
+    if (is_same && is.form() == Form::object && hide_alike(was, is))
+      return compare_members(was, is, pointer, keys);
     if (is_same && is.form() == Form::array && compare_elements(is, pointer, keys)) return;
     if (is_same && is.form() == Form::text && compare_text(is, pointer, keys)) return;
     compare_whole(was, is, pointer);
   }
 
+ private:
   void compare_whole(const Spot& was, const Spot& is, const std::string& pointer) {
     const auto json = render(after_, is);
     if (was.form() == Form::absent || !json) {
@@ -173,10 +175,15 @@ class PatchWriter {
     }
   }
 
- private:
   static std::string below(std::string pointer, std::string_view step) {
     append_step(pointer, step);
     return pointer;
+  }
+
+  // A note can hide or show members whose leaves haven't changed.
+  static bool hide_alike(const Spot& was, const Spot& is) {
+    const FormerEdits *const hid = was.former_members(), *const hides = is.former_members();
+    return hid == nullptr || hides == nullptr ? hid == hides : *hid == *hides;
   }
 
   void compare_members(const Spot& was, const Spot& is, const std::string& pointer, Keys keys) {
@@ -247,13 +254,7 @@ class PatchWriter {
 std::string patch_between(Place document, const Difference& difference) {
   PatchWriter writer(difference);
   const Spot was = Spot::root(difference.before, document), is = Spot::root(difference.after, document);
-  const FormerEdits *const hid = was.former_edits(), *const hides = is.former_edits();
-  // A note can hide or show members whose leaves haven't changed.
-  if (hid == nullptr || hides == nullptr ? hid == hides : *hid == *hides) {
-    writer.compare(was, is, "", difference.leaves);
-  } else {
-    writer.compare_whole(was, is, "");
-  }
+  writer.compare(was, is, "", difference.leaves);
   return std::move(writer).take();
 }
 

@@ -152,7 +152,8 @@ void Editor::end_conflicts(Steps steps) {
   const std::vector<Conflict> conflicts =
       conflicts_at(sink_, reached.spot, pointer_of(steps.first(steps.size() - reached.rest.size())));
   for (const Conflict& conflict : conflicts)
-    if (!sink_.has_written(conflict.dot)) remove_conflict(sink_, conflict);
+    if (!sink_.has_written(conflict.dot) && conflict.kind != Conflict::Kind::idle_note)
+      remove_conflict(sink_, conflict);
   for (const Conflict& conflict : conflicts) {
     if (conflict.kind != Conflict::Kind::wrong_element) continue;
     const auto element = parse_pointer(conflict.write.pointer);
@@ -286,10 +287,11 @@ std::string Editor::convert(Steps steps, Form form, Conversion reason, const Dot
 }
 
 void Editor::finish() {
-  if (!sink_.has_put() || failed()) return;
+  const std::vector<std::string> written = sink_.take_written();
+  if (written.empty() || failed()) return;
   const bool is_shared = naming_.counter != 0 && !sink_.has_written(naming_) && !sink_.is_unsent(naming_);
-  if (sink_.has_former_edits() || sink_.has_dropped_edit() || (is_shared && sink_.is_offline()))
-    name_record(sink_, leaf_key(document_, Type::document, {}));
+  name_objects(sink_, leaf_key(document_, Type::document, {}), written,
+               !is_shared && !sink_.has_former_edits() && !sink_.has_dropped_edit());
 }
 
 void Editor::refuse(Errc code, Steps steps, std::string_view why) {

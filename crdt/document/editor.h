@@ -67,7 +67,7 @@ class Editor {
   // Fails the change and returns nothing unless the text is JSON. Marks the parts that the hints call whole.
   std::optional<JsonTree> parse(std::string_view json, std::string_view what = {});
   bool failed() const { return sink_.failed(); }
-  // Leaves a note that names the record, if the edits need one (crdt/document/record_notes.h).
+  // Leaves notes that name the edited objects, if the edits need any (crdt/document/record_notes.h).
   void finish();
 
  private:

@@ -1,6 +1,6 @@
 #include "crdt/document/garbage.h"
 
-#include "crdt/document/calls.h"
+#include "crdt/document/conflicts.h"
 #include "crdt/document/layout.h"
 
 namespace syncline::document {
@@ -42,10 +42,12 @@ bool GarbageFinder::is_garbage(std::string_view leaf) {
 }
 
 std::vector<Dot> leftovers_of(Source& source, Place document) {
-  std::vector<Dot> edits = Reading(source, document).hidden_edits();
-  if (!edits.empty()) return edits;
-  const Spot root = Spot::root(source, document);
-  return root.former_edits() != nullptr ? root.former_edits()->notes() : edits;
+  std::vector<Dot> edits, notes;
+  for (const Conflict& conflict : conflicts_at(source, Spot::root(source, document), {})) {
+    if (conflict.is_hidden_edit()) edits.push_back(conflict.dot);
+    if (conflict.kind == Conflict::Kind::idle_note) notes.push_back(conflict.dot);
+  }
+  return edits.empty() ? notes : edits;
 }
 
 }  // namespace syncline::document

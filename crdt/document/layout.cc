@@ -35,16 +35,21 @@ const LiveDotView* winner_of(std::span<const LiveDotView> live, Held& held, cons
 }
 
 Spot::Spot(Source& source, std::string path, std::size_t depth, Held otherwise,
-           std::shared_ptr<const FormerEdits> former, NoteGlance* notes)
+           std::shared_ptr<const FormerEdits> former, Dot* naming)
     : path_(std::move(path)),
       depth_(depth),
       bytes_(otherwise.bytes),
       former_(std::move(former)),
       form_(otherwise.form),
       is_element_(otherwise.form != Form::absent) {
+  read(source, otherwise, naming);
+}
+
+void Spot::read(Source& source, Held otherwise, Dot* naming) {
+  NoteGlance notes;
   std::optional<LiveDotView> winner;
   source.for_each_live(path_, [&](const LiveDotView& dot) {
-    if (dot.bytes.starts_with(record_note_mark)) return notes != nullptr ? notes->see(dot) : void();
+    if (dot.bytes.starts_with(record_note_mark)) return notes.see(dot);
     const bool is_former = former_ && former_->contains(dot.dot);
     has_losers_ = has_losers_ || winner || is_former;
     if (is_former || (winner && register_less(dot, *winner))) return;
@@ -56,6 +61,16 @@ Spot::Spot(Source& source, std::string path, std::size_t depth, Held otherwise,
     form_ = read.form;
     bytes_ = read.bytes;
   });
+  const bool has_notes = notes.newest().counter != 0;
+  if (naming != nullptr) *naming = has_notes ? notes.newest() : write_;
+  if (has_notes && (form_ != Form::object || !notes.all_name(stamp_))) {
+    source.scan(path_, [&](std::string_view /*leaf*/, std::span<const LiveDotView> live) {
+      former_members_ = FormerEdits::of(live, former_.get());
+      return false;
+    });
+  }
+  if (former_members_ || (has_notes && has_losers_)) source.note_former_edits();  // A note may lack a marker.
+  if (former_ && !former_members_) former_members_ = former_;
   if (form_ != Form::pieces || has_all_pieces(source, content())) return;
   form_ = otherwise.form;
   bytes_ = otherwise.bytes;
@@ -65,21 +80,23 @@ Spot::Spot(Source& source, std::string path, std::size_t depth, Held otherwise,
 Spot Spot::root(Source& source, Place document, Dot* naming) {
   std::string path = leaf_key(document, Type::document, {});
   const std::size_t depth = path_depth(path);
-  NoteGlance notes;
-  Spot root(source, std::move(path), depth, {}, {}, &notes);
+  Spot root(source, std::move(path), depth, {}, {}, naming);
   root.is_root_ = true;
-  if (naming != nullptr) *naming = notes.newest().counter != 0 ? notes.newest() : root.write_;
-  if (notes.all_name(root.stamp_)) return root;
-  source.scan(root.path_, [&](std::string_view /*leaf*/, std::span<const LiveDotView> live) {
-    root.former_ = FormerEdits::of(live);
-    return false;
-  });
-  if (root.former_) source.note_former_edits();
   return root;
 }
 
 Spot Spot::member(Source& source, std::string_view name) const {
-  return {source, child_path(Place::at(path_), Type::document, name), depth_ + 1, {}, former_};
+  return {source, child_path(Place::at(path_), Type::document, name), depth_ + 1, {}, former_members_};
+}
+
+void Spot::enter(Source& source, std::string_view name) {
+  append_member(path_, name);
+  ++depth_;
+  bytes_.clear();
+  write_ = {}, stamp_ = 0, form_ = Form::absent;
+  is_element_ = is_root_ = has_losers_ = false;
+  if (former_members_) former_ = std::move(former_members_);
+  read(source, {}, nullptr);
 }
 
 Spot Spot::element(Source& source, const sequence::ElementDot& position) const {
@@ -159,11 +176,12 @@ std::optional<std::size_t> position_in(const sequence::Index& elements, std::str
 // Calls pass(steps left, position, id) for each element on the way.
 template <class Pass>
 Reach walk_steps(Source& source, Place document, Steps steps, const Pass& pass, Dot* naming = nullptr) {
-  Spot spot = Spot::root(source, document, naming);
+  Reach reached{Spot::root(source, document, naming), {}};
+  Spot& spot = reached.spot;
   for (; !steps.empty(); steps = steps.subspan(1)) {
     if (spot.form() == Form::object && spot.depth() < place_depth_max &&
         has_room(spot.path().size(), steps.front())) {
-      spot = spot.member(source, steps.front());
+      spot.enter(source, steps.front());
     } else if (spot.form() == Form::array) {
       const sequence::Index& elements = spot.elements(source);
       const auto position = position_in(elements, steps.front());
@@ -175,7 +193,8 @@ Reach walk_steps(Source& source, Place document, Steps steps, const Pass& pass, 
       break;
     }
   }
-  return {std::move(spot), steps};
+  reached.rest = steps;
+  return reached;
 }
 
 }  // namespace

@@ -81,6 +81,8 @@ class Spot {
   // Sets `naming`, unless it is null, to the dot that has last named the record: a note, or else the marker.
   static Spot root(Source& source, Place document, Dot* naming = nullptr);
   Spot member(Source& source, std::string_view name) const;
+  // Like member(), but makes this Spot the member.
+  void enter(Source& source, std::string_view name);
   // Returns the element of this array that has this position dot.
   Spot element(Source& source, const sequence::ElementDot& position) const;
   Spot element(Source& source, std::size_t position) const;
@@ -103,8 +105,9 @@ class Spot {
   // Returns the write that readers see. Its counter is 0 if the place has no register.
   const Dot& write() const { return write_; }
   std::uint64_t stamp() const { return stamp_; }
-  // Returns the writes that readers ignore here and in the members below, or null.
+  // Return the writes that readers ignore, or null: here and in the members below, or only in those.
   const FormerEdits* former_edits() const { return former_.get(); }
+  const FormerEdits* former_members() const { return former_members_.get(); }
 
   // Returns the path of a marker's content, and its depth.
   std::string content() const;
@@ -114,14 +117,15 @@ class Spot {
 
  private:
   Spot(Source& source, std::string path, std::size_t depth, Held otherwise,
-       std::shared_ptr<const FormerEdits> former = {}, NoteGlance* notes = nullptr);
+       std::shared_ptr<const FormerEdits> former = {}, Dot* naming = nullptr);
+  void read(Source& source, Held otherwise, Dot* naming);
 
   std::string path_;
   std::size_t depth_;
   std::string bytes_;
   Dot write_;
   std::uint64_t stamp_ = 0;
-  std::shared_ptr<const FormerEdits> former_;
+  std::shared_ptr<const FormerEdits> former_, former_members_;
   Form form_;
   bool is_element_;
   bool is_root_ = false;

@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "../hlc.h"
 #include "../leaf_access.h"
@@ -54,7 +55,7 @@ class SYNCLINE_EXPORT Source {
   virtual const sequence::Index& index(std::string_view object) = 0;
   // Returns the JSON of the document with this path if the home has it at hand, or else an empty view.
   virtual std::string_view rendered(std::string_view /*path*/) const { return {}; }
-  // Notes that a record has edits of a former one (crdt/document/record_notes.h).
+  // Notes that an object has edits of a former one (crdt/document/record_notes.h).
   void note_former_edits() { has_former_edits_ = true; }
   bool has_former_edits() const { return has_former_edits_; }
 
@@ -103,13 +104,14 @@ class SYNCLINE_EXPORT Sink : public Source {
 
   // Begins a call of the document. What the hints borrow must outlive it.
   void begin_call(const Hints& hints) {
-    hints_ = hints, call_counter_ = next_counter(), call_bytes_ = 0, has_dropped_edit_ = has_put_ = false;
+    hints_ = hints, call_counter_ = next_counter(), call_bytes_ = 0, has_dropped_edit_ = false;
+    written_.clear();
   }
   const Hints& hints() const { return hints_; }
   // Returns a counter that no dot of this call is below, and that is above those of earlier changes.
   std::uint64_t call_counter() const { return call_counter_; }
-  // Returns whether this call has done more than remove.
-  bool has_put() const { return has_put_; }
+  // Returns the leaves that this call has written, as far as they may need notes. Leaves out those below one.
+  std::vector<std::string> take_written() { return std::exchange(written_, {}); }
   // Returns what the rows of this call take without their payloads.
   std::uint64_t call_bytes() const { return call_bytes_; }
   // Notes that this call has an edit that doesn't show, because its place was erased since the base.
@@ -145,13 +147,15 @@ class SYNCLINE_EXPORT Sink : public Source {
  protected:
   void count_row(std::string_view leaf, bool has_payload) {
     call_bytes_ += row_bytes + leaf.size();
-    has_put_ = has_put_ || has_payload;
+    if (has_payload && (written_.empty() || !leaf.starts_with(written_.back())) &&
+        (has_former_edits() || has_dropped_edit_ || is_offline()))
+      written_.emplace_back(leaf);
   }
 
  private:
   Hints hints_;
   std::uint64_t call_counter_ = 0;
-  bool has_put_ = false;
+  std::vector<std::string> written_;
   std::uint64_t call_bytes_ = 0;
   bool has_dropped_edit_ = false;
 };

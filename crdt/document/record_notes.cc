@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <map>
 #include <string>
 #include <utility>
 
@@ -12,7 +13,9 @@
 namespace syncline::document {
 namespace {
 
-constexpr std::size_t note_head_bytes = 4;
+constexpr std::size_t name_bytes = 3;
+constexpr std::size_t names_max = 32;
+constexpr std::size_t note_head_bytes = 1 + name_bytes;
 
 // The stamp names a marker, because its dot changes when unsent work moves. No name is 0.
 std::uint32_t name_of_marker(std::uint64_t stamp) {
@@ -20,30 +23,53 @@ std::uint32_t name_of_marker(std::uint64_t stamp) {
   return static_cast<std::uint32_t>((sequence::stir(0, stamp) & three_bytes) | 1U);
 }
 
-std::uint32_t name_in(std::string_view note) {
+std::uint32_t name_at(std::string_view bytes) {
   std::uint32_t name = 0;
-  for (std::size_t at = note_head_bytes; --at > 0;) name = name << 8 | static_cast<std::uint8_t>(note[at]);
+  for (std::size_t at = name_bytes; at-- > 0;) name = name << 8 | static_cast<std::uint8_t>(bytes[at]);
   return name;
 }
 
-std::string note_with(std::uint32_t name) {
-  return {record_note_mark, static_cast<char>(name), static_cast<char>(name >> 8),
-          static_cast<char>(name >> 16)};
+// Returns the counter from which on the note's writer has edited the object that it names, or 0.
+std::uint64_t first_counter_in(const LiveDotView& note) {
+  return ByteReader(note.bytes.substr(note_head_bytes)).varint().value_or(0);
 }
 
 bool is_object_marker(const LiveDotView& dot) {
   return dot.bytes.size() == 1 && Form{dot.bytes.front()} == Form::object;
 }
 
-bool names_present_record(const LiveDotView& note, std::span<const LiveDotView> root) {
-  return std::ranges::any_of(root, [&](const LiveDotView& dot) {
-    return is_object_marker(dot) && name_in(note.bytes) == name_of_marker(dot.stamp);
-  });
+bool names_marker(const LiveDotView& note, const LiveDotView& marker) {
+  const std::uint32_t name = name_of_marker(marker.stamp);
+  if (name_at(note.bytes.substr(1)) == name) return true;
+  ByteReader in(note.bytes.substr(note_head_bytes));
+  if (!in.varint()) return false;
+  while (const auto further = in.take(name_bytes))
+    if (name_at(*further) == name) return true;
+  return false;
 }
 
-// Returns the counter from which on the note's writer has edited the record that it names, or 0.
-std::uint64_t first_counter_in(const LiveDotView& note) {
-  return ByteReader(note.bytes.substr(note_head_bytes)).varint().value_or(0);
+bool names_present_record(const LiveDotView& note, std::span<const LiveDotView> object) {
+  return std::ranges::any_of(
+      object, [&](const LiveDotView& dot) { return is_object_marker(dot) && names_marker(note, dot); });
+}
+
+// Concurrent creations are one object. An edit replaces the members of all, so it must show while any lives.
+std::vector<const LiveDotView*> markers_in(std::span<const LiveDotView> object) {
+  std::vector<const LiveDotView*> markers;
+  for (const LiveDotView& dot : object)
+    if (is_object_marker(dot) && markers.size() < names_max) markers.push_back(&dot);
+  return markers;
+}
+
+std::string note_for(std::span<const LiveDotView* const> markers, std::uint64_t first_counter) {
+  std::string note(1, record_note_mark);
+  const auto append = [&note](std::uint32_t name) {
+    note.append({static_cast<char>(name), static_cast<char>(name >> 8), static_cast<char>(name >> 16)});
+  };
+  append(markers.empty() ? 0 : name_of_marker(markers.front()->stamp));
+  if (first_counter != 0 || markers.size() > 1) put_varint(note, first_counter);
+  for (std::size_t at = 1; at < markers.size(); ++at) append(name_of_marker(markers[at]->stamp));
+  return note;
 }
 
 // Each instance of a service is a new writer. So only the newest notes of others stay.
@@ -53,66 +79,27 @@ void drop_oldest(std::vector<const LiveDotView*>& notes) {
   notes.resize(std::min(notes.size(), notes_max));
 }
 
-}  // namespace
-
-bool is_record_note(std::string_view payload) {
-  return payload.size() >= note_head_bytes && payload.size() <= note_head_bytes + varint_bytes_max &&
-         payload.front() == record_note_mark;
-}
-
-void NoteGlance::see(const LiveDotView& note) {
-  if (!is_record_note(note.bytes)) return;
-  const std::uint32_t name = name_in(note.bytes);
-  differ_ = differ_ || (newest_.counter != 0 && name != name_);
-  name_ = name;
-  if (note.stamp >= stamp_) newest_ = note.dot, stamp_ = note.stamp;
-}
-
-bool NoteGlance::all_name(std::uint64_t stamp) const {
-  return newest_.counter == 0 || (!differ_ && name_ == name_of_marker(stamp));
-}
-
-std::shared_ptr<const FormerEdits> FormerEdits::of(std::span<const LiveDotView> root) {
-  std::shared_ptr<FormerEdits> found;
-  for (const LiveDotView& note : root) {  // The dots of each writer ascend.
-    if (!is_record_note(note.bytes)) continue;
-    const bool is_former = !names_present_record(note, root);
-    const bool follows_former = found && found->ends_.back().actor == note.dot.actor;
-    if (!is_former && follows_former) found->ends_.back().counter = first_counter_in(note);
-    if (!is_former) continue;
-    if (!found) found = std::make_shared<FormerEdits>();
-    if (follows_former) found->ends_.pop_back();
-    found->ends_.push_back({note.dot.actor, pending_counter});
-    found->notes_.push_back(note.dot);
-  }
-  return found;
-}
-
-bool FormerEdits::contains(const Dot& write) const {
-  return std::ranges::any_of(
-      ends_, [&](const Dot& end) { return end.actor == write.actor && write.counter < end.counter; });
-}
-
-void name_record(Sink& sink, std::string_view root) {
+// Returns false if the objects inside need no notes, because this one is new or erased.
+bool name_object(Sink& sink, std::string_view object) {
   Snapshot copy;
-  sink.scan(root, [&](std::string_view leaf, std::span<const LiveDotView> live) {
-    if (leaf == root) copy.add(leaf, live);
+  sink.scan(object, [&](std::string_view leaf, std::span<const LiveDotView> live) {
+    if (leaf == object) copy.add(leaf, live);
     return false;
   });
   const std::span<const LiveDotView> live =
       copy.leaves().empty() ? std::span<const LiveDotView>() : copy.leaves()[0].live;
-  Held held;
-  const LiveDotView* const marker = winner_of(live, held);
-  const bool is_erased = held.form != Form::object;
-  if (is_erased && (marker != nullptr || !sink.has_dropped_edit())) return;
+  // The winner doesn't tell whether the object shows, because notes further out may hide it.
+  const std::vector<const LiveDotView*> markers = markers_in(live);
+  const bool is_erased = markers.empty();
+  if (is_erased && !sink.has_dropped_edit()) return false;
 
   std::vector<Dot> kept;
   std::vector<const LiveDotView*> of_others;
   const LiveDotView* own = nullptr;
   bool has_former = false;
   for (const LiveDotView& dot : live) {
-    if (sink.has_written(dot.dot)) return;
     const bool is_note = is_record_note(dot.bytes);
+    if (sink.has_written(dot.dot)) return is_note && !is_erased;
     const bool is_own = is_note && dot.dot.actor == sink.self();
     if (!is_note || !names_present_record(dot, live)) {
       if (is_own && is_erased) continue;
@@ -124,17 +111,83 @@ void name_record(Sink& sink, std::string_view root) {
       first_counter_in(dot) == 0 ? of_others.push_back(&dot) : kept.push_back(dot.dot);
     }
   }
-  if (!has_former || own != nullptr) {
+  const auto is_unsent = [&sink](const LiveDotView* each) { return sink.is_unsent(each->dot); };
+  const auto is_named = [own](const LiveDotView* each) { return names_marker(*own, *each); };
+  if (own != nullptr ? std::ranges::all_of(markers, is_named) : !has_former) {
     // No peer can erase a marker or a note that it has never got.
     const bool is_safe =
-        !is_erased && (!sink.is_offline() || sink.is_unsent((own != nullptr ? own : marker)->dot));
-    if (is_safe || !sink.takes_record_note(root)) return;
+        !is_erased &&
+        (!sink.is_offline() || (own != nullptr ? is_unsent(own) : std::ranges::all_of(markers, is_unsent)));
+    if (is_safe || !sink.takes_record_note(object)) return !is_erased;
   }
   drop_oldest(of_others);
   for (const LiveDotView* const note : of_others) kept.push_back(note->dot);
-  std::string note = note_with(is_erased ? 0 : name_of_marker(marker->stamp));
-  if (has_former) put_varint(note, own != nullptr ? first_counter_in(*own) : sink.call_counter());
-  sink.put_beside(root, sink.hlc(), note, kept);
+  const std::uint64_t first_counter = !has_former      ? 0
+                                      : own != nullptr ? first_counter_in(*own)
+                                                       : sink.call_counter();
+  sink.put_beside(object, sink.hlc(), note_for(markers, first_counter), kept);
+  return !is_erased;
+}
+
+}  // namespace
+
+bool is_record_note(std::string_view payload) {
+  return payload.size() >= note_head_bytes &&
+         payload.size() <= 1 + names_max * name_bytes + varint_bytes_max &&
+         payload.front() == record_note_mark;
+}
+
+void NoteGlance::see(const LiveDotView& note) {
+  if (!is_record_note(note.bytes)) return;
+  const std::uint32_t name = name_at(note.bytes.substr(1));
+  differ_ = differ_ || (newest_.counter != 0 && name != name_);
+  name_ = name;
+  if (note.stamp >= stamp_) newest_ = note.dot, stamp_ = note.stamp;
+}
+
+bool NoteGlance::all_name(std::uint64_t stamp) const {
+  return newest_.counter == 0 || (!differ_ && name_ == name_of_marker(stamp));
+}
+
+std::shared_ptr<const FormerEdits> FormerEdits::of(std::span<const LiveDotView> object,
+                                                   const FormerEdits* outer) {
+  std::shared_ptr<FormerEdits> found;
+  for (const LiveDotView& note : object) {  // The dots of each writer ascend.
+    if (!is_record_note(note.bytes)) continue;
+    const bool is_former = !names_present_record(note, object);
+    const bool follows_former = found && found->ends_.back().actor == note.dot.actor;
+    if (!is_former && follows_former) found->ends_.back().counter = first_counter_in(note);
+    if (!is_former) continue;
+    if (!found) found = std::make_shared<FormerEdits>();
+    if (follows_former) found->ends_.pop_back();
+    found->ends_.push_back({note.dot.actor, pending_counter});
+    found->notes_.push_back(note.dot);
+  }
+  if (found && outer != nullptr)
+    found->ends_.insert(found->ends_.end(), outer->ends_.begin(), outer->ends_.end());
+  return found;
+}
+
+bool FormerEdits::contains(const Dot& write) const {
+  return std::ranges::any_of(
+      ends_, [&](const Dot& end) { return end.actor == write.actor && write.counter < end.counter; });
+}
+
+void name_objects(Sink& sink, std::string_view root, std::span<const std::string> written,
+                  bool is_root_safe) {
+  std::map<std::string_view, bool> named;  // With the results of name_object().
+  if (is_root_safe) named.emplace(root, true);
+  for (const std::string_view leaf : written) {
+    bool is_named = true;  // Elements and contents have ids instead.
+    for (std::size_t at = root.size(); const auto step = PathStep::at(leaf, at);) {
+      const std::string_view path = leaf.substr(0, std::exchange(at, step->end));
+      if (std::exchange(is_named, step->is_member()) && step->is_member()) {
+        const auto [object, is_new] = named.try_emplace(path);
+        if (is_new) object->second = name_object(sink, path);
+        if (!object->second) break;
+      }
+    }
+  }
 }
 
 }  // namespace syncline::document

@@ -50,7 +50,8 @@ class Renderer {
     const LiveDotView* const winner = has_register ? winner_of(leaves.front().live, held, former_) : nullptr;
     const Leaves below = leaves.subspan(has_register ? 1 : 0);
     const std::size_t begin = out_.size();
-    add_held(path, below, held);
+    const bool may_have_notes = held.form == Form::object && has_register && leaves.front().live.size() > 1;
+    may_have_notes ? add_named_object(path, leaves.front().live, below) : add_held(path, below, held);
     if (held.form == Form::pieces && out_.size() == begin) add_held(path, below, otherwise);
     if (survey_ != nullptr) {
       if (held.form == Form::value || held.form == Form::pieces) note_whole(begin);
@@ -96,6 +97,13 @@ class Renderer {
     if (survey_ != nullptr)
       survey_->typed_places.push_back(
           {pointer_, form == Form::text ? Type::text : Type::pn_counter, content});
+  }
+
+  void add_named_object(std::string_view path, std::span<const LiveDotView> live, Leaves below) {
+    const auto inside = FormerEdits::of(live, former_);
+    const FormerEdits* const outside = std::exchange(former_, inside ? inside.get() : former_);
+    add_object(path.size(), below);
+    former_ = outside;
   }
 
   void add_object(std::size_t path_size, Leaves leaves) {
@@ -237,10 +245,7 @@ std::optional<std::string> render(Source& source, std::string_view root) {
 }
 
 std::optional<std::string> render(Source& source, std::string_view root, const Snapshot& snapshot) {
-  const Snapshot::Leaves leaves = snapshot.leaves();
-  const bool may_have_notes = !leaves.empty() && leaves.front().live.size() > 1 && leaves.front().key == root;
-  return render_place(source, root, snapshot, {},
-                      may_have_notes ? FormerEdits::of(leaves.front().live).get() : nullptr);
+  return render_place(source, root, snapshot, {}, nullptr);
 }
 
 std::string render_held(Source& source, std::string_view path, Snapshot::Leaves below, Held held,

@@ -58,8 +58,7 @@ bool DocumentRows::fit(std::span<const RowView> rows, std::size_t key_size, cons
     } else if (place.flaw != Flaw::none) {
       refuse(place.flaw, where);
     } else if (place.part == LeafPlace::Part::value) {
-      const bool is_root = row.leaf.size() == key_size + root_step.size();
-      fits = (is_root && row.count == 1 && document::is_record_note(row.payload)) ||
+      fits = (row.count == 1 && document::is_record_note(row.payload)) ||
              fits_register(rows, where.schema, pieces);
     } else if (place.part == LeafPlace::Part::list) {
       fits = fits_position(row, {where.path, where.schema.items(), true});

@@ -90,11 +90,84 @@ TEST(FormerRecord, AnInsertionIntoAnEmptyArrayShowsButIsAConflict) {
   EXPECT_EQ(read_with_conflicts(desk), R"({"tags":[1]})");
 }
 
-// One writer gives the key to new records. Each edit writes the number of the record that its writer sees.
+TEST(Purge, LetsAnErasureOfAnElementCountAndAMoveOutliveIt) {
+  LeafMap ada;
+  write_offline(ada, a, 10, [](const auto& at) { at("").put("[1,2,3]"), at("/0").set(8), at("/1").set(9); });
+  LeafMap bob = ada;
+  write_offline(ada, a, 20, [](const auto& at) { at("").purge(), at("").move(1, 2); });
+  EXPECT_EQ(read_with_conflicts(ada), "[8,3,9]");
+  write_offline(bob, b, 30, [](const auto& at) { at("/0").erase(), at("/0").erase(); });
+  ada.merge(bob);
+  EXPECT_EQ(read_with_conflicts(ada), "[3,9]");
+}
+
+class ReusedMember : public testing::TestWithParam<std::string> {
+ protected:
+  // The desk gives the member a new object, after it was absent or null.
+  ReusedMember() {
+    write_offline(desk, a, 10, [](const auto& at) { at("").put(R"({"to":{"city":"Leeds"}})"); });
+    tablet = desk;
+    write_offline(desk, a, 20, [](const auto& at) { at("").put(GetParam()); });
+    erased = desk;
+    write_offline(desk, a, 30, [](const auto& at) { at("/to").put(R"({"city":"Paris"})"); });
+  }
+
+  LeafMap desk, tablet, erased;
+};
+INSTANTIATE_TEST_SUITE_P(Erasures, ReusedMember, testing::Values("{}", R"({"to":null})"),
+                         [](const auto& each) { return each.index == 0 ? "Absent" : "Null"; });
+
+TEST_P(ReusedMember, HidesTheEditsOfTheFormerObjectButNoOthers) {
+  write_offline(tablet, b, 40, [](const auto& at) { at("/to/flat").set(3), at("/paid").set(true); });
+  tablet.merge(desk);
+  EXPECT_EQ(read_with_conflicts(tablet), R"({"paid":true,"to":{"city":"Paris"}} /to/flat=3)");
+  write_offline(tablet, b, 50, [](const auto& at) { at("/to/zip").set(75); });
+  EXPECT_EQ(read_with_conflicts(tablet), R"({"paid":true,"to":{"city":"Paris","zip":75}} /to/flat=3)");
+  write_offline(tablet, b, 60, [](const auto& at) { at("").purge(); });
+  EXPECT_EQ(read_with_conflicts(tablet), R"({"paid":true,"to":{"city":"Paris","zip":75}})");
+}
+
+TEST_P(ReusedMember, KeepsASaveThatCameAfterTheErasureOut) {
+  tablet.merge(erased);
+  write_offline(tablet, b, 40, [](const auto& at) {
+    EXPECT_FALSE(at("").save(R"({"to":{"city":"Leeds","flat":3}})", R"({"to":{"city":"Leeds"}})"));
+  });
+  desk.merge(tablet);
+  EXPECT_EQ(read_with_conflicts(desk), R"({"to":{"city":"Paris"}} /to/flat=3)");
+}
+
+TEST(FormerObject, AnEditShowsWhileOneOfTheCreationsThatItHasSeenLives) {
+  LeafMap ada, bob;
+  write_offline(ada, a, 10, [](const auto& at) { at("").put(R"({"n":1})"); });
+  write_offline(bob, b, 20, [](const auto& at) { at("").put(R"({"n":2})"); });
+  LeafMap eve = bob;
+  write_offline(eve, c, 30, [](const auto& at) { at("/n").set(3); });
+  eve.merge(ada);
+  write_offline(eve, c, 40, [](const auto& at) { at("/n").set(4); });
+  write_offline(bob, b, 50, [](const auto& at) { at("").erase(); });
+  eve.merge(bob);
+  EXPECT_EQ(read_with_conflicts(eve), R"({"n":4})");
+}
+
+TEST(FormerObject, LeavesNoNameAfterAPurge) {
+  LeafMap desk;
+  write_offline(desk, a, 10, [](const auto& at) { at("").put(R"({"Ada":{"seat":1}})"); });
+  LeafMap tablet = desk;
+  write_offline(desk, a, 20, [](const auto& at) { at("/Ada").erase(); });
+  write_offline(tablet, b, 30, [](const auto& at) { at("/Ada/seat").set(2); });
+  desk.merge(tablet);
+  write_offline(desk, a, 40, [](const auto& at) { at("").purge(); });
+  EXPECT_EQ(bytes_of(desk).find("Ada"), std::string::npos);
+}
+
+// One writer gives a key or a member to new records. Each edit writes the number of the record that its
+// writer sees.
 TEST(FormerRecord, NoHistoryShowsItsEditsOrHidesThoseOfThePresentOne) {
-  for (std::uint64_t seed = 0; seed < 300; ++seed) {
+  for (std::uint64_t seed = 0; seed < 900; ++seed) {
     sim::Rng rng(seed);
     std::array<LeafMap, 3> copies;
+    const std::string place = std::array{"", "/in", "/in/deep"}.at(static_cast<std::size_t>(seed / 300));
+    write_offline(copies[0], a, 5, [](const auto& at) { at("").put(R"({"in":{}})"); });
     std::string present;  // The number of the last record.
     std::vector<std::string> its_members;
     for (std::uint64_t now = 10; now < 26; ++now) {
@@ -102,12 +175,12 @@ TEST(FormerRecord, NoHistoryShowsItsEditsOrHidesThoseOfThePresentOne) {
       LeafMap& copy = copies.at(who);
       if (rng.one_in(2)) copy.merge(LeafMap(copies.at(static_cast<std::size_t>(rng.below(3)))));
       document::SourceOf source(copy);
-      const auto seen = document::Reading(source, {}, "/record").json();
-      const std::string member = "/m" + std::to_string(now);
+      const auto seen = document::Reading(source, {}, place + "/record").json();
+      const std::string member = place + "/m" + std::to_string(now);
       write_offline(copy, actor(static_cast<std::uint8_t>(who + 1)), now, [&](const auto& at) {
         if (who == 0 && (!seen || rng.one_in(2))) {
           present = std::to_string(now), its_members.clear();
-          at("").erase(), at("").put(R"({"record":)" + present + "}");
+          at(place).erase(), at(place).put(R"({"record":)" + present + "}");
         } else if (seen && rng.one_in(8)) {
           at("").purge();
         } else if (seen) {
@@ -118,7 +191,8 @@ TEST(FormerRecord, NoHistoryShowsItsEditsOrHidesThoseOfThePresentOne) {
     }
     copies[0].merge(copies[1]), copies[0].merge(copies[2]);
     document::SourceOf source(copies[0]);
-    const auto record = document::JsonTree::parse(document::Reading(source, {}).json().value()).value();
+    const auto record =
+        document::JsonTree::parse(document::Reading(source, {}, place).json().value()).value();
     for (const document::JsonNode& member : record.root().children())
       ASSERT_EQ(member.text(), present) << seed;
     ASSERT_EQ(record.root().children().size(), its_members.size() + 1) << seed;

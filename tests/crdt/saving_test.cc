@@ -1,4 +1,4 @@
-// A save is right, or shows a conflict: one example for each rule. tests/saving/ searches all pairs of edits.
+// A save is right, or shows a conflict: one example for each rule. tests/scenarios/ searches all pairs.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

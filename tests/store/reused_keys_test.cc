@@ -58,6 +58,22 @@ TEST_F(ReusedKeys, AnOfflineEditStaysOutOfTheNewRecordAndOutOfItsEvents) {
   EXPECT_EQ(adas_room(), R"({"guest":"Eve","nights":2})");
 }
 
+TEST_F(ReusedKeys, AnOfflineEditStaysOutOfANewNestedObjectAndOutOfItsEvents) {
+  must(adas.update([](Update& tx) { tx.doc("room").at("/bill").put(R"({"sum":1})"); }));
+  meet();
+  must(adas.update([](Update& tx) { tx.doc("room").at("/bill").erase(); }));
+  must(adas.update([](Update& tx) { tx.doc("room").at("/bill").put(R"({"sum":2})"); }));
+  bob_sets("/bill/card", 4111);
+  std::string patches;
+  const Subscription watching = bobs.watch("room", [&](const EventBatch& batch) {
+    for (const Event& event : batch.events) patches += event.patch;
+  });
+  meet();
+  EXPECT_EQ(must(adas.to_json()), R"({"room":{"bill":{"sum":2},"guest":"Ada"}})");
+  EXPECT_EQ(must(adas.doc("room").conflicts()).at(0).pointer, "/bill/card");
+  EXPECT_EQ(patches, R"([{"op":"replace","path":"/bill","value":{"sum":2}}])");
+}
+
 TEST_F(ReusedKeys, OneNoteServesUntilItIsSent) {
   bob_sets("/a", 1);
   const std::vector<Dot> first = bobs_notes();
