@@ -84,8 +84,8 @@ void write_hidden(Sink& sink, const Spot& gone, const JsonNode& base, const Json
     if (was != nullptr && member.levels() > 0 && !member.is_whole() && was->kind() == member.kind()) {
       write_hidden(sink, spot, *was, member);
     } else if (render(sink, spot) != member.text()) {
-      spot.form() == Form::absent ? overwrite(sink, spot, member)
-                                  : overwrite_unseen(sink, spot, member, {}, false);
+      spot.form() == Form::absent && !spot.has_losers() ? overwrite(sink, spot, member)
+                                                        : overwrite_unseen(sink, spot, member, {}, false);
     }
   }
 }

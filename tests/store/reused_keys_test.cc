@@ -101,6 +101,15 @@ TEST_F(ReusedKeys, ASaveOfAnErasedRecordStaysOutOfTheNextOne) {
   EXPECT_EQ(adas_room(), R"({"guest":"Eve"})");
 }
 
+TEST_F(ReusedKeys, ASaveOfAnErasedRecordKeepsTheHiddenEditOfAPeer) {
+  bob_sets("/guest", 1);
+  must(adas.update([](Update& tx) { tx.erase("room"); }));
+  meet();
+  clock.advance(1s);
+  must(adas.update([](Update& tx) { tx.doc("room").save(R"({"guest":2})", R"({"guest":"Ada"})"); }));
+  EXPECT_EQ(must(adas.doc("room").conflicts()).size(), 2U);
+}
+
 TEST_F(ReusedKeys, AChangeMayEndAConflictAndThenWriteItsPlace) {
   must(adas.update([](Update& tx) { tx.doc("room").at("/keys").put("[1]"); }));
   must(bobs.update([](Update& tx) { tx.doc("room").at("/keys").put("[2]"); }));
