@@ -41,6 +41,29 @@ std::string fresh_marker(const Sink& sink, Form form, std::string_view json, boo
                     is_default ? number * default_hash_end + mixed(1, json) % default_hash_end : number);
 }
 
+void append_id(std::string& marker, std::uint64_t number, std::size_t bytes) {
+  for (; bytes-- > 0; number /= 255) marker.push_back(static_cast<char>(1 + number % 255));
+}
+
+// The id of a new counter has its first number, by which a save tells that its base comes from another value.
+constexpr char start_id_mark = '}';  // No other id begins with it.
+constexpr std::size_t start_id_bytes = 3;
+constexpr std::int64_t start_in_id_max = 255 * 255 * 255 / 2;
+
+// Returns the marker of a text or a counter that no peer can make, too.
+std::string own_marker(const Sink& sink, const Spot& spot, Form form, const JsonNode* base) {
+  const std::string_view json = base != nullptr ? base->text() : "";
+  const bool is_default = spot.stamp() == weakest_stamp;
+  const auto start = form == Form::counter && base != nullptr ? base->integer() : std::nullopt;
+  if (!start || *start < -start_in_id_max || *start > start_in_id_max || is_default ||
+      !sink.has_concurrent_writes())
+    return fresh_marker(sink, form, json, is_default);
+  std::string marker{static_cast<char>(form), start_id_mark};
+  append_id(marker, static_cast<std::uint64_t>(*start + start_in_id_max), start_id_bytes);
+  append_id(marker, fresh_number(sink, json), content_id_bytes - 1 - start_id_bytes);
+  return marker;
+}
+
 // The write that a container replaces. An absent place has none.
 struct Replaced {
   Dot write;
@@ -60,9 +83,6 @@ std::optional<Replaced> shared_origin(const Sink& sink, const Spot& spot) {
 
 // Returns the marker that each replica makes for this state of the place. A counter gets a branch of its own.
 std::string derived_marker(const Sink& sink, const Replaced& origin, Form form) {
-  const auto append_id = [](std::string& marker, std::uint64_t number, std::size_t bytes) {
-    for (; bytes-- > 0; number /= 255) marker.push_back(static_cast<char>(1 + number % 255));
-  };
   const std::uint64_t replaced =
       mixed(mixed(static_cast<std::uint64_t>(form), origin.write.actor.view()), origin.bytes);
   const std::size_t own_bytes = form == Form::counter ? branch_id_bytes : 0;
@@ -376,6 +396,14 @@ bool is_unedited_default(Held marker, std::string_view json) {
   return marker.bytes.starts_with(unedited.substr(1, content_id_bytes / 2));
 }
 
+std::optional<std::int64_t> start_in(Held counter) {
+  if (!counter.bytes.starts_with(start_id_mark)) return std::nullopt;
+  std::int64_t number = 0;
+  for (std::size_t at = start_id_bytes; at > 0; --at)
+    number = number * 255 + static_cast<std::uint8_t>(counter.bytes[at]) - 1;
+  return number - start_in_id_max;
+}
+
 bool unfold_element(Sink& sink, const Spot& element, const JsonNode& json) {
   if (!element.is_element() || json.levels() == 0 || !sink.has_concurrent_writes()) return false;
   const Form form = write_weakly(sink, element, json, std::max(element.stamp(), weakest_stamp), true);
@@ -389,9 +417,8 @@ std::string convert_spot(Sink& sink, const Spot& spot, Form form, const JsonNode
   if (unfolded != nullptr && !sink.has_written(*unfolded) && !(origin && origin->bytes.empty()))
     origin = Replaced{*unfolded, spot.held().bytes};
   const bool is_shared = origin.has_value();
-  const std::string marker = is_shared ? derived_marker(sink, *origin, form)
-                                       : fresh_marker(sink, form, base != nullptr ? base->text() : "",
-                                                      spot.stamp() == weakest_stamp);
+  const std::string marker =
+      is_shared ? derived_marker(sink, *origin, form) : own_marker(sink, spot, form, base);
   if (reason == Conversion::declaration && sink.has_concurrent_writes()) {
     declare_register(sink, spot, marker);
   } else {

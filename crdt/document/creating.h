@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -23,6 +24,8 @@ void overwrite_unseen(Sink& sink, const Spot& spot, const JsonNode& json, std::s
 void write_default(Sink& sink, const Spot& spot, const JsonNode& json);
 // Returns whether the marker of a default still has the content with which it began.
 bool is_unedited_default(Held marker, std::string_view json);
+// Returns the number that a counter began with, if its marker tells.
+std::optional<std::int64_t> start_in(Held counter);
 // Gives leaves to an element that is one value, without beating a concurrent write. Returns false if it can't
 // have any.
 bool unfold_element(Sink& sink, const Spot& element, const JsonNode& json);

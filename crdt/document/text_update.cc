@@ -15,6 +15,7 @@
 #include "crdt/document/updating.h"
 #include "crdt/sequence/lines.h"
 #include "crdt/sequence/text_logic.h"
+#include "crdt/shared_base.h"
 
 namespace syncline::document {
 namespace {
@@ -516,16 +517,50 @@ class TextUpdate {
   std::uint64_t first_ = 0;      // Of the counters of this save's characters.
 };
 
+// After its own save, a caller passes what it has saved, which the text may never have read.
+bool has_own_note(Sink& sink, const std::string& object) {
+  bool found = false;
+  sink.scan(sequence::leaves_of(object, sequence::LeafKind::spans),
+            [&](std::string_view leaf, std::span<const LiveDotView> notes) {
+              for (const LiveDotView& note : notes)
+                found = found || (note.dot.actor == sink.self() && is_line_note(leaf));
+              return !found;
+            });
+  return found;
+}
+
+// Each reading of a text has had those of its first characters that are left, in their order. They are the
+// copy of a shared base, or else come before the marker in their change.
+bool may_have_read(Sink& sink, const Spot& text, const std::string& object, std::string_view base,
+                   std::string_view current) {
+  if (sink.has_written(text.write())) return true;
+  const sequence::BaseCopy first = has_derived_id(object)
+                                       ? sink.index(object).order.copies().first()
+                                       : sequence::BaseCopy{{text.write().actor, 0}, text.write().counter};
+  const sequence::Order& order = sink.index(object).order;
+  for (std::size_t at = 0; at < order.size() && !current.empty(); ++at) {
+    const std::string_view character = current.substr(0, unit_size(current.front()));
+    current.remove_prefix(character.size());
+    if (!first.touches(order.dot_at(at))) continue;
+    const std::size_t found = base.find(character);
+    if (found == std::string_view::npos) return has_own_note(sink, object);
+    base.remove_prefix(found + character.size());
+  }
+  return true;
+}
+
 }  // namespace
 
-void update_text(Sink& sink, const Spot& text, const Revision& revision) {
+bool update_text(Sink& sink, const Spot& text, const Revision& revision) {
   const std::string content = text.content(), base = revision.base->string(),
                     wanted = revision.wanted->string();
   const auto is_valid = [](std::string_view each) { return sequence::measure(each).utf8 == each.size(); };
   if (!sink.has_concurrent_writes() || !is_valid(base) || !is_valid(wanted))
-    return void(sequence::text_assign(sink, Place::at(content), wanted, base));
-  const std::string current = sink.index(content + static_cast<char>(Type::text)).text();
+    return sequence::text_assign(sink, Place::at(content), wanted, base), true;
+  const std::string object = content + static_cast<char>(Type::text), current = sink.index(object).text();
+  if (base != current && !may_have_read(sink, text, object, base, current)) return false;
   TextUpdate(sink, text, base, wanted, current).write();
+  return true;
 }
 
 }  // namespace syncline::document

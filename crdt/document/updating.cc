@@ -231,6 +231,7 @@ void update_object(Sink& sink, const Spot& object, const Revision& revision) {
 // Returns the number that a counter began with, or 0 if its leaves don't tell. `first` is its creator's part.
 std::int64_t first_number(Sink& sink, const Spot& counter, const counter::Part& first) {
   if (counter.stamp() == 0 || !sink.has_concurrent_writes() || sink.has_written(counter.write())) return 0;
+  if (const auto start = start_in(counter.held())) return *start;
   const std::string content = counter.content();
   const auto branches = counter::scan_branches(sink, Type::pn_counter, Place::at(content));
   if (!branches.empty()) return branches.size() == 1 && !branches[0].is_reset ? branches[0].start : 0;
@@ -305,7 +306,8 @@ bool update_inside(Sink& sink, const Spot& spot, Revision revision) {
     revision.base = revision.current;
   }
   if (spot.form() == Form::counter) return update_counter(sink, spot, revision);
-  spot.form() == Form::array ? update_array(sink, spot, revision) : update_text(sink, spot, revision);
+  if (spot.form() == Form::text) return update_text(sink, spot, revision);
+  update_array(sink, spot, revision);
   return true;
 }
 

@@ -30,9 +30,11 @@ void update_within_budget(Sink& sink, const Spot& spot, Revision revision);
 // Writes what differs between `base` and `wanted`. What else differs in `current` stays. If both have changed
 // a value, that of `current` becomes a conflict.
 void update(Sink& sink, const Spot& spot, const Revision& revision);
-// Like update(), where all three states are arrays, or strings.
+// Like update(), where all three states are arrays.
 void update_array(Sink& sink, const Spot& array, const Revision& revision);
-void update_text(Sink& sink, const Spot& text, const Revision& revision);
+// Like update_array(), for strings. Returns false, and writes nothing, if the base can't have been read from
+// this text.
+bool update_text(Sink& sink, const Spot& text, const Revision& revision);
 // Replaces an element as update_array() would, if it has got other names. Returns whether it has.
 bool replace_renamed(Sink& sink, const Spot& array, std::size_t position, const JsonNode& current,
                      const JsonNode& wanted);

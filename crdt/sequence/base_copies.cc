@@ -45,6 +45,7 @@ BaseCopies::BaseCopies(std::string_view object, const PageScan& scan) {
   for (const BaseCopy& copy : BaseCopy::all_of(object, scan))
     if (empty() || (copy.count == copies_.back().count && copy.first.actor != copies_.back().first.actor))
       copies_.push_back(copy);
+  if (!empty()) first_ = copies_.front();
   if (copies_.size() == 1) copies_.clear();
 }
 

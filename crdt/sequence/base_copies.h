@@ -40,6 +40,8 @@ class SYNCLINE_EXPORT BaseCopies {
   BaseCopies(std::string_view object, const PageScan& scan);
 
   bool empty() const { return copies_.empty(); }
+  // Returns the original, even if it is the only copy. It has no characters if there is none.
+  const BaseCopy& first() const { return first_; }
   bool touches(const DotRun& run) const;
   bool is_twin(const Dot& dot) const { return !empty() && original(dot) != dot; }
   // Return the argument, with a twin replaced by its original.
@@ -53,6 +55,7 @@ class SYNCLINE_EXPORT BaseCopies {
 
  private:
   std::vector<BaseCopy> copies_;  // Sorted, and of equal length.
+  BaseCopy first_;
 };
 
 }  // namespace syncline::sequence

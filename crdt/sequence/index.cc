@@ -276,12 +276,11 @@ Index Index::build(std::string_view object, const PageScan& scan) {
     if (auto dot = ElementDot::from(run))
       dot->is_tied ? tied.push_back(std::move(*dot)) : index.elements.add(std::move(*dot));
   };
-  if (BaseCopies copies(object, scan); !copies.empty()) {
-    builder.add_text(object, scan, std::move(copies));
+  if (type == Type::text) {
+    builder.add_text(object, scan, BaseCopies(object, scan));
   } else {
-    for_each_run(scan, object, LeafKind::content, [&](const DotRun& run) {
-      type == Type::text ? builder.add_parts(run) : for_each_part(type, run, add_header, add_element);
-    });
+    for_each_run(scan, object, LeafKind::content,
+                 [&](const DotRun& run) { for_each_part(type, run, add_header, add_element); });
   }
   for (ElementDot& position : tied) {
     index.tied.insert(position.id);

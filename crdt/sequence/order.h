@@ -140,7 +140,7 @@ class SYNCLINE_EXPORT Order::Builder {
   void add(const DotRun& characters);
   // Adds the headers and the characters in a run of a text's page.
   void add_parts(const DotRun& run);
-  // Adds all of a text that has these copies.
+  // Adds all of a text that has these copies, if any.
   void add_text(std::string_view object, const PageScan& scan, BaseCopies copies);
   Order finish() &&;
 

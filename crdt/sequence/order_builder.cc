@@ -158,7 +158,9 @@ inline void Order::Builder::add_piece(Id id, std::size_t at, const DotRun& chara
 
 void Order::Builder::add_text(std::string_view object, const PageScan& scan, BaseCopies copies) {
   const auto add_part = [this](const auto& part) { this->add(part); };
-  copies.read(object, scan, add_part, add_part);
+  copies.empty()
+      ? for_each_run(scan, object, LeafKind::content, [this](const DotRun& run) { add_parts(run); })
+      : copies.read(object, scan, add_part, add_part);
   order_.copies_ = std::move(copies);
 }
 

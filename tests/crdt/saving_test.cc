@@ -282,6 +282,13 @@ TEST_P(TwoSaves, TheNumberThatANewCounterBeginsWithIsNoAddition) {
   EXPECT_THAT(listed(ada), ElementsAre(" 5"));
 }
 
+TEST_P(TwoSaves, AStringThatAPeerHasRewrittenAndMadeATextIsAConflict) {
+  begin(putting(R"("pay 100")"));
+  race(with_text(R"("pay 150")"), saves(R"("pay 200")"));
+  EXPECT_EQ(ada.json(), R"("pay 200")");
+  EXPECT_THAT(listed(ada), ElementsAre(R"( "pay 150")"));
+}
+
 TEST_P(TwoSaves, AnAssignmentBetweenAdditionsIsNoAddition) {
   begin([](Saver& doc) { doc.put("10"), doc.counter(); });
   race([](Saver& doc) { doc.counter().add(-2), doc.put("6"), doc.counter().add(-1); }, saves("7"));

@@ -110,6 +110,25 @@ TEST_F(ReusedKeys, ASaveOfAnErasedRecordKeepsTheHiddenEditOfAPeer) {
   EXPECT_EQ(must(adas.doc("room").conflicts()).size(), 2U);
 }
 
+TEST_F(ReusedKeys, AFormTellsANewTextOrCounterFromTheValueThatItHasRead) {
+  const std::string base = R"({"n":10,"t":"pay 100"})";
+  must(adas.update([&](Update& tx) { tx.doc("room").put(base); }));
+  must(adas.update([](Update& tx) {
+    auto room = tx.doc("room");
+    room.put(R"({"n":12,"t":"pay 150"})"), room.at("/n").counter(), room.at("/t").text();
+  }));
+  must(adas.update([](Update& tx) {
+    tx.doc("room").at("/n").counter().add(1), tx.doc("room").at("/t").text().insert(7, "!");
+  }));
+  meet();
+  must(bobs.update([&](Update& tx) { tx.doc("room").save(R"({"n":11,"t":"pay 200"})", base); }));
+  meet();
+  EXPECT_EQ(adas_room(), R"({"n":11,"t":"pay 200"})");
+  EXPECT_THAT(must(adas.doc("room").conflicts()),
+              testing::ElementsAre(testing::Field(&DocumentConflict::json, "13"),
+                                   testing::Field(&DocumentConflict::json, R"("pay 150!")")));
+}
+
 TEST_F(ReusedKeys, AChangeMayEndAConflictAndThenWriteItsPlace) {
   must(adas.update([](Update& tx) { tx.doc("room").at("/keys").put("[1]"); }));
   must(bobs.update([](Update& tx) { tx.doc("room").at("/keys").put("[2]"); }));
