@@ -49,6 +49,13 @@ std::optional<std::size_t> Order::find(const Anchor& anchor) const {
     if (bunch.header % counter_end != anchor.header) return std::nullopt;
     if (bunch.has(found.id)) return tree_.position_of(locate({slot_of(*id)}));
   }
+  // The anchor of a plain string has no writer, and counts from its header. That string is now the base.
+  if (const BaseCopy& base = copies_.first();
+      anchor.character.actor == ActorId() && base.first.actor != ActorId()) {
+    const std::uint64_t offset = anchor.character.counter - anchor.header - 1;
+    if (offset < base.count)
+      return find({{base.first.actor, base.first.counter + offset}, base.first.counter - 1, anchor.side});
+  }
   // A bunch that isn't stored is in the tree only if something is or was in it.
   if (anchor.header != 0) return std::nullopt;
   return tree_.position_of(locate({start_slot, anchor.character.actor}));

@@ -619,6 +619,19 @@ TEST(Saving, TypingAfterASaveIsNoConflict) {
   EXPECT_THAT(listed(note), IsEmpty());
 }
 
+TEST(Saving, AnAnchorInAPlainStringFollowsItsCharacterIntoTheText) {
+  Document ada;
+  ASSERT_TRUE(ada.update(a, 10, putting(R"("Ring twice")")));
+  const Anchor left = ada.view().text().anchor(5), right = ada.view().text().anchor(5, Side::right);
+  Document bob = ada;
+  ASSERT_TRUE(bob.update(b, 20, [](Saver& doc) { doc.text().insert(0, "Please: "); }));
+  EXPECT_EQ(bob.view().text().find(left), 13U);
+  ASSERT_TRUE(ada.update(a, 30, [](Saver& doc) { doc.text().insert(5, "me "); }));
+  bob.merge(ada);
+  EXPECT_EQ(bob.view().text().find(left), 13U);
+  EXPECT_EQ(bob.view().text().find(right), 16U);
+}
+
 TEST(Saving, TwoPlainZeroesBecomeOneCounter) {
   Document ada, bob;
   for (const auto& [each, writer] : {std::pair(&ada, a), std::pair(&bob, b)}) {
