@@ -422,6 +422,7 @@ void LeafEdit::remove(const Slot& slot, const Dot& first, std::uint64_t count) {
 void LeafEdit::undo() {
   for (auto it = written_.rbegin(); it != written_.rend(); ++it)
     state_.revert(it->leaf, std::move(it->before), it->dot, it->count);
+  if (is_undone_) *std::exchange(is_undone_, {}) = true;
   written_.clear();
   first_counter_ = 0;
   delta_ = LeafMap();

@@ -324,6 +324,10 @@ class SYNCLINE_EXPORT LeafEdit {
   LeafMap take_delta() { return std::move(delta_); }
   // Undoes everything that was written, unless the edit was made with Undo::needless.
   void undo();
+  // Returns a flag that undo() sets.
+  std::shared_ptr<const bool> failure_flag() {
+    return is_undone_ ? is_undone_ : is_undone_ = std::make_shared<bool>();
+  }
 
  private:
   struct Written {
@@ -346,6 +350,7 @@ class SYNCLINE_EXPORT LeafEdit {
   std::string key_buffer_;
   std::vector<Written> written_;
   std::optional<Error> error_;
+  std::shared_ptr<bool> is_undone_;
 };
 
 static_assert(LeafReader<const LeafMap> && SequenceAccess<LeafEdit>);

@@ -1,6 +1,7 @@
 // A text that several people edit at once: Text.
 #pragma once
 
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -10,6 +11,8 @@
 #include "standalone.h"
 
 namespace syncline {
+
+class TextHistory;
 
 // Reads a text. Positions count code points. A position beyond the end means the end.
 //
@@ -123,6 +126,15 @@ class BasicTextWriter : public BasicTextView<WriteHome<A>> {
   // Like spans(), but returns only the parts in this range, of one attribute or of all, and how they expand.
   std::vector<TextFormat> formats(TextRange range, std::optional<std::string_view> attribute = {}) const {
     return sequence::text_formats(this->home_.access(), this->home_.place(), range, attribute);
+  }
+
+ private:
+  friend class TextHistory;
+
+  // Returns a flag that is set if this change ends without effect.
+  std::shared_ptr<const bool> failure_flag() const {
+    if constexpr (requires(A & access) { access.failure_flag(); }) return this->home_.access().failure_flag();
+    return {};
   }
 };
 

@@ -6,6 +6,11 @@ TextHistory::TextHistory(std::size_t steps_max) : steps_max_(std::max<std::size_
 
 void TextHistory::clear() { *this = TextHistory(steps_max_); }
 
+void TextHistory::join(std::shared_ptr<const bool> has_failed) {
+  if (has_failed_ && *has_failed_) clear();
+  has_failed_ = std::move(has_failed);
+}
+
 Anchor TextHistory::current(Anchor anchor, Side side) const {
   for (auto copy = copies_.end(); (copy = copies_.find(anchor.character)) != copies_.end();)
     anchor = copy->second;

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <deque>
 #include <map>
+#include <memory>
 #include <string>
 #include <variant>
 #include <vector>
@@ -20,7 +21,8 @@ namespace syncline {
 //   pad.update([&](Update& tx) { history.undo(tx.text("note")); });
 //
 // Undo is an ordinary edit, which peers receive like any other. The history lives in memory, and takes 48
-// bytes for each edited character. If an update that used it fails, call clear(). Not thread-safe.
+// bytes for each edited character. If an update that used it is aborted or refused, it forgets all steps. If
+// only the disk fails, call clear(). Not thread-safe.
 class TextHistory {
  public:
   // Forgets the oldest steps beyond `steps_max`.
@@ -30,6 +32,7 @@ class TextHistory {
   template <LeafAccess A>
   void splice(BasicTextWriter<A> text, std::size_t at, std::size_t erased, std::string_view inserted) {
     if (erased == 0 && inserted.empty()) return;
+    join(text.failure_flag());
     if (!std::exchange(is_in_step_, true)) begin_step();
     record(text, {at, erased, std::string(inserted)}, done_.back());
   }
@@ -40,6 +43,7 @@ class TextHistory {
             Expand expand = Expand::after) {
     if (range.begin >= range.end || range.end > text.size())
       return text.mark(range, attribute, value, expand);
+    join(text.failure_flag());
     if (!std::exchange(is_in_step_, true)) begin_step();
     record_mark(text, {range, std::string(attribute), value, expand}, done_.back());
   }
@@ -82,6 +86,9 @@ class TextHistory {
   // Restored characters have new dots. Returns the anchor at the newest copy of its character.
   SYNCLINE_EXPORT Anchor current(Anchor anchor, Side side) const;
   SYNCLINE_EXPORT void begin_step();
+  // Takes the flag of the running change. If the last one failed, the steps name characters that it hasn't
+  // written or erased.
+  SYNCLINE_EXPORT void join(std::shared_ptr<const bool> has_failed);
 
   template <class Writer>
   bool record(Writer& text, const TextEdit& made, Step& step) {
@@ -153,6 +160,7 @@ class TextHistory {
 
   template <class Writer>
   std::optional<std::size_t> revert(Writer& text, std::deque<Step>& from, std::deque<Step>& to) {
+    join(text.failure_flag());
     end_step();
     Step reverse;
     for (; reverse.empty() && !from.empty(); from.pop_back()) {
@@ -210,7 +218,8 @@ class TextHistory {
   std::size_t steps_max_;
   std::deque<Step> done_;
   std::deque<Step> undone_;
-  std::map<Dot, Anchor> copies_;  // For each restored character, the copy that replaced it.
+  std::map<Dot, Anchor> copies_;            // For each restored character, the copy that replaced it.
+  std::shared_ptr<const bool> has_failed_;  // Of the last change that used the history.
   bool is_in_step_ = false;
 };
 

@@ -79,6 +79,8 @@ class SYNCLINE_EXPORT Transaction {
   bool is_unsent(const Dot& dot) const;
   // Returns whether a document may have a note of crdt/document/record_notes.h at this leaf.
   bool takes_record_note(std::string_view leaf) const;
+  // Returns a flag that is set if the transaction ends without being committed.
+  std::shared_ptr<const bool> failure_flag();
   // Returns EngineOptions::drift_max; see stamp_limit().
   std::chrono::milliseconds drift_max() const;
   const LeafLimits& leaf_limits() const;

@@ -250,6 +250,7 @@ Result<void> Engine::check_limits(bool is_writer) const {
   Result<Version> committed =
       is_one_row ? commit_row(transaction, row, only->known) : commit_rows(transaction);
   if (names_no_edit && committed) *committed = Version();
+  if (impl_->scratch.failure && committed) impl_->scratch.failure.reset();
   transaction.end();
   return committed;
 }

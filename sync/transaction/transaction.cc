@@ -656,6 +656,11 @@ std::string Transaction::step_back(std::string_view end, std::size_t count) cons
   return std::string(scratch_->empty_ranges.begin_of(leaf).value_or(leaf));
 }
 
+std::shared_ptr<const bool> Transaction::failure_flag() {
+  if (!scratch_->failure) scratch_->failure = std::make_shared<bool>();
+  return scratch_->failure;
+}
+
 bool Transaction::is_judged() const { return scratch_->judged->covers(keyspace_name()); }
 
 // A link of a front leads only to its keeper.

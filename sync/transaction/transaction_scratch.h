@@ -101,6 +101,7 @@ struct TransactionScratch {
   // Set by Transaction::allow_several_types(). The paths of the keys are in the arena.
   bool mixes_all_keys = false;
   std::vector<std::string_view> mixed_keys;
+  std::shared_ptr<bool> failure;  // See Transaction::failure_flag(). A commit lets go of it.
   bool open = false;
   bool has_looked = false;  // It has read or removed something; see Transaction::depends_on_state().
 
@@ -127,6 +128,7 @@ struct TransactionScratch {
     if (keyed_ops > 0) by_key.clear(), keyed_ops = 0;
     vacant.clear();
     error.reset();
+    if (failure) *std::exchange(failure, {}) = true;
     reads.reset();
     removes_of.reset();
     write_check = nullptr;

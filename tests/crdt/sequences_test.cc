@@ -156,6 +156,14 @@ TEST_F(TextAlone, UndoLeavesWhatOthersWroteAndRestoresAroundIt) {
   EXPECT_EQ(bob.str(), "abXcd");
 }
 
+TEST_F(TextAlone, AHistoryForgetsTheStepsOfAFailedUpdate) {
+  TextHistory history;
+  at_once([](auto& text) { text.insert(0, "abcd"); });
+  EXPECT_FALSE(ada.update(actor(1), 0, [&](auto& text) { history.splice(text, 1, 2, ""), text.erase(9); }));
+  at_once([&](auto& text) { history.undo(text); });
+  EXPECT_EQ(bob.str(), "abcd");
+}
+
 TEST_F(TextAlone, DeltasMayArriveInAnyOrder) {
   std::vector<Text> deltas;
   for (const TextEdit& edit : {TextEdit{0, 0, "ab"}, {1, 0, "c"}, {2, 0, "d"}, {0, 1, "e"}})

@@ -50,6 +50,18 @@ TEST_F(SequencePages, Text) {
   EXPECT_EQ(shown, "oatmeal milk!");
 }
 
+TEST_F(SequencePages, AHistoryForgetsTheStepsOfAnAbortedUpdate) {
+  TextHistory history;
+  must(adas.update([](Update& tx) { tx.text("note").insert(0, "tea"); }));
+  EXPECT_FALSE(adas.update([&](Update& tx) {
+    history.splice(tx.text("note"), 3, 0, "pot");
+    tx.fail({Errc::aborted, "the user has cancelled"});
+  }));
+  must(adas.update([](Update& tx) { tx.text("note").insert(3, "cup"); }));
+  must(adas.update([&](Update& tx) { history.undo(tx.text("note")); }));
+  EXPECT_EQ(*adas.text("note").str(), "teacup");
+}
+
 TEST_F(SequencePages, List) {
   adas.update([](Update& tx) {
     for (const char* thing : {"tea", "milk", "bread"}) tx.list("buy").push_back(thing);
