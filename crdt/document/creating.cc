@@ -9,6 +9,7 @@
 #include "crdt/counter_logic.h"
 #include "crdt/document/costs.h"
 #include "crdt/document/fresh_list.h"
+#include "crdt/document/rendering.h"
 #include "crdt/sequence/text_logic.h"
 #include "crdt/stamp_limit.h"
 
@@ -140,10 +141,12 @@ Losers unseen_writes(Sink& sink, const Spot& spot, std::string_view wanted, std:
                      bool has_members = false) {
   constexpr std::size_t own_max = 8;  // An app may save again and again with its first base.
   const std::uint64_t stamp = winning_stamp(sink, spot);
+  const bool has_seen_pieces = spot.form() == Form::pieces && render(sink, spot) == seen;
   std::vector<std::pair<Dot, std::string>> writes;
   sink.for_each_live(spot.path(), [&](const LiveDotView& live) {
     const Form form = Held::from(live.bytes).form;
     if (form == Form::absent || (form == Form::object && has_members)) return;
+    if (has_seen_pieces && live.dot == spot.write()) return;
     if (live.stamp < stamp && !sink.has_written(live.dot) && live.bytes != seen && live.bytes != wanted)
       writes.emplace_back(live.dot, live.bytes);
   });
@@ -317,6 +320,22 @@ void overwrite_within(Sink& sink, const Spot& spot, const JsonNode& json, std::u
   creator.fill(form, marker, json);
 }
 
+// A null that replaces a whole array or object is stored in pieces, so that the next one is whole, too.
+bool is_whole_null(Sink& sink, const Spot& spot, const JsonNode& json) {
+  if (json.kind() != JsonKind::null || !spot.is_one_value() || spot.is_element() ||
+      spot.depth() + 2 > place_depth_max || !sink.has_concurrent_writes())
+    return false;
+  const std::string old = render(sink, spot).value_or("");
+  return old.starts_with('{') || old.starts_with('[') || (spot.form() == Form::pieces && old == "null");
+}
+
+void write_whole_null(Sink& sink, const Spot& spot, const JsonNode& json, const Losers& losers = {}) {
+  remove_leaves_below(sink, spot.path(), losers);
+  const std::string marker = fresh_marker(sink, Form::pieces, json.text(), false);
+  write_register(sink, spot, marker, losers.dots);
+  Creator(sink, spot.path(), spot.depth(), json, 0, sink.hlc()).fill(Form::pieces, marker, json);
+}
+
 // Writes a value that changes nothing for a peer with a concurrent write. With `needs_leaves`, writes nothing
 // unless it gets leaves. Returns its form.
 Form write_weakly(Sink& sink, const Spot& spot, const JsonNode& json, std::uint64_t stamp,
@@ -360,6 +379,7 @@ bool members_fit(const JsonNode& object, std::size_t path_bytes, std::size_t dep
 }
 
 void overwrite(Sink& sink, const Spot& spot, const JsonNode& json) {
+  if (is_whole_null(sink, spot, json)) return write_whole_null(sink, spot, json);
   if (json.levels() == 0 && json.text().size() <= piece_bytes_max)
     return replace_register(sink, spot, json.text(), Form::value);
   remove_leaves_below(sink, spot.path());  // This takes from the budget.
@@ -367,6 +387,7 @@ void overwrite(Sink& sink, const Spot& spot, const JsonNode& json) {
 }
 
 void overwrite_whole(Sink& sink, const Spot& spot, const JsonNode& json) {
+  if (is_whole_null(sink, spot, json)) return write_whole_null(sink, spot, json);
   remove_leaves_below(sink, spot.path());
   if (json.levels() == 0 && json.text().size() <= piece_bytes_max)
     return write_register(sink, spot, json.text());
@@ -376,6 +397,7 @@ void overwrite_whole(Sink& sink, const Spot& spot, const JsonNode& json) {
 void overwrite_unseen(Sink& sink, const Spot& spot, const JsonNode& json, std::string_view seen,
                       bool is_whole) {
   const Losers losers = unseen_writes(sink, spot, json.text(), seen, json.is_object() && !is_whole);
+  if (is_whole_null(sink, spot, json)) return write_whole_null(sink, spot, json, losers);
   // An element that began as an array or object has no marker that could stay. Its caller has removed what it
   // has seen there.
   if (spot.write().counter != 0 || spot.is_one_value() || !is_whole)

@@ -176,8 +176,8 @@ bool is_another_object(Sink& sink, const Spot& spot, const Revision& revision) {
 
 // Returns whether a save would end a peer's conflict. The base can't tell if that was there when it was read.
 bool may_end_unseen_conflict(Sink& sink, const Spot& spot, const Revision& revision) {
-  if (!spot.has_losers() || spot.form() != Form::value || revision.base == revision.current ||
-      sink.hints().adds || are_same(revision.current, revision.wanted))
+  if (!spot.has_losers() || !spot.is_one_value() || revision.base == revision.current || sink.hints().adds ||
+      are_same(revision.current, revision.wanted))
     return false;
   bool has_conflict = false;
   sink.for_each_live(spot.path(), [&](const LiveDotView& live) {
@@ -330,7 +330,9 @@ void replace_merged(Sink& sink, const Spot& spot, const Revision& revision, bool
 
 void replace_value(Sink& sink, const Spot& spot, const Revision& revision) {
   const JsonNode& wanted = *revision.wanted;
-  const bool was_whole = spot.is_one_value() && revision.current != nullptr && revision.current->levels() > 0;
+  const bool was_whole =
+      spot.is_one_value() && revision.current != nullptr &&
+      (revision.current->levels() > 0 || (spot.form() == Form::pieces && is_absent(revision.current)));
   const bool stays_whole = was_whole && !sink.is_seed();
   // In an agreed keyspace, only an object that could have leaves is known to be declared whole.
   const bool is_declared =

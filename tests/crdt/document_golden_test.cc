@@ -67,15 +67,31 @@ LeafMap document_with_conflicts() {
   return ada;
 }
 
+// Returns what the golden file reads, if it has these leaves.
+std::string read_golden(const std::string& name, const LeafMap& leaves) {
+  const auto stored = LeafMap::from_bytes(golden_document_bytes(name));
+  if (stored && bytes_of(*stored) == bytes_of(leaves)) return read_with_conflicts(*stored);
+  const std::string path = testing::TempDir() + name;
+  std::ofstream(path, std::ios::binary) << bytes_of(leaves);
+  return "the layout has changed: compare with " + path;
+}
+
+TEST(GoldenDocument, KeepsTiedPositionsNestedNotesAndWholeNulls) {
+  const std::vector<std::string> whole{"/geo"};
+  LeafMap ada;
+  write_offline(ada, a, 10, [&](const auto& at) {
+    at("").with_whole(whole).put(R"({"geo":{},"row":[1,2],"to":{}})");
+    at("/geo").put("null"), at("/row/0").set(8), at("/row/1").set(9);
+  });
+  LeafMap bob = ada;
+  write_offline(ada, a, 20, [](const auto& at) { at("").purge(), at("/to").erase(), at("/to").put("{}"); });
+  write_offline(bob, b, 30, [](const auto& at) { at("/row/0").erase(), at("/to/flat").set(3); });
+  ada.merge(bob);
+  EXPECT_EQ(read_golden("document-purged.bin", ada), R"({"geo":null,"row":[9],"to":{}} /to/flat=3)");
+}
+
 TEST(GoldenDocument, KeepsItsConflicts) {
-  const auto stored = LeafMap::from_bytes(golden_document_bytes("document-with-conflicts.bin"));
-  const std::string made = bytes_of(document_with_conflicts());
-  if (!stored || bytes_of(*stored) != made) {
-    const std::string path = testing::TempDir() + "document-with-conflicts.bin";
-    std::ofstream(path, std::ios::binary) << made;
-    FAIL() << "the layout has changed: compare with " << path;
-  }
-  EXPECT_EQ(read_with_conflicts(*stored),
+  EXPECT_EQ(read_golden("document-with-conflicts.bin", document_with_conflicts()),
             R"({"body":"new\none\nsixlap\n","lines":[{"t":"jam"},{"id":1}],"pins":[1],"stock":-3})"
             R"( /body="six" /body="lap" /card=1 /gone/-=2 /stock=8)");
 }

@@ -153,6 +153,20 @@ TEST_P(TwoSaves, AWholeValueNeverMergesAndStaysWhole) {
   accept();
 }
 
+TEST_P(TwoSaves, AWholeValueStaysWholeThroughANull) {
+  for (const Saving& clear :
+       {putting(R"({"geo":null})"), Saving([](Saver& doc) { doc.at("/geo").set({}); })}) {
+    begin([&](Saver& doc) {
+      doc.with_whole({"/geo"}).put(R"({"geo":{"lat":0,"lng":0}})"), clear(doc), clear(doc);
+      EXPECT_EQ(doc.json(), R"({"geo":null})");
+      doc.put(R"({"geo":{"lat":1,"lng":1}})");
+    });
+    race(R"({"geo":{"lat":2,"lng":1}})", R"({"geo":{"lat":1,"lng":2}})");
+    EXPECT_EQ(ada.json(), R"({"geo":{"lat":1,"lng":2}})");
+    EXPECT_THAT(listed(ada), ElementsAre(R"(/geo {"lat":2,"lng":1})"));
+  }
+}
+
 TEST_P(TwoSaves, AWholeValueStaysWholeIfItIsLongOrEmpty) {
   const auto with = [](const std::string& members) {
     return "{" + members + R"(,"z":")" + std::string(17'000, 'z') + "\"}";

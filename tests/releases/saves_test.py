@@ -15,7 +15,8 @@ from harness import Case, Daemon, eventually
 
 LINE = {"type": "object", "additionalProperties": False, "properties": {"item": {"type": "string"}}}
 MEMBERS = {"guest": {"type": "string"}, "card": {"type": "string"}, "lines": {"type": "array", "items": LINE}}
-MEMBERS |= {"stock": {"type": "integer"}}
+MEMBERS |= {"stock": {"type": "integer"}, "gift": LINE, "geo": {"type": ["object", "null"]}}
+MEMBERS |= {"row": {"type": "array", "items": {"type": "integer"}}}
 CLOSED = {"type": "object", "required": ["guest"], "additionalProperties": False, "properties": MEMBERS}
 RULES = {"shop": {"keys": {"closed": {"write": ["*"], "schema": CLOSED}, "*": {"write": ["*"]}}}}
 TEXT = "buy tea\ncall Eve\n"
@@ -87,7 +88,11 @@ class Saves(Case):
         self.ada.update({"document": "note", "pointer": "/t", "splice": {"insert": TEXT}})
         put(self.ada, "room", {"guest": "Ada"})
         put(self.ada, "cart", LINES)
+        put(self.ada, "seats", {"1A": {"guest": "Ada"}})
         with self.offline():
+            put(self.bob, "seats", "fish", "/1A/meal")
+            put(self.ada, "seats", {})
+            put(self.ada, "seats", {"1A": {"guest": "Eve"}})
             put(self.ada, "alone", {"n": 3})
             for device, drink in (self.ada, "milk"), (self.bob, "milk"):
                 put(device, "stock", {"n": 8})
@@ -97,6 +102,7 @@ class Saves(Case):
             put(self.ada, "room", {"guest": "Eve"})
             put(self.ada, "cart", [{"item": "soap"}, LINES[1]])
             put(self.bob, "cart", LINES[1:])
+        self.expect("seats", {"1A": {"guest": "Eve"}}, ["fish"], {"1A": {"guest": "Eve", "meal": "fish"}})
         self.expect("alone", {"n": 3}, [])
         self.expect("stock", {"n": 8}, [8], in_0_8={"n": 6})
         self.expect("note", {"t": "buy milkmilk\ncall Eve\n"}, ["buy milk"] * 2)
@@ -122,11 +128,13 @@ class Saves(Case):
         Path("app.json").write_text(json.dumps(RULES))
         self.begin("--rules", "app.json")
         self.check_counters_texts_and_records()
-        put(self.ada, "closed", {"guest": "Ada", "lines": LINES})
+        put(self.ada, "closed", {"guest": "Ada", "lines": LINES, "gift": LINES[0]})
         with self.offline():
+            put(self.bob, "closed", "jam", "/gift/item")
             put(self.ada, "closed", [{"item": "soap"}, LINES[1]], "/lines")
             put(self.bob, "closed", "Bob's card", "/card")
         value = {"guest": "Ada", "card": "Bob's card", "lines": [{"item": "soap"}, LINES[1]]}
+        value["gift"] = LINES[1]
         self.expect("closed", value, [])
         self.ada.update({"document": "closed", "pointer": "/stock", "add": 10})
         put(self.ada, "closed", 8, "/stock")
@@ -136,6 +144,17 @@ class Saves(Case):
         self.ada.update({"document": "closed", "put": value | {"card": "late"}, "base": value})
         self.await_equal()
         self.expect("closed", None, ["late"])
+
+    def test_purged_elements_and_whole_nulls_pass_a_schema(self) -> None:
+        Path("app.json").write_text(json.dumps(RULES))
+        self.begin("--rules", "app.json")
+        first = {"guest": "Ada", "geo": {"lat": 1}, "row": [1, 2, 3, 4, 5]}
+        self.ada.cli("doc", "put", "shop", "closed", json.dumps(first), "--whole", "/geo")
+        put(self.ada, "closed", second := first | {"geo": None, "row": [8, 9, 3, 4, 5]})
+        with self.offline():
+            self.ada.cli("purge", status=1)  # Its change waits for the hub.
+            put(self.bob, "closed", [9, 3, 4, 5], "/row")
+        self.expect("closed", second | {"row": [9, 3, 4, 5]}, [], in_0_8=second)
 
     def test_they_pass_a_judged_keyspace(self) -> None:
         self.begin("--judged", "shop", device_options=("--judged", "shop"))
