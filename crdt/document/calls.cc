@@ -251,7 +251,13 @@ void Writing::move(std::size_t from, std::size_t to) const {
   edit("move in", [from, to](Editor& editor, Steps steps) { editor.move(steps, from, to); });
 }
 
+// Each keystroke comes here, so a text that exists needs no Editor.
 std::string Writing::make_text() const {
+  if (const auto steps = parse_pointer(pointer_)) {
+    const Reach reached = reach(sink_, document_, *steps);
+    if (reached.rest.empty() && reached.spot.form() == Form::text && reached.spot.depth() <= place_depth_max)
+      return reached.spot.content();
+  }
   std::string path = Place().path();
   edit("edit a text in",
        [&path](Editor& editor, Steps steps) { path = editor.convert(steps, Form::text, Conversion::edit); });
