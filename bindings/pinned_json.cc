@@ -90,7 +90,8 @@ PinnedJson PinnedJson::read(document::Source& leaves, std::string_view path, std
   if (found->front() != '[' && found->front() != '{') {
     for (const auto& typed : place.typed_places())
       text += typed.type == Type::text ? R"(,"kind":"text")" : R"(,"kind":"counter")";
-  } else if (source.has_met_kind() || found->find('[') != std::string::npos) {
+  } else if (source.has_met_kind() || found->find('[') != std::string::npos ||
+             pinned.find("/@") != std::string::npos) {  // A whole element may have no register.
     parts = parts_at(leaves, path, pointer);
   }
   append_kinds(text, parts);

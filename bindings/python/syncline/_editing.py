@@ -167,6 +167,16 @@ class Editor:
         found = _native.sl_doc_peek_pinned(self._update, self._key, pointer)
         return self._origin.decode(*found) if found[0] else None
 
+    def is_one_value(self, pointer: str) -> bool:
+        """Returns whether an element that exists is a plain scalar, or a whole array or object."""
+        json, identities = _native.sl_doc_peek_pinned(self._update, self._key, pointer)
+        parts = decode_json(identities)
+        return "" in parts.get("whole", ()) if json[0] in b"[{" else "kind" not in parts
+
+    def has_identities(self, array: str) -> bool:
+        pinned = _native.sl_doc_locate(self._update, self._key, f"{array}/0")[0]
+        return bool(pinned) and last_step(str(decode_json(pinned))).startswith("@")
+
     def set(self, pointer: str, content: Encoded, base: bytes = b"") -> Stored:
         if content.json[0] in b"[{":
             self._complete_removals(pointer)

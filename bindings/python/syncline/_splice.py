@@ -77,6 +77,10 @@ class Splice:
         def write(editor: Editor) -> dict[int, Stored]:
             for at in self._rewritten + self._taken:
                 editor.require(f"{array}/{steps[at]}")
+            # An assignment with a base keeps a peer's value as a conflict.
+            for at in [*(at for at in self._rewritten if not base_of(view[at])), *self._free.values()]:
+                if not origin._is_update and editor.position(array, steps[at]) is not None:
+                    view._require_unreplaced(editor, f"{array}/{steps[at]}", view[at])
             copies = {
                 at: editor.insert(array, editor.position(array, steps[at]), origin.encode(view[at]))
                 for at in self._taken

@@ -31,6 +31,7 @@ Method = TypeVar("Method", bound=Callable[..., Any])
 # The names of id_rank() in crdt/document/element_matching.cc, from the surest on.
 _ID_NAMES = "id uuid guid ulid cuid uid oid objectid pk key sku".split()
 _NO_SIGNS = str.maketrans("", "", "_$@")
+_LAST_ELEMENT = re.compile(r".*/@[0-9a-f]{16}(?=/|$)", re.DOTALL)
 _VIEW_CLASSES: dict[type, Any] = {}  # For dict and for list.
 _thread = threading.local()
 
@@ -86,9 +87,26 @@ class View(HasDigits):
             editor.require(self._pointer)
             if editor.has_position(self._pointer):
                 self._require_same(editor, self._pointer, self)
+            self._require_unreplaced(editor, self._pointer, self)
             return write(editor)
 
         return self._source.edit(checked)
+
+    def _require_unreplaced(self, editor: Editor, pointer: str, known: Any) -> None:
+        """Refuses an edit of a place that exists, if another value has replaced the element that it is in.
+
+        That value has the same identity, but is stored as one value. No peer writes during a block.
+        """
+        found = None if self._source._is_update else _LAST_ELEMENT.match(pointer)
+        if not found or (isinstance(known, list) and editor.has_identities(pointer)):
+            return
+        element = found[0]
+        if (pointer == element and self._id_of(known)) or not editor.is_one_value(element):
+            return  # An object with another id would have another identity.
+        was_read = element.count("/") >= self._source.asked.count("/")
+        had_parts = pointer != element and was_read and self._kinds.get(element) != "whole"
+        if had_parts or _names_in(editor.value(pointer)) != _names_in(decode_json(encode_json(known))):
+            raise editor.refusal(element, "was replaced")
 
     def _require_same(self, editor: Editor, pointer: str, known: Any) -> None:
         """Refuses an edit by position, if the position may have another element by now."""
@@ -119,6 +137,12 @@ class View(HasDigits):
         origin = self._source
         detach(self)
         Adoption(origin, stored).into(self, given)
+
+
+def _names_in(value: Any) -> Any:
+    """Returns the strings of an object, or else the value itself."""
+    members = value.items() if isinstance(value, dict) else ()
+    return {name: member for name, member in members if isinstance(member, str)} or value
 
 
 def note_operator(edited: object) -> None:

@@ -181,6 +181,25 @@ class OldViews(Case):
         self.assertRaisesRegex(ValueError, "replaced", view["by_number"].update, {"0": 2})
         self.assertEqual((view, self.shop["k"]), (start, now))
 
+    def test_edits_of_a_replaced_element_raise(self):
+        tea, jam = ({"item": item, "count": 1, "wrap": {}} for item in ("tea", "jam"))
+        for first in tea, syncline.whole(tea):
+            self.shop.doc("k").erase()
+            self.shop["k"] = {"lines": [first], "tags": ["a"]}
+            view = self.shop["k"]
+            self.shop["k"] = now = {"lines": [jam], "tags": ["b"]}
+            self.assertRaisesRegex(ValueError, "replaced", view["lines"][0].update, count=5)
+            self.assertRaisesRegex(ValueError, "replaced", view["lines"].__setitem__, 0, {"item": "fig"})
+            self.assertRaisesRegex(ValueError, "replaced", view["lines"].pop)
+            self.assertRaisesRegex(ValueError, "replaced", view["tags"].remove, "a")
+            if first is tea:
+                self.assertRaisesRegex(ValueError, "replaced", view["lines"][0]["wrap"].update, gift=True)
+            self.assertEqual(self.shop["k"], now)
+        line = self.shop["k"]["lines"][0]
+        self.shop["k"]["lines"][0]["count"] = 2
+        line["wrap"]["gift"] = line["done"] = True
+        self.assertEqual(self.shop["k"]["lines"], [jam | {"count": 2, "wrap": {"gift": True}, "done": True}])
+
     def test_an_element_without_identity_never_edits_its_neighbour(self):
         def write(tx):
             tx["k"] = tasks(1)
