@@ -2455,7 +2455,7 @@ components:
                 type: boolean
                 description: >-
                   Is false if a put with a base has edited a place that was erased since. Otherwise
-                  it is absent.
+                  it is absent. A repeated write checks that again.
               warning: {type: string, description: Names a part of the body that had no effect.}
               version:
                 type: string

@@ -224,10 +224,24 @@ Result<Version> CheckedWrite::run() {
   Result<Version> written = attempt();
   // Only an open keyspace can confirm a repeated write.
   const bool needs_data = written ? is_repeated_ && quorum_ : written.error().code == Errc::no_peer;
-  if (!may_fetch_ || !needs_data) return written;
-  fetch();
-  is_repeated_ = true;
-  return attempt();
+  if (may_fetch_ && needs_data) {
+    fetch();
+    is_repeated_ = true;
+    written = attempt();
+  }
+  if (written && token_ && is_repeated_ && keyspace_) check_saves();
+  return written;
+}
+
+// A token keeps no result. So a repeated write tries its saves again, in an update that it aborts.
+void CheckedWrite::check_saves() {
+  const std::vector<operations::Operation> saves = operations_.saves();
+  if (saves.empty()) return;
+  static_cast<void>(keyspace_->update([&](Update& update) {
+    for (const operations::Operation& save : saves)
+      if (!operations::save(update.leaves(), save) && !update.failed()) has_lost_ = true;
+    update.fail({Errc::aborted, "the saves were only tried"});
+  }));
 }
 
 Result<Version> CheckedWrite::attempt() {
@@ -241,7 +255,7 @@ Result<Version> CheckedWrite::attempt() {
 }
 
 bool CheckedWrite::run_async(Completion<Version> done) {
-  if (!keyspace_) return false;
+  if (!keyspace_ || (token_ && !operations_.saves().empty())) return false;
   const auto write = [this](Update& update) {
     try {
       apply(update);

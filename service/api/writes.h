@@ -25,8 +25,8 @@ class CheckedWrite {
   bool may_fetch() const { return may_fetch_; }
   // Makes the change, and waits for its commit.
   Result<Version> run();
-  // Like run(), with a completion. Returns false if the keyspace is new, so that run() must create it. Not
-  // for seeds and agreed keyspaces.
+  // Like run(), with a completion. Returns false if it needs run(), as for a new keyspace. Not for
+  // seeds and agreed keyspaces.
   bool run_async(Completion<Version> done);
   // Returns the answer for the result of either. Waits for peers if the request has `confirm`.
   Response answer(const Result<Version>& written);
@@ -36,6 +36,7 @@ class CheckedWrite {
   std::optional<Result<Version>> create_keyspace();
   Result<Version> attempt();
   void fetch();
+  void check_saves();
 
   const Call& call_;
   Operations operations_;

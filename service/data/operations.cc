@@ -263,6 +263,16 @@ bool Operations::apply(Update& update, const Expiry* expiry) const {
   return is_saved;
 }
 
+std::vector<operations::Operation> Operations::saves() const {
+  std::vector<operations::Operation> found;
+  for (const Step& step : steps_) {
+    const auto* const put =
+        step.operation ? std::get_if<operations::PutJson>(&step.operation->action) : nullptr;
+    if (put != nullptr && put->base) found.push_back(*step.operation);
+  }
+  return found;
+}
+
 Json Operations::differing_keys(Update& update) const {
   Json differing = Json::object();
   for (const auto& [key, given] : untyped_) {

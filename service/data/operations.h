@@ -34,6 +34,8 @@ class Operations {
 
   bool has_conditions() const { return !conditions_.empty(); }
   bool expects_a_key() const;
+  // Returns the puts with a base.
+  std::vector<operations::Operation> saves() const;
   // Runs the operations. Fails the update with `aborted` if a condition doesn't hold. Throws a Refusal
   // if a key with a ttl is absent, or if there is no `expiry` for it. Returns false if a put with a base has
   // lost to an erasure.

@@ -155,6 +155,17 @@ class Resource(DocumentCase):
         self.assertNotIn("saved", self.ask("PUT", {"base": {}, "value": {"b": 2}}, base="").body)
         self.assertEqual(self.get(), {"b": 2})
 
+    def test_a_repeated_put_says_again_that_its_place_is_erased(self):
+        self.put({"a": 1})
+        for once, base, value in ("kept", {"a": 1}, {"a": 2}), ("lost", {"b": {"n": 1}}, {"b": {"n": 2}}):
+            for is_repeated in False, True:
+                answer = self.ask("PUT", {"base": base, "value": value}, base="", once=once).body
+                self.assertEqual(answer["repeated"], is_repeated)
+                self.assertEqual(answer.get("saved", True), once == "kept")
+                if is_repeated:
+                    self.assertEqual(self.get(), {"a": 3})
+                self.put({"a": 3})
+
     def test_conditions_and_tokens_guard_a_write(self):
         self.put({"a": [1]}, headers={"If-None-Match": "*"})
         self.assertRefused(self.ask("PUT", "1", {"If-None-Match": "*"}), 412, "changed")
