@@ -113,6 +113,8 @@ syncline_library(net UMBRELLA
     mesh/node_watchers.h
     mesh/refusals.cc
     mesh/refusals.h
+    mesh/relay_talk.cc
+    mesh/relay_talk.h
     mesh/reporter.cc
     mesh/reporter.h
     mesh/roster_talk.cc
@@ -135,6 +137,9 @@ syncline_library(net UMBRELLA
     peers/check_options.h
     peers/expiry_watch.h
     peers/failed_handshakes.h
+    peers/fleet_plan.h
+    peers/fleet_view.cc
+    peers/fleet_view.h
     peers/hub_needs.cc
     peers/hub_needs.h
     peers/hub_ranking.cc
@@ -150,6 +155,10 @@ syncline_library(net UMBRELLA
     peers/node_id.h
     peers/quota.h
     peers/refused_links.h
+    peers/relay_choice.cc
+    peers/relay_choice.h
+    peers/relay_switch.cc
+    peers/relay_switch.h
     peers/roster.cc
     peers/roster.h
     peers/seed_names.h
@@ -157,6 +166,7 @@ syncline_library(net UMBRELLA
     peers/stall_clock.h
     peers/topology.cc
     peers/topology.h
+    peers/topology_fleet.cc
     peers/topology_seeds.cc
     system/accounts.cc
     system/accounts.h

@@ -407,6 +407,8 @@ syncline_library(store UMBRELLA
     health/peer_reach.h
     health/replica_health.cc
     health/replica_health.h
+    health/roll_answers.cc
+    health/roll_answers.h
     health/roll_call.cc
     health/roll_call.h
     health/shared_doubts.cc
@@ -421,6 +423,8 @@ syncline_library(store UMBRELLA
     health/unsent_work.h
     health/voter_report.cc
     health/voter_report.h
+    health/wide_frontiers.cc
+    health/wide_frontiers.h
     health/words.h
     journal/journal.cc
     journal/journal_store.cc

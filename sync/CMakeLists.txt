@@ -172,6 +172,9 @@ syncline_library(sync
     link/link_obstacles.h
     link/outbox.cc
     link/outbox.h
+    link/relay_link.h
+    link/relay_message.cc
+    link/relay_message.h
     link/request_queue.cc
     link/request_queue.h
     link/reread_questions.h
@@ -359,6 +362,7 @@ syncline_library(sync
     session/receiving.cc
     session/refusal_exchange.cc
     session/refusal_exchange.h
+    session/relaying.cc
     session/requests.cc
     session/rereads.cc
     session/sending.cc
@@ -486,9 +490,9 @@ syncline_compile_alone(syncline_sync "^pass/(digest_pass|leaf_symbols|merging|ou
 # No ordinary read, write or sync spends its time in these.
 syncline_compile_cold(syncline_sync
   "(agreed|beacons|edits|refused)/" "attachments/(file_|references)" "delivery/delivery[.]"
-  "link/(health_message|rules_exchange|stall_probe)"
+  "link/(health_message|relay_message|rules_exchange|stall_probe)"
   "own/(delivery_facts|drop_notes|lent_actors|offered_changes|offline_prints|own_work)"
   "link/id_message" "parts/spare_ids" "session/id_exchange"
   "border/rival_orders" "parts/ending_marks" "pass/los(s_marks|t_bounds)" "rules/rules_file"
   "session/(beacon|grant|health|refusal)_exchange"
-  "session/(copy_check|file_messages|requests|rereads|role_changes)")
+  "session/(copy_check|file_messages|relaying|requests|rereads|role_changes)")

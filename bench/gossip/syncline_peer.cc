@@ -2,6 +2,7 @@
 //
 //   gossip_peer ADDRESS SEED                          a hub with the default options
 //   gossip_peer ADDRESS SEED hub                      an ephemeral hub
+//   gossip_peer ADDRESS SEED instance                 an instance with the profile for services, and relays
 //   gossip_peer ADDRESS SEED device PUSH_MS IDLE_MS   an ephemeral device with these intervals
 #include <fmt/core.h>
 
@@ -16,6 +17,8 @@
 
 #include "bench/record.h"
 #include "net/node.h"
+#include "net/peers/relay_switch.h"
+#include "net/profile.h"
 #include "store/store.h"
 
 namespace syncline::bench {
@@ -30,10 +33,10 @@ std::chrono::milliseconds milliseconds_in(const std::string& word) {
   return std::chrono::milliseconds(std::strtol(word.c_str(), nullptr, 10));
 }
 
-NodeOptions options_of(const std::vector<std::string>& words) {
+NodeOptions node_options_of(const std::vector<std::string>& words) {
   const bool is_hub = words.size() == 2 || (words.size() == 3 && words[2] == "hub");
   require(is_hub || (words.size() == 5 && words[2] == "device"),
-          "the arguments are ADDRESS SEED [hub | device PUSH_MS IDLE_MS]");
+          "the arguments are ADDRESS SEED [hub | instance | device PUSH_MS IDLE_MS]");
   NodeOptions options{.cluster = "bench"};
   options.ephemeral = words.size() > 2;
   if (is_hub) {
@@ -45,7 +48,16 @@ NodeOptions options_of(const std::vector<std::string>& words) {
     options.push_interval = milliseconds_in(words[3]);
     options.idle_interval = milliseconds_in(words[4]);
   }
-  options.on_node = [live = 1](const NodeEvent& event) mutable {
+  return options;
+}
+
+ProfileOptions options_of(const std::vector<std::string>& words) {
+  const bool is_instance = words.size() == 3 && words[2] == "instance";
+  set_relays_enabled(is_instance);
+  ProfileOptions options =
+      is_instance ? instance_options({.cluster = "bench", .peers = {words[1]}, .listen = words[0]})
+                  : ProfileOptions{.node = node_options_of(words)};
+  options.node.on_node = [live = 1](const NodeEvent& event) mutable {
     if (event.kind != NodeEvent::Kind::appeared && event.kind != NodeEvent::Kind::left) return;
     live += event.kind == NodeEvent::Kind::appeared ? 1 : -1;
     say("live", std::to_string(live));
@@ -53,15 +65,17 @@ NodeOptions options_of(const std::vector<std::string>& words) {
   return options;
 }
 
-void serve(NodeOptions options) {
-  auto replica = Replica::open();
+void serve(ProfileOptions options) {
+  const bool is_founder = options.node.bootstrap_after && options.node.join.front() == options.node.listen;
+  auto replica = Replica::open(std::move(options.replica));
   require(replica.has_value(), "a replica in memory opens");
   Keyspace data = replica->keyspace("data");
   const auto watch = data.watch("", [](const EventBatch& batch) {
     for (const Event& event : batch.events) say("got", event.key);
   });
-  const auto node = Node::start(*replica, std::move(options));
+  auto node = Node::start(*replica, std::move(options.node));
   require(node.has_value(), node ? "" : "the node starts: " + to_string(node.error()));
+  if (is_founder) require(node->bootstrap().has_value(), "the first instance begins the cluster");
   std::string key;
   std::string value;
   while (std::cin >> key >> value) {

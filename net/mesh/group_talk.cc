@@ -70,6 +70,7 @@ void GroupTalk::introduce(const LinkPeer& hub) {
     const LinkPeer& peer = link->peer();
     // A hub with a full book may have ignored the address, as long as it didn't know the prefixes.
     const bool is_kin = peer.prefixes && peer.prefixes->is_narrow() && peer.prefixes->overlaps(*hub.prefixes);
+    if (topology_.fleet().plan().has_relays() && !peer.is_device()) continue;
     if (&peer == &hub || !peer.admitted || !(peer.is_device() || is_kin || !peer.listed)) continue;
     link->replication().send_group({hub.address}, hub.prefixes->all());
     link->send_frames();

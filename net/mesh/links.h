@@ -26,6 +26,8 @@ class TcpLinks {
   TcpLinks(TcpLink::Owner& owner, Replica& replica, const NodeOptions& options, uv_loop_t* loop,
            std::shared_ptr<Mailbox> mailbox, const Topology& topology, std::shared_ptr<const TlsContext> tls);
 
+  // Lets new links take part in the choice of relays.
+  void choose_relays() { shared_.chooses_relays = true; }
   // Starts a link, which may end at once. `dialled` is the address that we dialled, or empty if the peer
   // dialled us. The reference is valid until remove_ended().
   TcpLink& add(Connected connected, const std::string& dialled, const WebRoute& route = {});

@@ -55,6 +55,12 @@ Mesh::Mesh(Replica& replica, NodeOptions options, uv_loop_t* loop, std::shared_p
       watch_timer_(make_timer(loop, this)),
       roster_timer_(make_timer(loop, this)),
       drain_timer_(make_timer(loop, this)) {
+  if (RelayTalk::takes_part(replica, options_, topology_)) {
+    relays_.emplace(replica, options_, topology_, links_, roster_talk_);
+    relay_timer_ = make_timer(loop, this);
+    mark_timer_ = make_timer(loop, this);
+    links_.choose_relays();
+  }
   mailbox_->start([this] { answer_mailbox(); });
   if (listener_) {
     listener_->start([this](Connected connected) { handle_connection(std::move(connected)); });
@@ -108,6 +114,7 @@ void Mesh::start() {
   if (!topology_.is_device()) inherit_doubts();
   links_.check();
   roster_talk_.start();
+  review_relays();
   start_timers();
   changed_ = true;
   finish_event();
@@ -304,6 +311,7 @@ void Mesh::block(std::set<std::string> addresses) {
 void Mesh::hurry() {
   hurries_since_ = now();
   topology_.hurry();
+  if (relays_) relays_->leave();
   changed_ = true;
 }
 
@@ -394,7 +402,27 @@ void Mesh::handle_roster_timer() {
 void Mesh::review_peers() {
   if (topology_.is_device() && state_ == State::running) review_hubs();
   if (state_ == State::running) review_visits();
+  review_relays();
+  if (relays_) relays_->answer_calls();
+  if (relays_ && !is_active(mark_timer_.get())) write_marks();
   roster_talk_.tell_all();
+}
+
+void Mesh::review_relays() {
+  if (!relays_ || state_ != State::running) return;
+  const RelayTalk::Review review = relays_->review(now());
+  changed_ = changed_ || review.has_changed;
+  for (TcpLink* link : review.needless) dismiss(*link, "neither hub needs this link");
+}
+
+void Mesh::handle_relay_timer() {
+  review_relays();
+  finish_event();
+}
+
+void Mesh::write_marks() {
+  if (state_ != State::running) return;
+  if (const auto wait = relays_->write_marks()) start_timer<&Mesh::write_marks>(mark_timer_, *wait);
 }
 
 void Mesh::review_visits() {
@@ -416,6 +444,7 @@ void Mesh::follow_groups() {
     if (link->ended()) continue;
     if (!topology_.is_overfull(link->peer(), links_.peers())) {
       groups_.introduce(link->peer());
+      if (relays_ && !link->ended()) relays_->handle_listed(*link, now());
       continue;
     }
     link->close();
@@ -429,6 +458,11 @@ void Mesh::finish_event() {
   if (!switches_.is_dialling()) candidate_dial_.reset();
   if (is_resting_ && !links_.are_quiet()) set_resting(false);
   if (state_ == State::running) follow_groups();
+  if (relays_ && state_ == State::running) {
+    if (roster_talk_.tell_topology(now())) changed_ = true;
+    if (const auto wait = relays_->due_in(); wait && !is_active(relay_timer_.get()))
+      start_timer<&Mesh::handle_relay_timer>(relay_timer_, *wait);
+  }
   if (changed_) {
     if (state_ == State::running && stored_.shared.misses_unlisted(links_.peers())) keep_addresses();
     if (topology_.is_device()) choose_feeds();
@@ -604,6 +638,7 @@ void Mesh::handle_dialled(const std::string& address, const WebRoute& route, Dia
     if (!route.proxy.empty()) connected.error().detail += " (to the proxy)";
     reporter_.log(LogLevel::debug, "dialling failed", address, to_string(connected.error()));
     topology_.handle_dial_failure(address, connected.error(), now());
+    if (relays_) relays_->handle_dial_failure(address);
   }
   changed_ = true;
   finish_event();
@@ -652,6 +687,10 @@ void Mesh::handle_greeted(TcpLink& link) {
     link.close();
     return handle_ended(link, {denial->error(), denial->fault()});
   }
+  // Hundreds may connect at once. Each would get the addresses of all others, if the review came later.
+  const bool may_need_relays = !link.peer().is_device() && links_.peers().hubs().size() > FleetPlan::mesh_max;
+  if (may_need_relays && !topology_.fleet().plan().has_relays()) review_relays();
+  if (link.ended()) return;
   groups_.handle_admitted(link);
   stored_.shared.handle_admitted(link.peer());
   if (!link.peer().address.empty()) tell_devices(link.peer().address);
@@ -677,6 +716,7 @@ void Mesh::handle_event(TcpLink& link, const SessionEvent& event) {
     changed_ = true;
   } else if (const auto* const feed = std::get_if<Feed>(&event)) {
     roster_talk_.handle_event(link.peer(), *feed);
+    if (relays_) relays_->handle_feed(link.peer(), *feed);
   } else if (const auto* const presence = std::get_if<Presence>(&event)) {
     roster_talk_.handle_event(link, *presence);
     if (!presence->left.empty()) changed_ = true;
@@ -691,6 +731,8 @@ void Mesh::handle_event(TcpLink& link, const SessionEvent& event) {
   }
 }
 
+void Mesh::handle_note(TcpLink& link, RelayNote note) { relays_->handle_note(link.peer(), std::move(note)); }
+
 void Mesh::dismiss(TcpLink& link, const std::string& reason, Milliseconds linger) {
   if (link.ended()) return;
   link.close(linger);
@@ -698,6 +740,7 @@ void Mesh::dismiss(TcpLink& link, const std::string& reason, Milliseconds linger
   groups_.handle_ended(link.peer());
   visits_.handle_ended(link.peer(), now());
   switches_.handle_ended(link.peer(), now());
+  if (relays_) relays_->handle_ended(link.peer(), now());
   roster_talk_.handle_ended(link.peer());
   note_change(link.peer());
   reporter_.handle_closed(link.view(), Error{Errc::closed, reason});
@@ -711,6 +754,8 @@ void Mesh::handle_ended(TcpLink& link, const LinkError& reason) {
   note_change(link.peer());
   const bool was_visit = visits_.handle_ended(link.peer(), now());
   const bool was_trial = switches_.handle_ended(link.peer(), now());
+  if (relays_ && relays_->handle_ended(link.peer(), now()))
+    return reporter_.handle_closed(link.view(), reason);
   if (was_visit || was_trial || state_ == State::draining)
     return reporter_.handle_closed(link.view(), reason);
   reporter_.handle_failed(link.view(), reason);

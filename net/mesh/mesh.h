@@ -23,6 +23,7 @@
 #include "net/mesh/kept_addresses.h"
 #include "net/mesh/links.h"
 #include "net/mesh/network_watch.h"
+#include "net/mesh/relay_talk.h"
 #include "net/mesh/reporter.h"
 #include "net/mesh/roster_talk.h"
 #include "net/peers/topology.h"
@@ -119,6 +120,7 @@ class Mesh final : private TcpLink::Owner {
   // Events of the links.
   void handle_greeted(TcpLink& link) override;
   void handle_event(TcpLink& link, const SessionEvent& event) override;
+  void handle_note(TcpLink& link, RelayNote note) override;
   void handle_ended(TcpLink& link, const LinkError& reason) override;
   void finish_event() override;
 
@@ -140,6 +142,8 @@ class Mesh final : private TcpLink::Owner {
   // Leaves the hubs with which this hub has nothing in common, and visits them when that may have changed.
   void review_visits();
   void visit_hubs();
+  // Gives the links their roles in a cluster with relays, and closes those that have none.
+  void review_relays();
   // Takes the first lists that hubs have sent, and looks at the needs of a device if they may have changed.
   void follow_groups();
   // Takes over new keys of JWTs or a new token of this device, and logs refused logins.
@@ -174,6 +178,8 @@ class Mesh final : private TcpLink::Owner {
   void handle_dial_timer();
   void handle_watch_timer();
   void handle_roster_timer();
+  void handle_relay_timer();
+  void write_marks();
   void handle_drain_timer();
 
   Milliseconds now() const { return Milliseconds(uv_now(loop_)); }
@@ -191,6 +197,7 @@ class Mesh final : private TcpLink::Owner {
   GroupTalk groups_;
   HubVisits visits_;
   HubSwitches switches_;
+  std::optional<RelayTalk> relays_;  // Nothing unless this node takes part in the choice of relays.
   TokenFile token_file_;
   const Grants grants_;
   std::uint64_t grants_seen_ = 0;                       // Their revision when the last link to a hub ended.
@@ -206,6 +213,8 @@ class Mesh final : private TcpLink::Owner {
   Handle<uv_timer_t> dial_timer_;
   Handle<uv_timer_t> watch_timer_;
   Handle<uv_timer_t> roster_timer_;
+  Handle<uv_timer_t> relay_timer_;  // These two are null without `relays_`.
+  Handle<uv_timer_t> mark_timer_;
   Handle<uv_timer_t> drain_timer_;
 };
 

@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -47,12 +48,12 @@ void RosterTalk::list_self(const NodeId& hub) {
 }
 
 Presence::Entry RosterTalk::entry_of(const LinkPeer& peer) const {
-  const auto tags = device_tags_.find(peer.link);
+  const auto tags = peer_tags_.find(peer.link);
   return {.node = *peer.node,
           .hub = peer.is_device() ? topology_.node() : *peer.node,
           .name = peer.proof ? listed_name(peer.proof->name) : std::string(),
           .address = peer.address,
-          .tags = tags == device_tags_.end() ? Presence::Tags() : tags->second};
+          .tags = tags == peer_tags_.end() ? Presence::Tags() : tags->second};
 }
 
 void RosterTalk::handle_admitted(TcpLink& link) {
@@ -99,9 +100,19 @@ void RosterTalk::handle_event(TcpLink& link, const Presence& presence) {
   const auto is_its_device = [&](const Presence::Entry& each) {
     return each.hub == *peer.node && each.node != *peer.node;
   };
-  if (topology_.is_device() || std::ranges::all_of(presence.present, is_its_device))
+  if (ties_.contains(peer.link)) {
+    Presence corrected = presence;
+    // A hub that listens on all interfaces doesn't know its own address.
+    for (Presence::Entry& each : corrected.present)
+      if (each.node == *peer.node) each.address = peer.address;
+    roster_->hear(*peer.node, corrected, now());
+  } else if (topology_.is_device() || std::ranges::all_of(presence.present, is_its_device)) {
     roster_->hear(*peer.node, presence, now());
+  }
   if (!peer.may_list_hubs()) return;
+  for (const NodeId& node : presence.left)
+    if (topology_.fleet().is_on() && !links_.peers().lead_to(node) && !has_left(node))
+      note_departure(node, false);
   for (const NodeId& node : presence.left)
     if (!links_.peers().lead_to(node)) forget(node);
 }
@@ -109,7 +120,7 @@ void RosterTalk::handle_event(TcpLink& link, const Presence& presence) {
 // Anybody may be able to sign up as a user, and could then pose as an instance of a service.
 void RosterTalk::handle_tags(const LinkPeer& peer, const Presence::Tags& tags) {
   if (tags.revision == 0 || !peer.may_see_nodes()) return;
-  if (peer.is_device()) device_tags_[peer.link] = tags;  // Its reserve hub lists it only later.
+  peer_tags_[peer.link] = tags;  // On a link in reserve, the peer is listed only later.
   Presence::Entry entry = entry_of(peer);
   entry.tags = tags;
   roster_->hear_tags(peer.is_device() ? topology_.node() : *peer.node, entry);
@@ -118,8 +129,89 @@ void RosterTalk::handle_tags(const LinkPeer& peer, const Presence::Tags& tags) {
 void RosterTalk::handle_event(const LinkPeer& peer, const PeerLeft&) {
   const NodeId& by = peer.is_device() ? topology_.node() : *peer.node;
   roster_->hear(by, {.gone = {*peer.node}}, now());
+  if (!peer.is_device() && topology_.fleet().is_on()) note_departure(*peer.node, true);
   if (!peer.is_device()) forget(*peer.node);
 }
+
+bool RosterTalk::has_left(const NodeId& node) const {
+  return std::ranges::any_of(left_,
+                             [&](const NodeId& each) { return each.back() == node.back() && each == node; });
+}
+
+// Hubs without a link to that one would otherwise miss it, and count it against their majority.
+void RosterTalk::note_departure(const NodeId& node, bool is_first_hand) {
+  roster_->remove(node);
+  departures_.push_back({node, is_first_hand});
+  ++departures_end_;
+  if (departures_.size() > Presence::nodes_max) departures_.pop_front();
+}
+
+// ---- a cluster with relays ----
+
+bool RosterTalk::set_tie(TcpLink& link, LinkPace::Peer role) {
+  using enum LinkPace::Peer;
+  const LinkPeer& peer = link.peer();
+  Tie& tie = ties_.try_emplace(peer.link, Tie{*peer.node, other, departures_end_}).first->second;
+  const LinkPace::Peer before = std::exchange(tie.role, role);
+  if (before == role) return false;
+  follow_ties(*peer.node);
+  // This end has put the peer's list in doubt, but the peer may not have noticed the time in reserve.
+  if (before == reserve) link.replication().send_presence({.asks = true});
+  told_[peer.link] = told_in_vain;
+  if (role == reserve) link.replication().send_presence({.restarts = true});
+  tell(link, told_[peer.link]);
+  return true;
+}
+
+// A link in reserve outlasts a frozen peer for long, so it lists nobody.
+void RosterTalk::follow_ties(const NodeId& node) {
+  bool is_follower = false;
+  const LinkPeer* speaking = nullptr;
+  const std::vector<const LinkPeer*> peers = links_.peers().of(node);
+  for (const LinkPeer* const peer : peers) {
+    const auto tie = ties_.find(peer->link);
+    const LinkPace::Peer role = tie == ties_.end() ? LinkPace::Peer::other : tie->second.role;
+    is_follower = is_follower || role == LinkPace::Peer::follower;
+    if (peer->admitted && role != LinkPace::Peer::reserve) speaking = peer;
+  }
+  roster_->set_follower(node, is_follower, now());
+  if (!topology_.fleet().is_on() || peers.empty() || has_left(node)) return;
+  speaking != nullptr ? roster_->hear(node, {.present = {entry_of(*speaking)}}, now())
+                      : roster_->doubt(node, now());
+}
+
+// Relays tell each other what they know first-hand, and their followers everything. So no news can circle.
+bool RosterTalk::tell_departures(TcpLink& link, Tie& tie) {
+  const bool is_follower = tie.role == LinkPace::Peer::follower;
+  if (!is_follower && tie.role != LinkPace::Peer::fellow_relay) return false;
+  const std::uint64_t missed = departures_end_ - std::exchange(tie.departures_told, departures_end_);
+  const auto count = static_cast<std::ptrdiff_t>(std::min<std::uint64_t>(missed, departures_.size()));
+  Presence news;
+  for (auto each = departures_.end() - count; each != departures_.end(); ++each)
+    if (is_follower || each->is_first_hand) news.left.push_back(each->node);
+  if (!news.left.empty()) link.replication().send_presence(news);
+  return !news.left.empty();
+}
+
+bool RosterTalk::tell_topology(Roster::Milliseconds loop_time) {
+  if (!topology_.fleet().is_on()) return false;
+  bool has_news = false;
+  std::set<NodeId> gone;
+  for (const Presence& news : roster_->news(Roster::Part::all, topology_told_, now())) {
+    if (news.restarts)
+      for (const auto& [node, _] : topology_.fleet().listed()) gone.insert(node);
+    gone.insert(news.gone.begin(), news.gone.end());
+    for (const Presence::Entry& each : news.present) {
+      if (each.hub != each.node || has_left(each.node)) continue;
+      gone.erase(each.node);
+      has_news = topology_.handle_listed_hub(each.node, each.address, loop_time) || has_news;
+    }
+  }
+  for (const NodeId& node : gone) has_news = topology_.handle_unlisted_hub(node, loop_time) || has_news;
+  return has_news;
+}
+
+// ---- the end of links ----
 
 void RosterTalk::forget(const NodeId& node) {
   topology_.handle_left(node);
@@ -132,11 +224,13 @@ void RosterTalk::forget(const NodeId& node) {
 void RosterTalk::forget_link(std::uint64_t link) {
   told_.erase(link);
   tags_told_.erase(link);
-  device_tags_.erase(link);
+  peer_tags_.erase(link);
 }
 
 void RosterTalk::handle_ended(const LinkPeer& peer, std::chrono::milliseconds silence) {
   forget_link(peer.link);
+  ties_.erase(peer.link);
+  if (peer.admitted && !peer.is_device() && !topology_.is_device()) follow_ties(*peer.node);
   if (!peer.admitted || (peer.is_device() && links_.peers().lead_to(*peer.node))) return;
   // A second link to a hub has put its list in doubt, but the hub may have closed that link unused.
   for (const LinkPeer* const other : links_.peers().of(*peer.node)) {
@@ -184,12 +278,19 @@ void RosterTalk::tell_all() {
 }
 
 // A peer that doesn't read gets no more. It hears of everything later, so nothing queues up for it.
-bool RosterTalk::tell(TcpLink& link, Told& told) const {
+bool RosterTalk::tell(TcpLink& link, Told& told) {
+  using enum LinkPace::Peer;
   if (link.gauges()->write_queue_bytes > 0) return false;
-  const Roster::Part part = link.peer().is_device() ? Roster::Part::all : Roster::Part::own_devices;
+  const auto tie = ties_.find(link.peer().link);
+  const LinkPace::Peer role = tie == ties_.end() ? other : tie->second.role;
+  if (role == reserve) return false;
+  const bool has_departures = tie != ties_.end() && tell_departures(link, tie->second);
+  const Roster::Part part = link.peer().is_device() || role == follower ? Roster::Part::all
+                            : role == fellow_relay                      ? Roster::Part::below
+                                                                        : Roster::Part::own_devices;
   const auto news = roster_->news(part, told, now());
   for (const Presence& each : news) link.replication().send_presence(each);
-  return !news.empty();
+  return has_departures || !news.empty();
 }
 
 void RosterTalk::report() {

@@ -6,6 +6,9 @@
 #include <utility>
 #include <variant>
 
+#include "store/health/health_admin.h"
+#include "sync/session/session_internals.h"
+
 namespace syncline {
 namespace {
 
@@ -61,6 +64,7 @@ TcpLink::TcpLink(Owner& owner, Shared& shared, Socket socket, SessionOptions ses
                  .silence = shared.options.dead_after,
                  .read_bytes_per_second = shared.options.read_bytes_per_second_min},
                 now()) {
+  if (shared.chooses_relays) HealthAdmin::with_session(*link_, SessionInternals::announce_relays);
   if (is_url(peer_.dialled)) {
     const std::string& listed = shared.tls->identity().token;
     tunnel_ = std::make_unique<WebTunnel>(shared.tls, *parse_hub_url(peer_.dialled), route.proxy,
@@ -264,6 +268,7 @@ bool TcpLink::receive(std::string_view bytes) {
   }
   visit_.answer_questions();
   visit_.start_adoptions();
+  if (takes_notes_) take_note();
   drain_events();
   if (ended()) return false;
   if (link_->in_sync()) gauges_->last_synced_ms = shared_.replica.now().monotonic.count();
@@ -434,6 +439,47 @@ void TcpLink::take_role(PeerState::Role role) {
   send_frames();
 }
 
+bool TcpLink::serves_relays() const {
+  bool serves = false;
+  HealthAdmin::with_session(
+      *link_, [&](Session& session) { serves = SessionInternals::relay_link(session) != nullptr; });
+  return serves;
+}
+
+void TcpLink::begin_notes() {
+  takes_notes_ = true;
+  take_note();
+}
+
+void TcpLink::take_note() {
+  std::string body;
+  HealthAdmin::with_session(*link_, [&](Session& session) {
+    if (RelayLink* const peer = SessionInternals::relay_link(session))
+      body = peer->take(RelayLink::Kind::note);
+  });
+  if (body.empty()) return;
+  auto note = RelayNote::parse(body);
+  note ? owner_.handle_note(*this, *std::move(note)) : end(note.error());
+}
+
+void TcpLink::send_note(const RelayNote& note) {
+  HealthAdmin::with_session(
+      *link_, [&](Session& session) { SessionInternals::send_relay_message(session, note.body()); });
+}
+
+bool TcpLink::set_pace(Feed::Kind feed, const LinkPace& pace) {
+  if (feed == feed_ && pace == relay_pace_) return false;
+  feed_ = feed;
+  relay_pace_ = pace;
+  const int patience = pace.peer == LinkPace::Peer::reserve ? reserve_factor : 1;
+  liveness_.set_silence(patience * shared_.options.dead_after, now());
+  HealthAdmin::with_session(*link_, [&](Session& session) {
+    SessionInternals::set_pace(session, pace);
+    session.choose_feed(feed);
+  });
+  return true;
+}
+
 void TcpLink::check(std::chrono::milliseconds stalled) {
   const std::size_t queued = socket_->queue_bytes();
   gauges_->write_queue_bytes = queued;
@@ -465,7 +511,8 @@ void TcpLink::check(std::chrono::milliseconds stalled) {
 
 void TcpLink::finish(std::chrono::milliseconds until) {
   finish_until_ = until;
-  if (peer_.is_device()) link_->tick_now();  // Releases what waits for the device's next round.
+  // Releases what waits for the next round.
+  if (peer_.is_device() || relay_pace_.round.count() > 0) link_->tick_now();
   send_frames();
 }
 

@@ -30,6 +30,8 @@
 #include "net/tls/tls_stream.h"
 #include "net/web/web_tunnel.h"
 #include "store/replica.h"
+#include "sync/link/relay_link.h"
+#include "sync/link/relay_message.h"
 
 namespace syncline {
 
@@ -43,6 +45,8 @@ class TcpLink final : private Socket::User {
     virtual void handle_greeted(TcpLink& link) = 0;
     // Everything else that the peer says to this node, and not to its replica.
     virtual void handle_event(TcpLink& link, const SessionEvent& event) = 0;
+    // The peer, a hub, has told its part in the choice of relays.
+    virtual void handle_note(TcpLink& link, RelayNote note) = 0;
     // The link has ended, but not because the owner closed it.
     virtual void handle_ended(TcpLink& link, const LinkError& reason) = 0;
     // The last call after each event. It may destroy ended links.
@@ -64,6 +68,7 @@ class TcpLink final : private Socket::User {
     std::set<std::uint64_t> to_check{};  // All links but those that have been quiet since their last check().
     std::size_t links = 0;               // How many are open.
     std::string login_token;             // The newest one, if this node is the device of a user.
+    bool chooses_relays = false;         // See RelayTalk::takes_part().
     std::vector<char> read_buffer = std::vector<char>(std::size_t{64} * 1024);
     std::vector<char> decrypted = std::vector<char>(std::size_t{16} * 1024);
   };
@@ -111,6 +116,19 @@ class TcpLink final : private Socket::User {
     return tunnel_ ? tunnel_->retry_after(wall()) : std::chrono::seconds(0);
   }
 
+  // ---- a link between hubs, if this one takes part in the choice of relays ----
+  // A link in reserve ticks so many times less often, and its peer may be silent so many times longer.
+  static constexpr int reserve_factor = 5;
+  // Returns whether the peer takes part, too. Call it after its first list.
+  bool serves_relays() const;
+  // Hands the peer's notes to the owner from now on. May end the link.
+  void begin_notes();
+  bool takes_notes() const { return takes_notes_; }
+  // Call send_frames() after these two. The second returns whether anything has changed.
+  void send_note(const RelayNote& note);
+  bool set_pace(Feed::Kind feed, const LinkPace& pace);
+  bool is_overdue() const { return liveness_.is_overdue(now()); }
+
   const LinkPeer& peer() const { return peer_; }
   Replica::Link& replication() { return *link_; }
   PeerAdmission::Visit& visit() { return visit_; }
@@ -146,6 +164,7 @@ class TcpLink final : private Socket::User {
   bool keeps_roles();
   void receive_greeting(std::string_view& bytes);
   void drain_events();
+  void take_note();
   void handle_greeting(const PeerGreeted& greeting);
   // Returns true if the socket is full, and false once the session has no more frames.
   bool send_what_fits();
@@ -183,6 +202,9 @@ class TcpLink final : private Socket::User {
   std::optional<PeerClosed> bye_;   // Set once the peer has said why it ends the link.
   bool in_sync_ = false;
   Pace pace_ = Pace::steady;
+  bool takes_notes_ = false;
+  Feed::Kind feed_ = Feed::Kind::below;  // These two are what set_pace() got last.
+  LinkPace relay_pace_;
   bool owes_commit_ = false;                  // See Replica::Link::hand_in().
   std::optional<Milliseconds> finish_until_;  // Set by finish().
   std::optional<Milliseconds> paused_until_;  // Set by slow_down().

@@ -18,6 +18,10 @@ void Liveness::set_quiet(bool is_quiet, Milliseconds now) {
   if (std::exchange(is_quiet_, is_quiet) && !is_quiet) received_ = now;
 }
 
+void Liveness::set_silence(Milliseconds silence, Milliseconds now) {
+  if (silence < std::exchange(limits_.silence, silence)) received_ = progressed_ = now;
+}
+
 bool Liveness::take_question(Milliseconds now) {
   return greeted_ && now - received_ >= limits_.silence / 2 && !std::exchange(has_asked_, true);
 }

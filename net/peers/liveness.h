@@ -38,6 +38,10 @@ class Liveness {
   bool take_question(Milliseconds now);
   // While a link is quiet (Pace::quiet), its peer needn't send.
   void set_quiet(bool is_quiet, Milliseconds now);
+  // Changes Limits::silence. A shorter limit counts from now on.
+  void set_silence(Milliseconds silence, Milliseconds now);
+  // Returns whether the peer has been silent for so long that it should have answered take_question().
+  bool is_overdue(Milliseconds now) const { return now - received_ > limits_.silence * 11 / 20; }
   // Records how many bytes were written to the socket.
   void handle_written(std::size_t bytes) { written_ += bytes; }
 
@@ -51,7 +55,7 @@ class Liveness {
 
   void note_buffered(std::uint64_t bytes, Milliseconds now);
 
-  const Limits limits_;
+  Limits limits_;
   unsigned steps_ = 0;
   bool greeted_ = false;
   bool is_quiet_ = false;

@@ -19,7 +19,7 @@ bool has_other_owner(const AddressBook& book, const std::string& address, const 
 }
 
 // The name of one host keeps its last record when it no longer exists. It is then like a fixed address.
-bool is_listed(const SeedNames& names, const std::string& address) {
+bool is_in_names(const SeedNames& names, const std::string& address) {
   return std::ranges::any_of(names.all(), [&](const auto& each) {
     return (each.second.is_pool() || !each.second.is_gone()) && each.second.records().contains(address);
   });
@@ -40,13 +40,44 @@ void MetHubs::handle_greeted(const LinkPeer& hub, Milliseconds now) {
   known->second = {.node = *hub.node,
                    .address = hub.address,
                    .is_ephemeral = hub.is_ephemeral,
-                   .is_latecomer = is_latecomer};
+                   .is_latecomer = is_latecomer,
+                   .is_listed = known->second.is_listed && known->second.node == *hub.node};
   if (is_new) {
     newcomer_at_ = now;
     newcomer_ = *hub.node;
   }
   ended_.erase(known->first);
   for (const std::string& address : {hub.address, hub.dialled}) vacated_.erase(address);
+}
+
+void MetHubs::handle_listed(const NodeId& node, const std::string& address, Milliseconds now) {
+  const auto known = hubs_.find(store_of(node));
+  const bool is_ephemeral = known == hubs_.end() || known->second.is_ephemeral;
+  handle_greeted({.node = node, .address = address, .is_ephemeral = is_ephemeral}, now);
+  hubs_.at(store_of(node)).is_listed = true;
+}
+
+void MetHubs::handle_unlisted(const NodeId& node, Milliseconds now) {
+  const auto hub = hubs_.find(store_of(node));
+  if (hub == hubs_.end() || hub->second.node != node) return;
+  hub->second.is_listed = false;
+  hub->second.away_since = now;
+}
+
+bool MetHubs::is_listed(const NodeId& node) const {
+  const auto hub = hubs_.find(store_of(node));
+  return hub != hubs_.end() && hub->second.is_listed;
+}
+
+bool MetHubs::note_lasting(const NodeId& node) {
+  const auto hub = hubs_.find(store_of(node));
+  return hub != hubs_.end() && std::exchange(hub->second.is_ephemeral, false);
+}
+
+void MetHubs::forget(const std::string& address) {
+  if (!counts_listed_) return;  // Then tend() notices that the book lacks the address.
+  std::erase_if(hubs_,
+                [&](const auto& each) { return !each.second.is_listed && each.second.address == address; });
 }
 
 // If `join` names a lasting hub itself, the operator must still hear that it is gone.
@@ -95,6 +126,8 @@ void MetHubs::handle_lost(const NodeId& node, Milliseconds last_heard) {
 
 // A hub that was frozen reads the last words of the dead and the greetings of their successors at once.
 bool MetHubs::has_successor(const Hub& hub) const {
+  if (counts_listed_ && hub.away_since && newcomer_ != hub.node)
+    return newcomer_at_ >= *hub.away_since - list_delay;
   return hub.away_since && newcomer_at_ >= *hub.away_since && newcomer_ != hub.node;
 }
 
@@ -117,7 +150,7 @@ void MetHubs::note_signs(const View& view) {
 bool MetHubs::has_surely_ended(const Hub& hub, const View& view) const {
   if (!hub.is_ephemeral) return false;
   return hub.sign == Sign::refused || refuses_connections(view.book, hub.address) ||
-         (has_successor(hub) && !is_listed(view.names, hub.address));
+         (has_successor(hub) && !is_in_names(view.names, hub.address));
 }
 
 bool MetHubs::tend(const View& view, AddressBook& book, Milliseconds forget_after, Milliseconds now) {
@@ -127,8 +160,7 @@ bool MetHubs::tend(const View& view, AddressBook& book, Milliseconds forget_afte
     return !view.names.has_record(address) && (entry == nullptr || !entry->joined);
   });
   for (auto& [store, hub] : hubs_) {
-    hub.away_since =
-        view.links.lead_to(hub.node) ? std::nullopt : std::optional(hub.away_since.value_or(now));
+    hub.away_since = is_reached(hub, view) ? std::nullopt : std::optional(hub.away_since.value_or(now));
   }
   note_signs(view);
   const bool may_forget = has_majority(view);
@@ -136,6 +168,12 @@ bool MetHubs::tend(const View& view, AddressBook& book, Milliseconds forget_afte
     if (!hub.away_since) return false;
     const AddressBook::Entry* const entry = book.find(hub.address);
     if (entry != nullptr && entry->self) return true;  // A peer has missed the former owner of this address.
+    if (counts_listed_ && hub.is_ephemeral) {
+      if (!hub.address.empty() && view.fleet->lists(hub.address)) return true;  // Another hub has it now.
+      // The book has no room for all that a partition hides.
+      if (entry == nullptr)
+        return now - *hub.away_since >= forget_after && (may_forget || has_surely_ended(hub, view));
+    }
     // The address was forgotten, is of no use, or now belongs to another hub.
     if (entry == nullptr ? !hub.address.empty() : entry->is_forgotten || entry->is_apart) return true;
     if (has_other_owner(book, hub.address, hub.node)) return true;
@@ -161,7 +199,7 @@ MetHubs::Count MetHubs::count(const View& view) const {
   Count hubs{.reached = own_weight_};
   for (const auto& [store, hub] : hubs_) {
     if (hub.is_latecomer) continue;
-    if (view.links.lead_to(hub.node)) {
+    if (is_reached(hub, view)) {
       ++hubs.reached;
     } else if (!is_replaced(hub, view)) {
       ++hubs.missed;
@@ -178,7 +216,7 @@ bool MetHubs::has_majority(const View& view) const {
 HubDoubts MetHubs::doubts(const View& view, bool is_cut_off) const {
   HubDoubts all{.minority = is_cut_off ? static_cast<std::uint32_t>(count(view).reached) : 0};
   for (const auto& [store, hub] : hubs_) {
-    if (view.links.lead_to(hub.node)) continue;
+    if (is_reached(hub, view)) continue;
     if (!hub.is_ephemeral) {
       all.hubs.push_back({MissedHub::Kind::lasting, hub.address, store});
     } else if (is_cut_off && !hub.is_latecomer && !is_replaced(hub, view)) {

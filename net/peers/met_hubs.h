@@ -5,6 +5,8 @@
 // change that. They take over its count instead. Without such a doubt, what peers say about ephemeral hubs
 // doesn't count, or new hubs would inherit the dead.
 //
+// Once the cluster has had relays, a hub has *reached* those in its list of nodes, with or without a link.
+//
 // It only decides. It has no socket and no clock; all times are from one monotonic clock.
 #pragma once
 
@@ -17,6 +19,7 @@
 #include <vector>
 
 #include "net/peers/address_book.h"
+#include "net/peers/fleet_view.h"
 #include "net/peers/link_peers.h"
 #include "net/peers/seed_names.h"
 #include "sync/link/hub_doubts.h"
@@ -32,6 +35,7 @@ class MetHubs {
     const AddressBook& book;
     // Each joined name has just been resolved, and each of its records answers.
     bool reaches_all_records = false;
+    const FleetView* fleet = nullptr;
   };
 
   void handle_greeted(const LinkPeer& hub, Milliseconds now);
@@ -55,6 +59,18 @@ class MetHubs {
   // whether a hub or a count has changed.
   bool tend(const View& view, AddressBook& book, Milliseconds forget_after, Milliseconds now);
 
+  // ---- a cluster with relays ----
+  // From now on, only the list says which hubs are reached. A link in reserve outlasts a partition for long.
+  void count_listed() { counts_listed_ = true; }
+  void handle_listed(const NodeId& node, const std::string& address, Milliseconds now);
+  void handle_unlisted(const NodeId& node, Milliseconds now);
+  // Returns whether a run on this node's store is listed.
+  bool is_listed(const NodeId& node) const;
+  // Returns whether the hub was taken for ephemeral until now.
+  bool note_lasting(const NodeId& node);
+  // Stops missing the hubs at this address. The book may have had no room for it.
+  void forget(const std::string& address);
+
   bool has_majority(const View& view) const;
   // Returns the absent lasting hubs. A hub that `is_cut_off` adds the ephemeral ones, and its count.
   HubDoubts doubts(const View& view, bool is_cut_off) const;
@@ -65,6 +81,8 @@ class MetHubs {
 
  private:
   static constexpr std::size_t ended_max = 256;
+  // A list shows a loss up to so long after the hub's last word: `dead_after`, and a tick for each hop.
+  static constexpr std::chrono::seconds list_delay{13};
 
   // What shows that an ephemeral hub with a successor has ended. A link to the hub takes each sign back.
   enum class Sign : std::uint8_t {
@@ -79,12 +97,16 @@ class MetHubs {
     std::optional<Milliseconds> away_since{};
     Sign sign = Sign::none;     // At the last note_signs().
     bool is_latecomer = false;  // It has joined the outnumbered side, so it counts for neither.
+    bool is_listed = false;
   };
   struct Count {
     std::size_t reached = 0;
     std::size_t missed = 0;
   };
 
+  bool is_reached(const Hub& hub, const View& view) const {
+    return counts_listed_ ? hub.is_listed : view.links.lead_to(hub.node);
+  }
   Count count(const View& view) const;
   bool has_successor(const Hub& hub) const;
   Sign sign_of(const Hub& hub, const View& view) const;
@@ -98,6 +120,7 @@ class MetHubs {
   bool is_outnumbered_ = false;                     // At the last tend().
   std::size_t own_weight_ = 1;                      // How many hubs this one stands for; see join_minority().
   Milliseconds tended_at_{0};
+  bool counts_listed_ = false;
   // The last stores that have left, or were ephemeral and are forgotten. The numbers give their order.
   std::map<std::string, std::uint64_t> ended_;
   std::uint64_t endings_ = 0;

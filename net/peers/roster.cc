@@ -91,6 +91,7 @@ void Roster::put(const NodeId& by, const Presence::Entry& entry, Milliseconds no
   mine->doubted.reset();
   touched_.insert(entry.node);
   if (by == self_ && entry.node != self_) own_changes_.add(entry.node);
+  if (is_below(by) && entry.node != self_) below_changes_.add(entry.node);
 }
 
 void Roster::hear_tags(const NodeId& by, const Presence::Entry& entry) {
@@ -100,6 +101,7 @@ void Roster::hear_tags(const NodeId& by, const Presence::Entry& entry) {
   const auto listing = std::ranges::find(row->second.listings, by, &Listing::by);
   if (listing == row->second.listings.end() || !take_newer_tags(listing->entry, entry)) return;
   if (by == self_) own_changes_.add(entry.node);
+  if (is_below(by)) below_changes_.add(entry.node);
   settle(row);
 }
 
@@ -109,8 +111,35 @@ void Roster::drop(Rows::value_type& row, const Predicate& is_over) {
     if (!is_over(listing)) return false;
     touched_.insert(row.first);
     if (listing.by == self_) own_changes_.add(row.first);
+    if (is_below(listing.by)) below_changes_.add(row.first);
     return true;
   });
+}
+
+void Roster::remove(const NodeId& node) {
+  const std::lock_guard lock(mutex_);
+  const auto row = rows_.find(node);
+  if (row == rows_.end() || node == self_) return;
+  drop(*row, [](const Listing&) { return true; });
+  settle();
+}
+
+// ---- followers ----
+
+void Roster::set_follower(const NodeId& node, bool is_follower, Milliseconds now) {
+  const std::lock_guard lock(mutex_);
+  const auto known = followers_.find(node);
+  if (known != followers_.end()) {
+    known->second = is_follower ? std::nullopt : std::optional(known->second.value_or(now));
+  } else if (is_follower) {
+    followers_.try_emplace(node);
+    note_list_of(node);
+  }
+}
+
+void Roster::note_list_of(const NodeId& follower) {
+  for (const auto& [node, row] : rows_)
+    if (std::ranges::count(row.listings, follower, &Listing::by) > 0) below_changes_.add(node);
 }
 
 // ---- the tags of this node ----
@@ -174,6 +203,11 @@ void Roster::doubt_device(const NodeId& node, Milliseconds now) {
 
 void Roster::expire(Milliseconds now) {
   const std::lock_guard lock(mutex_);
+  std::erase_if(followers_, [&](const auto& each) {
+    const bool is_over = each.second && now - *each.second >= grace_;
+    if (is_over) note_list_of(each.first);
+    return is_over;
+  });
   if (!std::exchange(has_doubts_, false)) return;
   for (Rows::value_type& row : rows_) {
     drop(row, [&](const Listing& listing) { return listing.doubted && now - *listing.doubted >= grace_; });
@@ -258,20 +292,33 @@ RosterMetrics Roster::metrics() const {
   return {.nodes = rows_.size(), .ignored = ignored_};
 }
 
+std::size_t Roster::sure_hubs() const {
+  const std::lock_guard lock(mutex_);
+  const auto is_sure = [](const Listing& one) { return !one.doubted && is_entry_of_hub(one.entry); };
+  return static_cast<std::size_t>(std::ranges::count_if(
+      rows_, [&](const auto& row) { return std::ranges::any_of(row.second.listings, is_sure); }));
+}
+
 // ---- what peers get ----
 
 std::optional<Presence::Entry> Roster::entry(const Rows::value_type& row, Part part, Milliseconds now) const {
   const auto& [node, state] = row;
-  const auto mine = std::ranges::find(state.listings, self_, &Listing::by);
-  if (part == Part::own_devices && (node == self_ || mine == state.listings.end())) return std::nullopt;
-  Presence::Entry told = part == Part::own_devices ? mine->entry : *state.shown;
+  const Listing* mine = nullptr;  // A device that has just moved may have two.
+  for (const Listing& listing : state.listings) {
+    const bool counts = part == Part::below ? is_below(listing.by) : listing.by == self_;
+    if (counts && (mine == nullptr || mine->since < listing.since)) mine = &listing;
+  }
+  if (part != Part::all && (node == self_ || mine == nullptr)) return std::nullopt;
+  Presence::Entry told = part == Part::all ? *state.shown : mine->entry;
   told.age_ms = static_cast<std::uint64_t>((now - state.since).count());
   return told;
 }
 
 std::vector<Presence> Roster::news(Part part, std::optional<std::uint64_t>& told, Milliseconds now) const {
   const std::lock_guard lock(mutex_);
-  const Changes& changes = part == Part::own_devices ? own_changes_ : all_changes_;
+  const Changes& changes = part == Part::all     ? all_changes_
+                           : part == Part::below ? below_changes_
+                                                 : own_changes_;
   std::vector<Presence> messages;
   const auto add = [&](const NodeId& node) {
     const auto row = rows_.find(node);

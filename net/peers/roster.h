@@ -4,6 +4,8 @@
 // stranger. The lists come as Presence messages over the links between hubs. When a link ends, its list is in
 // doubt, but counts a little longer: the link may come back, and devices of a dead hub attach to another.
 //
+// In a cluster with relays, a relay also passes on what its followers say of themselves and their devices.
+//
 // A node's id is its own claim, but its name and whether it is a hub are proved. So a row never mixes the
 // tags of one name with another name, and a device can't take the row of a hub.
 //
@@ -52,6 +54,11 @@ class Roster {
   void doubt_list(const NodeId& by, Milliseconds now);
   // Puts one device of this node in doubt, because its link ended.
   void doubt_device(const NodeId& node, Milliseconds now);
+  // Begins or ends passing on the list of a follower. After the end, that goes on for `grace`, because the
+  // follower's next relay needs time to list it.
+  void set_follower(const NodeId& node, bool is_follower, Milliseconds now);
+  // Removes a node from all lists, because it has left for good.
+  void remove(const NodeId& node);
   // Removes what was in doubt for longer than `grace`.
   void expire(Milliseconds now);
   // Removes everything, because this node stops.
@@ -62,8 +69,9 @@ class Roster {
   // Returns the message with this node's tags, unless their revision is `told`. Moves `told` to now.
   std::optional<Presence> own_tags(std::uint64_t& told) const;
 
-  // What a peer gets: hubs get the devices of this node, and devices get all nodes.
-  enum class Part { own_devices, all };
+  // What a peer gets: hubs get the devices of this node, and devices and followers get all nodes. Other
+  // relays get those `below` this one: its devices, its followers, and their devices.
+  enum class Part { own_devices, below, all };
   // Returns what changed since `told`, and moves it to now. Returns the whole list if `told` has no value or
   // is too old. O(changes), or O(nodes) for the whole list.
   std::vector<Presence> news(Part part, std::optional<std::uint64_t>& told, Milliseconds now) const;
@@ -73,6 +81,8 @@ class Roster {
 
   std::vector<NodeInfo> nodes() const;
   RosterMetrics metrics() const;
+  // Returns how many hubs are in a list that isn't in doubt. O(nodes).
+  std::size_t sure_hubs() const;
 
  private:
   struct Listing {
@@ -99,6 +109,8 @@ class Roster {
   template <class Predicate>
   void drop(Rows::value_type& row, const Predicate& is_over);
   void doubt_others(const NodeId& by, Milliseconds now);
+  bool is_below(const NodeId& by) const { return by == self_ || followers_.contains(by); }
+  void note_list_of(const NodeId& follower);
   // Works out what nodes() shows of the rows that changed.
   void settle();
   void settle(Rows::iterator row);
@@ -115,7 +127,9 @@ class Roster {
   bool has_doubts_ = false;
   std::uint64_t ignored_ = 0;
   Changes own_changes_;  // Of the devices of this node.
+  Changes below_changes_;
   Changes all_changes_;
+  std::map<NodeId, std::optional<Milliseconds>> followers_;  // With the time since which each is none.
   std::vector<NodeEvent> events_;
   NodeTags own_tags_;
   std::atomic<std::uint64_t> own_revision_ = 0;  // Of `own_tags_`. Readers need no lock.

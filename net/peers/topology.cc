@@ -41,7 +41,8 @@ Topology::Topology(const NodeId& node, std::string address, const NodeOptions& o
       refused_(options.backoff_max + 2 * options.handshake_timeout),
       hub_choice_(options.tick_interval, options.dead_after),
       ranking_(options.seed),
-      needs_(options.tick_interval) {}
+      needs_(options.tick_interval),
+      fleet_(options.backoff_max, options.seed) {}
 
 bool Topology::knows_hubs() const {
   const auto& known = book_.entries();
@@ -156,6 +157,10 @@ Surroundings Topology::first_surroundings() const {
   return around;
 }
 
+bool Topology::is_cut_off(const MetHubs::View& view) const {
+  return (options_.ephemeral || met_.has_ephemeral()) && !met_.has_majority(view);
+}
+
 Surroundings Topology::surroundings(const LinkPeers& links) const {
   const MetHubs::View view = view_of(links);
   Surroundings around{.is_attaching = is_attaching(links),
@@ -164,9 +169,12 @@ Surroundings Topology::surroundings(const LinkPeers& links) const {
                       .lacks_names = !unresolved_.empty(),
                       .refusal = refusal(links),
                       .met = met_.stores(view),
-                      .is_cut_off = (options_.ephemeral || met_.has_ephemeral()) && !met_.has_majority(view),
+                      .is_cut_off = fleet_.plan().is_cut_off.value_or(is_cut_off(view)),
                       .forget_after = options_.forget_after,
-                      .writers_max = options_.session.limits.actors_max};
+                      .writers_max = options_.session.limits.actors_max,
+                      .fleet_size = fleet_.plan().size,
+                      .listed = fleet_.listed().size() - (fleet_.lists(node_) ? 1 : 0),
+                      .is_follower = fleet_.plan().is_follower};
   std::vector<std::string> held;
   for (const auto& [address, entry] : book_.entries()) {
     // A name server that is later than usual may be about to fail.
@@ -182,7 +190,7 @@ Surroundings Topology::surroundings(const LinkPeers& links) const {
       if (entry.node) around.stores_apart.push_back(store_of(*entry.node));
       if (entry.prefixes && entry.failures == 0)
         held.insert(held.end(), entry.prefixes->all().begin(), entry.prefixes->all().end());
-    } else if (entry.node && links.lead_to(*entry.node)) {
+    } else if ((entry.node && links.lead_to(*entry.node)) || is_listed(address, entry)) {
       around.linked.push_back(address);
     } else if (!is_former(entry, links) && !needs_no_link(address, links) && !is_vacated(address, entry)) {
       around.has_unlinked = true;
@@ -197,6 +205,7 @@ Surroundings Topology::surroundings(const LinkPeers& links) const {
         continue;
       around.unanswered.push_back(address);
       if (entry.is_record) ++around.unanswered_records;
+      if (entry.node && fleet_.plan().has_relays()) continue;  // Its next visit may be far off.
       if (entry.last_error.empty() && !blocked_.contains(address)) around.is_searching = true;
     }
   }
@@ -238,6 +247,7 @@ bool Topology::is_linked(const std::string& address, const AddressBook::Entry& e
 
 bool Topology::may_dial(const std::string& address, const AddressBook::Entry& entry,
                         const LinkPeers& links) const {
+  if (is_served_by_relays(address, entry)) return false;
   return !entry.self && !entry.dialling && !blocked_.contains(address) && !is_linked(address, entry, links) &&
          !has_tenant(entry, links) && !names_.is_pool(address);
 }
@@ -271,6 +281,7 @@ Topology::Dials Topology::take_due(const LinkPeers& links, Milliseconds now) {
   // A device chooses by its ranking, and not by a few milliseconds.
   if (is_device() && !due.empty()) due.insert(due.end(), nearly_due.begin(), nearly_due.end());
   put_in_order(due, links, now);
+  ration_visits(due, dials, now);
   if (is_device()) due = needs_.choose(due, std::move(coming), links, links.size() + running, room, now);
   due.resize(std::min(due.size(), room));
   for (auto* one : due) {
@@ -314,6 +325,7 @@ void Topology::handle_dial_failure(const std::string& address, const LinkError& 
   // A failed lookup says nothing about a hub that has answered.
   if (entry == nullptr || was_refresh) return;
   balancers_.handle_failure(address);
+  fleet_.handle_failure(address);
   if (is_joining_) refused_.handle_failure(address, true, reason, now);
   entry->fault = reason.fault();
   book_.handle_failure(address, to_string(reason), reason.code == Errc::invalid_argument, now);
@@ -411,7 +423,8 @@ bool Topology::put_last(const LinkPeer& hub, const std::string& reason, const Li
 }
 
 std::vector<std::string> Topology::addresses_for(const LinkPeer& peer, const LinkPeers& links) const {
-  if (is_device()) return {};  // Its hubs know each other.
+  if (is_device()) return {};                                      // Its hubs know each other.
+  if (fleet_.plan().has_relays() && !peer.is_device()) return {};  // It needs only those of the relays.
   std::set<std::string> known;
   for (const auto& [_, other] : links.hubs()) {
     if (other != &peer && other->admitted && !other->address.empty()) known.insert(other->address);
@@ -471,6 +484,7 @@ bool Topology::is_former(const AddressBook::Entry& entry, const LinkPeers& links
 std::vector<PeerState> Topology::unlinked(const LinkPeers& links) const {
   std::vector<PeerState> states;
   for (const auto& [address, entry] : book_.entries()) {
+    if (is_listed(address, entry)) continue;
     if ((entry.self && !entry.is_displaced()) || entry.is_apart || is_linked(address, entry, links) ||
         is_former(entry, links) || needs_no_link(address, links) || is_vacated(address, entry))
       continue;

@@ -17,6 +17,7 @@
 #include "net/peers/address_book.h"
 #include "net/peers/balancers.h"
 #include "net/peers/failed_handshakes.h"
+#include "net/peers/fleet_view.h"
 #include "net/peers/hub_needs.h"
 #include "net/peers/hub_ranking.h"
 #include "net/peers/link_peers.h"
@@ -162,6 +163,18 @@ class Topology {
   // Returns whether the hub at this address is ephemeral, or is unknown in a cluster with such hubs.
   bool may_vanish(const std::string& address) const;
 
+  // Returns whether this hub reaches at most half of all, in a cluster with ephemeral hubs.
+  bool is_cut_off(const LinkPeers& links) const { return is_cut_off(view_of(links)); }
+
+  // ---- a cluster with relays; each bool says whether the addresses or the count of hubs have changed ----
+  const FleetView& fleet() const { return fleet_; }
+  bool follow(FleetPlan plan, const LinkPeers& links, Milliseconds now);
+  // Record that a hub has appeared in the list of nodes, or has dropped out. Call them once fleet() is on.
+  bool handle_listed_hub(const NodeId& node, const std::string& address, Milliseconds now);
+  bool handle_unlisted_hub(const NodeId& node, Milliseconds now);
+  // Records the end of a link that neither hub needed, or for which the peer had no room.
+  void handle_parted(const LinkPeer& hub, bool was_full, Milliseconds now);
+
   // Returns the peers without a link, as Node::peers() shows them. Each store stands once, with its last
   // address.
   std::vector<PeerState> unlinked(const LinkPeers& links) const;
@@ -197,6 +210,14 @@ class Topology {
   void put_in_order(HubNeeds::Candidates& due, const LinkPeers& links, Milliseconds now) const;
   void note_failure(const std::string& address, const LinkPeer& peer, const LinkError& reason,
                     const LinkPeers& links, Milliseconds now);
+  bool is_cut_off(const MetHubs::View& view) const;
+  // topology_fleet.cc
+  void note_lasting_relays(Milliseconds now);
+  bool is_listed(const std::string& address, const AddressBook::Entry& entry) const;
+  bool forget_listed(const LinkPeers& links, Milliseconds now);
+  bool is_served_by_relays(const std::string& address, const AddressBook::Entry& entry) const;
+  bool names_many_hubs() const;
+  void ration_visits(HubNeeds::Candidates& due, Dials& dials, Milliseconds now);
 
   const NodeId node_;
   const std::string address_;
@@ -220,6 +241,8 @@ class Topology {
   HubRanking ranking_;
   KeyspacePrefixes held_;
   HubNeeds needs_;
+  FleetView fleet_;
+  bool has_named_many_ = false;  // names_many_hubs() has been true.
 };
 
 }  // namespace syncline

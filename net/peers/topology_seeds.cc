@@ -49,6 +49,7 @@ bool Topology::has_answered(const std::string& address, const LinkPeers& links) 
   const auto found = book_.entries().find(address);
   if (found == book_.entries().end()) return false;
   const AddressBook::Entry& entry = found->second;
+  if (is_listed(address, entry)) return true;
   return entry.self || entry.is_apart || (entry.node && links.lead_to(*entry.node));
 }
 
@@ -230,7 +231,11 @@ MetHubs::View Topology::view_of(const LinkPeers& links) const {
   const auto is_reached = [&](const auto& each) {
     return each.second.is_fresh() && reaches_all(each.first, links);
   };
-  return {links, names_, book_, !names_.all().empty() && std::ranges::all_of(names_.all(), is_reached)};
+  // Many name servers give only some of so many records. A missing one then says nothing.
+  const bool may_be_partial =
+      fleet_.is_on() && (!has_named_many_ || names_.records_of_pools().size() < fleet_.listed().size());
+  return {links, names_, book_,
+          !may_be_partial && !names_.all().empty() && std::ranges::all_of(names_.all(), is_reached), &fleet_};
 }
 
 // Among lasting hubs alone, HubList tells new ones of the absent. But hubs on loopback keep no such list.
@@ -292,6 +297,7 @@ bool Topology::forget(const std::string& address) {
   unresolved_.erase(address);
   slow_.forget(address);
   refused_.forget(address);
+  met_.forget(address);
   if (names_.forget(address)) book_.set_records(names_.records_of_pools(), Milliseconds(0));
   return book_.forget(address);
 }
@@ -322,6 +328,7 @@ bool Topology::forget_absent(const LinkPeers& links, Milliseconds now) {
   const MetHubs::View view = view_of(links);
   bool has_changed = met_.tend(view, book_, options_.forget_after, now);
   has_changed = refused_.tend(now) || has_changed;
+  has_changed = forget_listed(links, now) || has_changed;
   if (is_device() ? links.hubs().empty() : !met_.has_majority(view)) return has_changed;
   std::vector<std::string> unheard;
   for (const auto& [address, entry] : book_.entries()) {

@@ -437,6 +437,10 @@ std::vector<Standing> HealthAdmin::standings(const Replica::Link& link,
   return all;
 }
 
+void HealthAdmin::with_session(const Replica::Link& link, absl::FunctionRef<void(Session&)> use) {
+  link.impl_->tell(use);
+}
+
 Pace Replica::Link::pace() const {
   return impl_->ask(Pace::steady, [](const Session& s) { return s.pace(); });
 }

@@ -15,18 +15,21 @@
 #include <string_view>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "crdt/export.h"
 #include "store/health/joining_state.h"
 #include "store/health/peer_progress.h"
 #include "store/health/peer_reach.h"
 #include "store/health/roll_call.h"
 #include "store/health/sync_point.h"
+#include "store/health/wide_frontiers.h"
 #include "store/replica.h"
 
 namespace syncline {
 
 class Departure;
 class Diagnosis;
+class RollAnswers;
 class UnsentWork;
 struct IdFacts;
 struct StrandedRights;
@@ -134,6 +137,8 @@ class SYNCLINE_EXPORT HealthAdmin {
   void tend() const;
   // The replica asks `source` for as long as that exists.
   void add_source(std::weak_ptr<FindingSource> source) const;
+  // Calls `use` under the replica's lock, unless the link has ended. The caller then polls the link's frames.
+  static void with_session(const Replica::Link& link, absl::FunctionRef<void(Session&)> use);
 
   // ---- see NodeOptions::reuse_ids ----
   // Call it before the first link.
@@ -193,6 +198,8 @@ class SYNCLINE_EXPORT HealthAdmin {
   bool look(Departure& departure) const;
   void end(Departure& departure, bool stays) const;
   std::optional<RollCall::Turnouts> look(RollCall& call) const;
+  void look(RollAnswers& answers) const;
+  WideFrontiers::Found look(WideFrontiers& frontiers) const;
   // Returns how the peer of a link stands in each of these keyspaces.
   std::vector<Standing> standings(const Replica::Link& link, std::span<const std::string> keyspaces) const;
   // Like standings(), for a peer without a link that last had these copies.

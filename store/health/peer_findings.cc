@@ -167,7 +167,8 @@ void Diagnosis::check_doubts() {
     add(Code::cut_off, Level::warning, {},
         fmt::format("This hub reaches {} of the {} other hubs that it knows, so it may be cut off, and its "
                     "data old",
-                    facts_.hubs.size(), facts_.around->met.size()),
+                    facts_.around->listed > 0 ? facts_.around->listed : facts_.hubs.size(),
+                    facts_.around->met.size()),
         "Check the network. If the others are gone for good, start new hubs, or forget their addresses.");
   } else if (facts_.is_cut_off) {
     add(Code::cut_off, Level::warning, {}, "The hubs of this replica may be cut off, and their data old",

@@ -8,22 +8,48 @@
 
 namespace syncline {
 
+void RollCall::Hub::begin(Links& links) {
+  begin_point(probe());
+  RelayLink* const relay = SessionInternals::relay_link(session());
+  if (relay == nullptr || relay->pace().peer != LinkPace::Peer::fellow_relay) return;
+  call = relay->next_call();
+  SessionInternals::send_relay_message(session(), RelayCall{call}.body());
+  links.wake_later(link());
+}
+
+bool RollCall::Hub::await_tally() {
+  const RelayLink* const relay = SessionInternals::relay_link(session());
+  if (call == 0 || tally || relay == nullptr) return false;
+  auto told = RelayTally::parse(relay->last(RelayLink::Kind::tally));
+  if (!told || told->number < call) return true;
+  tally = *std::move(told);
+  begin_point(probe());  // Only now does that relay have the renewals of its followers.
+  return false;
+}
+
 std::optional<RollCall::Turnouts> RollCall::look(const SyncPoint::Facts& facts, Time now) {
   if (facts.transports.empty() || facts.joining.is_awaited()) return Turnouts();
+  if (std::ranges::any_of(facts.transports, [](const auto& each) { return each.second.is_follower; }))
+    return Turnouts();
   if (!began_) {
     began_ = now;
-    hubs_.follow(facts.links, [](const LinkState& link) { return link.session->peer_vouches(); });
-    for (AskedPeer& hub : hubs_.all()) hub.begin_point(hub.probe());
+    // A frozen peer keeps a link in reserve for long. Its active relay speaks for it.
+    hubs_.follow(facts.links, [](const LinkState& link) {
+      return link.session->peer_vouches() &&
+             SessionInternals::role_of_peer(*link.session) != LinkPace::Peer::reserve;
+    });
+    for (Hub& hub : hubs_.all()) hub.begin(facts.links);
   }
   const Time began = *began_;
   const PointTerms terms{.counts = [this](std::string_view name) { return keyspaces_.contains(name); },
                          .only_receives = true};
-  std::vector<const Session*> hubs;
+  std::vector<const Hub*> hubs;
   bool waits = false;
-  for (AskedPeer& hub : hubs_.all()) {
+  for (Hub& hub : hubs_.all()) {
     if (hub.has_failed()) continue;
+    waits = hub.await_tally() || waits;
     const bool lags = hub.shortfall(terms).has_value();
-    if (!lags) hubs.push_back(&hub.session());
+    if (!lags) hubs.push_back(&hub);
     waits = waits || lags;
   }
   if (waits && now.monotonic < began.monotonic + patience) return std::nullopt;
@@ -32,12 +58,22 @@ std::optional<RollCall::Turnouts> RollCall::look(const SyncPoint::Facts& facts, 
   return turnouts;
 }
 
-RollCall::Turnout RollCall::turnout_of(const std::string& keyspace, const std::vector<const Session*>& hubs,
+RollCall::Turnout RollCall::turnout_of(const std::string& keyspace, const std::vector<const Hub*>& hubs,
                                        const Transports& transports, Time began) {
   Turnout turnout{.slowest_clock = began.wall};
   std::set<std::string> silent;
   for (const auto& [node, around] : transports) silent.insert(around.met.begin(), around.met.end());
-  for (const Session* const hub : hubs) {
+  std::size_t unmet = 0;  // A new relay hears the size of its cluster before it has the list.
+  for (const auto& [node, around] : transports)
+    unmet = std::max(unmet, around.fleet_size - std::min(around.fleet_size, silent.size() + 1));
+  for (const Hub* const relay : hubs) {
+    if (!relay->tally || !relay->session().peer_lists(keyspace)) continue;
+    turnout.slowest_clock = std::min(turnout.slowest_clock, relay->tally->slowest_clock);
+    for (const std::string& store : relay->tally->stores) turnout.answered += silent.erase(store);
+  }
+  turnout.has_ephemeral = turnout.answered > 0;  // Only an ephemeral hub follows.
+  for (const Hub* const asked : hubs) {
+    const Session* const hub = &asked->session();
     const bool holds = hub->peer_lists(keyspace);
     // A hub before 0.6 doesn't tell its clock.
     const auto clock = hub->health() != nullptr ? hub->health()->clock_at(began.monotonic) : std::nullopt;
@@ -47,7 +83,7 @@ RollCall::Turnout RollCall::turnout_of(const std::string& keyspace, const std::v
     ++turnout.answered;
     turnout.has_ephemeral = turnout.has_ephemeral || hub->is_to_ephemeral();
   }
-  turnout.silent = silent.size();
+  turnout.silent = silent.size() + unmet;
   return turnout;
 }
 

@@ -3,11 +3,15 @@
 //
 // An open link proves neither. It may be dead, or this process may have been frozen for hours.
 //
+// In a cluster with relays, only those call. Each also asks the other relays to call their followers; see
+// RollAnswers.
+//
 // Internal to the library. Look at it under the replica's lock. It may end anywhere.
 #pragma once
 
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <set>
@@ -17,6 +21,7 @@
 
 #include "store/health/sync_point.h"
 #include "store/links/questions.h"
+#include "sync/link/relay_message.h"
 
 namespace syncline {
 
@@ -38,19 +43,29 @@ class RollCall {
   explicit RollCall(std::set<std::string, std::less<>> keyspaces) : keyspaces_(std::move(keyspaces)) {}
 
   // Returns nothing while a hub that was asked is linked and hasn't been caught up with. Returns no turnout
-  // without a transport, or before the first sync. May give links work, so wake them afterwards.
+  // without a transport, before the first sync, or on a follower. May give links work, so wake them
+  // afterwards.
   std::optional<Turnouts> look(const SyncPoint::Facts& facts, Time now);
 
  private:
   // After this time, a hub that is stuck counts as silent.
   static constexpr std::chrono::minutes patience{1};
 
-  static Turnout turnout_of(const std::string& keyspace, const std::vector<const Session*>& hubs,
+  struct Hub : AskedPeer {
+    std::uint64_t call = 0;  // The number under which this relay was asked for a tally, or 0.
+    std::optional<RelayTally> tally{};
+
+    void begin(Links& links);
+    // Returns whether the tally is still to come.
+    bool await_tally();
+  };
+
+  static Turnout turnout_of(const std::string& keyspace, const std::vector<const Hub*>& hubs,
                             const Transports& transports, Time began);
 
   std::set<std::string, std::less<>> keyspaces_;
   std::optional<Time> began_;
-  QuestionTable<> hubs_;  // Those that were linked at the first look.
+  QuestionTable<Hub> hubs_;  // Those that were linked at the first look.
 };
 
 }  // namespace syncline

@@ -58,6 +58,11 @@ struct Surroundings {
   HubDoubts doubts{};        // What replicas that load from this hub must know.
   std::chrono::milliseconds forget_after = std::chrono::hours(1);  // See NodeOptions.
   std::size_t writers_max = WireLimits().actors_max;
+
+  // ---- a cluster with relays ----
+  std::size_t fleet_size = 0;  // It has at least so many instances. 0 in a full mesh.
+  std::size_t listed = 0;      // So many of `met` are connected to this hub's side, with or without a link.
+  bool is_follower = false;
 };
 
 using NodeName = std::array<std::uint8_t, 16>;  // As in SessionOptions::node.

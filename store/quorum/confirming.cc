@@ -212,7 +212,7 @@ class HubQuestion {
   void ask(absl::FunctionRef<bool(const Session&)> is_ready) {
     if (question_.members.size() > AskCount::members_max) return;
     for (const auto& link : links_.all()) {
-      if (!link->session || !link->session->is_to_active_hub()) continue;
+      if (!link->session || !SessionInternals::counts_for_us(*link->session)) continue;
       if (!subject_.empty() && link->session->peer_excludes(subject_)) continue;
       AskedPeer& hub = hubs_.of(links_, link);
       if (!hub.has_open_count() && is_ready(hub.session())) hub.ask_count(keyspace_, question_);
@@ -305,6 +305,7 @@ class DeviceWaits::Wait {
                    ? on_disk(access, open)
                    : Version::of(std::move(entries));
     if (open.question.counts_hubs()) hubs_.emplace(links, open.keyspace, version_, open.question.needed);
+    if (hubs_ && device_->session->is_to_hub()) hubs_->count_for(member_id_of(device_->session->peer_node()));
     // The hub's count stands for this one only if it is about the same members.
     const std::vector<Member>& known = count_.members();
     if (known.size() == open.question.members.size() &&
@@ -320,7 +321,7 @@ class DeviceWaits::Wait {
     if (hubs_ && link.session && link.session->is_to_hub()) return true;
     const auto is_peer = [&](const Member& each) { return is_on_member(link.session->peer_node(), each.id); };
     return &link == device_.get() ||
-           (link.session && (link.session->is_to_active_hub() ||
+           (link.session && (SessionInternals::counts_for_us(*link.session) ||
                              std::any_of(count_.members().begin(), count_.members().end(), is_peer)));
   }
   // Answers the device if enough members count. The wait must be open.

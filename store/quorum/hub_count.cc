@@ -59,7 +59,9 @@ bool HubCount::is_holder(const Session& hub) const {
 }
 
 Reached HubCount::look(bool is_here) {
-  hubs_.follow(links_, leads_to_other_hub);
+  hubs_.follow(links_, [this](const LinkState& link) {
+    return leads_to_other_hub(link) && member_id_of(link.session->peer_node()) != follower_;
+  });
   std::set<std::string> linked;
   std::set<std::string> holders;
   std::size_t held_by = 0;
@@ -83,7 +85,7 @@ void HubCount::ask(AskedPeer& hub, bool is_here) {
   if (is_here && !has) hub.ask_version(keyspace_);
   // A large version isn't sent. Once the hub has it, the hub's own version stands for it.
   const bool may_count = needed_ > 1 && (has || version_.entries().size() <= AskCount::entries_max);
-  if (may_count && !hub.has_open_count()) hub.ask_count(keyspace_, question());
+  if (may_count && follower_.empty() && !hub.has_open_count()) hub.ask_count(keyspace_, question());
 }
 
 // The hub doesn't count itself.

@@ -1,13 +1,15 @@
 // Counts the other hubs that have a version, for Quorum::hubs(). It needs no list of members.
 //
 // A hub counts by its own word, over a link of this replica, and only once for all links and copies of its
-// store. A device has links to few hubs, so it also asks each of them to count in its place.
+// store. A device has links to few hubs, so it also asks each of them to count in its place. A follower asks
+// its active relay.
 //
 // Internal to store/. Use it under the replica's lock, and destroy it there.
 #pragma once
 
 #include <cstddef>
 #include <string>
+#include <utility>
 
 #include "crdt/version.h"
 #include "store/links/questions.h"
@@ -25,6 +27,8 @@ class HubCount {
   HubCount(const HubCount&) = delete;
   HubCount& operator=(const HubCount&) = delete;
 
+  // Counts in the place of the follower with this store. It must not count itself, not even through others.
+  void count_for(std::string follower) { follower_ = std::move(follower); }
   // Returns how many hubs are known to have the version. Asks them if these are too few. `is_here` says
   // whether this replica has the version on disk.
   Reached look(bool is_here);
@@ -40,6 +44,7 @@ class HubCount {
   const std::string keyspace_;
   const Version version_;
   const std::size_t needed_;
+  std::string follower_;
   QuestionTable<> hubs_{AskedPeer::Wakes::all};
 };
 

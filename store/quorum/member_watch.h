@@ -10,6 +10,7 @@
 
 #include "store/links/links.h"
 #include "store/reading/members.h"
+#include "sync/session/session_internals.h"
 
 namespace syncline {
 
@@ -44,7 +45,7 @@ class MemberWatch {
   bool speaks_for_members(const LinkState& link) const {
     const auto is_peer = [&](const Member& each) { return is_on_member(link.session->peer_node(), each.id); };
     return link.session &&
-           (link.session->is_to_active_hub() || std::any_of(all_.begin(), all_.end(), is_peer));
+           (SessionInternals::counts_for_us(*link.session) || std::any_of(all_.begin(), all_.end(), is_peer));
   }
   // Returns whether such a link has listed the keyspace.
   bool know_of(const Links& links, std::string_view keyspace) const {

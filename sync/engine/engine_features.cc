@@ -11,6 +11,10 @@ namespace syncline {
 EngineParts& EngineParts::of(Engine& engine) { return *engine.impl_; }
 SpareIds& EngineInternals::spare_ids(Engine& engine) { return EngineParts::of(engine).spares; }
 
+std::size_t EngineInternals::frontier_size(const KeyspaceState& keyspace) {
+  return keyspace.persisted_frontier().size();
+}
+
 std::chrono::milliseconds EngineInternals::changed_at(Engine& engine) {
   return Hlc::to_wall(EngineParts::of(engine).clock.last());
 }

@@ -16,6 +16,8 @@ class SYNCLINE_EXPORT EngineInternals {
   static SpareIds& spare_ids(Engine& engine);
   // Returns the wall time of the newest change that this replica has made or received, or 0.
   static std::chrono::milliseconds changed_at(Engine& engine);
+  // Returns on how many writers the next change of a keyspace depends, by the state on disk.
+  static std::size_t frontier_size(const KeyspaceState& keyspace);
   // See Intake::removed_keys().
   static std::vector<RemovedKeys>& removed_keys(Engine& engine);
   // Makes the links list a keyspace, if it is open, although it has no changes. Wake them afterwards.

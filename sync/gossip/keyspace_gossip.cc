@@ -123,7 +123,8 @@ bool KeyspaceGossip::may_apply(const ChangeView& delta, const IndexedDot& first,
 Result<KeyspaceGossip::Arrival> KeyspaceGossip::apply(const ChangeView& delta, Time now) {
   OpenKeyspace& state = keyspace_.state;
   // Such a peer can't spread the delta, so this replica must; see Pusher::is_on_feed().
-  const bool relies_on_us = link_.peer.is_attached() || !border_.trust().believes_peer;
+  const bool relies_on_us =
+      link_.peer.is_attached() || !border_.trust().believes_peer || link_.peer.is_follower();
   const bool may_free_others = state.changes.has_early();
   const std::uint64_t place = state.log().end();
 
@@ -134,7 +135,9 @@ Result<KeyspaceGossip::Arrival> KeyspaceGossip::apply(const ChangeView& delta, T
   if (!applied) return tl::unexpected(applied.error());
 
   const bool came_alone = *applied == Applied::now && !may_free_others;
-  const bool is_routine = came_alone && border_.trust().between_hubs;
+  // Until this hub knows that its cluster has relays, its other links don't expect to pass anything on.
+  const bool is_routine =
+      came_alone && border_.trust().between_hubs && (!relies_on_us || link_.relaying.pace().has_relays());
   if (is_routine) {
     ++link_.news_for_relays;  // Its hub pushes it to all other hubs, so our links to them needn't wake.
     pusher_.skip(place);

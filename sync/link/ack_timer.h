@@ -34,10 +34,12 @@ class AckTimer {
   // Notes that a call at the peer waits. It may also wait for changes that it hasn't pushed yet.
   void note_waiter(Millis now) { rides_from_ = now + ride_wait_max; }
   bool may_ride(Millis now) const { return now >= rides_from_; }
+  // Lets riders wait for ticks that are so many times rarer.
+  void set_tick_factor(int factor) { ride_wait_ = factor * ride_wait_max; }
   // Adds a keyspace whose acknowledgement waits for a tick. Returns the time at which it must go alone.
   Millis add_rider(std::uint32_t keyspace, Millis now) {
     riders_.push_back(keyspace);
-    return now + std::max(delay_, ride_wait_max);
+    return now + std::max(delay_, ride_wait_);
   }
   // Returns whether riders must leave before the tick, because a call waits.
   bool must_release(Millis now) const { return !riders_.empty() && !may_ride(now); }
@@ -46,6 +48,7 @@ class AckTimer {
  private:
   Millis delay_;
   std::optional<Millis> last_;  // The last time that was planned. Nothing before be_prompt().
+  Millis ride_wait_ = ride_wait_max;
   Millis rides_from_ = Millis::min();
   std::vector<std::uint32_t> riders_;
 };

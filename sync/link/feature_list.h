@@ -21,6 +21,7 @@ enum class Feature : std::uint8_t {
   heeds_leaving = 8,  // The sender is a hub whose drops count no hub that leaves. `in_memory` implies it.
   hub_counts = 9,     // The sender is a hub that counts other hubs for its device; see AskCount::Kind.
   spare_ids = 10,     // The sender hands writers' ids on.
+  relays = 11,        // The sender is a hub that takes part in the choice of relays.
 };
 
 class FeatureList {

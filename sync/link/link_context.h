@@ -12,6 +12,7 @@
 #include "sync/link/change_translator.h"
 #include "sync/link/link_obstacles.h"
 #include "sync/link/outbox.h"
+#include "sync/link/relay_link.h"
 #include "sync/link/request_queue.h"
 #include "sync/link/session_peer.h"
 #include "sync/link/slow_start.h"
@@ -62,7 +63,8 @@ struct LinkContext {
   EngineReports& reports;
   Admission& admission;
 
-  const SessionOptions options;    // With sorted `keyspaces`.
+  // With sorted `keyspaces`. Only PaceExchange::set_pace() changes them.
+  SessionOptions options;
   const std::uint64_t generation;  // The engine's, when the link began.
   const std::chrono::milliseconds began;
 
@@ -79,6 +81,7 @@ struct LinkContext {
   StallProbe stalls{borrower, questions};
   std::chrono::milliseconds last_pass_time{0};  // How long the last pass from the peer took, in any keyspace.
   SlowStart slow_start;
+  RelayLink relaying;
   AckTimer acks{options.ack_delay};
   ChangeTranslator translator;
   std::size_t stranger_total = 0;     // Kept by Strangers. At most SessionOptions::strangers_max.

@@ -91,6 +91,10 @@ class SessionPeer {
   void handle_feed(const Feed& feed) { wants_ = feed.kind; }
   // Returns the feed that this side chose.
   Feed::Kind gives() const { return gives_; }
+  // Returns whether the peer is a hub that leaves it to this one to spread its changes.
+  bool is_follower() const { return wants_ == Feed::Kind::all && serves(Feature::relays); }
+  // Returns whether either side has chosen that nothing is pushed.
+  bool is_in_reserve() const { return wants_ == Feed::Kind::none || gives_ == Feed::Kind::none; }
   // Chooses a feed. Returns whether the peer must be told.
   bool choose_feed(Feed::Kind kind) { return std::exchange(gives_, kind) != kind; }
 

@@ -35,7 +35,7 @@ void BeaconExchange::handle(const GuardedKeyspace& keyspace, const Beacon& beaco
   const Room& room = room_of(keyspace.terms.number, keyspace.state.name());
   if (beacon.number == 0) return table_.withdraw(room.name, key, id_);
 
-  const bool is_below = link_.peer.is_attached() || !keyspace.believes();
+  const bool is_below = link_.peer.is_attached() || !keyspace.believes() || link_.peer.is_follower();
   BeaconRoute route{.link = id_,
                     .hops = static_cast<std::uint8_t>(beacon.hops + 1),
                     .side = is_below ? BeaconRoute::Side::below : BeaconRoute::Side::elsewhere,

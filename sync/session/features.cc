@@ -60,6 +60,10 @@ FeatureList Session::Impl::served_features() const {
   if (link.options.tells_health && engine.is_hub())
     served.add(engine.has_store() || engine.is_ephemeral() ? Feature::heeds_leaving : Feature::in_memory);
   if (ids) served.add(Feature::spare_ids);
+  if (link.relaying.is_announced() && link.peer.is_hub()) {
+    served.add(Feature::relays);
+    served.add(Feature::hub_counts);
+  }
   return served;
 }
 
@@ -109,6 +113,9 @@ Result<void> Session::Impl::receive_feature(const FeatureMessage& message, Time 
       return ids ? ids->handle(message.body, now) : Result<void>();
     case FeatureMessage::suspension:
       return receive_suspension(message.body, now);
+    case RelayLink::message_type:
+      if (link.peer.is_hub()) link.relaying.handle(message.body);
+      return {};
     default:  // A feature of a later release.
       return {};
   }

@@ -33,7 +33,8 @@ void PaceExchange::begin(const Hello& hello, Time now) {
 void PaceExchange::handle_bytes(Time now) {
   awaits_bytes_ = false;
   if (!heard_since_) heard_since_ = now.monotonic;
-  if (now.monotonic - *heard_since_ >= std::chrono::seconds(1)) owes_summary_ = true;
+  const std::chrono::seconds patience(link_.relaying.pace().tick_factor);
+  if (now.monotonic - *heard_since_ >= patience) owes_summary_ = true;
 }
 
 void PaceExchange::handle_other(bool needs_answer) {
@@ -172,12 +173,46 @@ void PaceExchange::follow(Time now, bool needs_ticks) {
 
 bool PaceExchange::send_round(Time now) {
   // A call waits for each of these, and the statuses must go out first.
-  if (owes_joining_ || owed_answer_ != 0 || probes_.sent < probes_.wanted || link_.questions.must_answer())
+  if (owes_joining_ || owed_answer_ != 0 || probes_.sent < probes_.wanted || link_.questions.must_answer()) {
     rounds_.hurry();
+    // The call may wait for changes that take another way. Only a tick tells that they have arrived.
+    if (link_.relaying.pace().tick_factor > 1)
+      shared_.ticks().bring_forward(now.monotonic + link_.options.tick_interval);
+  }
+  if (link_.relaying.pace().round.count() > 0) return send_paced_round(now);
   if (rounds_.holds(now.monotonic)) return false;
   const bool has_sent = shared_.send_next(now);
   has_sent ? rounds_.note_sent() : rounds_.note_nothing_left(now.monotonic);
   return has_sent;
+}
+
+// Only a push begins a holding, or each tick would delay the next change.
+bool PaceExchange::send_paced_round(Time now) {
+  const LinkPace& pace = link_.relaying.pace();
+  const std::uint64_t own_changes = link_.reports.metrics().changes_local;
+  if (pace.own_round && own_changes != own_changes_sent_) rounds_.shorten(*pace.own_round);
+  if (rounds_.holds(now.monotonic)) return false;
+  const std::uint64_t pushed = link_.metrics.changes_out;
+  if (shared_.send_next(now)) {
+    if (link_.metrics.changes_out != pushed) rounds_.note_sent();
+    return true;
+  }
+  own_changes_sent_ = own_changes;
+  rounds_.note_nothing_left(now.monotonic);
+  if (!pace.lead) return false;
+  constexpr Millis early{5};  // A timer may end a moment before its time, which must not begin a tiny round.
+  const Millis passed = (now.wall + *pace.lead + early) % pace.round;
+  rounds_.shorten(pace.round - std::max(passed - early, Millis(0)));
+  return false;
+}
+
+void PaceExchange::set_pace(const LinkPace& pace) {
+  link_.options.pass_grace += pace.grace_for_rounds - link_.relaying.pace().grace_for_rounds;
+  link_.relaying.set_pace(pace);
+  link_.acks.set_tick_factor(pace.tick_factor);
+  shared_.ticks().set_interval(pace.tick_factor * link_.options.tick_interval);
+  rounds_.set_interval(static_cast<std::uint64_t>(pace.round.count()));
+  rounds_.hurry();
 }
 
 // ---- fresh answers ----

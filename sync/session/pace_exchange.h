@@ -59,6 +59,9 @@ class PaceExchange {
   bool send_round(Time now);
   // Notes that a call waits for this link.
   void hurry() { rounds_.hurry(); }
+  bool is_holding() const { return rounds_.is_holding(); }
+  // Sets the rounds and the ticks of a link between hubs.
+  void set_pace(const LinkPace& pace);
 
   // ---- fresh answers; see Session::probe() ----
   bool probe(std::uint64_t number);
@@ -86,6 +89,7 @@ class PaceExchange {
   void send_probe(Time now);
   void note_answer(std::uint64_t number);
   void end_round_first();
+  bool send_paced_round(Time now);
 
   LinkContext& link_;
   SharedKeyspaces& shared_;
@@ -103,7 +107,8 @@ class PaceExchange {
   bool owes_joining_ = false;
   std::optional<std::uint64_t> overdue_at_;  // By SharedKeyspaces::turns().
   PushRounds rounds_;
-  bool owes_interval_ = false;  // The hub hasn't heard of SessionOptions::push_interval yet.
+  std::uint64_t own_changes_sent_ = 0;  // How many changes this replica had made at the last round.
+  bool owes_interval_ = false;          // The hub hasn't heard of SessionOptions::push_interval yet.
 };
 
 }  // namespace syncline

@@ -1,4 +1,5 @@
-// Says when a hub sends the messages about keyspaces to a device that has asked for rounds.
+// Says when a hub sends the messages about keyspaces to a device that has asked for rounds, or to a hub
+// of a cluster with relays.
 //
 //   open -> sending -> holding -> open, and from anywhere -> called -> hurried -> open
 //
@@ -37,6 +38,11 @@ class PushRounds {
   void note_nothing_left(Millis now) {
     if (state_ == State::sending) begin(State::holding, now);
   }
+  // Ends the present holding at most this long after it began.
+  void shorten(Millis length) {
+    if (state_ == State::holding) until_ = std::min(until_, since_ + length);
+  }
+  bool is_holding() const { return state_ == State::holding; }
 
   void handle_timeout(Millis now) {
     if (state_ == State::called) begin(State::hurried, now);
@@ -50,12 +56,15 @@ class PushRounds {
 
   void begin(State state, Millis now) {
     state_ = interval_.count() > 0 ? state : State::open;
+    since_ = now;
     until_ = now + interval_;
   }
 
   State state_ = State::open;
   Millis interval_{0};
-  Millis until_{0};  // The end of `holding` or `hurried`.
+  // The beginning and the end of `holding` or `hurried`.
+  Millis since_{0};
+  Millis until_{0};
 };
 
 }  // namespace syncline

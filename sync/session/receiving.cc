@@ -39,7 +39,9 @@ Result<void> Session::Impl::receive(const Message& message, Time now) {
   if (!is_open() && !std::holds_alternative<Hello>(message))
     return failure(Errc::malformed, "a message before the greeting");
   pace.handle_other(needs_answer(message));
-  if (!is_routine(message)) pace.hurry();
+  const bool is_list_of_fleet =
+      link.relaying.pace().has_relays() && std::holds_alternative<Presence>(message);
+  if (!is_routine(message) && !is_list_of_fleet) pace.hurry();
   return std::visit(
       [&](const auto& each) -> Result<void> {
         if constexpr (requires { each.keyspace; }) {
@@ -52,6 +54,7 @@ Result<void> Session::Impl::receive(const Message& message, Time now) {
 }
 
 Result<void> Session::Impl::receive_suspension(std::string_view body, Time now) {
+  if (link.relaying.pace().has_relays()) pace.hurry();  // The peer's state transfer waits for the answer.
   return SuspensionMessage::parse(body).and_then(
       [&](const SuspensionMessage& message) { return route(message, now); });
 }

@@ -105,6 +105,11 @@ void Session::adopt(std::string_view keyspace, Time now) {
 void Session::choose_feed(Feed::Kind kind) {
   if (!established() || !impl_->link.peer.choose_feed(kind)) return;
   impl_->link.outbox.send(Feed{kind});
+  // What two hubs know of each other after a time in reserve is old. The former relay may have lost changes.
+  if (impl_->link.relaying.is_announced() && kind != Feed::Kind::none && impl_->shared.is_ticking()) {
+    impl_->shared.tell_changes();
+    impl_->shared.handle_feed();
+  }
   impl_->shared.call_restless();  // A reserve hub gets the changes that it lacks by other rules.
 }
 
@@ -172,6 +177,8 @@ std::optional<std::uint64_t> Session::ask_version(std::string_view keyspace) {
   each->keyspace().wake();
   impl.link.listener.call();
   impl.pace.hurry();
+  // A hub in reserve then sees what it lacks, and fetches that if the active relay stands still.
+  if (impl.link.relaying.pace().peer == LinkPace::Peer::reserve) each->ask_for_status();
   return impl.link.questions.ask(each->number());
 }
 
@@ -236,6 +243,10 @@ std::uint64_t Session::take_news_for_relays() { return std::exchange(impl_->link
 
 bool Session::follows_third_hubs() const {
   const LinkContext& link = impl_->link;
+  // Any change may be that of a follower. But a link that holds has a timer, and one in reserve pushes
+  // nothing.
+  if (established() && link.relaying.pace().has_relays() && !impl_->pace.is_probing())
+    return link.peer.is_in_reserve() ? impl_->shared.follows_third_hubs() : !impl_->pace.is_holding();
   const bool is_mesh = !link.options.relay && link.peer.wants() == Feed::Kind::below &&
                        !link.options.attached && !link.is_inner();
   return !established() || !is_mesh || pace() != Pace::steady || impl_->pace.is_probing() ||
@@ -252,6 +263,8 @@ std::optional<std::uint64_t> Session::ask_count(std::string_view keyspace, const
   Impl& impl = *impl_;
   if (!established()) return std::nullopt;
   if (question.counts_hubs() && !impl.link.peer.serves(Feature::hub_counts)) return std::nullopt;
+  // Other hubs have links to the same hubs as this one.
+  if (impl.link.relaying.is_announced() && !SessionInternals::counts_for_us(*this)) return std::nullopt;
   KeyspaceSession* const each = impl.shared.find(keyspace);
   if (each == nullptr) return std::nullopt;
   each->keyspace().wake();

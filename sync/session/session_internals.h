@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "crdt/export.h"
+#include "sync/link/relay_link.h"
 #include "sync/session.h"
 
 namespace syncline {
@@ -60,6 +61,20 @@ class SYNCLINE_EXPORT SessionInternals {
   static IdExchange* spare_ids(const Session& session);
   // Returns whether the peer hasn't greeted yet, or is a hub that may still give an id.
   static bool may_bring_ids(const Session& session);
+
+  // ---- relays ----
+
+  // Makes this end take part in the choice of relays, if the peer is a hub. Call it before the peer greets.
+  static void announce_relays(Session& session);
+  // Returns null unless both ends take part. That is final once the peer's first list is here.
+  static RelayLink* relay_link(const Session& session);
+  // Does nothing without a relay_link().
+  static void send_relay_message(Session& session, std::string_view body);
+  // The peer must be a hub, but needn't take part.
+  static void set_pace(Session& session, const LinkPace& pace);
+  static LinkPace::Peer role_of_peer(const Session& session);
+  // Returns whether the peer asks members in this replica's place: as its active hub, or its active relay.
+  static bool counts_for_us(const Session& session);
 };
 
 }  // namespace syncline

@@ -279,7 +279,7 @@ void SharedKeyspaces::call_changed() {
     if (number == KeyspaceLists::none || is_dropped(number)) continue;
     look_soon(open(number));
     // If a device's active hub is silent, only a tick of this reserve hub shows that a change exists.
-    if (link_.peer.wants() == Feed::Kind::none) ticks_.hasten();
+    if (link_.peer.wants() == Feed::Kind::none && !link_.relaying.pace().has_relays()) ticks_.hasten();
   }
 }
 

@@ -18,6 +18,11 @@ class TickTimer {
 
   explicit TickTimer(Millis interval) : interval_(interval) {}
 
+  void set_interval(Millis interval) {
+    if (std::exchange(interval_, interval) != interval && sent_) due_ = *sent_ + interval;
+  }
+  // Lets the next tick leave at this time at the latest.
+  void bring_forward(Millis latest) { due_ = std::min(due_, latest); }
   // Begins to tick. Returns false if it had begun already.
   bool begin() { return !std::exchange(has_begun_, true); }
   bool has_begun() const { return has_begun_; }

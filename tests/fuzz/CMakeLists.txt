@@ -41,7 +41,7 @@ function(syncline_fuzz name)
   endif()
 endfunction()
 
-syncline_fuzz(wire SOURCES ids_fuzz.cc wire_fuzz.cc LINKS syncline_fuzz_frames syncline::sync)
+syncline_fuzz(wire SOURCES ids_fuzz.cc relays_fuzz.cc wire_fuzz.cc LINKS syncline_fuzz_frames syncline::sync)
 # g++ 12 warns of an overflow in its own std::string that can't happen.
 set_source_files_properties(state_fuzz.cc PROPERTIES
   COMPILE_OPTIONS $<$<CXX_COMPILER_ID:GNU>:-Wno-stringop-overread>)

@@ -66,6 +66,7 @@ syncline_test(net_topology_test
     address_test.cc
     adoptions_test.cc
     liveness_test.cc
+    relay_choice_test.cc
     topology_test.cc
     web_answers_test.cc
   LINKS syncline::net syncline_sim)
@@ -79,4 +80,8 @@ if(SYNCLINE_HAS_GNU_LIBRARIES AND CMAKE_SYSTEM_NAME STREQUAL "Linux" AND NOT SYN
     AND NOT CMAKE_CXX_FLAGS MATCHES "-fsanitize|-flto" AND NOT CMAKE_INTERPROCEDURAL_OPTIMIZATION)
   add_subdirectory(virtual)
   add_subdirectory(lives)
+  if(SYNCLINE_BENCH)
+    syncline_bench(fleet_bench SOURCES fleet_bench.cc LINKS syncline::net syncline_dep::fmt syncline_virtual)
+    set_target_properties(fleet_bench PROPERTIES EXCLUDE_FROM_ALL ON)
+  endif()
 endif()

@@ -103,7 +103,8 @@ syncline_test(delivery_test
     summary_test.cc
   LINKS syncline::store)
 syncline_test(fleet_test SOURCES fleet.h fleet_test.cc LINKS syncline::store)
-syncline_test(expiry_test SOURCES expiry_cluster_test.cc expiry_fixture.h expiry_test.cc LINKS syncline::store)
+syncline_test(expiry_test SOURCES expiry_cluster_test.cc expiry_fixture.h expiry_fleet_test.cc expiry_test.cc
+  LINKS syncline::store)
 syncline_test(expiry_search_test SOURCES expiry_search_test.cc LINKS syncline_dep::absl LABELS slow full OPTIMISED)
 syncline_test(rules_test
   SOURCES rules/device_test.cc rules/edits_test.cc rules/forged_test.cc rules/judge_test.cc

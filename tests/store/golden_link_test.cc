@@ -6,6 +6,7 @@
 #include "sync/delivery/delivery_tracker.h"
 #include "sync/grants/peer_roles.h"
 #include "sync/link/id_message.h"
+#include "sync/link/relay_message.h"
 #include "sync/parts/known_grants.h"
 #include "sync/parts/spare_ids.h"
 #include "sync/session.h"
@@ -169,6 +170,40 @@ TEST_F(GoldenLink, AWriterThatStopsGivesItsIdUnasked) {
   const std::string frame = golden("give-id-unasked.bin");
   EXPECT_EQ(Encoder().encode_feature({FeatureMessage::spare_ids, gift.body()}).front(), frame);
   EXPECT_EQ(must(IdMessage::parse(gift.body())), gift);
+}
+
+TEST_F(GoldenLink, HubsThatChooseRelaysExchangeNotesCallsAndTallies) {
+  Session teller(sending, {.node = {1}}, now), hearer(hub, {.node = {2}}, now);
+  for (Session* const each : {&teller, &hearer}) SessionInternals::announce_relays(*each);
+  EXPECT_EQ(carry(teller, hearer, FeatureMessage::list), golden("relays.bin"));
+  const auto frame_of = [&](const auto& message) {
+    SessionInternals::send_relay_message(teller, message.body());
+    return carry(teller, hearer, RelayLink::message_type);
+  };
+  const RelayNote note{.is_relay = true,
+                       .needs_link = true,
+                       .rank = 300,
+                       .size = 40,
+                       .relays = {{{7}, NamedRelay::lasting_rank, "10.0.0.7:7946"}},
+                       .outsiders = {"hub-3:7946"}};
+  const RelayTally tally{5, 1'767'225'600'000ms, {"0123456789abcdef"}};
+  EXPECT_EQ(frame_of(note), golden("relay-note.bin"));
+  EXPECT_EQ(frame_of(RelayCall{5}), golden("relay-call.bin"));
+  EXPECT_EQ(frame_of(tally), golden("relay-tally.bin"));
+  const RelayLink* const heard = SessionInternals::relay_link(hearer);
+  ASSERT_NE(heard, nullptr);
+  EXPECT_EQ(must(RelayNote::parse(heard->last(RelayLink::Kind::note))), note);
+  EXPECT_EQ(must(RelayCall::parse(heard->last(RelayLink::Kind::call))), RelayCall{5});
+  EXPECT_EQ(must(RelayTally::parse(heard->last(RelayLink::Kind::tally))), tally);
+}
+
+TEST_F(GoldenLink, AHubWithoutRelaysGetsNoNote) {
+  Session teller(sending, {.node = {1}}, now), hearer(hub, {.node = {2}}, now);
+  SessionInternals::announce_relays(teller);
+  carry(teller, hearer, FeatureMessage::list);
+  SessionInternals::send_relay_message(teller, RelayNote().body());
+  EXPECT_EQ(carry(teller, hearer, RelayLink::message_type), "");
+  EXPECT_TRUE(teller.established() && hearer.established());
 }
 
 TEST_F(GoldenLink, AHubTellsItsDoubts) {

@@ -13,6 +13,7 @@
 #include "store/health/diagnosis.h"
 #include "store/health/peer_names.h"
 #include "store/health/replica_health.h"
+#include "store/health/roll_answers.h"
 #include "store/health/unsent_work.h"
 #include "store/health/words.h"
 #include "sync/names/holding.h"
@@ -332,6 +333,18 @@ std::optional<RollCall::Turnouts> HealthAdmin::look(RollCall& call) const {
   CallTurn turn(state_);
   return turn.finish(turn.is_open() ? call.look(turn->health->sync_facts(), turn->keeper.now())
                                     : std::nullopt);
+}
+
+WideFrontiers::Found HealthAdmin::look(WideFrontiers& frontiers) const {
+  auto lock = state_->gate.lock();
+  if (!lock.is_open()) return {};
+  return frontiers.look(lock.open_access().engine(), state_->keeper.now().monotonic);
+}
+
+void HealthAdmin::look(RollAnswers& answers) const {
+  CallTurn turn(state_);
+  if (turn.is_open()) answers.look(turn->health->sync_facts(), turn->keeper.now());
+  turn.finish();
 }
 
 std::vector<Standing> HealthAdmin::standings(const std::map<std::string, PeerCopy>& copies,

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <functional>
 #include <memory>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -16,8 +17,9 @@
 namespace syncline {
 namespace {
 
-// Returns the hubs that take spare ids and stay. The lasting ones come first. Within each kind, the random
-// ids of the nodes decide, so that a killed hub takes few spare ids along.
+// Returns the hubs that take spare ids and stay. The lasting ones come first, and then the relays, which
+// new instances ask. Within each kind, the random ids of the nodes decide, so that a killed hub takes few
+// spare ids along.
 std::vector<std::shared_ptr<LinkState>> heirs_of_ids(const Links& links) {
   std::vector<std::shared_ptr<LinkState>> heirs = links.all();
   std::erase_if(heirs, [](const auto& link) {
@@ -31,7 +33,9 @@ std::vector<std::shared_ptr<LinkState>> heirs_of_ids(const Links& links) {
     const Session& hub = *link->session;
     NodeName distance{};
     std::ranges::transform(link->own_node, hub.peer_node(), distance.begin(), std::bit_xor<std::uint8_t>());
-    return std::pair(hub.is_to_ephemeral() || SessionInternals::is_to_memory(hub), distance);
+    const LinkPace::Peer role = SessionInternals::role_of_peer(hub);
+    const bool is_relay = role == LinkPace::Peer::active_relay || role == LinkPace::Peer::fellow_relay;
+    return std::tuple(hub.is_to_ephemeral() || SessionInternals::is_to_memory(hub), !is_relay, distance);
   });
   return heirs;
 }

@@ -13,6 +13,7 @@
 #include "tests/net/lives/alarms.h"
 #include "tests/net/lives/counting.h"
 #include "tests/net/lives/drawn_options.h"
+#include "tests/net/lives/fleet.h"
 #include "tests/net/lives/load.h"
 #include "tests/net/lives/registry.h"
 #include "tests/net/lives/spread.h"
@@ -495,6 +496,7 @@ bool is_under_load(std::uint64_t seed) { return seed < 1'000'000 ? seed / 10'000
 }  // namespace
 
 Story make_story(std::uint64_t seed) {
+  if (seed >= first_fleet_seed && seed < 1'000'000'000) return make_fleet_story(seed);
   if (is_under_load(seed)) return make_load_story(seed);
   const bool takes_defaults = seed % 2 == 1;
   Story story = Author(seed, takes_defaults).write();

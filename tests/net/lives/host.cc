@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "net/admission/entrance.h"
+#include "net/peers/relay_switch.h"
 #include "sync/names/keyspace_prefixes.h"
 
 namespace syncline::lives {
@@ -80,6 +81,7 @@ Result<void> Host::open(Plan plan) {
   store_ = app_->replica->member_id();
   for (const std::string& name : plan.keyspaces) app_->replica->keyspace(name);
   if (!plan.expiry_rules.empty()) app_->expiry = Expiry::start(*app_->replica, plan.expiry_rules).value();
+  set_relays_enabled(plan.chooses_relays);
   // A lasting hub then takes writes before its first sync, as one does that wrote before its node started.
   auto node = Entrance::start_node(*app_->replica, std::move(plan.node));
   if (!node) return tl::unexpected(node.error());
@@ -136,6 +138,14 @@ std::vector<std::string> Host::linked_stores() {
   std::vector<std::string> stores;
   for (const PeerState& peer : call([](Replica& /*replica*/, Node& node) { return node.peers(); }))
     if (peer.state == PeerState::State::connected) stores.push_back(peer.store);
+  return stores;
+}
+
+std::vector<std::string> Host::reached_stores() {
+  std::vector<std::string> stores = linked_stores();
+  if (!plan_.chooses_relays) return stores;
+  for (const NodeInfo& each : call([](Replica& /*replica*/, Node& node) { return node.nodes(); }))
+    if (each.is_hub() && each.store != store_) stores.push_back(each.store);
   return stores;
 }
 

@@ -36,6 +36,7 @@ class Host {
     NodeOptions node{};
     std::string expiry_rules{};                 // Empty if no key expires.
     std::vector<std::string> keyspaces{"app"};  // The app opens them before it starts the node.
+    bool chooses_relays = false;
   };
 
   Host(virt::World& world, std::string name, std::string folder, bool prints_log);
@@ -99,6 +100,8 @@ class Host {
   std::vector<Finding> findings();
   // Returns the stores of the peers that are connected now.
   std::vector<std::string> linked_stores();
+  // Like linked_stores(). A hub that chooses relays adds the other hubs that it lists.
+  std::vector<std::string> reached_stores();
   // Returns whether a line of this run's log has the text.
   bool has_logged(std::string_view text) const { return log_.find(text) != std::string::npos; }
   // Returns how many errors all its runs have logged.

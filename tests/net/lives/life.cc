@@ -9,6 +9,7 @@
 #include "tests/net/lives/counting.h"
 #include "tests/net/lives/disk_faults.h"
 #include "tests/net/lives/ending.h"
+#include "tests/net/lives/fleet.h"
 #include "tests/net/lives/load.h"
 #include "tests/net/lives/registry.h"
 #include "tests/net/lives/spread.h"
@@ -36,7 +37,7 @@ class Life {
     if (step.verb != "start" && step.verb != "option") crew_.begin_first_cluster();
     const std::size_t hubs = hubs_on();
     if (!take_pause(step) && !take_request(step) && !take_plan(step) && !registry_.take(step) &&
-        !load_.take(step)) {
+        !load_.take(step) && !fleet_.take(step)) {
       const bool is_hiccup = take_hiccup(step);
       if (!is_hiccup && !take_operation(step) && !take_fault(step))
         throw std::invalid_argument("a story can't have the step \"" + text_of(step) + "\"");
@@ -345,6 +346,7 @@ class Life {
   Load load_{site_, oracle_, crew_};
   DiskFaults disks_{site_, ledger_, oracle_, crew_};
   Registry registry_{site_, ledger_, oracle_, [this](const Step& step) { take(step); }};
+  Fleet fleet_{site_, ledger_, oracle_, [this](const Step& step) { take(step); }};
   bool has_successor_ = false;  // A new hub has started since the last one has ended.
 };
 

@@ -99,7 +99,7 @@ void Oracle::read(Host& host) {
 void Oracle::note_links(Host& host) {
   if (!host.runs()) return;
   Copy& copy = copy_of(host);
-  for (const std::string& store : host.linked_stores()) {
+  for (const std::string& store : host.reached_stores()) {
     const auto peer = copies_.find(store);
     if (peer == copies_.end() || !peer->second.host->kind().is_hub) continue;
     if (!exists(store) || !site_.can_link(host, *peer->second.host)) continue;

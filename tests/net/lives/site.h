@@ -70,6 +70,8 @@ class Site {
   bool correct_names(const Host& host);
   // Lets the hubs that start from now on open "flags", too.
   void upgrade() { is_upgraded_ = true; }
+  // Lets the hubs that start from now on take no part in the choice of relays, or take part again.
+  void start_outsiders(bool are_outsiders) { starts_outsiders_ = are_outsiders; }
   // Returns the options for a start now.
   Host::Plan plan_for(const Host& host);
   // Lets the names list the hubs that are on now, and `starting`.
@@ -91,11 +93,14 @@ class Site {
   const bool has_expiry_;
   const bool watches_nodes_;
   const bool reuses_ids_;
+  const bool has_relays_;
+  const std::size_t records_max_;  // In the name of all hubs.
   std::optional<std::chrono::milliseconds> bootstrap_after_;
   std::vector<virt::Family> families_{virt::Family::ipv4};             // That names list. The last one works.
   std::map<std::string, std::map<std::string, std::string>> options_;  // By the names of the hosts.
   std::chrono::milliseconds lag_{0};
   bool is_upgraded_ = false;
+  bool starts_outsiders_ = false;
   Keyring keyring_;
   std::map<std::string, Host> hosts_;
 };

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <chrono>
+#include <cstddef>
 #include <cstdint>
 #include <string>
 
@@ -31,6 +32,13 @@ class Machine {
   // A machine that is down sends nothing, and doesn't even refuse connections.
   bool is_up() const { return is_up_; }
   void set_up(bool is_up) { is_up_ = is_up; }
+  // What its sockets have sent.
+  struct Traffic {
+    std::uint64_t bytes = 0;
+    std::uint64_t writes = 0;
+  };
+  const Traffic& traffic() const { return traffic_; }
+  void count_write(std::size_t bytes) { traffic_ = {traffic_.bytes + bytes, traffic_.writes + 1}; }
 
  private:
   unsigned number_;
@@ -39,6 +47,7 @@ class Machine {
   unsigned ports_taken_ = 0;
   Micros clock_lead_{0};
   bool is_up_ = true;
+  Traffic traffic_;
 };
 
 // Owns the threads and the sockets that were started in it. The Scheduler changes its state.

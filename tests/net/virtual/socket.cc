@@ -109,6 +109,7 @@ std::shared_ptr<Socket> Socket::admit(Socket& client) {
 std::size_t Socket::send(std::string_view bytes) {
   bytes = bytes.substr(0, window_bytes - unread_);
   unread_ += bytes.size();
+  if (!bytes.empty()) process_.machine().count_write(bytes.size());
   const bool is_narrow =
       !bytes.empty() && (network_.rate(*peer_machine_) > 0 || network_.width(*peer_machine_) > 0);
   const std::size_t step = is_narrow ? packet_bytes : window_bytes;
