@@ -459,6 +459,8 @@ syncline_library(store UMBRELLA
     keyspaces/rights_heirs.cc
     keyspaces/rights_heirs.h
     keyspaces/rights_holdings.h
+    keyspaces/rights_requests.cc
+    keyspaces/rights_requests.h
     keyspaces/turn.cc
     keyspaces/turn.h
     keyspaces/update.cc

@@ -9,6 +9,7 @@
 #include "store/access/guarded.h"
 #include "store/agreed/successions.h"
 #include "store/health/replica_health.h"
+#include "store/keyspaces/rights_requests.h"
 #include "store/reading/members.h"
 #include "sync/parts/judged_keyspaces.h"
 
@@ -155,9 +156,10 @@ bool ReplicaState::handle_events(const WriteAccess& access) {
   }
   if (!changes.empty()) notifier.add_changes(access, std::move(changes));
   bool answered = false;
-  for (const Asked& asked : requests) {
+  for (Asked& asked : requests) {
+    const std::string fleeting = os::has_threads ? spread_request(links, asked) : std::string();
     const bool has_given = rights.answer(access, asked);
-    if (os::has_threads && has_given) heirs.note_gift(asked);
+    if (os::has_threads && has_given && !fleeting.empty()) heirs.note_gift(asked, fleeting);
     answered = has_given || (os::has_threads && heirs.answer(access, asked)) || answered;
   }
   return answered;

@@ -4,12 +4,11 @@
 #include <memory>
 #include <string_view>
 
-#include "store/reading/members.h"
+#include "store/keyspaces/rights_requests.h"
 #include "sync/link/request_queue.h"
 #include "sync/parts/known_rules.h"
 #include "sync/rules/write_check.h"
 #include "sync/session/health_exchange.h"
-#include "sync/session/session_internals.h"
 
 namespace syncline {
 namespace {
@@ -17,16 +16,6 @@ namespace {
 // A request for rights is one number, so a peer of 0.8 ignores both.
 constexpr std::string_view offer_of_rights = "offer";
 constexpr std::string_view acceptance_of_rights = "accept";
-
-bool loses_id_with_process(const Session& peer) {
-  return peer.is_to_ephemeral() || SessionInternals::is_to_memory(peer);
-}
-
-std::shared_ptr<LinkState> link_of_asker(const Links& links, const Asked& asked) {
-  for (const auto& link : links.all())
-    if (link->session && !link->error && link->session->peer_node() == asked.node) return link;
-  return nullptr;
-}
 
 std::string counter_leaf_of(const RightsPlace& rights) {
   return leaf_key(Place::at(rights.place), Type::bounded_counter, {});
@@ -139,11 +128,9 @@ void RightsHeirs::doubt(RightsPlace rights, std::string store) {
   if (doubted_.size() < doubted_max) doubted_.emplace(std::move(rights), std::move(store));
 }
 
-void RightsHeirs::note_gift(const Asked& asked) {
-  const std::shared_ptr<LinkState> link = link_of_asker(links_, asked);
-  const auto object = object_leaf(asked.leaf);
-  if (link && object && loses_id_with_process(*link->session))
-    doubt({asked.keyspace, std::string(object->place), asked.asker}, member_id_of(asked.node));
+void RightsHeirs::note_gift(const Asked& asked, std::string store) {
+  if (const auto object = object_leaf(asked.leaf))
+    doubt({asked.keyspace, std::string(object->place), asked.asker}, std::move(store));
 }
 
 }  // namespace syncline

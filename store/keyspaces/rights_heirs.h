@@ -53,8 +53,8 @@ class RightsHeirs {
 
   // ---- rights that may be stranded ----
   void doubt(RightsPlace rights, std::string store);
-  // Call it after a gift. Doubts the rights of an asker whose id ends with its process.
-  void note_gift(const Asked& asked);
+  // Call it after a gift to an asker whose id ends with its process. Doubts these rights.
+  void note_gift(const Asked& asked, std::string store);
   Doubted& doubted() { return doubted_; }
 
  private:

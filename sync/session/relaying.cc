@@ -29,4 +29,14 @@ bool SessionInternals::counts_for_us(const Session& session) {
   return session.is_to_active_hub() || role_of_peer(session) == LinkPace::Peer::active_relay;
 }
 
+bool SessionInternals::pass_request(Session& session, const Asked& asked) {
+  Session::Impl& impl = *session.impl_;
+  const KeyspaceSession* const each = session.established() ? impl.shared.find(asked.keyspace) : nullptr;
+  if (each == nullptr || asked.request.size() > Ask::bytes_max) return false;
+  each->keyspace().wake();
+  impl.link.listener.call();
+  return impl.link.requests.add(each->number(),
+                                {each->keyspace().terms.mine, asked.asker, asked.leaf, asked.request});
+}
+
 }  // namespace syncline

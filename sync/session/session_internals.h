@@ -75,6 +75,8 @@ class SYNCLINE_EXPORT SessionInternals {
   static LinkPace::Peer role_of_peer(const Session& session);
   // Returns whether the peer asks members in this replica's place: as its active hub, or its active relay.
   static bool counts_for_us(const Session& session);
+  // Like Session::ask(), for the request of a third replica.
+  static bool pass_request(Session& session, const Asked& asked);
 };
 
 }  // namespace syncline
