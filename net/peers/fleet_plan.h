@@ -23,6 +23,7 @@ struct FleetPlan {
   std::optional<bool> is_cut_off{};  // By the word of the active relay. Nothing without a sound one.
   std::set<std::string> wanted{};    // The addresses to which this hub needs links.
   std::vector<NamedRelay> lasting{};
+  std::vector<std::string> relays{};  // Their addresses, the seniors first. This hub's own is an empty text.
 
   bool has_relays() const { return size > 0; }
   friend bool operator==(const FleetPlan&, const FleetPlan&) = default;

@@ -235,9 +235,15 @@ bool MetHubs::has_ephemeral() const {
 std::vector<std::string> MetHubs::stores(const View& view) const {
   std::vector<std::string> all;
   all.reserve(hubs_.size());
-  for (const auto& [store, hub] : hubs_)
-    if (!is_replaced(hub, view)) all.push_back(store);
+  for (const bool is_listed : {true, false})
+    for (const auto& [store, hub] : hubs_)
+      if (hub.is_listed == is_listed && (is_listed || !is_replaced(hub, view))) all.push_back(store);
   return all;
+}
+
+std::size_t MetHubs::listed() const {
+  return static_cast<std::size_t>(
+      std::ranges::count_if(hubs_, [](const auto& each) { return each.second.is_listed; }));
 }
 
 }  // namespace syncline

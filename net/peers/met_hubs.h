@@ -66,6 +66,8 @@ class MetHubs {
   void handle_unlisted(const NodeId& node, Milliseconds now);
   // Returns whether a run on this node's store is listed.
   bool is_listed(const NodeId& node) const;
+  // Returns how many hubs are listed. They come first in stores().
+  std::size_t listed() const;
   // Returns whether the hub was taken for ephemeral until now.
   bool note_lasting(const NodeId& node);
   // Stops missing the hubs at this address. The book may have had no room for it.

@@ -360,6 +360,10 @@ RelayChoice::Decision RelayChoice::decide(const Facts& facts) {
   fit_note(own_.outsiders);
 
   plan.is_follower = !is_relay();
+  Named relays = has_relays ? own_.relays : Named();
+  if (has_relays && is_relay()) relays.push_back({self_, own_.rank});
+  std::ranges::sort(relays, is_senior_relay);
+  for (NamedRelay& each : relays) plan.relays.push_back(std::move(each.address));
   plan.distrusts_list = !has_serving_relay() && (is_leaving_ || facts.now < orphan_until_);
   for (const NamedRelay& each : named)
     if (each.is_lasting()) plan.lasting.push_back(each);

@@ -173,8 +173,10 @@ Surroundings Topology::surroundings(const LinkPeers& links) const {
                       .forget_after = options_.forget_after,
                       .writers_max = options_.session.limits.actors_max,
                       .fleet_size = fleet_.plan().size,
-                      .listed = fleet_.listed().size() - (fleet_.lists(node_) ? 1 : 0),
-                      .is_follower = fleet_.plan().is_follower};
+                      .listed = met_.listed(),
+                      .is_follower = fleet_.plan().is_follower,
+                      .relays = fleet_.plan().relays};
+  std::ranges::replace(around.relays, std::string(), address_);
   std::vector<std::string> held;
   for (const auto& [address, entry] : book_.entries()) {
     // A name server that is later than usual may be about to fail.

@@ -121,8 +121,7 @@ void Diagnosis::check_members() {
         .store = away.front()->id;
     return;
   }
-  const bool asks_through_relay = facts_.around && facts_.around->is_follower;
-  if (!indirect.empty() && !asks_through_relay && !leaves_majority(away.size() + indirect.size()))
+  if (!indirect.empty() && !leaves_majority(away.size() + indirect.size()))
     add(Code::members_missing, Level::warning, indirect.front()->id,
         "No majority can confirm a write here, because this hub has no direct link to " +
             absl::StrJoin(indirect, ", ", append),

@@ -1,22 +1,30 @@
 #include "store/health/peer_reach.h"
 
 #include <algorithm>
+#include <span>
 #include <utility>
 
 #include "store/links/links.h"
 #include "store/reading/members.h"
 #include "sync/session/health_exchange.h"
+#include "sync/session/session_internals.h"
 
 namespace syncline {
 
 std::map<std::string, Reach::Kind> PeerReach::linked_among(const std::set<std::string>& names) const {
   std::map<std::string, Reach::Kind> linked;
   if (names.empty()) return linked;
-  for (const auto& [node, around] : transports_)
+  for (const auto& [node, around] : transports_) {
     for (const std::string& address : around.linked)
       if (names.contains(address)) linked.emplace(address, Reach::Kind::hub);
+    // A follower lists the hubs to which its active relay has a link, and asks them through that relay.
+    for (const std::string& store : std::span(around.met).first(around.listed))
+      if (names.contains(store)) linked.emplace(store, Reach::Kind::hub);
+  }
   for (const auto& link : links_.all()) {
     if (!link->session || !link->session->established()) continue;
+    // A link in reserve outlasts a partition for long.
+    if (SessionInternals::role_of_peer(*link->session) == LinkPace::Peer::reserve) continue;
     if (std::string store = member_id_of(link->session->peer_node()); names.contains(store))
       linked.emplace(std::move(store), link->session->is_attached() ? Reach::Kind::device : Reach::Kind::hub);
   }

@@ -64,8 +64,11 @@ RollCall::Turnout RollCall::turnout_of(const std::string& keyspace, const std::v
   std::set<std::string> silent;
   for (const auto& [node, around] : transports) silent.insert(around.met.begin(), around.met.end());
   std::size_t unmet = 0;  // A new relay hears the size of its cluster before it has the list.
-  for (const auto& [node, around] : transports)
+  for (const auto& [node, around] : transports) {
     unmet = std::max(unmet, around.fleet_size - std::min(around.fleet_size, silent.size() + 1));
+    // A new relay that is cut off has heard of only some of the hubs that its side misses.
+    if (around.fleet_size > 0 && around.is_cut_off) unmet = std::max(unmet, silent.size() + 1);
+  }
   for (const Hub* const relay : hubs) {
     if (!relay->tally || !relay->session().peer_lists(keyspace)) continue;
     turnout.slowest_clock = std::min(turnout.slowest_clock, relay->tally->slowest_clock);

@@ -1,6 +1,7 @@
 #include "store/health/shared_doubts.h"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include "store/system/files.h"
@@ -75,7 +76,14 @@ void SharedDoubts::review() {
     return hub.address.size() > HealthMessage::name_bytes_max ||
            !std::ranges::all_of(hub.address, is_printable);
   });
-  own.hubs.resize(std::min(own.hubs.size(), HealthMessage::names_max));
+  if (own.hubs.size() > HealthMessage::names_max) {
+    // A new hub must be outnumbered by the missed hubs of which it hears.
+    const auto is_ephemeral = [](const MissedHub& hub) { return hub.kind == MissedHub::Kind::ephemeral; };
+    std::stable_partition(own.hubs.begin(), own.hubs.end(), std::not_fn(is_ephemeral));
+    own.minority = static_cast<std::uint32_t>(
+        (own.minority * std::uint64_t{HealthMessage::names_max} + own.hubs.size() - 1) / own.hubs.size());
+    own.hubs.resize(HealthMessage::names_max);
+  }
   if (!transports_.empty() && !of_last_run_ && !transports_.begin()->second.is_stopping) keep(own);
   const HubDoubts brief{.minority = is_cut_off() ? 1U : 0U};
   if (own == for_hubs_ && brief == for_devices_) return;

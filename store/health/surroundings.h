@@ -61,8 +61,9 @@ struct Surroundings {
 
   // ---- a cluster with relays ----
   std::size_t fleet_size = 0;  // It has at least so many instances. 0 in a full mesh.
-  std::size_t listed = 0;      // So many of `met` are connected to this hub's side, with or without a link.
+  std::size_t listed = 0;      // The first so many of `met` are in this hub's list of nodes.
   bool is_follower = false;
+  std::vector<std::string> relays{};  // Their addresses, the seniors first. Empty in a full mesh.
 };
 
 using NodeName = std::array<std::uint8_t, 16>;  // As in SessionOptions::node.

@@ -5,6 +5,7 @@
 
 #include "store/health/health_admin.h"
 #include "store/health/roll_answers.h"
+#include "sync/session/health_exchange.h"
 #include "tests/store/expiry_fixture.h"
 
 namespace syncline {
@@ -32,12 +33,13 @@ class RelayedCluster {
 
   ExpiringHub& hub(std::size_t number) { return hubs_[number]; }
   // Leaves only these hubs linked. If `knows_list` is false, they have only met their peers.
-  void link(const Side& side, bool knows_list = true) {
+  void link(const Side& side, bool knows_list = true, bool is_cut_off = false) {
     using enum LinkPace::Peer;
     wires_.clear();
     side_ = side;
     for (const std::size_t one : side) {
-      Surroundings around{.forget_after = 1s, .fleet_size = size, .is_follower = one >= relays};
+      Surroundings around{
+          .is_cut_off = is_cut_off, .forget_after = 1s, .fleet_size = size, .is_follower = one >= relays};
       for (std::size_t other = 0; other < size; ++other) {
         const bool is_peer = side.contains(other) && (are_linked(one, other) || are_linked(other, one));
         if (other != one && (knows_list || is_peer)) around.met.push_back(hubs_[other].replica.member_id());
@@ -122,6 +124,33 @@ TEST(ClockSearch, ARelayThatLacksTheListCountsByTheSizeOfItsCluster) {
   for (const std::size_t each : side) cluster.hub(each).wall = 100h;
   cluster.link(side, false);
   EXPECT_EQ(cluster.run(8), 0U);
+}
+
+// A new relay hears of at most 256 missed hubs, so its side may seem to be the larger one.
+TEST(ClockSearch, ARelayThatIsCutOffErasesNothingHoweverManyAnswer) {
+  RelayedCluster cluster;
+  const RelayedCluster::Side side = side_with(3, 7);
+  for (const std::size_t each : side) cluster.hub(each).wall = 100h;
+  cluster.link(side, true, true);
+  EXPECT_EQ(cluster.run(8), 0U);
+}
+
+TEST(FleetDoubts, TheMissedHubsThatFitIntoAMessageStillOutnumberTheSendersSide) {
+  TestClock clock;
+  ExpiringHub source(clock, 10, ReplicaOptions());
+  ExpiringHub newcomer(clock, 20, ReplicaOptions());
+  source.replica.declare_hub();
+  newcomer.replica.declare_hub();
+  Surroundings around{.is_cut_off = true, .doubts = {.minority = 400}};
+  around.doubts.hubs.assign(600, {MissedHub::Kind::ephemeral, "10.0.0.1:7946", "0123456789abcdef"});
+  HealthAdmin(source.replica).begin_transport({}, around, false);
+  Wire wire(clock, source.replica, newcomer.replica, SessionOptions{.relay = false, .tells_health = true});
+  ASSERT_TRUE(wire.sync());
+
+  HubDoubts heard;
+  HealthAdmin::with_session(wire.b(), [&](Session& end) { heard = end.health()->peer_doubts(); });
+  EXPECT_EQ(heard.hubs.size(), 256U);
+  EXPECT_EQ(heard.minority, 171U);
 }
 
 TEST(ClockSearch, ARelayFetchesTheRenewalThatAnotherRelayHasGotFromItsFollower) {
