@@ -58,7 +58,7 @@ void RelayTalk::handle_note(const LinkPeer& peer, RelayNote note) {
 }
 
 void RelayTalk::handle_feed(const LinkPeer& peer, const Feed& feed) {
-  if (peer.is_device()) return;
+  if (peer.is_device()) return slow_device(links_.at(peer.link));
   choice_.handle_feed(peer.link, feed.kind);
   has_news_ = true;
 }
@@ -122,6 +122,11 @@ LinkPace RelayTalk::pace_of(const RelayChoice::Tie& tie) const {
   return pace;
 }
 
+// Otherwise the device and its reserve hub would fetch from each other what is on its way through the relays.
+void RelayTalk::slow_device(TcpLink& link) const {
+  if (topology_.fleet().is_on()) link.set_pace(Feed::Kind::below, {.grace_for_rounds = 4 * round});
+}
+
 void RelayTalk::apply(const RelayChoice::Tie& tie) {
   TcpLink* const link = links_.find(tie.link);  // Sending on one link may have ended another.
   if (link == nullptr) return;
@@ -134,12 +139,16 @@ void RelayTalk::apply(const RelayChoice::Tie& tie) {
 RelayTalk::Review RelayTalk::review(Milliseconds now) {
   has_news_ = false;
   const bool was_relay = choice_.is_relay();
+  const bool had_relays = topology_.fleet().is_on();
   RelayChoice::Decision decision = choice_.decide(facts(now));
   if (choice_.is_relay() != was_relay)
     replica_.log(LogLevel::info, was_relay ? "this instance follows relays" : "this instance is a relay");
   Review done{.has_changed = topology_.follow(std::move(decision.plan), links_.peers(), now)};
   done.has_changed = roster_.tell_topology(now) || done.has_changed;
   for (const RelayChoice::Tie& tie : decision.ties) apply(tie);
+  if (!had_relays && topology_.fleet().is_on())
+    for (TcpLink* const link : links_.open())
+      if (link->peer().admitted && link->peer().is_device()) slow_device(*link);
   for (const RelayChoice::Tie& tie : decision.ties)
     if (TcpLink* const link = tie.is_needless ? links_.find(tie.link) : nullptr)
       done.needless.push_back(link);

@@ -61,6 +61,7 @@ class RelayTalk {
  private:
   RelayChoice::Facts facts(Milliseconds now) const;
   LinkPace pace_of(const RelayChoice::Tie& tie) const;
+  void slow_device(TcpLink& link) const;
   void apply(const RelayChoice::Tie& tie);
 
   Replica& replica_;

@@ -8,6 +8,16 @@
 #include "wire/column.h"
 
 namespace syncline {
+namespace {
+
+// Among relays, one hub of a device may have a change some rounds before the other.
+void wait_for_pushes(SessionOptions& options, std::uint64_t ms) {
+  constexpr std::uint64_t ms_max = 5'000;
+  const std::chrono::milliseconds grace(static_cast<std::int64_t>(std::min(ms, ms_max)));
+  options.pass_grace = std::max(options.pass_grace, grace + options.push_interval);
+}
+
+}  // namespace
 
 std::uint16_t PaceExchange::wished_seconds() const {
   if (!link_.options.attached) return 0;
@@ -82,6 +92,7 @@ Result<void> PaceExchange::handle(std::string_view body, Time now) {
     if (link_.peer.vouches()) shared_.review_first_syncs();
   } else if (*kind == static_cast<std::uint64_t>(Kind::rounds)) {
     if (link_.peer.is_attached()) rounds_.set_interval(*number);
+    if (link_.options.attached) wait_for_pushes(link_.options, *number);
     rounds_.hurry();  // The first sync isn't over.
   } else if (*kind == static_cast<std::uint64_t>(Kind::summary) && shared_.is_ticking()) {
     summary_ = hash;
@@ -120,8 +131,10 @@ bool PaceExchange::take_summary(Time now) {
 
 bool PaceExchange::send(Time now) {
   if (!shared_.is_ticking()) return false;
-  if (std::exchange(owes_interval_, false))
-    say(Kind::rounds, static_cast<std::uint64_t>(link_.options.push_interval.count()), now);
+  if (std::exchange(owes_interval_, false)) {
+    const Millis wait = link_.options.attached ? link_.options.push_interval : link_.options.pass_grace;
+    say(Kind::rounds, static_cast<std::uint64_t>(wait.count()), now);
+  }
   overdue_at_.reset();
   // A steady link has no summaries. A tick stands in, unless one is about to leave anyway.
   if (pace_ == Pace::steady && std::exchange(owes_summary_, false) &&
@@ -207,6 +220,11 @@ bool PaceExchange::send_paced_round(Time now) {
 }
 
 void PaceExchange::set_pace(const LinkPace& pace) {
+  if (link_.peer.is_attached()) {
+    wait_for_pushes(link_.options, static_cast<std::uint64_t>(pace.grace_for_rounds.count()));
+    owes_interval_ = true;
+    return;
+  }
   link_.options.pass_grace += pace.grace_for_rounds - link_.relaying.pace().grace_for_rounds;
   link_.relaying.set_pace(pace);
   link_.acks.set_tick_factor(pace.tick_factor);

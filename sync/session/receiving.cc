@@ -4,6 +4,7 @@
 #include <type_traits>
 #include <variant>
 
+#include "sync/names/names.h"
 #include "sync/session/session_impl.h"
 
 namespace syncline {
@@ -27,6 +28,8 @@ Result<void> Session::Impl::route(const AboutKeyspace& message, Time now) {
     if (announcer.awaits_answer() && message.keyspace < shared.lists().heard()) return {};
     return failure(Errc::malformed, "a keyspace that isn't shared");
   }
+  // Each message about votes has a caller that waits.
+  if (link.relaying.pace().has_relays() && has_votes(each->keyspace().state.name())) pace.hurry();
   each->meet_strangers();
   Result<void> handled;
   if constexpr (requires { message.definitions; }) handled = each->define(message.definitions);
