@@ -321,6 +321,8 @@ std::vector<Presence> Roster::news(Part part, std::optional<std::uint64_t>& told
                                                  : own_changes_;
   std::vector<Presence> messages;
   const auto add = [&](const NodeId& node) {
+    // A follower that has been a relay may have listed this node. Its peers must not hear that it is gone.
+    if (part != Part::all && node == self_) return;
     const auto row = rows_.find(node);
     auto present = row == rows_.end() ? std::nullopt : entry(*row, part, now);
     if (messages.empty() || messages.back().present.size() == Presence::nodes_max ||
