@@ -458,12 +458,15 @@ void Mesh::finish_event() {
   if (!switches_.is_dialling()) candidate_dial_.reset();
   if (is_resting_ && !links_.are_quiet()) set_resting(false);
   if (state_ == State::running) follow_groups();
+  bool awaits_review = false;
   if (relays_ && state_ == State::running) {
+    // A look at all addresses takes long in a large cluster, so the events until the next review share one.
+    awaits_review = is_active(relay_timer_.get()) && topology_.fleet().plan().has_relays();
     if (roster_talk_.tell_topology(now())) changed_ = true;
     if (const auto wait = relays_->due_in(); wait && !is_active(relay_timer_.get()))
       start_timer<&Mesh::handle_relay_timer>(relay_timer_, *wait);
   }
-  if (changed_) {
+  if (changed_ && !awaits_review) {
     if (state_ == State::running && stored_.shared.misses_unlisted(links_.peers())) keep_addresses();
     if (topology_.is_device()) choose_feeds();
     changed_ = false;
@@ -671,8 +674,9 @@ void Mesh::handle_greeted(TcpLink& link) {
   note_change(link.peer());
   // Only this greeting tells the end that dialled that it has reached its own node.
   if (link.peer().node == topology_.node() && !link.peer().outbound()) link.send_frames();
-  // Whether a new hub counts depends on whether this one is cut off now.
-  if (!topology_.is_device() && !link.peer().is_device()) topology_.forget_absent(links_.peers(), now());
+  // Whether a new hub counts depends on whether this one is cut off now. Lists are a tick late anyway.
+  if (!topology_.is_device() && !link.peer().is_device() && !topology_.fleet().plan().has_relays())
+    topology_.forget_absent(links_.peers(), now());
   if (const auto unwanted = topology_.handle_greeted(link.peer(), now())) return dismiss(link, *unwanted);
   if (!probes_.empty() && !switches_.is_on_trial(link.peer())) choose_survivor(link);
   if (link.ended()) return;

@@ -27,9 +27,9 @@ NodeId draw_node_id(std::string_view store) {
 }
 
 std::string store_of(const NodeId& node) {
-  std::string digits;
-  for (std::size_t i = 0; i < store_bytes; ++i) digits += fmt::format("{:02x}", node[i]);
-  return digits;
+  std::uint64_t number = 0;
+  for (std::size_t i = 0; i < store_bytes; ++i) number = number << 8 | node[i];
+  return fmt::format("{:016x}", number);
 }
 
 std::optional<NodeId> any_run_on(std::string_view store) {
