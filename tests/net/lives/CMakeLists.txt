@@ -9,7 +9,7 @@ syncline_test(lives_test
     disk_faults.cc disk_faults.h
     drawn_options.cc drawn_options.h drawn_options_test.cc
     ending.cc ending.h
-    fleet.cc fleet.h fleet_author.cc fleet_test.cc
+    fleet.cc fleet.h fleet_author.cc fleet_promises.cc fleet_test.cc
     heap_count.cc heap_count.h
     host.cc host.h
     keyring.cc keyring.h

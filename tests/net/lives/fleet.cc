@@ -43,6 +43,11 @@ bool Fleet::take(const Step& step) {
       {"check-own-writes", [&] { check_own_writes(); }},
       {"check-confirm", [&] { check_confirm(number()); }},
       {"check-marks", [&] { check_marks(); }},
+      {"check-rights", [&] { check_rights(); }},
+      {"check-presence", [&] { check_presence(); }},
+      {"check-files", [&] { check_files(); }},
+      {"check-agreement", [&] { check_agreement(); }},
+      {"check-waits", [&] { check_waits(); }},
       {"check-expiry", [&] { check_expiry(); }}};
   const auto found = steps.find(step.verb);
   if (found == steps.end()) return false;
@@ -167,8 +172,8 @@ void Fleet::check_shape() {
 void Fleet::check_pushes() {
   const auto transfers = [this] {
     std::uint64_t sum = 0;
-    for (Host* const hub : site_.running_hubs())
-      if (hub->plan().chooses_relays) sum += metrics_of(*hub).traffic.passes_in;
+    for (Host* const host : site_.running())
+      if (host->plan().chooses_relays || !host->kind().is_hub) sum += metrics_of(*host).traffic.passes_in;
     return sum;
   };
   const std::uint64_t before = transfers();

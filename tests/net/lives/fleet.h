@@ -48,6 +48,12 @@ class Fleet {
   void check_confirm(std::size_t hubs);
   void check_marks();
   void check_expiry();
+  // fleet_promises.cc
+  void check_rights();
+  void check_presence();
+  void check_files();
+  void check_agreement();
+  void check_waits();
 
   Site& site_;
   Ledger& ledger_;

@@ -26,7 +26,7 @@ class FleetAuthor {
       add("followers {} write", 1 + random_.below(2));
       add("wait {}", pick<const char*>({"1s", "3s", "13s", "32s"}));
     }
-    add("calm; wait 50s; check-nodes; check-shape; check-pushes; check-expiry");
+    add("calm; wait 50s; check-nodes; check-shape; check-pushes; check-presence; check-expiry");
     return parse_story(text_);
   }
 
@@ -34,13 +34,14 @@ class FleetAuthor {
   static constexpr std::size_t all = 99;
 
   void open() {
-    const std::size_t lasting = pick<std::size_t>({0, 0, 0, 1, 2});
+    const std::size_t lasting = pick<std::size_t>({0, 0, 0, 0, 1, 2, 3});
     add("set relays on; set expiry on; set profile {}", lasting > 0 ? "lasting-hubs" : "instances");
     add("set delay {}", pick<const char*>({"1ms", "1ms", "10ms", "80ms"}));
     if (random_.chance(1, 2)) add("set records 8");
     if (random_.chance(1, 4)) add("set writes steady");
     add("start a {}", lasting > 0 ? "lasting" : "ephemeral");
     if (lasting > 1) add("start b lasting");
+    if (lasting > 2) add("start c lasting");
     add("wait 100ms; bootstrap a");
     // The first instances are then of a release without relays.
     if (random_.chance(1, 8)) add("outsiders on; grow 3; outsiders off");
@@ -48,6 +49,7 @@ class FleetAuthor {
     size_ = 13 + random_.below(random_.chance(1, 2) ? 8 : 28);
     add("grow {}; settle; wait 4s", size_);
     if (lasting > 0 && random_.chance(1, 2)) add("members a");
+    if (lasting > 0 && random_.chance(1, 3)) add("voters a");
     if (random_.chance(1, 4)) add("start z device; await z");
     add("revoke a; log-in a; followers 1 write; followers 2 tag; wait 2s");
   }

@@ -5,22 +5,34 @@
 
 #include "tests/net/lives/author.h"
 #include "tests/net/lives/search.h"
+#include "tests/support/scale.h"
 
 namespace syncline::lives {
 namespace {
 
+void expect_no_violation(const std::string& story) {
+  for (const Violation& each : play_apart(parse_story("set relays on; " + story)).violations)
+    ADD_FAILURE() << each.check << " fails " << each.detail;
+}
+
 // The instance `a` begins the cluster. Two of twenty instances are relays then.
 void expect_true_in_fleet(std::string_view steps, std::string_view settings = {}, int size = 20) {
   const std::string story = std::string(settings) +
-                            "; set relays on; set profile instances; start a ephemeral; wait 100ms; "
+                            "; set profile instances; start a ephemeral; wait 100ms; "
                             "bootstrap a; write a; grow " +
                             std::to_string(size) + "; settle; wait 4s; " + std::string(steps);
-  for (const Violation& each : play_apart(parse_story(story)).violations)
-    ADD_FAILURE() << each.check << " fails " << each.detail;
+  expect_no_violation(story);
 }
 
 TEST(FleetStories, TwentyInstancesFollowTwoRelaysAndListEachOther) {
   expect_true_in_fleet("followers 3 tag; relays 1 tag; wait 3s; check-shape; check-nodes; check-pushes");
+}
+
+TEST(FleetStories, ARelayStaysListedAfterItsFormerRelayHasBecomeItsFollower) {
+  expect_no_violation(
+      "set seed 900001101; set expiry on; set profile lasting-hubs; set delay 10ms; start a lasting; "
+      "start b lasting; wait 100ms; bootstrap a; grow 15; settle; wait 4s; revoke a; log-in a; "
+      "followers 1 write; followers 2 tag; wait 2s; check-nodes");
 }
 
 TEST(FleetStories, TwelveInstancesKeepTheirFullMesh) {
@@ -28,11 +40,10 @@ TEST(FleetStories, TwelveInstancesKeepTheirFullMesh) {
 }
 
 TEST(FleetStories, FourteenLastingHubsKeepTheirFullMeshAndItsSpeed) {
-  std::string story = "set relays on; set profile lasting-hubs; ";
+  std::string story = "set profile lasting-hubs; ";
   for (char name = 'a'; name <= 'n'; ++name) story += std::string("start ") + name + " lasting; ";
   story += "wait 100ms; bootstrap a; settle; write a; wait 3s; check-shape; check-pushes";
-  for (const Violation& each : play_apart(parse_story(story)).violations)
-    ADD_FAILURE() << each.check << " fails " << each.detail;
+  expect_no_violation(story);
 }
 
 TEST(FleetStories, OwnWritesLeaveWithin20Ms) { expect_true_in_fleet("check-own-writes"); }
@@ -80,6 +91,19 @@ TEST(FleetStories, AFollowerReachesTheMembersThroughItsRelay) {
       "followers 99 expect-healthy; followers 3 confirm");
 }
 
+TEST(FleetStories, AFollowerWarnsIfOnlyItsDeadLinkInReserveLeadsToAMember) {
+  expect_no_violation(
+      "set profile lasting-hubs; set delay 80ms; start a lasting; start b lasting; wait 100ms; bootstrap a; "
+      "write a; grow 16; settle; wait 4s; members a; wait 12s; cut-relays 1; cut-followers 8; wait 31s");
+}
+
+TEST(FleetStories, ADeviceAndItsReserveHubWaitForTheRounds) {
+  expect_true_in_fleet(
+      "start x device; start y device; start z device; settle; wait 5s; check-pushes; check-pushes; "
+      "check-pushes; check-pushes",
+      "set delay 80ms; set writes steady");
+}
+
 TEST(FleetStories, TheRelaysAndAFollowerWithOneWrongClockEraseNothing) {
   expect_true_in_fleet(
       "revoke a; wait 1s; followers 1 isolate; relays 9 isolate; followers 1 clock 1h; relays 9 clock 1h; "
@@ -91,6 +115,21 @@ TEST(FleetStories, AFollowerConfirmsWithMoreHubsThanItHasLinks) { expect_true_in
 
 TEST(FleetStories, MarksShowNowhereAndStopWithTheWrites) { expect_true_in_fleet("check-marks"); }
 
+TEST(FleetStories, AFollowerGivesItsRightsToAnyOtherHub) { expect_true_in_fleet("check-rights"); }
+
+TEST(FleetStories, PresenceReachesAllHubsAndEnds) { expect_true_in_fleet("check-presence"); }
+
+TEST(FleetStories, TheFileOfAFollowerReachesAllHubs) { expect_true_in_fleet("check-files"); }
+
+TEST(FleetStories, FollowersAgreeThroughTheirRelays) {
+  expect_true_in_fleet(
+      "start b lasting; start c lasting; start d lasting; start e lasting; start f lasting; settle; voters "
+      "b; "
+      "wait 15s; check-agreement");
+}
+
+TEST(FleetStories, NoWaitLastsUntilARareTick) { expect_true_in_fleet("check-waits"); }
+
 TEST(FleetStories, HubsWithoutRelaysKeepTheirLinksToAll) {
   expect_true_in_fleet(
       "outsiders on; grow 22; outsiders off; settle; grow 24; settle; wait 8s; check-nodes; check-shape; "
@@ -98,10 +137,8 @@ TEST(FleetStories, HubsWithoutRelaysKeepTheirLinksToAll) {
       "set records 8");
 }
 
-// No test plays these lives yet, because some fail; see net/peers/README.md.
-TEST(FleetStories, OnlyTheirOwnSeedsDrawThem) {
-  EXPECT_EQ(setting(make_story(first_fleet_seed), "relays", "off"), "on");
-  EXPECT_EQ(setting(make_story(first_fleet_seed - 1), "relays", "off"), "off");
+TEST(FleetStories, DrawnLivesPass) {
+  EXPECT_EQ(search({.first_seed = first_fleet_seed, .lives = scaled(50)}), "");
 }
 
 }  // namespace
