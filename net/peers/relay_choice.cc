@@ -297,7 +297,8 @@ RelayChoice::Tie RelayChoice::tie_of(std::uint64_t link, End& end, Milliseconds 
     tie.peer = reserve;
   } else if (is_relay()) {
     tie.peer = end.is_to_relay() ? fellow_relay : end.is_to_follower() ? follower : other;
-  } else if (link == active_) {
+  } else if (link == active_ || (end.feed == Feed::Kind::all && end.is_to_relay())) {
+    // A relay that serves as a bridge sends its list, too. So it must be asked for the hubs in that list.
     tie.peer = active_relay;
   }
   RelayNote note = own_;
