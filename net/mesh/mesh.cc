@@ -113,7 +113,6 @@ void Mesh::start() {
   if (topology_.is_device()) topology_.attach(options_.attach, now());
   if (!topology_.is_device()) inherit_doubts();
   links_.check();
-  roster_talk_.start();
   review_relays();
   start_timers();
   changed_ = true;

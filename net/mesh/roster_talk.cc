@@ -34,9 +34,6 @@ RosterTalk::RosterTalk(const Replica& replica, const NodeOptions& options, Topol
       links_(links),
       roster_(std::make_shared<Roster>(topology.node(), grace_ticks * options.tick_interval)) {
   roster_->set_own_tags(options.tags);
-}
-
-void RosterTalk::start() {
   if (!topology_.is_device()) list_self(topology_.node());
 }
 

@@ -35,8 +35,6 @@ class RosterTalk {
   // Other threads may keep it longer than this object.
   const std::shared_ptr<Roster>& roster() const { return roster_; }
 
-  // Lists this node itself, if it is a hub. A device is listed while it is attached to one.
-  void start();
   void handle_admitted(TcpLink& link);
   // This node is a device, and this hub sends it all changes from now on.
   void handle_active_hub(TcpLink& hub);
