@@ -310,6 +310,7 @@ void Mesh::block(std::set<std::string> addresses) {
 void Mesh::hurry() {
   hurries_since_ = now();
   topology_.hurry();
+  keep_addresses();  // The stop's result depends on whether a lasting hub was met.
   if (relays_) relays_->leave();
   changed_ = true;
 }
