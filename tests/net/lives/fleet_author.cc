@@ -35,7 +35,7 @@ class FleetAuthor {
 
   void open() {
     const std::size_t lasting = pick<std::size_t>({0, 0, 0, 0, 1, 2, 3});
-    add("set expiry on; set profile {}", lasting > 0 ? "lasting-hubs" : "instances");
+    add("set relays on; set expiry on; set profile {}", lasting > 0 ? "lasting-hubs" : "instances");
     add("set delay {}", pick<const char*>({"1ms", "1ms", "10ms", "80ms"}));
     if (random_.chance(1, 2)) add("set records 8");
     if (random_.chance(1, 4)) add("set writes steady");

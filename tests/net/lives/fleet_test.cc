@@ -10,7 +10,7 @@ namespace syncline::lives {
 namespace {
 
 void expect_no_violation(const std::string& story) {
-  for (const Violation& each : play_apart(parse_story(story)).violations)
+  for (const Violation& each : play_apart(parse_story("set relays on; " + story)).violations)
     ADD_FAILURE() << each.check << " fails " << each.detail;
 }
 
