@@ -92,7 +92,7 @@ class RelayChoice {
     std::optional<Milliseconds> bridges_since{};  // The peer names a relay that this hub lacks.
     std::optional<Milliseconds> appointed_at{};
     bool is_shed = false;
-    // Each decision sets these anew.
+    // Each decision overwrites these.
     bool is_silent = false;
     bool is_needed = true;
     Feed::Kind feed = Feed::Kind::below;
