@@ -13,7 +13,7 @@ export PATH := $(PATH):$(CURDIR)/build/servers/usr/bin
 
 # Optimising takes most of the time of a build. So the two doors use the release build only if it exists,
 # or for a demo with more peers, which needs its speed.
-PRESET ?= $(if $(wildcard build/release/net/libsyncline_net.a)$(filter --peers% --hubs% --devices%,$(ARGS)),release,first-run)
+PRESET ?= $(if $(wildcard build/release/net/libsyncline_net.a)$(filter --peers% --instances% --hubs% --devices%,$(ARGS)),release,first-run)
 
 help:
 	@echo "make demo       eight peers sync through a partition and a crash (ARGS=--help)"

@@ -3225,6 +3225,14 @@ components:
         peers: {type: array, items: {$ref: '#/components/schemas/Peer'}}
         peers_total: {type: integer}
         devices_total: {type: integer}
+        fleet:
+          type: object
+          description: Only in a cluster with relays. Callers with limits don't get it.
+          required: [hubs, is_relay, relays]
+          properties:
+            hubs: {type: integer, description: "How many hubs are connected, with or without a link."}
+            is_relay: {type: boolean}
+            relays: {type: array, items: {type: string}, description: Their addresses.}
         unheld:
           description: Up to 100 keyspaces without a hub.
           $ref: '#/components/schemas/Names'

@@ -2,7 +2,7 @@
 //
 //   gossip_peer ADDRESS SEED                          a hub with the default options
 //   gossip_peer ADDRESS SEED hub                      an ephemeral hub
-//   gossip_peer ADDRESS SEED instance                 an instance with the profile for services, and relays
+//   gossip_peer ADDRESS SEED instance                 an instance with the profile for services
 //   gossip_peer ADDRESS SEED device PUSH_MS IDLE_MS   an ephemeral device with these intervals
 #include <fmt/core.h>
 
@@ -17,7 +17,6 @@
 
 #include "bench/record.h"
 #include "net/node.h"
-#include "net/peers/relay_switch.h"
 #include "net/profile.h"
 #include "store/store.h"
 
@@ -53,7 +52,6 @@ NodeOptions node_options_of(const std::vector<std::string>& words) {
 
 ProfileOptions options_of(const std::vector<std::string>& words) {
   const bool is_instance = words.size() == 3 && words[2] == "instance";
-  set_relays_enabled(is_instance);
   ProfileOptions options =
       is_instance ? instance_options({.cluster = "bench", .peers = {words[1]}, .listen = words[0]})
                   : ProfileOptions{.node = node_options_of(words)};

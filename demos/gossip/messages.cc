@@ -26,6 +26,7 @@ std::string encode(const PeerSetup& setup) {
       .text(setup.store)
       .number(setup.web ? 1 : 0)
       .number(setup.ephemeral ? 1 : 0)
+      .number(setup.is_instance ? 1 : 0)
       .number(setup.attach.size());
   for (const auto& hub : setup.attach) out.text(hub);
   const syncline::Security& files = setup.security;
@@ -41,6 +42,7 @@ Result<PeerSetup> decode_setup(std::string body) {
   setup.store = in.text();
   setup.web = in.number() != 0;
   setup.ephemeral = in.number() != 0;
+  setup.is_instance = in.number() != 0;
   in.each([&] { setup.attach.emplace_back(in.text()); });
   syncline::Security& files = setup.security;
   for (std::string* path : {&files.authority, &files.certificate, &files.key, &files.policy})
@@ -58,7 +60,7 @@ std::string encode(const PeerStatus& status) {
       .number(status.bytes_out)
       .number(status.pushed)
       .number(status.duplicates);
-  return out.number(status.early).number(status.orders).number(status.refused).take();
+  return out.number(status.early).number(status.orders).number(status.refused).number(status.listed).take();
 }
 
 Result<PeerStatus> decode_status(std::string body) {
@@ -76,6 +78,7 @@ Result<PeerStatus> decode_status(std::string body) {
   status.early = in.number();
   status.orders = in.number();
   status.refused = in.number();
+  status.listed = in.number();
   if (!good || !in.complete()) return failure(Errc::malformed, broken);
   return status;
 }

@@ -21,6 +21,7 @@ struct PeerSetup {
   bool web = false;                 // The peer serves the dashboard.
   syncline::Security security;      // Only the files of a certificate, and the policy.
   bool ephemeral = false;
+  bool is_instance = false;  // It has the profile for services.
 };
 
 // The state of a peer, which it sends on request.
@@ -35,6 +36,7 @@ struct PeerStatus {
   std::uint64_t early = 0;       // Changes that wait for those on which they depend.
   std::uint64_t orders = 0;      // The counter of orders; see revocation.h.
   std::uint64_t refused = 0;     // Links that the peer didn't accept.
+  std::uint64_t listed = 0;      // The nodes in its list, with itself.
 };
 
 // A change to make, and the versions that the peer must have before.

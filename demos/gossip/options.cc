@@ -69,12 +69,21 @@ bool take_speed(Options& o, const std::string& v) {
   return value && *value >= 0 && *value <= 1e9;
 }
 
+// Up to 16 instances may all stay relays.
+constexpr std::size_t instances_min = 17;
+
+bool take_instances(Options& o, const std::string& v) {
+  o.are_instances = true;
+  return (o.peers = count(v, instances_min, peers_max)).has_value();
+}
+
 const std::map<std::string, Option>& options_by_name() {
   constexpr std::size_t any = SIZE_MAX;
   static const std::map<std::string, Option> table{
       {"--peers",
        {[](Options& o, const std::string& v) { return (o.peers = count(v, 2, peers_max)).has_value(); },
         fmt::format("a number from 2 to {}", peers_max)}},
+      {"--instances", {take_instances, fmt::format("a number from {} to {}", instances_min, peers_max)}},
       {"--hubs",
        {[](Options& o, const std::string& v) { return (o.hubs = count(v, 3, peers_max - 1)).has_value(); },
         fmt::format("a number from 3 to {}", peers_max - 1)}},
@@ -158,6 +167,9 @@ Result<Options> parse_options(const std::vector<std::string>& arguments) {
     if (!value) return wrong(fmt::format("{} needs a value: {}", name, allowed));
     if (!take(options, *value)) return wrong(fmt::format("{} takes {}, not \"{}\"", name, allowed, *value));
   }
+  if (options.are_instances && (options.hubs || options.devices || options.churn || options.web ||
+                                !options.data.empty() || options.peers < instances_min))
+    return wrong("with --instances, leave out --peers, --hubs, --devices, --churn, --web and --data");
   if (const std::string why = add_up_peers(options); !why.empty()) return wrong(why);
   if (options.churn && !options.data.empty())
     return wrong("leave out --data: with --churn, each peer begins empty");
@@ -183,6 +195,8 @@ peers and failures
                     instead of --peers: at least 3 hubs, which are connected to each
                     other, and devices, each connected to two of the hubs; all have
                     certificates, and one device is revoked at the end
+  --instances N     instead of --peers: 17 to 64 instances of a service, which choose
+                    relays; the kill comes after the partition, and hits all relays
   --partition none|halves|isolate
                     how the network is cut after a third of the changes: not at all,
                     into two halves (default), or with one peer alone; it heals after
@@ -215,7 +229,7 @@ std::string rerun_line(const std::string& program, const Options& options, std::
   if (options.hubs) {
     line += fmt::format(" --hubs {} --devices {}", *options.hubs, *options.devices);
   } else if (options.peers) {
-    line += fmt::format(" --peers {}", *options.peers);
+    line += fmt::format(" --{} {}", options.are_instances ? "instances" : "peers", *options.peers);
   }
   if (options.commits) line += fmt::format(" --commits {}", *options.commits);
   if (options.assign == Assign::by_author) line += " --by author";

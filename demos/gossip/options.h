@@ -17,6 +17,7 @@ struct Options {
   std::optional<std::size_t> peers;  // If not set, 8 or as many as the trace names.
   // Either both are set or none. If they are, `peers` is their sum.
   std::optional<std::size_t> hubs, devices;
+  bool are_instances = false;  // The peers have the profile for services, and are enough to choose relays.
   std::optional<std::size_t> commits;
   std::string git{};  // Empty for the working folder, or for the bundled trace if that has too few commits.
   Assign assign = Assign::by_commit;
@@ -27,10 +28,10 @@ struct Options {
   std::optional<std::uint64_t> seed;  // If not set, a random one.
   // The number of a change to leave out, from 1, so that the proof must fail.
   std::optional<std::size_t> skip;
-  std::string json;  // The file for the report. Empty: none.
-  std::string keep;  // The folder for logs. Empty: none.
-  std::string data;  // The folder for the peers' stores. Empty: in memory.
-  bool web = false;  // The first peer serves the dashboard.
+  std::string json;    // The file for the report. Empty: none.
+  std::string keep;    // The folder for logs. Empty: none.
+  std::string data;    // The folder for the peers' stores. Empty: in memory.
+  bool web = false;    // The first peer serves the dashboard.
   bool churn = false;  // The peers are ephemeral, and are replaced one by one.
   bool help = false;
 };

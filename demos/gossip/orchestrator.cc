@@ -26,6 +26,12 @@ constexpr auto repair_patience = 10s;
 constexpr std::size_t differences_max = 20;
 constexpr std::size_t named_peers_max = 10;  // More names don't fit the line with the state.
 
+std::string names_of(const std::vector<Peer*>& peers) {
+  std::string names;
+  for (const Peer* const peer : peers) names += (names.empty() ? "" : " ") + peer->name();
+  return names;
+}
+
 }  // namespace
 
 Orchestrator::Orchestrator(const Plan& plan, const Options& options, std::uint64_t seed, Screen& screen,
@@ -47,9 +53,10 @@ Result<Report> Orchestrator::run() {
   if (ok) ok = replay_until(total / 3);
   if (ok && cuts) ok = cut();
   if (ok) ok = replay_until(total / 2);
-  if (ok && options_.kill) ok = kill_one();
+  if (ok && options_.kill && !options_.are_instances) ok = kill_one();
   if (ok) ok = replay_until(total * 2 / 3);
   if (ok && network_.is_cut()) ok = heal();
+  if (ok && options_.kill && options_.are_instances) ok = kill_relays();
   if (ok && options_.churn) ok = churn();
   if (ok) ok = replay_until(total);
   if (ok) ok = settle();
@@ -59,7 +66,8 @@ Result<Report> Orchestrator::run() {
   if (!ok) return tl::unexpected(ok.error());
   finish_report();
   if (options_.web) keep_dashboard();
-  loop_.fleet().stop();
+  // Instances that all stop at once would each report that their data ends. The fleet's end kills them.
+  if (!options_.are_instances) loop_.fleet().stop();
   return std::move(report_);
 }
 
@@ -87,6 +95,7 @@ Orchestrator::Status Orchestrator::start_hubs() {
   for (std::size_t i = 1; i < hubs_; ++i) {
     join(*fleet.find(i), *fleet.find(pick(i, fmt::format("join {}", i))));
   }
+  if (options_.are_instances) return await_relays().map([](const auto& /*relays*/) {});
   ok = loop_.wait_until("the peers to meet", [&] {
     loop_.ask_all();
     return fleet.all_of([&](const Peer& peer) { return peer.status.connected.size() + 1 >= hubs_; });
@@ -96,6 +105,25 @@ Orchestrator::Status Orchestrator::start_hubs() {
                             hubs_ == plan_.peers ? "peers" : "hubs"));
   }
   return ok;
+}
+
+// Each instance that isn't a relay has just two links, and both lead to relays.
+Result<std::vector<Peer*>> Orchestrator::await_relays() {
+  constexpr std::size_t relays_max = 4;
+  std::vector<Peer*> relays;
+  const auto is_relay = [](const Peer* peer) { return peer->status.connected.size() > 2; };
+  const auto ok = loop_.wait_until("the instances to choose relays", [&] {
+    loop_.ask_all();
+    relays = loop_.fleet().running();
+    std::erase_if(relays, std::not_fn(is_relay));
+    return relays.size() <= relays_max && loop_.fleet().all_of([&](const Peer& peer) {
+      return peer.status.listed == hubs_ && peer.status.connected.size() >= 2;
+    });
+  });
+  if (!ok) return tl::unexpected(ok.error());
+  loop_.event(fmt::format("RELAYS: peers {}. Each other one has two links, and all list {} instances",
+                          names_of(relays), hubs_));
+  return relays;
 }
 
 Orchestrator::Status Orchestrator::start_devices() {
@@ -204,6 +232,42 @@ Orchestrator::Status Orchestrator::kill_one() {
   return replace(number, report_.redone);
 }
 
+Orchestrator::Status Orchestrator::kill_relays() {
+  struct Victim {
+    std::size_t number = 0;
+    std::string address;
+    std::optional<syncline::ActorId> actor;
+    std::uint64_t known = 0;
+    std::size_t lost = 0;
+  };
+  const auto relays = await_relays();
+  if (!relays) return tl::unexpected(relays.error());
+  report_.killed = names_of(*relays);
+  loop_.event(fmt::format("KILL: all relays get SIGKILL: peers {}", *report_.killed));
+  loop_.set_state("all relays killed");
+  std::vector<Victim> victims;
+  for (Peer* const relay : *relays) {
+    count_traffic(*relay);
+    report_.received += loop_.replay().received_by(*relay);
+    victims.push_back({relay->number, relay->address, std::nullopt});
+    victims.back().actor = loop_.kill(*relay);
+  }
+  for (Victim& victim : victims) {
+    const auto known = ask_survivors(victim.address, victim.actor.value_or(syncline::ActorId()));
+    if (!known) return tl::unexpected(known.error());
+    victim.known = *known;
+  }
+  // All replacements must run before the next turn of the loop, which sends them their changes.
+  for (Victim& victim : victims) {
+    victim.lost = loop_.replay().schedule().handle_death(victim.number, victim.actor, victim.known);
+    report_.redone += victim.lost;
+    if (const auto spawned = spawn(victim.number, true); !spawned) return tl::unexpected(spawned.error());
+  }
+  for (const Victim& victim : victims)
+    if (auto ok = introduce(victim.number, victim.lost); !ok) return ok;
+  return await_relays().map([](const auto& /*successors*/) {});
+}
+
 // Returns the peers that have written. If there are devices, returns only hubs, and only those whose devices
 // can reach another hub.
 std::vector<Peer*> Orchestrator::possible_victims() {
@@ -261,8 +325,13 @@ Result<std::uint64_t> Orchestrator::ask_survivors(const std::string& address,
 Orchestrator::Status Orchestrator::replace(std::size_t number, std::size_t repeated) {
   const auto spawned = spawn(number, true);
   if (!spawned) return tl::unexpected(spawned.error());
-  Peer& peer = **spawned;
-  auto ok = loop_.wait_until("a peer to start", [&] { return peer.ready; });
+  return introduce(number, repeated);
+}
+
+Orchestrator::Status Orchestrator::introduce(std::size_t number, std::size_t repeated) {
+  Peer& peer = *loop_.fleet().find(number);
+  auto ok = loop_.wait_until(
+      "a peer to start", [&] { return loop_.fleet().all_of([](const Peer& each) { return each.ready; }); });
   if (ok) ok = apply_cut();
   if (!ok) return ok;
   // Any address will do, but a peer on the same side can answer at once.
@@ -441,7 +510,10 @@ Result<Peer*> Orchestrator::spawn(std::size_t number, bool replacement) {
   if (!peer) return peer;
   (*peer)->replacement = replacement;
   (*peer)->is_device = number >= hubs_;
-  PeerSetup setup{.cluster = cluster(), .web = options_.web && number == 0, .ephemeral = options_.churn};
+  PeerSetup setup{.cluster = cluster(),
+                  .web = options_.web && number == 0,
+                  .ephemeral = options_.churn,
+                  .is_instance = options_.are_instances};
   if (credentials_) setup.security = credentials_->of(number);
   if (!options_.keep.empty()) {
     setup.log = fmt::format("{}/peer-{}{}.log", options_.keep, number + 1, replacement ? "-replacement" : "");

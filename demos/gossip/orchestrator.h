@@ -37,14 +37,17 @@ class Orchestrator {
   // The steps of a run, in this order.
   Status make_credentials();
   Status start_hubs();
+  syncline::Result<std::vector<Peer*>> await_relays();
   Status start_devices();
   Status replay_until(std::size_t done);
   Status cut();
   Status kill_one();
+  Status kill_relays();
   std::vector<Peer*> possible_victims();
   Status follow_devices(const std::string& killed);
   syncline::Result<std::uint64_t> ask_survivors(const std::string& address, const syncline::ActorId& actor);
   Status replace(std::size_t number, std::size_t repeated = 0);
+  Status introduce(std::size_t number, std::size_t repeated);
   Status heal();
   Status churn();
   Status retire(Peer& peer);

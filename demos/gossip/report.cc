@@ -33,6 +33,9 @@ std::string headline(const Report& report) {
 
 std::string fate_of_killed(const Report& report) {
   const std::string peer = "peer " + *report.killed;
+  if (report.killed->find(' ') != std::string::npos)
+    return fmt::format("peers {}; {} changes that only they had were repeated", *report.killed,
+                       report.redone);
   if (report.own_store) return peer + "; it came back with its own store and all its changes";
   if (report.redone == 0) return peer + "; other peers had all its changes";
   return fmt::format("{}; {} changes that only it had were repeated", peer, report.redone);

@@ -76,7 +76,11 @@ void write(syncline::Update& update, const Operation& operation, std::uint64_t t
   }
 }
 
-syncline::NodeOptions node_options(const PeerSetup& setup) {
+syncline::ProfileOptions options_of(const PeerSetup& setup) {
+  if (setup.is_instance)
+    return syncline::instance_options({.cluster = setup.cluster, .listen = "127.0.0.1:0"});
+  syncline::ReplicaOptions replica{.path = setup.store};
+  if (!setup.store.empty()) replica.commit_window = commit_window;
   // People watch this demo, so it looks for lost peers more often than a service would.
   syncline::NodeOptions options{
       .cluster = setup.cluster, .tick_interval = 250ms, .backoff_min = 50ms, .backoff_max = 500ms};
@@ -84,7 +88,7 @@ syncline::NodeOptions node_options(const PeerSetup& setup) {
   options.attach = setup.attach;
   options.security = setup.security;
   options.ephemeral = setup.ephemeral;
-  return options;
+  return {std::move(replica), std::move(options)};
 }
 
 syncline::Result<RunningNode> start_node(Replica& replica, const syncline::NodeOptions& options, bool web) {
@@ -210,8 +214,7 @@ class Worker {
   syncline::Result<void> start(std::string body) {
     const auto setup = decode_setup(std::move(body));
     if (!setup) return tl::unexpected(setup.error());
-    syncline::ReplicaOptions replica_options{.path = setup->store};
-    if (!setup->store.empty()) replica_options.commit_window = commit_window;
+    auto [replica_options, options] = options_of(*setup);
     if (!setup->log.empty()) {
       log_ = std::make_shared<Log>(setup->log);
       replica_options.log = [log = log_](auto level, auto text, const auto& fields) {
@@ -223,7 +226,7 @@ class Worker {
     replica_ = std::move(*replica);
     keyspace_ = replica_->keyspace("history");
     if (setup->security.enabled()) orders_ = replica_->keyspace("orders");
-    auto node = start_node(*replica_, node_options(*setup), setup->web);
+    auto node = start_node(*replica_, options, setup->web);
     if (!node) return tl::unexpected(node.error());
     node_ = node->node;
     if (setup->attach.empty())
@@ -349,6 +352,7 @@ class Worker {
     status.bytes_in = of_node.traffic.bytes_in;
     status.bytes_out = of_node.traffic.bytes_out;
     status.refused = of_node.links.refused;
+    status.listed = of_node.roster.nodes;
     if (orders_) status.orders = static_cast<std::uint64_t>(orders_->counter("orders").total().value_or(0));
     status.version = keyspace_->version();
     status.digest = bytes_of(keyspace_->digests());

@@ -95,6 +95,7 @@ std::optional<RelayTalk::Milliseconds> RelayTalk::due_in() const {
 
 RelayChoice::Facts RelayTalk::facts(Milliseconds now) const {
   RelayChoice::Facts all{.now = now, .wall = replica_.now().wall};
+  all.is_loading = topology_.is_joining() && HealthAdmin(replica_).joining_state() == JoiningState::loading;
   if (choice_.is_relay()) all.listed = roster_.roster()->sure_hubs();
   if (choice_.is_relay() && topology_.fleet().is_on()) all.is_cut_off = topology_.is_cut_off(links_.peers());
   for (const auto& [link, hub] : links_.peers().hubs()) {

@@ -341,8 +341,8 @@ RelayChoice::Decision RelayChoice::decide(const Facts& facts) {
           .size = is_relay() ? own_.size : 0};
   for (auto& [link, end] : ends_) {
     end.is_silent = facts.silent.contains(link);
-    // A hub that leaves may hand its data over to any peer.
-    end.is_needed = !end.heard || !has_relays || is_leaving_;
+    // A new hub loads from all peers, and one that leaves may hand its data over to any.
+    end.is_needed = !end.heard || !has_relays || facts.is_loading || is_leaving_;
     end.feed = Feed::Kind::below;
     if (end.serves()) plan.wanted.insert(end.heard->outsiders.begin(), end.heard->outsiders.end());
   }

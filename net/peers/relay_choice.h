@@ -38,6 +38,7 @@ class RelayChoice {
     Milliseconds wall{0};
     std::size_t listed = 1;            // The hubs in this one's list of nodes, with itself.
     bool is_cut_off = false;           // By its own count.
+    bool is_loading = false;           // It is new, and data is on its way.
     std::set<std::uint64_t> silent{};  // The links whose peer's tick is overdue.
   };
   // What one link to a hub is for.

@@ -5,7 +5,7 @@
 namespace syncline {
 namespace {
 
-std::atomic<bool> relays_enabled = false;
+std::atomic<bool> relays_enabled = true;
 
 }  // namespace
 

@@ -1,4 +1,4 @@
-// Turns the choice of relays on, for tests and benchmarks. README.md says what it lacks before users get it.
+// Lets tests and benchmarks start hubs that take no part in the choice of relays, like those of release 0.8.
 //
 // Internal to the library. Any thread may call these.
 #pragma once
@@ -7,7 +7,7 @@
 
 namespace syncline {
 
-// Concerns the nodes that this process starts from now on. It is off at first.
+// Concerns the nodes that this process starts from now on. It is on at first.
 SYNCLINE_EXPORT void set_relays_enabled(bool is_enabled);
 SYNCLINE_EXPORT bool are_relays_enabled();
 

@@ -125,7 +125,8 @@ void Topology::ration_visits(HubNeeds::Candidates& due, Dials& dials, Millisecon
   };
   if (!plan.has_relays() && !(plan.is_unaware && knows_many())) return;
   // A new hub must try each address before it may begin a cluster.
-  const bool is_settled_follower = plan.is_cut_off.has_value() && !is_joining_ && !is_hurried_;
+  const bool is_searching = is_joining_ && !is_loading_;
+  const bool is_settled_follower = plan.is_cut_off.has_value() && !is_searching && !is_hurried_;
   HubNeeds::Candidates allowed;
   for (auto* const one : due) {
     const auto& [address, entry] = *one;

@@ -74,10 +74,20 @@ std::string files_text(const Json& files) {
   return text;
 }
 
+std::string fleet_text(const Json& fleet) {
+  const auto relays = fleet.at("relays").get<std::vector<std::string>>();
+  return printable(fmt::format("This daemon {}. The relays of {} hubs are: {}",
+                               fleet.at("is_relay") ? "is a relay" : "follows a relay",
+                               fleet.at("hubs").dump(),
+                               relays.empty() ? "being chosen" : fmt::to_string(fmt::join(relays, ", ")))) +
+         ".\n";
+}
+
 std::string status_text(const CommandLine& line, const Json& status) {
   constexpr std::size_t rows_max = 500;
   const bool is_long = status.at("keyspaces").size() * status.at("peers").size() > rows_max;
   std::string text = is_long ? trouble_text(line) : copies_text(status);
+  if (status.contains("fleet")) text += fleet_text(status["fleet"]);
   const Json unheld = status.value("unheld", Json::array());
   for (const Json& name : unheld)
     text += "No connected hub holds " + printable(name.get<std::string>()) + ".\n";

@@ -128,6 +128,14 @@ function showFigures({keyspaces_total: allKeyspaces, peers_total: allPeers, devi
   showChart($('lag-chart'), {values: trends.lag_ms, interval, topMin: LATE_MS, words: duration});
 }
 
+function showRelays(fleet) {
+  $('relays').hidden = !fleet;
+  if (!fleet) return;
+  const role = fleet.is_relay ? 'is a relay' : 'follows a relay';
+  const relays = fleet.relays.join(', ') || 'being chosen';
+  fill($('relays'), `This daemon ${role}. The relays of ${count(fleet.hubs, 'hub')} are: ${relays}.`);
+}
+
 function showRules(rules) {
   $('rules-part').hidden = !rules;
   if (!rules) return;
@@ -221,6 +229,7 @@ async function showNotices() {
 export async function showCluster(status, keyspace) {
   showFindings(status);
   showFigures(status);
+  showRelays(status.fleet);
   showRules(status.rules);
   showBridges(status.bridges);
   showGrants(status.grants);

@@ -204,6 +204,11 @@ Response get_status(Call& call) {
     if (!health.files().is_empty()) status["files"] = health.files().json();
     if (call.caller.is_operator || !call.caller.proof.rules.is_limited())
       if (Json in_use = daemon.write_rules.status(); !in_use.is_null()) status["rules"] = std::move(in_use);
+    if (const auto around = HealthAdmin(daemon.replica).surroundings();
+        around && around->fleet_size > 0 &&
+        (call.caller.is_operator || !call.caller.proof.rules.is_limited()))
+      status["fleet"] = {
+          {"hubs", around->listed + 1}, {"is_relay", !around->is_follower}, {"relays", around->relays}};
     if (Json grants = grants_status(call); !grants.is_null()) status["grants"] = std::move(grants);
     if (call.caller.is_operator || !call.caller.proof.rules.is_limited())
       if (const auto count = daemon.replica.count_set_aside(); count) status["set_aside"] = *count;

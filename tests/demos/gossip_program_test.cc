@@ -143,6 +143,13 @@ TEST(GossipProgram, WithChurnEachPeerIsReplacedAndNoChangeIsLost) {
     EXPECT_THAT(outcome.output, HasSubstr("LEAVE: peer " + peer));
 }
 
+TEST(GossipProgram, InstancesChooseNewRelaysAfterAllWereKilled) {
+  const auto outcome = run(gossip_on_trace({"--instances", "20", "--partition", "none", "--seed", "1"}));
+  EXPECT_EQ(outcome.status, 0) << outcome.output;
+  EXPECT_THAT(outcome.output, HasSubstr("KILL: all relays get SIGKILL"));
+  EXPECT_THAT(outcome.output, HasSubstr("All 20 peers agree"));
+}
+
 TEST(GossipProgram, DevicesMoveToAnotherHubWhenTheirsIsKilled) {
   const Folder folder;
   bool moved = false;

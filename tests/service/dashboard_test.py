@@ -159,6 +159,13 @@ class Dashboard(Case):
         b.process.send_signal(signal.SIGCONT)
         self.wait_for("#links tbody", f"^{b.address} equal hub")
 
+    def test_it_names_the_relays(self):
+        first = Daemon(self, "n0", "--profile", "instance")
+        first.cli("bootstrap")
+        others = [Daemon(self, f"n{n}", "--profile", "instance", "--join", first.address) for n in range(1, 18)]
+        self.browser.get(others[-1].url)
+        self.wait_for("#relays", f"follows a relay. The relays of 18 hubs are: {first.address}, ")
+
     def test_a_large_cluster_shows_trouble_first_in_small_pages(self):
         cluster = LargeCluster(self)
         late, device = cluster.late_keyspace, cluster.late_device

@@ -348,4 +348,66 @@ class Profiles(Case):
         self.assertIn("needs --profile instance", syncline("serve", "--has-lasting-hub").stderr)
 
 
+class Relays(Case):
+    SIZE = 18  # Up to 16 instances may all stay relays.
+
+    def instance(self, name, *seeds):
+        joins = [word for seed in seeds for word in ("--join", seed.address)]
+        daemon = Daemon(self, name, "--profile", "instance", *joins)
+        self.addCleanup(lambda: daemon.process.poll() is None and daemon.kill())
+        if not seeds:
+            daemon.cli("bootstrap")
+        eventually(lambda: daemon.ask("GET", "/readyz").status == 200)
+        return daemon
+
+    def settled_relays(self, daemons):
+        """Waits until all list each other and name the same few relays. Returns their addresses."""
+        fleets = []
+
+        def are_settled():
+            fleets[:] = [each.ask("GET", "/v1/status").body.get("fleet", {}) for each in daemons]
+            relays = sorted(each.address for each, fleet in zip(daemons, fleets) if fleet.get("is_relay"))
+            return 2 <= len(relays) <= 3 and all(
+                fleet.get("hubs") == len(daemons) and sorted(fleet["relays"]) == relays for fleet in fleets
+            )
+
+        eventually(are_settled)
+        return fleets[0]["relays"]
+
+    def test_the_status_names_them_and_followers_outlive_them(self):
+        first = self.instance("n0")
+        self.assertNotIn("fleet", first.ask("GET", "/v1/status").body)
+        serving = [first, *(self.instance(f"n{n}", first) for n in range(1, self.SIZE + 3))]
+        relays = self.settled_relays(serving)
+        followers = [each for each in serving if each.address not in relays]
+        self.assertIn(
+            f"This daemon follows a relay. The relays of {len(serving)} hubs are: {relays[0]}, ",
+            " ".join(followers[0].cli("status", "--wait-equal", "50s").split()),
+        )
+        for each in serving:
+            if each not in followers:
+                each.kill()
+        for each in followers:
+            each.update({"counter": "hits", "add": 1})
+        eventually(lambda: all(each.value("hits") == len(followers) for each in followers))
+        self.settled_relays(followers)
+
+    @unittest.skipUnless("SYNCLINE_EARLIER" in os.environ, "SYNCLINE_EARLIER names no older daemon")
+    def test_they_replace_a_full_mesh_of_an_earlier_release(self):
+        with mock.patch.dict(os.environ, PATH=f"{os.environ['SYNCLINE_EARLIER']}:{os.environ['PATH']}"):
+            serving = [self.instance("old0")]
+            serving += [self.instance(f"old{n}", serving[0]) for n in range(1, self.SIZE)]
+        written = 0
+        for number in range(self.SIZE):
+            serving.append(self.instance(f"new{number}", serving[-1]))
+            for each in serving:
+                each.update({"counter": "hits", "add": 1})
+            written += len(serving)
+            serving.pop(0).stop()
+            eventually(lambda written=written: all(each.value("hits") == written for each in serving))
+            eventually(lambda: all(len(zones(each)) == len(serving) for each in serving))
+        self.settled_relays(serving)
+        eventually(lambda: all(doctor(each).returncode == 0 for each in serving))
+
+
 unittest.main()

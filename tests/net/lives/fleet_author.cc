@@ -35,7 +35,7 @@ class FleetAuthor {
 
   void open() {
     const std::size_t lasting = pick<std::size_t>({0, 0, 0, 0, 1, 2, 3});
-    add("set relays on; set expiry on; set profile {}", lasting > 0 ? "lasting-hubs" : "instances");
+    add("set expiry on; set profile {}", lasting > 0 ? "lasting-hubs" : "instances");
     add("set delay {}", pick<const char*>({"1ms", "1ms", "10ms", "80ms"}));
     if (random_.chance(1, 2)) add("set records 8");
     if (random_.chance(1, 4)) add("set writes steady");
@@ -46,7 +46,8 @@ class FleetAuthor {
     // The first instances are then of a release without relays.
     if (random_.chance(1, 8)) add("outsiders on; grow 3; outsiders off");
     if (random_.chance(1, 3)) add("grow 10; settle; wait 11s");
-    size_ = 13 + random_.below(random_.chance(1, 2) ? 8 : 28);
+    // The rules change at 13 and 17 instances, and the time of a life grows with the square of its size.
+    size_ = 13 + random_.below(random_.chance(1, 16) ? 28 : 6);
     add("grow {}; settle; wait 4s", size_);
     if (lasting > 0 && random_.chance(1, 2)) add("members a");
     if (lasting > 0 && random_.chance(1, 3)) add("voters a");

@@ -10,7 +10,7 @@ namespace syncline::lives {
 namespace {
 
 void expect_no_violation(const std::string& story) {
-  for (const Violation& each : play_apart(parse_story("set relays on; " + story)).violations)
+  for (const Violation& each : play_apart(parse_story(story)).violations)
     ADD_FAILURE() << each.check << " fails " << each.detail;
 }
 
@@ -49,6 +49,16 @@ TEST(FleetStories, OwnWritesLeaveWithin20Ms) { expect_true_in_fleet("check-own-w
 
 TEST(FleetStories, FollowersChooseNewRelaysAfterAllWereKilled) {
   expect_true_in_fleet("relays 9 kill; wait 8s; check-shape; check-nodes; check-pushes", "set records 8");
+}
+
+TEST(FleetStories, ANewInstanceLoadsFromAllItsRecordsWhileTheRelaysAreLost) {
+  expect_no_violation(
+      "set seed 900002053; set expiry on; set profile instances; set delay 80ms; set records 8; "
+      "start a ephemeral; wait 100ms; bootstrap a; grow 10; settle; wait 11s; grow 19; settle; wait 4s; "
+      "revoke a; log-in a; followers 1 write; followers 2 tag; wait 2s; followers 2 isolate; followers 1 "
+      "write; "
+      "wait 32s; heal; followers 1 write; wait 1s; relays 99 lose; wait 3s; grow 19; followers 2 write; wait "
+      "13s");
 }
 
 TEST(FleetStories, FollowersLeaveAFrozenRelay) {

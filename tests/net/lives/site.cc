@@ -35,7 +35,6 @@ Site::Site(const Story& story, std::string folder, bool prints_log)
       has_expiry_(setting(story, "expiry", "off") == "on"),
       watches_nodes_(setting(story, "nodes", "own") == "watched"),
       reuses_ids_(setting(story, "ids", "fresh") == "reuse"),
-      has_relays_(setting(story, "relays", "off") == "on"),
       records_max_(std::stoul(setting(story, "records", "9999"))),
       keyring_(choice<Keyring::Links>(setting(story, "links", "plain"),
                                       {{"plain", Keyring::Links::plain},
@@ -163,7 +162,7 @@ Host::Plan Site::usual_plan_for(const Host& host) {
   plan.node.listen =
       std::string(families_ == std::vector{virt::Family::ipv4} ? "0.0.0.0" : "[::]") + port_suffix;
   if (seeds_ == Seeds::balancer) plan.node.advertise = address_of(host);
-  plan.chooses_relays = has_relays_ && !starts_outsiders_;
+  plan.chooses_relays = !starts_outsiders_;
   if (is_upgraded_) plan.keyspaces.emplace_back("flags");
   if (has_expiry_)
     plan.expiry_rules =

@@ -93,7 +93,6 @@ class Site {
   const bool has_expiry_;
   const bool watches_nodes_;
   const bool reuses_ids_;
-  const bool has_relays_;
   const std::size_t records_max_;  // In the name of all hubs.
   std::optional<std::chrono::milliseconds> bootstrap_after_;
   std::vector<virt::Family> families_{virt::Family::ipv4};             // That names list. The last one works.
