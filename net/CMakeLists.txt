@@ -102,8 +102,10 @@ syncline_library(net UMBRELLA
     mesh/links.h
     mesh/mesh.cc
     mesh/mesh.h
+    mesh/mesh_dials.cc
     mesh/mesh_host.cc
     mesh/mesh_host.h
+    mesh/mesh_links.cc
     mesh/network_watch.cc
     mesh/network_watch.h
     mesh/node.cc
