@@ -3,7 +3,9 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <iterator>
 #include <map>
+#include <utility>
 
 #include "net/peers/relay_choice.h"
 #include "store/health/health_admin.h"
@@ -36,6 +38,11 @@ bool Fleet::take(const Step& step) {
       {"outsiders",
        [&] {
          site_.start_outsiders(choice<bool>(step.words.at(0), {{"on", true}, {"off", false}}));
+       }},
+      {"guard-marks",
+       [&] {
+         site_.keyring().set_policy("device/* app write\ndevice/* busy write\n");
+         site_.keyring().set_rules(R"({"busy": {"keys": {"n": {"write": ["*"]}}}})");
        }},
       {"check-nodes", [&] { check_lists(); }},
       {"check-shape", [&] { check_shape(); }},
@@ -168,7 +175,8 @@ void Fleet::check_shape() {
     oracle_.report("fleet/relays", fmt::format("{} instances have {} relays", size, relays.size()));
 }
 
-// A write reaches all hubs within a few rounds, and without a state transfer.
+// A write reaches all hubs within a few rounds. Only a new link may need a state transfer, as when a device
+// moves to another hub.
 void Fleet::check_pushes() {
   const auto transfers = [this] {
     std::uint64_t sum = 0;
@@ -177,13 +185,21 @@ void Fleet::check_pushes() {
     return sum;
   };
   const std::uint64_t before = transfers();
+  const auto links_of_devices = [this] {
+    std::vector<std::string> stores;
+    for (Host* const host : site_.running())
+      if (!host->kind().is_hub) std::ranges::copy(host->linked_stores(), std::back_inserter(stores));
+    return stores;
+  };
+  const std::vector<std::string> links = links_of_devices();
   Writes writes;
   for (Host* const hub : site_.running_hubs()) writes |= ledger_.write(*hub, Ledger::Sort::value);
   site_.world().pass_time(std::chrono::milliseconds(1'200));
   for (Host* const hub : site_.running_hubs())
     if (const Writes lacking = writes & ~ledger_.held_by(*hub); lacking.any())
       oracle_.report("fleet/late", fmt::format("{} lacks {}", hub->name(), ledger_.describe(lacking)));
-  if (transfers() != before) oracle_.report("fleet/unpushed", "a write has needed a state transfer");
+  if (transfers() != before && links_of_devices() == links)
+    oracle_.report("fleet/unpushed", "a write has needed a state transfer");
 }
 
 // The first write begins a round. The second must not wait for its end. Needs the default delay.
@@ -213,7 +229,8 @@ void Fleet::check_confirm(std::size_t hubs) {
     oracle_.report("fleet/confirm", follower.name() + " counts too few hubs, or itself");
 }
 
-// All hubs write at once for a while. Marks must come, show nowhere, and stop with the writes.
+// All write at once for a while. Marks must come, show nowhere, and stop with the writes. A device needs
+// `guard-marks`, whose rules forbid all but the count.
 void Fleet::check_marks() {
   Host& reader = *all_of(Role::follower).at(0);
   const auto on_busy = [](Host& host, const auto& work) {
@@ -235,10 +252,13 @@ void Fleet::check_marks() {
   // The first change of a keyspace travels by state transfers.
   const auto count = [](Keyspace busy) { return busy.update([](Update& tx) { tx.counter("n").add(1); }); };
   std::uint64_t writes = on_busy(reader, count) ? 1 : 0;
+  for (Host* const host : site_.running()) on_busy(*host, [](const Keyspace& /*opened*/) { return true; });
   site_.world().pass_time(std::chrono::seconds(3));
   for (int round = 0; round < 24; ++round) {
-    for (Host* const hub : site_.running_hubs())
-      if (on_busy(*hub, count)) ++writes;
+    for (Host* const host : site_.running()) {
+      if (on_busy(*host, count)) ++writes;
+      if (round == 12 && !host->kind().is_hub) take_other_({"reset", {host->name()}});
+    }
     site_.world().pass_time(std::chrono::milliseconds(125));
   }
   site_.world().pass_time(std::chrono::seconds(2));
@@ -249,6 +269,13 @@ void Fleet::check_marks() {
   if (changes() != with_marks) oracle_.report("fleet/endless-marks", "marks go on without writes");
   if (has_seen_mark || exported.find("syncline.expiry") != std::string::npos)
     oracle_.report("fleet/visible-marks", "a watcher or an export shows a mark");
+  for (Host* const host : site_.running()) {
+    const bool is_right = on_busy(*host, [&](const Keyspace& busy) {
+      return std::cmp_equal(busy.counter("n").total().value(), 1 + 24 * site_.running().size()) &&
+             busy.may_write("other").value() == host->kind().is_hub;
+    });
+    if (!is_right) oracle_.report("fleet/ruled-marks", host->name() + " lacks a count, or its rules");
+  }
   reader.call([&](Replica& /*replica*/, Node& /*node*/) { watch.reset(); });
 }
 

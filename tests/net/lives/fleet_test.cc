@@ -132,6 +132,11 @@ TEST(FleetStories, AFollowerConfirmsWithMoreHubsThanItHasLinks) { expect_true_in
 
 TEST(FleetStories, MarksShowNowhereAndStopWithTheWrites) { expect_true_in_fleet("check-marks"); }
 
+TEST(FleetStories, AWriteRuleRefusesNoCountThatFollowsAMark) {
+  expect_true_in_fleet("start y device; start z device; settle; check-marks",
+                       "set links certificates; guard-marks", 14);
+}
+
 TEST(FleetStories, AFollowerGivesItsRightsToAnyOtherHub) { expect_true_in_fleet("check-rights"); }
 
 TEST(FleetStories, PresenceReachesAllHubsAndEnds) { expect_true_in_fleet("check-presence"); }

@@ -41,7 +41,8 @@ Security Keyring::issue(const Host& host) {
   return {.authority = save("authority.pem", authority_->certificate),
           .certificate = save(host.name() + ".pem", own.certificate),
           .key = save(host.name() + ".key", own.key),
-          .policy = is_hub ? save(host.name() + ".policy", policy_) : ""};
+          .policy = is_hub ? save(host.name() + ".policy", policy_) : "",
+          .rules = is_hub && !rules_.empty() ? save(host.name() + ".rules", rules_) : ""};
 }
 
 bool Keyring::admits(const Host& from, const Host& to) const {

@@ -28,6 +28,7 @@ class Keyring {
   int newest_secret() const { return newest_secret_; }
   void set_secrets(std::vector<int> numbers);
   void set_policy(std::string policy) { policy_ = std::move(policy); }
+  void set_rules(std::string rules) { rules_ = std::move(rules); }
 
  private:
   std::string save(const std::string& name, const std::string& text) const;
@@ -40,6 +41,7 @@ class Keyring {
   std::optional<KeyPair> authority_;
   std::map<std::string, KeyPair> certificates_;
   std::string policy_ = "device/* app write\n";
+  std::string rules_;
 };
 
 }  // namespace syncline::lives
