@@ -479,6 +479,7 @@ syncline_library(store UMBRELLA
     leases/holder.h
     leases/lease_table.cc
     leases/lease_table.h
+    links/hub_demand.h
     links/hub_doubts.cc
     links/hub_doubts.h
     links/known_cluster.h

@@ -402,8 +402,8 @@ void Mesh::handle_roster_timer() {
 void Mesh::review_peers() {
   if (topology_.is_device() && state_ == State::running) review_hubs();
   if (state_ == State::running) review_visits();
+  if (relays_) relays_->answer_calls(now());
   review_relays();
-  if (relays_) relays_->answer_calls();
   if (relays_ && !is_active(mark_timer_.get())) write_marks();
   roster_talk_.tell_all();
 }

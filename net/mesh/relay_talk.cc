@@ -157,8 +157,11 @@ RelayTalk::Review RelayTalk::review(Milliseconds now) {
 }
 
 // A hub that has just resigned, or whose cluster has shrunk, may still be asked.
-void RelayTalk::answer_calls() {
-  if (topology_.fleet().is_on()) HealthAdmin(replica_).look(answers_);
+void RelayTalk::answer_calls(Milliseconds now) {
+  if (!topology_.fleet().is_on()) return;
+  const HealthAdmin health(replica_);
+  health.look(answers_);
+  choice_.handle_demand(health.take_hub_demand(), now);
 }
 
 // The mark is the one by which expiry notes that ephemeral hubs use a keyspace. That is true here, and all

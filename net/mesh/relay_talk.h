@@ -53,8 +53,8 @@ class RelayTalk {
   };
   // Call it also once a second.
   Review review(Milliseconds now);
-  // Answers the roll calls of other relays. Call it once a second.
-  void answer_calls();
+  // Answers the roll calls of other relays, and notes which own calls lack hubs. Call it once a second.
+  void answer_calls(Milliseconds now);
   // Writes the marks that are due. Returns when to call it again, or nothing if once a second is enough.
   std::optional<Milliseconds> write_marks();
 

@@ -22,6 +22,7 @@ struct FleetPlan {
   bool distrusts_list = false;
   std::optional<bool> is_cut_off{};  // By the word of the active relay. Nothing without a sound one.
   std::set<std::string> wanted{};    // The addresses to which this hub needs links.
+  std::size_t direct_links = 0;      // It also needs links to so many listed hubs, whatever their roles.
   std::vector<NamedRelay> lasting{};
   std::vector<std::string> relays{};  // Their addresses, the seniors first. This hub's own is an empty text.
 

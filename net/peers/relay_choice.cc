@@ -19,6 +19,10 @@ constexpr seconds bridge_delay{2};       // Most relays that a hub lacks are onl
 constexpr seconds appointment_time{1};   // A follower has read its appointment by then.
 constexpr seconds appointment_pause{3};  // The appointed relays are named by then.
 constexpr seconds crowded_time{20};      // Shed followers have tried all other relays by then.
+constexpr seconds demand_memory{30};     // An app that has needed many hubs will need them again.
+constexpr seconds hand_over_time{1};     // A relay that works has taken a follower's data by then.
+constexpr std::size_t spare_links = 3;   // The listed hubs may include frozen relays.
+constexpr std::size_t demand_max = 100;  // A relay has room for so many beside its followers.
 
 bool is_senior_relay(const NamedRelay& a, const NamedRelay& b) {
   return std::tie(a.rank, a.node) < std::tie(b.rank, b.node);
@@ -286,6 +290,21 @@ void RelayChoice::bridge(Milliseconds now) {
   }
 }
 
+// ---- links past the relays ----
+
+void RelayChoice::handle_demand(std::size_t hubs, Milliseconds now) {
+  if (hubs == 0) return;
+  demand_ = std::max(now < demand_until_ ? demand_ : 0, std::min(hubs, demand_max));
+  demand_until_ = now + demand_memory;
+}
+
+std::size_t RelayChoice::count_direct_links(Milliseconds now) {
+  if (is_leaving_ && !leaves_since_) leaves_since_ = now;
+  const bool lacks_heir = !is_relay() && leaves_since_ && now - *leaves_since_ >= hand_over_time;
+  const std::size_t hubs = now < demand_until_ ? demand_ : lacks_heir ? 1 : 0;
+  return hubs == 0 ? 0 : hubs + spare_links;
+}
+
 // ---- the decision ----
 
 RelayChoice::Tie RelayChoice::tie_of(std::uint64_t link, End& end, Milliseconds now) {
@@ -334,6 +353,7 @@ RelayChoice::Decision RelayChoice::decide(const Facts& facts) {
 
   Decision decision{.plan = {.size = has_relays ? size : 0, .is_unaware = !is_lasting_ && !has_heard_}};
   FleetPlan& plan = decision.plan;
+  if (has_relays) plan.direct_links = count_direct_links(facts.now);
   own_ = {.is_relay = is_relay(),
           .is_leaving = is_leaving_,
           .is_cut_off = is_relay() && facts.is_cut_off,
@@ -342,7 +362,7 @@ RelayChoice::Decision RelayChoice::decide(const Facts& facts) {
   for (auto& [link, end] : ends_) {
     end.is_silent = facts.silent.contains(link);
     // A new hub loads from all peers, and one that leaves may hand its data over to any.
-    end.is_needed = !end.heard || !has_relays || facts.is_loading || is_leaving_;
+    end.is_needed = !end.heard || !has_relays || facts.is_loading || is_leaving_ || plan.direct_links > 0;
     end.feed = Feed::Kind::below;
     if (end.serves()) plan.wanted.insert(end.heard->outsiders.begin(), end.heard->outsiders.end());
   }

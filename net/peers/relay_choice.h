@@ -74,6 +74,8 @@ class RelayChoice {
   void handle_dial_failure(const std::string& address) { failed_.insert(address); }
   // Notes that this hub is about to stop.
   void leave() { is_leaving_ = true; }
+  // Notes that a call has waited in vain for so many hubs.
+  void handle_demand(std::size_t hubs, Milliseconds now);
 
   // Call it soon after each event, and once a second.
   Decision decide(const Facts& facts);
@@ -115,6 +117,7 @@ class RelayChoice {
   void appoint(const Named& named, Milliseconds now);
   void follow(const Named& named, FleetPlan& plan);
   void bridge(Milliseconds now);
+  std::size_t count_direct_links(Milliseconds now);
   Tie tie_of(std::uint64_t link, End& end, Milliseconds now);
 
   void become(Role role, const Facts& facts);
@@ -138,6 +141,9 @@ class RelayChoice {
   Milliseconds orphan_until_ = Milliseconds::min();
   Milliseconds appoint_at_ = Milliseconds::min();
   std::optional<Milliseconds> full_since_;
+  std::optional<Milliseconds> leaves_since_;
+  std::size_t demand_ = 0;
+  Milliseconds demand_until_ = Milliseconds::min();
 };
 
 }  // namespace syncline

@@ -14,10 +14,17 @@ bool Topology::follow(FleetPlan plan, const LinkPeers& links, Milliseconds now) 
   // Hubs that have lost all relays have nearly the same list. So they meet at its first hubs.
   constexpr std::size_t meeting_places = 3;
   std::size_t left = plan.distrusts_list ? meeting_places : 0;
-  for (auto hub = fleet_.listed().begin(); hub != fleet_.listed().end() && left > 0; ++hub) {
-    if (hub->first == node_ || hub->second.empty()) continue;
-    plan.wanted.insert(hub->second);
+  for (const auto& [node, address] : fleet_.listed()) {
+    if (left == 0) break;
+    if (node == node_ || address.empty()) continue;
+    plan.wanted.insert(address);
     --left;
+  }
+  // Each hub begins behind itself in the list, so that their direct links spread.
+  auto hub = fleet_.listed().upper_bound(node_);
+  for (left = std::min(plan.direct_links, fleet_.listed().size()); left > 0; --left, ++hub) {
+    if (hub == fleet_.listed().end()) hub = fleet_.listed().begin();
+    if (hub->first != node_ && !hub->second.empty()) plan.wanted.insert(hub->second);
   }
   has_named_many_ = has_named_many_ || names_many_hubs();
   bool has_changed = fleet_.set_plan(std::move(plan));

@@ -257,6 +257,8 @@ std::string Health::summary() const {
     return fmt::format("{}; no connected hub replicates {} keyspace{}", text, count, count == 1 ? "" : "s");
   if (const std::size_t count = call_.caller.is_operator ? count_only_here(survey_) : 0; count > 0)
     return fmt::format("{}; no other hub has a copy of {} keyspace{}", text, count, count == 1 ? "" : "s");
+  if (diagnosis_.facts().around.value_or(Surroundings()).is_follower)
+    return text + "; this instance follows relays, and compares itself with no other";
   if (survey_.peers.empty() && diagnosis_.facts().around.value_or(Surroundings()).has_parted)
     return text + "; the other hubs have no data to exchange with it";
   return is_attaching() ? text + "; this device is connecting to further hubs" : text;

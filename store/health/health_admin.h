@@ -199,6 +199,7 @@ class SYNCLINE_EXPORT HealthAdmin {
   void end(Departure& departure, bool stays) const;
   std::optional<RollCall::Turnouts> look(RollCall& call) const;
   void look(RollAnswers& answers) const;
+  std::size_t take_hub_demand() const;
   WideFrontiers::Found look(WideFrontiers& frontiers) const;
   // Returns how the peer of a link stands in each of these keyspaces.
   std::vector<Standing> standings(const Replica::Link& link, std::span<const std::string> keyspaces) const;

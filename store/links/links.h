@@ -16,6 +16,7 @@
 #include "crdt/error.h"
 #include "store/access/replica_log.h"
 #include "store/access/replica_mutex.h"
+#include "store/links/hub_demand.h"
 #include "store/links/waker.h"
 #include "sync/parts/audiences.h"
 #include "sync/session.h"
@@ -91,6 +92,8 @@ class Links {
     });
   }
 
+  HubDemand& hub_demand() { return hub_demand_; }
+
   // Ends all sessions for good.
   void end_sessions(const Error& why);
   // Ends all sessions for good if they were made for an older generation of the engine; see
@@ -113,6 +116,7 @@ class Links {
   ToTell to_tell_ = ToTell::none;
   std::vector<std::shared_ptr<LinkState>> to_wake_;
   std::uint64_t generation_ = 0;
+  HubDemand hub_demand_;
 };
 
 }  // namespace syncline

@@ -52,6 +52,7 @@ HubCount::HubCount(Links& links, std::string keyspace, Version version, std::siz
 
 HubCount::~HubCount() {
   for (const AskedPeer& hub : hubs_.all()) hub.withdraw_count();
+  if (demand_ != 0) links_.hub_demand().end(demand_, true);
 }
 
 bool HubCount::is_holder(const Session& hub) const {
@@ -73,8 +74,12 @@ Reached HubCount::look(bool is_here) {
     // Several counts may have the same hubs, so they don't add up.
     held_by = std::max({held_by, holders.size(), hub.count().value_or(0) + (holds ? 1 : 0)});
   }
-  if (held_by < needed_)
+  if (held_by < needed_) {
     for (AskedPeer& hub : hubs_.all()) ask(hub, is_here);
+    if (demand_ == 0 && follower_.empty()) demand_ = links_.hub_demand().begin(needed_);
+  } else if (demand_ != 0) {
+    links_.hub_demand().end(std::exchange(demand_, 0), false);
+  }
   return {.held_by = held_by, .of = std::max(held_by, linked.size())};
 }
 
@@ -110,7 +115,7 @@ std::string HubCount::shortfall(const Reached& reached) const {
                         why_hub_is_missing(hub.session(), keyspace_, version_));
   }
   if (std::ranges::any_of(hubs_.all(), &AskedPeer::has_open_count))
-    return text + "; this device's hubs have found too few others: connect more hubs, or ask for fewer";
+    return text + "; the linked hubs have found too few others: connect more hubs, or ask for fewer";
   if (reached.of >= needed_) return text + ": check the links, or allow more time";
   return text +
          fmt::format("; this replica has links to {}: connect more hubs, or ask for fewer", reached.of);

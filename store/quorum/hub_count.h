@@ -2,12 +2,13 @@
 //
 // A hub counts by its own word, over a link of this replica, and only once for all links and copies of its
 // store. A device has links to few hubs, so it also asks each of them to count in its place. A follower asks
-// its active relay.
+// its active relay. If that takes long, its node dials further hubs (HubDemand).
 //
 // Internal to store/. Use it under the replica's lock, and destroy it there.
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <string>
 #include <utility>
 
@@ -45,6 +46,7 @@ class HubCount {
   const Version version_;
   const std::size_t needed_;
   std::string follower_;
+  std::uint64_t demand_ = 0;  // Its number in HubDemand, while it has found too few.
   QuestionTable<> hubs_{AskedPeer::Wakes::all};
 };
 

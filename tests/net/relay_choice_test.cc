@@ -158,12 +158,30 @@ TEST_F(RelayChoiceTest, AnOrphanBecomesARelayOnlyAfterItHasTriedAllRelays) {
 }
 
 TEST_F(RelayChoiceTest, AFollowerForgetsARememberedRelayThatHasResigned) {
-  link(1, relay_note(1, 40, {2}));
+  link(1, relay_note(1, 40, {2, 3}));
   ASSERT_TRUE(decide().is_follower);
   choice.handle_ended(1);
   link(2, {.rank = 2});
-  choice.handle_ended(2);
+  ASSERT_TRUE(decide().is_follower);
+  ASSERT_EQ(choice.handle_ended(2), RelayChoice::Ending::needless);
+  choice.handle_dial_failure(hub(3).address);
   EXPECT_FALSE(decide().is_follower);
+}
+
+TEST_F(RelayChoiceTest, ANewHubKeepsItsLinkToAFollowerWhileItLoads) {
+  follow_two_relays();
+  link(3, {});
+  last = choice.decide({.now = now += 2s, .wall = now, .is_loading = true});
+  EXPECT_THAT(links_where(&RelayChoice::Tie::is_needless), testing::IsEmpty());
+  decide();
+  EXPECT_THAT(links_where(&RelayChoice::Tie::is_needless), testing::ElementsAre(3));
+}
+
+TEST_F(RelayChoiceTest, ARelayStillSaysThatItIsCutOffWhenItsSideHasBecomeASmallCluster) {
+  link(1, {}, Feed::Kind::all);
+  last = choice.decide({.now = now, .wall = now, .listed = 2, .is_cut_off = true});
+  ASSERT_FALSE(last.plan.has_relays());
+  EXPECT_TRUE(last.ties.at(0).note.value().is_cut_off);
 }
 
 TEST_F(RelayChoiceTest, AShortListEndsTheRelaysOnlyAfterHalfAMinute) {

@@ -380,10 +380,9 @@ class Relays(Case):
         serving = [first, *(self.instance(f"n{n}", first) for n in range(1, self.SIZE + 3))]
         relays = self.settled_relays(serving)
         followers = [each for each in serving if each.address not in relays]
-        self.assertIn(
-            f"This daemon follows a relay. The relays of {len(serving)} hubs are: {relays[0]}, ",
-            " ".join(followers[0].cli("status", "--wait-equal", "50s").split()),
-        )
+        status = " ".join(followers[0].cli("status", "--wait-equal", "50s").split())
+        self.assertIn(f"This daemon follows a relay. The relays of {len(serving)} hubs are: {relays[0]}, ", status)
+        self.assertIn("compares itself with no other", status)
         for each in serving:
             if each not in followers:
                 each.kill()

@@ -347,6 +347,11 @@ void HealthAdmin::look(RollAnswers& answers) const {
   turn.finish();
 }
 
+std::size_t HealthAdmin::take_hub_demand() const {
+  const auto lock = state_->gate.lock();
+  return lock.is_open() ? state_->links.hub_demand().take() : 0;
+}
+
 std::vector<Standing> HealthAdmin::standings(const std::map<std::string, PeerCopy>& copies,
                                              std::span<const std::string> keyspaces) const {
   auto lock = state_->gate.lock();

@@ -49,6 +49,8 @@ bool Fleet::take(const Step& step) {
       {"check-pushes", [&] { check_pushes(); }},
       {"check-own-writes", [&] { check_own_writes(); }},
       {"check-confirm", [&] { check_confirm(number()); }},
+      {"check-confirm-by-all", [&] { check_confirm_by_all(); }},
+      {"check-hand-over", [&] { check_hand_over(); }},
       {"check-marks", [&] { check_marks(); }},
       {"check-rights", [&] { check_rights(); }},
       {"check-presence", [&] { check_presence(); }},

@@ -54,6 +54,8 @@ class Fleet {
   void check_files();
   void check_agreement();
   void check_waits();
+  void check_confirm_by_all();
+  void check_hand_over();
 
   Site& site_;
   Ledger& ledger_;

@@ -43,6 +43,33 @@ void Fleet::check_rights() {
   if (!sees_stranded_rights(&holder)) oracle_.report("fleet/rights", "no hub misses a killed one's rights");
 }
 
+// No relay need have a link to all.
+void Fleet::check_confirm_by_all() {
+  const std::size_t others = site_.running_hubs().size() - 1;
+  for (const Role role : {Role::follower, Role::relay}) {
+    Host& writer = *all_of(role).back();
+    const Writes write = ledger_.write(writer, Ledger::Sort::value);
+    const bool is_confirmed = in_keyspace(writer, "app", [&](const Keyspace& app) {
+      return app.confirm(app.version(), Quorum::hubs(others), 5s).has_value();
+    });
+    const auto has_it = [&](Host* hub) { return (ledger_.held_by(*hub) & write).any(); };
+    if (!is_confirmed || !std::ranges::all_of(site_.running_hubs(), has_it))
+      oracle_.report("fleet/confirm",
+                     writer.name() + " can't confirm with all other hubs, or does so too early");
+  }
+}
+
+// Holds also while the relays are frozen.
+void Fleet::check_hand_over() {
+  Host& writer = *all_of(Role::follower).at(0);
+  const Writes write = ledger_.write(writer, Ledger::Sort::value);
+  const Micros began = site_.world().age();
+  take_other_({"stop", {writer.name()}});
+  const auto has_it = [&](Host* hub) { return (ledger_.held_by(*hub) & write).any(); };
+  if (site_.world().age() - began > 6s || std::ranges::none_of(site_.running_hubs(), has_it))
+    oracle_.report("fleet/hand-over", writer.name() + " finds no heir in time");
+}
+
 void Fleet::check_presence() {
   const std::vector<Host*> hubs = site_.running_hubs();
   const auto expect_others = [&](std::size_t count) {

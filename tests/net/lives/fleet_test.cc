@@ -130,6 +130,15 @@ TEST(FleetStories, TheRelaysAndAFollowerWithOneWrongClockEraseNothing) {
 
 TEST(FleetStories, AFollowerConfirmsWithMoreHubsThanItHasLinks) { expect_true_in_fleet("check-confirm 5"); }
 
+TEST(FleetStories, AHubConfirmsWithMoreHubsThanAnyRelayHasLinks) {
+  expect_true_in_fleet("wait 11s; grow 16; settle; wait 4s; check-confirm-by-all; wait 35s; check-shape", {},
+                       10);
+}
+
+TEST(FleetStories, AFollowerHandsOverWhileItsRelaysAreFrozen) {
+  expect_true_in_fleet("relays 9 freeze; check-hand-over");
+}
+
 TEST(FleetStories, MarksShowNowhereAndStopWithTheWrites) { expect_true_in_fleet("check-marks"); }
 
 TEST(FleetStories, AWriteRuleRefusesNoCountThatFollowsAMark) {
