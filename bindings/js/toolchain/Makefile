@@ -137,22 +137,24 @@ system := -nodefaultlibs -lstandalonewasm -l:libstubs-debug.a -l:libc-debug.a -l
           -l:libc++-noexcept.a -lc++abi -lunwind
 
 # The stack comes first in memory, so that an overflow traps and overwrites no data.
-# module/compact/shortest_digits.cc explains the wrapped function.
+# The sources in module/compact/ explain the wrapped functions.
+wrapped := _ZNSt3__28to_charsEPcS0_d strtod vfprintf vfiprintf
 $(out)/linked.wasm: $(objects) $(libraries) Makefile
 	@echo "linking"
 	@$(bin)/embuilder build libdlmalloc
 	@$(bin)/em++ -O1 -g2 -fwasm-exceptions --no-entry -sSTANDALONE_WASM -sASSERTIONS=0 -sALLOW_MEMORY_GROWTH \
 	  -sSTACK_SIZE=1MB -sINITIAL_HEAP=2MB -Wl,--stack-first,--error-limit=0,-Map=$(out)/link.map \
-	  -Wl,--wrap=_ZNSt3__28to_charsEPcS0_d $(objects) $(libraries) $(system) -o $@
+	  $(wrapped:%=-Wl,--wrap=%) $(objects) $(libraries) $(system) -o $@
 
 # The packaged wasm-opt refuses the options that the compiler passes from -O2 on, so it runs by itself.
 # If it inlined large functions, the module would compress worse. The lowest kilobyte of memory is the far end of
-# the stack, so small additions may become the offsets of loads and stores.
+# the stack, so small additions may become the offsets of loads and stores. Their alignment is only a hint, and
+# compresses best if it is always the same.
 features := exception-handling bulk-memory sign-ext mutable-globals nontrapping-float-to-int reference-types multivalue
 $(out)/optimized.wasm: $(out)/linked.wasm
 	@echo "optimizing"
 	@$(bin)/wasm-opt $(features:%=--enable-%) -Os --one-caller-inline-max-function-size 16 --low-memory-unused \
-	  --reorder-functions --strip-debug --strip-producers $< -o $@
+	  --dealign --duplicate-function-elimination --reorder-functions --strip-debug --strip-producers $< -o $@
 $(out)/syncline.wasm: $(out)/optimized.wasm rank-functions.mjs
 	@$(bin)/node rank-functions.mjs $< $(out)/ranked.wasm
 	@$(bin)/wasm-opt $(features:%=--enable-%) --shrink-level 1 --reorder-functions-by-name --strip-debug \

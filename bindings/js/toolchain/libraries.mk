@@ -1,16 +1,17 @@
 # The parts of other libraries that the core needs. Each library is compiled as one unit.
 
-library_kj.cc    := $(patsubst %,kj/%.c++,array common debug exception io memory mutex string source-location hash \
-                    table arena units list)
-library_capnp.cc := $(patsubst %,capnp/%.c++,blob arena layout list any message serialize)
+library_kj.cc    := kj_checks.inc $(patsubst %,kj/%.c++,array common debug exception io memory mutex string \
+                    source-location hash table arena units list)
+library_capnp.cc := kj_checks.inc $(patsubst %,capnp/%.c++,blob arena layout list any message serialize)
 library_absl.cc  := $(patsubst %,absl/%.cc,container/internal/raw_hash_set hash/internal/hash hash/internal/city \
                     hash/internal/low_level_hash base/internal/raw_logging base/internal/throw_delegate \
                     strings/escaping strings/internal/escaping strings/internal/utf8 strings/ascii \
                     strings/internal/memutil strings/numbers strings/str_cat strings/string_view)
+$(out)/libraries/kj.cc.o $(out)/libraries/capnp.cc.o: kj_checks.inc
 
-# Debian's sources of {fmt} and xxHash are in their headers.
+# Debian's sources of {fmt} and xxHash are in their headers. The core prints no float and no long double.
 library_fmt.cc   := fmt/format-inl.h fmt_instances.inc
-options_fmt.cc   := -fignore-exceptions -I.
+options_fmt.cc   := -fignore-exceptions -DFMT_USE_FLOAT=0 -DFMT_USE_LONG_DOUBLE=0
 $(out)/libraries/fmt.cc.o: fmt_instances.inc
 library_xxhash.c := xxhash.h
 options_xxhash.c := -O2 -DXXH_STATIC_LINKING_ONLY -DXXH_IMPLEMENTATION
@@ -41,17 +42,17 @@ library_zstd.c := $(addprefix libzstd/lib/,common/zstd_deps.h \
                   $(patsubst %,decompress/%.c,huf_decompress zstd_ddict zstd_decompress zstd_decompress_block)) \
                   zstd_unused.inc libzstd/lib/compress/zstd_compress.c
 $(out)/libraries/zstd.c.o: zstd_unused.inc
-options_zstd.c  = -I. $(zstd_small) $(patsubst %,-D%=ZSTD_compressBlock_fast, \
+options_zstd.c  = $(zstd_small) $(patsubst %,-D%=ZSTD_compressBlock_fast, \
                   $(shell grep -oh 'ZSTD_compressBlock_\w*' $(zstd_slow:%=$(tools)/sources/%.h)))
 
 # The compiler's own copy of std::string is built for size, and calls a function for each little step.
 library_string.cc := string string_instance.inc
-options_string.cc := -std=c++20 -O2 -fignore-exceptions -I.
+options_string.cc := -std=c++20 -O2 -fignore-exceptions
 
 library_units := $(addprefix $(out)/libraries/,string.cc kj.cc capnp.cc absl.cc fmt.cc xxhash.c utf8proc.c md.c \
                  zstd.c)
 libraries     := $(library_units:=.o)
-theirs        := -w $(addprefix -I$(tools)/sources/,. capnproto/src abseil libmd/include) -I$(out)/libraries \
+theirs        := -w -I. $(addprefix -I$(tools)/sources/,. capnproto/src abseil libmd/include) -I$(out)/libraries \
                  -isystem $(debian)/usr/include
 
 $(library_units): $(out)/libraries/%: always

@@ -10,7 +10,7 @@ const shortIndexes = 128;
 const pieceBytes = 6;
 const ownersMax = 400;
 // How much a function counts for the choice of the next one, compared with its successor.
-const fading = 0.6;
+const fading = 0.8;
 
 function bodiesOf(module) {
   let at = headerBytes;

@@ -1,10 +1,8 @@
 // std::to_chars() prints doubles with tables that would be a ninth of the download. The linker sends its
 // calls here instead. {fmt} finds the same digits with a small table.
 #include <algorithm>
-#include <array>
 #include <charconv>
 #include <cmath>
-#include <cstdio>
 #include <cstdlib>
 #include <string>
 
@@ -29,8 +27,7 @@ std::string shortest_text(double value) {
   if (point <= 0) return digits.insert(0, "0.").insert(2, static_cast<std::size_t>(-point), '0');
   if (point < count) return digits.insert(static_cast<std::size_t>(point), ".");
   // A large whole number has its exact digits, and no zeros in their place.
-  std::array<char, 32> whole{};
-  return {whole.data(), static_cast<std::size_t>(std::snprintf(whole.data(), whole.size(), "%.0f", value))};
+  return fmt::format("{:.0f}", value);
 }
 
 }  // namespace

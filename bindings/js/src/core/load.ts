@@ -109,6 +109,7 @@ class Host {
         log: (level: number, at: number, size: number) => {
           this.#log(logLevels[level] ?? 'error', textAt(this.#heap.bytes, at, at + size));
         },
+        parse_double: (at: number, size: number) => Number(textAt(this.#heap.bytes, at, at + size)),
         write: () => this.#core.runWriter(),
         events_queued: () => this.#core.events?.queued(),
       },

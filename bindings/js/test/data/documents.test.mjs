@@ -201,3 +201,15 @@ test('a large document that follows its patches reads like its JSON', async () =
     if (step % 250 !== 249) assert.ok(kept.length >= before.tasks.length - count, `step ${step}`);
   }
 });
+
+test("the module reads and prints numbers and escapes like the host's JSON", async () => {
+  const shop = await newKeyspace();
+  shop.register('text').set('\u0001\u001f');
+  assert.equal(shop.toJson('text'), '{"text":"\\u0001\\u001f"}');
+  for (const json of ['0.1', '-1.5e-7', '5e-324', '1.7976931348623157e308', '2.2250738585072011e-308']) {
+    shop.doc('n').putJson(json);
+    assert.equal(shop.get('n'), JSON.parse(json));
+  }
+  shop.doc('n').set(2 ** 65);
+  assert.equal(Number(shop.doc('n').json()), 2 ** 65);
+});
