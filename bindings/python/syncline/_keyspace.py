@@ -313,7 +313,7 @@ class Keyspace(Scope, MutableMapping[str, Any]):
         return found
 
     def popitem(self) -> tuple[str, Any]:
-        for key in self:
+        for key in map(value_of, decode_json(_native.sl_keys(self._target, b"", b"", 1))):
             return key, self.pop(key)
         raise KeyError("the keyspace is empty")
 

@@ -158,7 +158,7 @@ class Tables:
 
     def query(self, sql: str = "", parameters: Parameters = (), **options: str) -> Rows:
         """Runs a query that sees all earlier writes. First waits until the tables are built."""
-        given = _parameters(parameters), encode_options(options) if options else b"{}"
+        given = _parameters(parameters), encode_options(options) if options else b""
         try:
             text = _native.sl_query(self._handle, sql, *given)
         except LimitError:

@@ -2,7 +2,16 @@
 
 import operator
 import warnings
-from collections.abc import Callable, ItemsView, Iterable, Iterator, MutableMapping, MutableSet, ValuesView
+from collections.abc import (
+    Callable,
+    Container,
+    ItemsView,
+    Iterable,
+    Iterator,
+    MutableMapping,
+    MutableSet,
+    ValuesView,
+)
 from dataclasses import dataclass
 from typing import Any
 
@@ -131,7 +140,25 @@ class Register(Object):
         return _warn_of_test(self)
 
 
-class Set(Object, MutableSet[Value]):
+class Collection(Object):
+    """A set or a map."""
+
+    __slots__ = ("_spares",)
+    _spares: list[Any]
+
+    def _any_of(self, whole: Container[Any], absent: Any) -> Any:
+        """Returns a present element or name. One read serves a whole loop of pops."""
+        spares = getattr(self, "_spares", [])
+        while spares:
+            if (spare := spares.pop()) in whole:
+                return spare
+        self._spares = spares = list(self._whole(absent))[::-1]
+        if not spares:
+            raise KeyError(f"the {self._type} is empty")
+        return spares.pop()
+
+
+class Set(Collection, MutableSet[Value]):
     """Single values. Unlike in Python's set, 1, 1.0 and True are three elements."""
 
     __slots__ = ()
@@ -145,6 +172,11 @@ class Set(Object, MutableSet[Value]):
 
     def discard(self, value: Value) -> None:
         self._remove(encode_value(value))
+
+    def pop(self) -> Value:
+        value: Value = self._any_of(self, [])
+        self.discard(value)
+        return value
 
     def __contains__(self, value: object) -> bool:
         return bool(self._read(encode_value(value)))
@@ -163,7 +195,7 @@ class Set(Object, MutableSet[Value]):
         self._clear()
 
 
-class Map(Object, MutableMapping[str, Any]):
+class Map(Collection, MutableMapping[str, Any]):
     """Fields with single values. An or_map has objects instead, which you write by their longer place."""
 
     __slots__ = ()
@@ -193,6 +225,10 @@ class Map(Object, MutableMapping[str, Any]):
         if name not in self:
             raise KeyError(name)
         self._remove(encode_value(name))
+
+    def popitem(self) -> tuple[str, Any]:
+        name = self._any_of(self, {})
+        return name, self.pop(name)
 
     def __iter__(self) -> Iterator[str]:
         return iter(self.to_dict())

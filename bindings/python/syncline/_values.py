@@ -313,7 +313,12 @@ _LONG_DECODER = json.JSONDecoder(parse_float=_real, parse_int=_long_integer)
 
 def decode_json(data: bytes) -> Any:
     try:
-        return _DECODER.decode(data.decode())
+        text = data.decode()
+        if text[:1] in ("{", "["):  # decode() would search for spaces at both ends, which takes longer.
+            found, end = _DECODER.raw_decode(text)
+            if end == len(text):
+                return found
+        return _DECODER.decode(text)
     except ValueError:  # int() takes only 4,300 digits.
         return _LONG_DECODER.decode(data.decode())
 

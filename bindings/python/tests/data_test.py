@@ -10,6 +10,7 @@ import struct
 import unittest
 from decimal import Decimal
 from pathlib import Path
+from unittest import mock
 
 import syncline
 from support import Case
@@ -214,6 +215,23 @@ class Types(Case):
         wanted = {"best": 3, "cart": ["jam"], "merged": 1, "user": {"address": {"city": "Oslo"}}}
         self.assertEqual((dict(self.shop), json.loads(self.shop.to_json())), (wanted, wanted))
         self.assertEqual(self.shop.describe("best")[0]["type"], "max_register")
+
+    def test_a_loop_of_pops_reads_its_set_or_map_once(self):
+        tags, prices = self.shop.set("tags"), self.shop.map("prices")
+        tags |= range(4)
+        prices.update(a=1, b=2, c=3)
+        native = syncline._native
+        with mock.patch.object(native, "sl_objects", wraps=native.sl_objects) as read:
+            self.assertEqual([tags.pop(), prices.popitem()], [0, ("a", 1)])
+            self.shop.set("tags").discard(1)
+            prices["b"] = 5
+            self.assertEqual([tags.pop(), tags.pop(), prices.popitem()], [2, 3, ("b", 5)])
+            self.assertEqual(read.call_count, 2)
+        tags.add(9)
+        del prices["c"]
+        self.assertEqual(tags.pop(), 9)
+        self.assertRaises(KeyError, tags.pop)
+        self.assertRaises(KeyError, prices.popitem)
 
     def test_sets_and_maps_answer_questions_and_clear_in_one_change(self):
         tags, users = self.shop.set("tags"), self.shop.map("users", type="or_map")
