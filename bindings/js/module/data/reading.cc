@@ -96,10 +96,12 @@ int read_document(KeyspaceHandle& handle, Address::Kind kind,
 
 }  // namespace
 
-// Answers all that the key has, as plain data.
-SYNCLINE_CALL(read_key) int read_key(KeyspaceHandle* handle) {
-  const std::string_view key = Input().bytes();
-  return handle->read([&](Source& source) { write_place(answer(), source, key, types_at(source, key)); });
+// Answers all that the place has, as plain data.
+SYNCLINE_CALL(read_place) int read_place(KeyspaceHandle* handle, Address::Kind kind) {
+  Input in;
+  const std::string path = Address(in, kind).place();
+  const Place place = Place::at(path);
+  return handle->read([&](Source& source) { write_place(answer(), source, place, types_at(source, place)); });
 }
 
 // Takes bytes with types after the address. Answers the object of the first type that exists, or none.
@@ -172,6 +174,29 @@ SYNCLINE_CALL(set_has) int set_has(KeyspaceHandle* handle, Address::Kind kind) {
   return handle->read([&](Source& source) {
     const auto has = [&](char type) { return set_contains(source, static_cast<Type>(type), place, element); };
     answer().flag(std::ranges::any_of(types, has));
+  });
+}
+
+// Takes a key, a byte with the type of its set, and a value. Answers an array: whether the set has the value,
+// and the next element if there is one.
+SYNCLINE_CALL(set_next) int set_next(KeyspaceHandle* handle) {
+  Input in;
+  const std::string_view key = in.bytes();
+  const auto type = static_cast<Type>(in.bytes().front());
+  const std::string given = in.value().to_bytes();
+  const std::string prefix = leaf_prefix(key, type);
+  return handle->read([&](Source& source) {
+    Output& out = answer().begin_array().flag(set_contains(source, type, key, given));
+    std::string buffer;
+    source.scan_from(prefix, leaf_key(key, type, given) + '\0',
+                     [&](std::string_view leaf, std::span<const LiveDotView> live) {
+                       std::string_view element;
+                       if (!flat_element(leaf, prefix.size(), buffer, element)) return true;
+                       const std::vector<Value> shown = leaf_reading(type, element, live);
+                       if (!shown.empty()) out.value(shown.front());
+                       return shown.empty();
+                     });
+    out.end();
   });
 }
 

@@ -2,6 +2,7 @@ import type { Core } from '../core/core.js';
 import type { Decoder } from '../core/decoder.js';
 import { invalidArgument, SynclineError } from '../core/errors.js';
 import type { ReplicaRef } from '../core/replica.js';
+import type { Follower } from './cache.js';
 import type { DataCalls } from './calls.js';
 import { Observer } from './observer.js';
 import { RunningUpdate } from './running-update.js';
@@ -123,8 +124,8 @@ export class Binding {
   }
 
   /** Returns the result of `read`, which stays the same object until the key changes. */
-  cached(key: string, name: string, read: () => unknown): unknown {
-    return this.#update ? read() : this.observer.cache().value(key, name, read);
+  cached(key: string, name: string, read: () => unknown, follower?: Follower): unknown {
+    return this.#update ? read() : this.observer.cache().value(this, key, name, read, follower);
   }
 
   // ---- updates ----

@@ -1,15 +1,21 @@
+import type { Binding } from './binding.js';
 import { type Entry, Listing } from './listing.js';
-import { isLarge, patched } from './patching.js';
 import { PrefixTable } from './prefix-table.js';
 import { share } from './sharing.js';
 import type { KeyEvent } from './types.js';
 
 // How many changed keys keep their old values, so that the next read can reuse parts of them.
 const staleKeysMax = 4096;
-// After so many changes without a read, a large document is no longer kept up to date.
-const unreadChangesMax = 64;
-// The names of the readings that show a whole document.
-const wholeReadings = new Set(['key', 'document ']);
+// After so many events without a read, a large value is no longer followed.
+const unreadEventsMax = 64;
+
+/** Brings one kind of reading up to date by the events of its key. */
+export interface Follower {
+  /** Returns whether following this value is cheaper than reading it. */
+  isLarge(value: unknown): boolean;
+  /** Returns the present value, which shares its unchanged parts with `old`. Returns undefined if it can't tell. */
+  caughtUp(from: Binding, key: string, old: unknown, events: readonly KeyEvent[]): unknown;
+}
 
 // What was read of one key, by the way of reading it.
 type Readings = Map<string, unknown>;
@@ -24,26 +30,26 @@ export class ReadCache {
   readonly #current = new Map<string, Readings>();
   readonly #stale = new Map<string, Readings>();
   readonly #listings = new PrefixTable<Listings>();
-  /** The large documents whose patches come, with the number of their changes since the last read. */
-  readonly #followed = new Map<string, number>();
+  /** The keys whose events have details. Each followed reading has all events since it was read. */
+  readonly #followed = new Map<string, Map<string, KeyEvent[]>>();
   readonly #unread = new Set<string>();
-  readonly #wantPatches: (key: string, isWanted: boolean) => void;
+  readonly #wantDetails: (key: string, isWanted: boolean) => void;
 
-  constructor(wantPatches: (key: string, isWanted: boolean) => void) {
-    this.#wantPatches = wantPatches;
+  constructor(wantDetails: (key: string, isWanted: boolean) => void) {
+    this.#wantDetails = wantDetails;
   }
 
-  /** Returns the reading of `key` that has this name. Calls `read` if the key has changed. */
-  value(key: string, name: string, read: () => unknown): unknown {
+  /** Returns the reading of `key` that has this name. If the key has changed, asks `follower`, and then `read`. */
+  value(from: Binding, key: string, name: string, read: () => unknown, follower?: Follower): unknown {
     const current = this.#current.get(key);
-    if (this.#followed.has(key)) this.#followed.set(key, 0);
     if (current?.has(name)) return current.get(name);
     const stale = this.#stale.get(key);
-    const value = share(stale?.get(name), read());
-    if (stale?.has(name) && wholeReadings.has(name) && !this.#followed.has(key) && isLarge(value)) {
-      this.#followed.set(key, 0);
-      this.#wantPatches(key, true);
-    }
+    const old = stale?.get(name);
+    const events = old === undefined ? undefined : this.#followed.get(key)?.get(name);
+    this.#followed.get(key)?.delete(name);
+    const caughtUp = events && follower?.caughtUp(from, key, old, events);
+    const value = caughtUp ?? share(old, read());
+    if (old !== undefined && (caughtUp !== undefined || follower?.isLarge(value))) this.#follow(key, name);
     if (stale?.delete(name) && stale.size === 0) this.#stale.delete(key);
     // Reads of absent keys take no memory.
     if (value !== undefined) this.#current.set(key, (current ?? new Map<string, unknown>()).set(name, value));
@@ -58,49 +64,49 @@ export class ReadCache {
 
   noteChange(event: KeyEvent): void {
     const { key } = event;
-    const kept = this.#followed.has(key) ? this.#patch(event) : undefined;
+    this.#keep(event);
     this.#retire(key);
-    if (kept?.size) this.#current.set(key, kept);
     this.#listings.forEachOf(key, (listings) => noteChangeIn(listings, key));
   }
 
   noteChangeOfAll(): void {
     for (const key of this.#current.keys()) this.#retire(key);
+    for (const readings of this.#followed.values()) readings.clear();
     for (const listings of this.#listings.values()) noteChangeIn(listings);
   }
 
-  /** Stops asking for the patches of documents that go unread. Call it only while the module takes calls. */
+  /** Stops asking for the details of keys that go unread. Call it only while the module takes calls. */
   releaseUnread(): void {
-    for (const key of this.#unread) if (this.#followed.delete(key)) this.#wantPatches(key, false);
+    for (const key of this.#unread)
+      if (this.#followed.get(key)?.size === 0 && this.#followed.delete(key)) this.#wantDetails(key, false);
     this.#unread.clear();
   }
 
-  /** Notes that the module has forgotten which patches are wanted. */
+  /** Notes that the module has forgotten which details are wanted. */
   forgetFollowed(): void {
     this.#followed.clear();
   }
 
-  // Returns the readings that the event's patch brings up to date.
-  #patch({ key, path, patch }: KeyEvent): Readings {
-    const changes = (this.#followed.get(key) ?? 0) + 1;
-    this.#followed.set(key, changes);
-    if (changes > unreadChangesMax) this.#unread.add(key);
-    const kept: Readings = new Map();
-    if (!patch || path.length > 0) return kept;
-    for (const name of wholeReadings) {
-      const old = this.#current.get(key)?.get(name);
-      // Such a value may stand for several objects under the key.
-      const value = typeof old === 'object' && old && !('$types' in old) ? patched(old, patch) : undefined;
-      if (value !== undefined) kept.set(name, value);
-    }
-    return kept;
+  #follow(key: string, name: string): void {
+    const readings = this.#followed.get(key) ?? new Map<string, KeyEvent[]>();
+    if (!this.#followed.has(key)) this.#wantDetails(key, true);
+    this.#followed.set(key, readings.set(name, []));
+  }
+
+  #keep(event: KeyEvent): void {
+    const readings = this.#followed.get(event.key);
+    if (!readings) return;
+    const hasDetails = 'after' in event || Boolean(event.patch ?? event.listEdits ?? event.edits);
+    for (const [name, events] of readings)
+      if (!hasDetails || events.push(event) > unreadEventsMax) readings.delete(name);
+    if (readings.size === 0) this.#unread.add(event.key);
   }
 
   #retire(key: string): void {
     const readings = this.#current.get(key);
     if (!readings) return;
     this.#current.delete(key);
-    // A patched reading leaves the others stale for longer.
+    // A followed reading stays stale until it is read again.
     const older = this.#followed.has(key) ? this.#stale.get(key) : undefined;
     this.#stale.delete(key);
     this.#stale.set(key, older ? new Map([...older, ...readings]) : readings);

@@ -20,7 +20,7 @@ export interface DataCalls {
   keyspace_reserve_actor(keyspace: number): number;
   events_take(): void;
 
-  read_key(keyspace: number): number;
+  read_place(keyspace: number, at: number): number;
   read_object(keyspace: number, at: number): number;
   read_types(keyspace: number): number;
   read_keys(keyspace: number): number;
@@ -34,6 +34,7 @@ export interface DataCalls {
   summary_quantile(keyspace: number, at: number, share: number): number;
   register_write(keyspace: number, at: number): number;
   set_has(keyspace: number, at: number): number;
+  set_next(keyspace: number): number;
   set_add(keyspace: number, at: number): number;
   set_delete(keyspace: number, at: number): number;
   map_find(keyspace: number, at: number): number;

@@ -27,7 +27,7 @@ export class ValueSet<V extends Value = Value> {
   }
 
   get size(): number {
-    return this.values().length;
+    return this.#place.size();
   }
 
   add(value: Read<V>): Change {
@@ -78,9 +78,8 @@ export class FieldMap<V extends Value = Value> {
     return (this.#place.read() as Record<string, V> | undefined) ?? noFields;
   }
 
-  /** The number of fields. It reads them all. */
   get size(): number {
-    return Object.keys(this.toObject()).length;
+    return this.#place.size();
   }
 
   set(field: string, value: Read<V>): Change {

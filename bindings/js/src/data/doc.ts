@@ -8,6 +8,7 @@ import type { Binding, Scope } from './binding.js';
 import { type Address, atEnd, position } from './calls.js';
 import { Counter } from './counter.js';
 import { DocumentJson } from './document-json.js';
+import { documentFollower } from './following.js';
 import { type Form, openForm } from './form.js';
 import { Text } from './text.js';
 import {
@@ -76,11 +77,13 @@ export class Doc<T = unknown> {
 
   /** Returns the value, or undefined if the place is absent. It is frozen, and the same object until it changes. */
   get(): Frozen<T> | undefined {
-    const { key, inKey } = this.#address;
-    return this.#scope.toRead().cached(key, `document ${inKey}`, () => {
+    const { key, inKey, steps } = this.#address;
+    const read = () => {
       const json = this.json();
       return json === undefined ? undefined : parseJson(json);
-    }) as Frozen<T> | undefined;
+    };
+    const follower = steps.length === 0 ? documentFollower(inKey) : undefined;
+    return this.#scope.toRead().cached(key, `document ${inKey}`, read, follower) as Frozen<T> | undefined;
   }
 
   /** Returns the JSON with all digits of its numbers, or undefined if the place is absent. */

@@ -4,6 +4,7 @@ import type { ReplicaRef } from '../core/replica.js';
 import { Binding, type KeyspaceHost, Scope } from './binding.js';
 import { Address } from './calls.js';
 import type { Doc } from './doc.js';
+import { valueFollower } from './following.js';
 import { Handles } from './handles.js';
 import type { List } from './list.js';
 import type { RunningUpdate } from './running-update.js';
@@ -47,10 +48,11 @@ export class Transaction<Schema = AnySchema> extends Handles {
   get<T = unknown>(key: string): Frozen<T> | undefined;
   get(key: string): unknown {
     const from = this.#scope.toRead();
-    return from.cached(key, 'key', () => {
+    const read = () => {
       from.core.input().name(key);
-      return from.answer(from.calls.read_key(from.handle)).read();
-    });
+      return from.answer(from.calls.read_place(from.handle, 0)).read();
+    };
+    return from.cached(key, 'key', read, valueFollower);
   }
 
   /** Returns the keys that begin with `prefix`, in the order of their bytes. It is the same array until it changes. */

@@ -3,6 +3,7 @@ import type { Value } from '../core/items.js';
 import { isBytes, keepRaw } from '../core/kinds.js';
 import { atEnd, choice, position, positionMax } from './calls.js';
 import type { Doc } from './doc.js';
+import { itemsFollower } from './following.js';
 import { Handles } from './handles.js';
 import { noElements, type TypedPlace } from './objects.js';
 import { type Change, type Frozen, type KnownType, typeNames, type Written } from './types.js';
@@ -42,11 +43,7 @@ export class List<T = unknown> {
 
   /** Like values(), but with the ids of the elements. */
   items(): readonly ListItem<T>[] {
-    return this.#place.scope
-      .toRead()
-      .cached(this.#place.address.key, `items ${this.#place.address.inKey}`, () =>
-        this.#slice(0, positionMax),
-      ) as ListItem<T>[];
+    return this.#place.cached('items', () => this.#slice(0, positionMax), itemsFollower) as ListItem<T>[];
   }
 
   /** Returns the document that is the element at a position, or with an id. It follows the element's moves. */

@@ -2,7 +2,9 @@
 import type { Encoder } from '../core/encoder.js';
 import type { Value } from '../core/items.js';
 import type { Binding, Scope } from './binding.js';
+import type { Follower } from './cache.js';
 import type { Address } from './calls.js';
+import { sizeFollower, valueFollower } from './following.js';
 import type { Change } from './types.js';
 
 type ValueCall = 'counter_change' | 'register_write' | 'set_add' | 'set_delete' | 'summary_add';
@@ -21,11 +23,24 @@ export class TypedPlace {
 
   /** Returns the object of the first type that exists, or undefined. It is the same until it changes. */
   read(): unknown {
-    const from = this.scope.toRead();
-    return from.cached(this.address.key, `type ${this.#types.join()} ${this.address.inKey}`, () => {
-      this.#input(from);
-      return from.answer(from.calls.read_object(from.handle, this.address.kind)).read();
-    });
+    return this.cached('value', () => this.#fetch(), valueFollower);
+  }
+
+  /** Returns how many elements or fields the set or lww_map here has. */
+  size(): number {
+    const count = () => {
+      const value = this.#fetch() as object | undefined;
+      return value && (Array.isArray(value) ? value : Object.keys(value)).length;
+    };
+    return (this.cached('size', count, sizeFollower) as number | undefined) ?? 0;
+  }
+
+  /** Returns the result of `read`, which stays the same until the key changes. */
+  cached(name: string, read: () => unknown, follower: Follower): unknown {
+    const { key, inKey } = this.address;
+    return this.scope
+      .toRead()
+      .cached(key, `${name} ${this.#types.join()} ${inKey}`, read, inKey === '' ? follower : undefined);
   }
 
   /** Returns whether a set here has the value. */
@@ -52,6 +67,12 @@ export class TypedPlace {
     const to = this.scope.toWrite();
     this.#input(to);
     return to.wrote(to.calls.erase_objects(to.handle, this.address.kind));
+  }
+
+  #fetch(): unknown {
+    const from = this.scope.toRead();
+    this.#input(from);
+    return from.answer(from.calls.read_object(from.handle, this.address.kind)).read();
   }
 
   #input(binding: Binding): Encoder {

@@ -1,34 +1,52 @@
 // Applies the patch of a document's event to its frozen value, so that the next read needn't parse it again.
 import { share } from './sharing.js';
-import type { PatchOperation } from './types.js';
+import type { KeyEvent, PatchOperation } from './types.js';
 
+/** A value with more parts is cheaper to follow than to read again. */
+export const LARGE_PARTS = 256;
 // Each operation copies the containers on its way, so a long patch costs more than a read.
 const operationsMax = 32;
+// Such a step leads into no array, so edits beside it don't shift its place.
+const memberName = /^[a-z]/i;
 
 type Container = Readonly<Record<string, unknown>>;
 
-/** Returns whether a value has so many parts that patching it is cheaper than reading it. */
 export function isLarge(value: unknown): boolean {
-  let partsLeft = 256;
+  let partsLeft = LARGE_PARTS;
   const exceeds = (part: unknown): boolean =>
     --partsLeft < 0 ||
     (typeof part === 'object' &&
       part !== null &&
+      !(part instanceof Uint8Array) &&
       (Array.isArray(part) ? part : Object.values(part)).some(exceeds));
   return exceeds(value);
 }
 
-/** Returns frozen data that shares all unchanged parts with `old`, or undefined if only a read can tell it. */
-export function patched(old: unknown, patch: readonly PatchOperation[]): unknown {
-  const has = (op: string) => patch.some((each) => each.op === op);
-  // An element that moves must stay the same object, and only share() finds it again.
-  if (patch.length > operationsMax || (has('add') && has('remove'))) return undefined;
+/**
+ * Returns what the place `pointer` has after the events, as frozen data that shares all unchanged parts with `old`.
+ * Returns undefined if only a read can tell it.
+ */
+export function patched(old: unknown, events: readonly KeyEvent[], pointer: string): unknown {
+  const place = stepsOf(pointer);
   let value = old;
-  for (const operation of patch) {
-    const steps = operation.path.split('/').map((step) => step.replaceAll('~1', '/').replaceAll('~0', '~'));
-    value = applied(value, steps.slice(1), operation);
+  for (const { patch = [] } of events) {
+    const has = (op: string) => patch.some((each) => each.op === op);
+    // An element that moves must stay the same object, and only share() finds it again.
+    if (patch.length > operationsMax || (has('add') && has('remove'))) return undefined;
+    for (const operation of patch) {
+      const steps = stepsOf(operation.path);
+      const fork = place.findIndex((step, at) => step !== steps[at]);
+      if (operation.op === 'move') return undefined;
+      if (fork < 0) value = applied(value, steps.slice(place.length), operation);
+      else if (fork >= steps.length || !memberName.test(place[fork] ?? '')) return undefined;
+    }
   }
   return value;
+}
+
+function stepsOf(pointer: string): string[] {
+  const steps = pointer.split('/').slice(1);
+  return steps.map((step) => step.replaceAll('~1', '/').replaceAll('~0', '~'));
 }
 
 function applied(old: unknown, [step, ...rest]: readonly string[], operation: PatchOperation): unknown {

@@ -15,6 +15,7 @@ import { checkout, scratchFolder } from '../browser/harness/programs.mjs';
 import { startSite } from '../browser/harness/site.mjs';
 import { until } from '../browser/harness/until.mjs';
 import { checkGolden } from '../golden/content.mjs';
+import { Random } from '../support/random.mjs';
 
 const POLICY = 'user:* * write\nuser:banned * none';
 let site;
@@ -217,4 +218,99 @@ test("the manual's flag admits the origins of Capacitor, and no others", async (
   for (const origin of ['capacitor://localhost', 'https://localhost'])
     assert.deepEqual(await answersTo(origin), ['user:ada', origin, origin]);
   assert.deepEqual(await answersTo('capacitor://other'), [4403, false, false]);
+});
+
+test("pushes share a round, and close() saves those that haven't had one", async (t) => {
+  const directory = scratchFolder();
+  const [db, ada] = await connect(t, 'ada', 'pushed', { directory });
+  const [, bob] = await connect(t, 'bob', 'pushed', { storage: 'memory' });
+  await bob.counter('n').add(1).synced();
+  await db.catchUp();
+  await until(() => db.status.summary.current, true);
+  const rounds = t.mock.method(ada, 'tend').mock;
+  let hear;
+  ada.watch('', () => hear());
+  const began = performance.now();
+  for (let n = 0; n < 40; ++n) {
+    const heard = new Promise((done) => (hear = done));
+    await Promise.all([bob.counter('n').add(1).synced(), heard]);
+  }
+  const seconds = (performance.now() - began) / 1_000;
+  assert.ok(rounds.callCount() <= 10 + 8 * seconds, `${rounds.callCount()} rounds in ${seconds} s`);
+
+  await db.close();
+  const [, offline] = await connect(t, 'ada', 'pushed', { directory, online: false });
+  assert.equal(offline.get('n'), 41);
+});
+
+test('large values that follow their events equal fresh reads', async (t) => {
+  const random = new Random(1);
+  const [db, ada] = await connect(t, 'ada', 'followed', { storage: 'memory' });
+  const [, bob] = await connect(t, 'bob', 'followed', { storage: 'memory' });
+  const name = () => random.pick([`${random.below(400)}`, random.text(2), '\uFFFF', '__proto__']);
+  const element = () => random.pick([name(), name(), random.below(400), 0.5, -0, null, Uint8Array.of(1)]);
+  const inList = (shop) => random.below(shop.list('list').length);
+  const inArray = (shop) => shop.doc('doc').at(`/tasks/${random.below(shop.doc('doc').at('/tasks').length)}`);
+  const edits = [
+    (shop) => shop.set('set').add(element()),
+    (shop) => shop.set('set').delete(element()),
+    (shop) => shop.set('strict', { type: 'rw_set' })[random.pick(['add', 'delete'])](name()),
+    (shop) => shop.map('map').set(name(), element()),
+    (shop) => shop.map('map').delete(name()),
+    (shop) => shop.objectMap('users').objectMap(name()).counter('visits').add(1),
+    (shop) => shop.objectMap('users').delete(name()),
+    (shop) => shop.list('list').insert(inList(shop), { id: name() }),
+    (shop) => shop.list('list').set(inList(shop), { id: random.below(400) }),
+    (shop) => shop.list('list').move(inList(shop), inList(shop)),
+    (shop) => shop.list('list').erase(inList(shop)),
+    (shop) => shop.list('numbers').set(random.below(300), element()),
+    (shop) => shop.doc('doc').at('/title').set(name()),
+    (shop) => inArray(shop).set(name()),
+    (shop) => inArray(shop).erase(),
+  ];
+  const readAll = (shop) => [
+    ...['set', 'strict', 'map', 'users', 'list', 'numbers', 'doc'].map((key) => shop.get(key)),
+    ...['set', 'strict'].flatMap((key) => [shop.set(key).values(), shop.set(key).size]),
+    ...[shop.map('map').toObject(), shop.objectMap('users').toObject()].map(Object.entries),
+    ...[shop.map('map').size, shop.list('list').items(), shop.doc('doc').at('/tasks').get()],
+  ];
+  const fill = (tx) => {
+    for (let n = 0; n < 300; ++n) {
+      tx.set('set').add(n % 2 ? n : `${n}`);
+      tx.set('strict', { type: 'rw_set' }).add(`${n}`);
+      tx.map('map').set(`${n}`, n);
+      tx.objectMap('users').objectMap(`${n}`).counter('visits').add(1);
+      tx.list('list').push({ id: n });
+      tx.list('numbers').push(n);
+    }
+    tx.doc('doc').put({ title: '', tasks: Array.from({ length: 400 }, (_, n) => n) });
+  };
+  await ada.update(fill).synced();
+  await bob.catchUp();
+  const abort = (tx) => {
+    random.pick(edits)(tx);
+    throw new Error('undone');
+  };
+  const wholeReads = t.mock.method(ada.binding.observer.cache(), 'value').mock;
+  let [reads, fetches] = [0, 0];
+  wholeReads.mockImplementation(function (from, key, reading, read, follower) {
+    ++reads;
+    const counted = () => (++fetches, read());
+    return Object.getPrototypeOf(this).value.call(this, from, key, reading, counted, follower);
+  });
+  for (let step = 1; step <= 120; ++step) {
+    const isApart = step % 30 === 0;
+    if (isApart) db.setOnline(false);
+    for (let left = step % 40 ? 8 : 400; left > 0; --left) random.pick(edits)(random.pick([ada, bob]));
+    if (step % 5 === 0) assert.throws(() => ada.update(abort), /undone/);
+    if (step % 3 === 0) await bob.counter('steps').add(1).synced();
+    if (isApart) site.hub.command('purge'); // Without its log, the hub sends state.
+    if (isApart) db.setOnline(true);
+    if (step === 75) await db.startOver('followed', { force: true });
+    if (step % 3 === 0) await db.catchUp();
+    let fresh;
+    ada.update((tx) => void (fresh = readAll(tx)));
+    assert.deepEqual(readAll(ada), fresh, `step ${step}`);
+  }
+  assert.ok(fetches < reads / 4, `${fetches} of ${reads} reads were whole`);
 });
