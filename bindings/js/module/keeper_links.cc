@@ -3,10 +3,13 @@
 #include <chrono>
 #include <limits>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "bindings/js/module/boundary.h"
 #include "store/replica.h"
+#include "wire/frame.h"
+#include "wire/message.h"
 
 namespace syncline::web {
 namespace {
@@ -21,6 +24,20 @@ SessionOptions near_options() {
 // JavaScript asks all links for frames after each event, so none needs to wake it.
 Replica::Link* open_link(Replica& replica, SessionOptions options) {
   return replica.connect(std::move(options), [] {}).release();
+}
+
+// Returns whether the bytes are whole pushes. The summary of the peer's data may follow them.
+bool are_only_pushes(std::string_view bytes) {
+  bool has_push = false;
+  while (bytes.size() >= FrameHeader::size_bytes) {
+    const FrameHeader header = read_frame_header(bytes);
+    const bool is_push = header.type == static_cast<std::uint8_t>(MessageType::push);
+    if (!is_push && !(has_push && header.type == FeatureMessage::pace)) return false;
+    if (header.frame_bytes < FrameHeader::size_bytes || header.frame_bytes > bytes.size()) return false;
+    has_push = true;
+    bytes.remove_prefix(header.frame_bytes);
+  }
+  return has_push && bytes.empty();
 }
 
 }  // namespace
@@ -62,10 +79,12 @@ SYNCLINE_CALL(link_lend) int link_lend(Replica::Link* link) {
   return status(loan);
 }
 
-// Input: the peer's bytes. If they are wrong, link_error() tells why.
-SYNCLINE_CALL(link_receive) void link_receive(Replica::Link* link) {
-  static_cast<void>(link->receive(Input().bytes()));
+// Input: the peer's bytes. If they are wrong, link_error() tells why. Returns whether they were only pushes.
+SYNCLINE_CALL(link_receive) int link_receive(Replica::Link* link) {
+  const std::string_view bytes = Input().bytes();
+  const bool is_taken = link->receive(bytes).has_value();
   while (link->poll_event()) continue;  // They are for nodes, and would pile up.
+  return is_taken && are_only_pushes(bytes) ? 1 : 0;
 }
 
 // Does what is due. Returns how many frames there are. Answer: the frames.

@@ -80,9 +80,10 @@ export class KeeperService {
       dial: dialFromBrowser,
       fetchToken: this.#fetchToken.bind(this),
     };
-    this.#uplink = new Uplink(keeper, access, this.#gate.wake.bind(this.#gate), () =>
-      this.#commands.followRoles(),
-    );
+    this.#uplink = new Uplink(keeper, access, {
+      wake: this.#gate.wake.bind(this.#gate),
+      followRoles: () => this.#commands.followRoles(),
+    });
     files.wake = this.#gate.wake.bind(this.#gate);
     journal.onRoom = () => {
       [this.#savedWork, this.#awaitsRoom] = [undefined, false];

@@ -5,7 +5,7 @@ import type { ReplicaRef } from './replica.js';
 interface LinkCalls {
   link_close(link: number): void;
   link_lend(link: number): number;
-  link_receive(link: number): void;
+  link_receive(link: number): number;
   link_send(replica: number, link: number, bytesMax: number): number;
   link_due_in(replica: number, link: number): number;
   link_error(link: number): number;
@@ -47,13 +47,17 @@ export class Link {
     return this.#handle;
   }
 
-  /** Takes bytes of the peer, and runs watchers. If the bytes are wrong, the link ends; see `error`. */
-  receive(bytes: Uint8Array, beforeWatchers?: () => void): void {
-    if (this.#handle === 0) return;
+  /**
+   * Takes bytes of the peer, and runs watchers. Returns whether the bytes were only pushes, for which the peer awaits
+   * no answer. If they are wrong, the link ends; see `error`.
+   */
+  receive(bytes: Uint8Array, beforeWatchers?: () => void): boolean {
+    if (this.#handle === 0) return false;
     this.core.input().bytes(bytes);
-    this.calls.link_receive(this.#handle);
+    const areOnlyPushes = this.calls.link_receive(this.#handle) !== 0;
     beforeWatchers?.();
     this.core.deliver();
+    return areOnlyPushes;
   }
 
   /**

@@ -35,6 +35,10 @@ export class Gate {
     this.#host = host;
   }
 
+  get isIdle(): boolean {
+    return this.#state === 'idle';
+  }
+
   /** Starts a round soon. All that happens during one write shares the next. */
   wake(): void {
     if (this.#state === 'running') this.#state = 'woken';

@@ -27,12 +27,21 @@ function joined(frames: Uint8Array[], size: number): Uint8Array {
   return all;
 }
 
+/** What a connection needs from the owner of the keeper. */
+export interface ConnectionHost {
+  /** Starts a round, because the state has changed or the link may have frames. */
+  readonly wake: () => void;
+  /** Runs after the hub's bytes, and before watchers could read a keyspace that these have evicted. */
+  readonly followRoles: () => void;
+  /** Runs instead of `wake` after pushes, if the host can show them without a round. */
+  readonly handlePushes?: (bytes: number) => void;
+}
+
 export class HubConnection {
   readonly #keeper: Keeper;
   readonly #access: HubAccess;
   readonly #prefix: string;
-  readonly #wake: () => void;
-  readonly #followRoles: () => void;
+  readonly #host: ConnectionHost;
   #state: ConnectionState = 'offline';
   #problem: Problem | null = null;
   #socket: HubSocket | undefined;
@@ -42,15 +51,11 @@ export class HubConnection {
   #heardAt = 0;
   #retry: ReturnType<typeof setTimeout> | undefined;
 
-  /**
-   * Gives the keeper its name, so create this before any link. Starts offline. Calls `wake` whenever the state has
-   * changed or the link may have frames.
-   */
-  constructor(keeper: Keeper, access: HubAccess, wake: () => void, followRoles: () => void) {
+  /** Gives the keeper its name, so create this before any link. Starts offline. */
+  constructor(keeper: Keeper, access: HubAccess, host: ConnectionHost) {
     this.#keeper = keeper;
     this.#access = access;
-    this.#wake = wake;
-    this.#followRoles = followRoles;
+    this.#host = host;
     const prefix = keeper.writeAs(access.identity.cluster, access.identity.name);
     this.#prefix = Array.from(prefix, (byte) => byte.toString(16).padStart(2, '0')).join('');
   }
@@ -134,16 +139,21 @@ export class HubConnection {
         this.#useLink(() => (this.#link = this.#keeper.connectHub({ cluster, idleMs })));
         this.#linkedAt = performance.now();
       },
-      handleBytes: (bytes) => {
-        this.#heardAt = performance.now();
-        this.#useLink(() => {
-          this.#link?.receive(bytes, this.#followRoles);
-          if (this.#state !== 'connected' && this.#isLetIn()) this.#show('connected', null);
-        });
-      },
+      handleBytes: this.#handleBytes.bind(this),
       handleEnd: this.#handleEnd.bind(this),
       handleDoubt: this.probe.bind(this),
     });
+  }
+
+  #handleBytes(bytes: Uint8Array): void {
+    this.#heardAt = performance.now();
+    const { wake, followRoles, handlePushes = wake } = this.#host;
+    let next = wake;
+    this.#try(() => {
+      if (this.#link?.receive(bytes, followRoles)) next = handlePushes.bind(undefined, bytes.length);
+      if (this.#state !== 'connected' && this.#isLetIn()) this.#show('connected', null);
+    });
+    next();
   }
 
   // With `greets`, the hub's own greeting doesn't prove this yet.
@@ -155,12 +165,16 @@ export class HubConnection {
   }
 
   #useLink(use: () => unknown): void {
+    this.#try(use);
+    this.#host.wake();
+  }
+
+  #try(use: () => unknown): void {
     try {
       use();
     } catch (thrown) {
       this.#handleEnd({ kind: 'unreachable', problem: problemOf(thrown, 'network') });
     }
-    this.#wake();
   }
 
   #handleEnd({ kind, problem }: Ending): void {
@@ -190,6 +204,6 @@ export class HubConnection {
       this.#keeper.setNeedsLogin(state === 'unauthorized');
     this.#state = state;
     this.#problem = problem;
-    this.#wake();
+    this.#host.wake();
   }
 }

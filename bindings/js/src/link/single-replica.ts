@@ -22,6 +22,10 @@ export interface OwnJournal extends Journal {
 /** The journal of a database in memory. */
 export const NO_JOURNAL: OwnJournal = { write: () => Promise.resolve(), close: () => Promise.resolve() };
 
+// The hub has its pushes on disk, and watchers get them at once. So their round waits for others, up to these limits.
+const PUSHES_WAIT_MS = 1_000;
+const WAITING_BYTES_MAX = 16_384;
+
 /** Returns true only if a report says what the former one said, as after most incoming edits. */
 function repeats(former: Report, { isPartial, work, connection, problem, summary }: Report): boolean {
   if (!isPartial || work.length > 0 || connection !== former.connection || problem !== former.problem)
@@ -51,6 +55,8 @@ export class SingleReplica implements Backend {
   readonly #emptied = new Map<string, number>();
   /** The keyspaces that have gone since the last report was taken. That report may still wait at the gate. */
   readonly #lost = new Set<string>();
+  /** The pushes that have come since the last round began. */
+  #pushes: { bytes: number; readonly timer: ReturnType<typeof setTimeout> } | undefined;
   #reports = 0;
   #lastReport: Report;
   #stopped: Promise<void> | undefined;
@@ -82,7 +88,11 @@ export class SingleReplica implements Backend {
       },
       handleFailure: this.#handleFailure.bind(this),
     });
-    this.#uplink = new Uplink(keeper, access, this.wake.bind(this), this.#followRoles.bind(this));
+    this.#uplink = new Uplink(keeper, access, {
+      wake: this.wake.bind(this),
+      followRoles: this.#followRoles.bind(this),
+      handlePushes: this.#handlePushes.bind(this),
+    });
     workspace.setStorage(journal === NO_JOURNAL ? 'memory' : 'ok');
     workspace.board.setPersistent(journal !== NO_JOURNAL);
     this.#showLists(keeper.setAside(), keeper.grants());
@@ -155,12 +165,14 @@ export class SingleReplica implements Backend {
 
   stop(erase: boolean): Promise<void> {
     if (this.#stopped) return this.#stopped;
+    const saved = erase ? undefined : this.#savePushes();
     this.#gate.stop();
+    this.#forgetPushes();
     this.#uplink.stop(this.#workspace.end('closed'));
     for (const question of this.#questions) question.reject(this.#workspace.ending);
     const idle = this.#files.stop();
     if (!this.replica.core.failure) this.#keeper.close();
-    return (this.#stopped = idle.then(() => this.#journal.close(erase)));
+    return (this.#stopped = Promise.all([idle, saved]).then(() => this.#journal.close(erase)));
   }
 
   async #nextRound(): Promise<void> {
@@ -169,6 +181,18 @@ export class SingleReplica implements Backend {
     this.#commands.push(done);
     this.wake();
     await done.promise.finally(() => this.#questions.delete(done));
+  }
+
+  #handlePushes(bytes: number): void {
+    this.#pushes ??= { bytes: 0, timer: setTimeout(this.wake.bind(this), PUSHES_WAIT_MS) };
+    this.#pushes.bytes += bytes;
+    if (this.#pushes.bytes > WAITING_BYTES_MAX || this.#awaitsChanges()) this.wake();
+  }
+
+  // Returns whether a wait or the status may depend on the hub's changes.
+  #awaitsChanges(): boolean {
+    if (this.#uplink.hasWaits || !this.#lastReport.summary?.current) return true;
+    return [...this.#workspace.keyspaces.values()].some(({ keyspace }) => keyspace.awaitsChanges);
   }
 
   #followRoles(): void {
@@ -200,7 +224,20 @@ export class SingleReplica implements Backend {
     this.#workspace.handleGrants(grants);
   }
 
+  // The next start should show what the user has seen, even offline. If this write fails, the hub sends it again.
+  async #savePushes(): Promise<void> {
+    if (!this.#pushes || !this.#gate.isIdle || this.replica.core.failure) return;
+    const entry = this.#keeper.takeEntry();
+    if (entry) await this.#journal.write(entry).catch(() => undefined);
+  }
+
+  #forgetPushes(): void {
+    clearTimeout(this.#pushes?.timer);
+    this.#pushes = undefined;
+  }
+
   #collect(outbox: Outbox): number {
+    this.#forgetPushes();
     const open = [...this.#workspace.keyspaces.values()];
     this.replica.core.deliver();
     for (const { keyspace } of open) keyspace.tend();

@@ -4,7 +4,7 @@ import { SynclineError } from '../core/errors.js';
 import type { Keeper } from '../core/replication.js';
 import { type WaitCalls, type WaitOptions, Waits } from '../linked/waits.js';
 import type { Outbox } from './gate.js';
-import { HubConnection } from './hub-connection.js';
+import { type ConnectionHost, HubConnection } from './hub-connection.js';
 import type { HubAccess } from './hub-socket.js';
 import { NO_HUB, type Problem } from './problem.js';
 import type { Report } from './status.js';
@@ -58,14 +58,17 @@ export class Uplink {
   readonly #catchUps: Waits;
   #summary = UNKNOWN;
 
-  /** `followRoles` runs after the hub's bytes, and before watchers could read a keyspace that these have evicted. */
-  constructor(keeper: Keeper, access: HubAccess, wake: () => void, followRoles: () => void) {
+  constructor(keeper: Keeper, access: HubAccess, host: ConnectionHost) {
     this.work = new WorkTable(keeper);
     this.#keeper = keeper;
     this.#hasHub = access.identity.hub !== undefined;
-    this.#connection = new HubConnection(keeper, access, wake, followRoles);
-    this.#wake = wake;
-    this.#catchUps = new Waits(wake);
+    this.#connection = new HubConnection(keeper, access, host);
+    this.#wake = host.wake;
+    this.#catchUps = new Waits(host.wake);
+  }
+
+  get hasWaits(): boolean {
+    return this.#waits.size > 0 || !this.#catchUps.isEmpty;
   }
 
   /** Why the hub isn't reached, or else why it refuses some work. */

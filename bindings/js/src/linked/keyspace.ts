@@ -304,6 +304,11 @@ export class LinkedKeyspace<Schema = AnySchema> extends Keyspace<Schema> {
     await this.#waits.add(replica, { begin }, options);
   }
 
+  /** @internal Whether an incoming change could end a wait, or bring a verdict. */
+  get awaitsChanges(): boolean {
+    return !this.#waits.isEmpty || this.isJudged;
+  }
+
   /** @internal Takes what links have brought. Call it after they have received, run or ended. */
   tend(): void {
     this.#waits.tend();
