@@ -4,6 +4,12 @@ bench-build: deps build/release/build.ninja
 bench: bench-build
 	@bench/run $(ARGS)
 
+# Each call of the other interfaces at two sizes, beside pycrdt, Yjs, Loro and SQLite.
+.PHONY: costs-bench
+costs-bench: syncline wheel web-build kotlin
+	@bindings/python/install-tools $(CURDIR)/build/pycrdt pycrdt pip
+	@bindings/js/toolchain/with-node $(abspath $(WEB_TOOLS)) build/pycrdt/bin/python -B bench/costs/interfaces/run.py $(ARGS)
+
 # Needs cargo. Only the tables go to the standard output.
 .PHONY: rivals-bench
 rivals-bench: deps build/release/build.ninja

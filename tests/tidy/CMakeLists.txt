@@ -20,3 +20,5 @@ get_property(public_headers GLOBAL PROPERTY SYNCLINE_PUBLIC_HEADERS)
 list(JOIN public_headers "\n" public_headers)
 file(CONFIGURE OUTPUT "${PROJECT_BINARY_DIR}/public_headers.txt" CONTENT "@public_headers@\n" @ONLY)
 target_compile_definitions(tidy_test PRIVATE SYNCLINE_PUBLIC_HEADERS="${PROJECT_BINARY_DIR}/public_headers.txt")
+
+syncline_python_test(timed_calls_test timed_calls_test.py slow)
