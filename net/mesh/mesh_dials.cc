@@ -110,6 +110,7 @@ void Mesh::handle_dial_timer() {
 
 bool Mesh::handle_resolved(const std::string& name, DialOrder& found) {
   std::vector<std::string> records;
+  records.reserve(found.preferred.size());
   for (const sockaddr_storage& each : found.preferred) records.push_back(to_string(each));
   topology_.arrange(name, found, links_.peers(), now());
   if (topology_.handle_resolved(name, std::move(records), links_.peers(), now())) return true;

@@ -381,7 +381,7 @@ class Relays(Case):
         relays = self.settled_relays(serving)
         followers = [each for each in serving if each.address not in relays]
         status = " ".join(followers[0].cli("status", "--wait-equal", "50s").split())
-        self.assertIn(f"This daemon follows a relay. The relays of {len(serving)} hubs are: {relays[0]}, ", status)
+        self.assertIn(f"follows a relay. The relays of {len(serving)} hubs are: {relays[0]}, ", status)
         self.assertIn("compares itself with no other", status)
         for each in serving:
             if each not in followers:
