@@ -184,6 +184,8 @@ TEST(Hostile, ResetsDuringWritesDoNotEndTheProcess) {
     RawPeer rude(a.node->port());
     ASSERT_TRUE(rude.greet(*other, "test"));
     rude.flush();
+    // A busy node greets before it reads, and has room for only so many strangers.
+    ASSERT_TRUE(eventually([&] { return a.connected() > 0; }));
     a.put(std::to_string(i), std::string(60'000, 'x'));
     rude.reset();
     a.put(std::to_string(i), "again");
