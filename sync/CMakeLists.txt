@@ -384,8 +384,6 @@ syncline_library(sync
     state/change_writer.h
     state/changed_documents.cc
     state/changed_documents.h
-    state/counter_sums.cc
-    state/counter_sums.h
     state/digest.cc
     state/digest.h
     state/dot_ranges.h
@@ -393,8 +391,12 @@ syncline_library(sync
     state/early_changes.h
     state/erasures.cc
     state/erasures.h
+    state/followed_sum.cc
+    state/followed_sum.h
     state/id_source.cc
     state/id_source.h
+    state/kept_sums.cc
+    state/kept_sums.h
     state/key_head.h
     state/keyspace_queries.cc
     state/keyspace_queries.h

@@ -36,6 +36,7 @@ syncline_test(watch_test
     former_data_test.cc
     groups_test.cc
     harness.h
+    kept_sums_test.cc
     linked_replicas.h
     past_costs_test.cc
     polled_test.cc
