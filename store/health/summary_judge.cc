@@ -170,9 +170,10 @@ void SummaryJudge::handle_work(const Session& session, Time now) {
 void SummaryJudge::count_hubs() {
   const auto former = std::exchange(hubs_, {});
   for (const auto& link : links_.all()) {
-    if (!link->session || !link->session->is_to_hub() || link->session->lists_revision() == 0) continue;
-    ++hubs_.first;
-    if (link->session->peer_vouches()) ++hubs_.second;
+    if (!link->session || !link->session->is_to_hub()) continue;
+    const bool vouches = link->session->peer_vouches();  // Only a hub that has sent its lists does.
+    if (vouches || link->session->lists_revision() != 0) ++hubs_.first;
+    if (vouches) ++hubs_.second;
   }
   if (hubs_ != former) engine_.delivery_desk().note_links_changed();
 }
