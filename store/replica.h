@@ -598,6 +598,10 @@ class SYNCLINE_EXPORT Replica::Link {
   // Returns the next frame for the peer, or nothing. Call it only while the transport has room. Frames are
   // created when you ask for them, so no queue builds up here.
   std::optional<std::string> send();
+  // Like send() and receive(), but also say whether send() has a frame now. If not, leave that call out:
+  // `wake` tells of the next frame. To know this, the link makes one frame ahead.
+  std::optional<std::string> send(bool& has_more);
+  Result<void> receive(std::string_view bytes, bool& has_more);
   // Does the work that is due.
   void run();
   // Returns when run() is next due, on the monotonic clock of Replica::now(). Returns milliseconds::max() for
