@@ -76,6 +76,7 @@ syncline_library(store UMBRELLA
     async/async_work.h
     async/gathered_adds.cc
     async/gathered_adds.h
+    async/gathered_sum.h
     async/promise.h
     async/shared_replica.h
     attachments/attachment_json.cc

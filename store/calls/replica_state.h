@@ -72,7 +72,7 @@ struct ReplicaState final : private CommitListener, public std::enable_shared_fr
   Notifier notifier;
   Turns turns;
   Updater updater;
-  GatheredAdds gathered{keeper, updater, committer, log};
+  GatheredAdds gathered{keeper, updater, committer, notifier.companions(), log};
   AsyncWork async;
   RightsGiver rights;
   RightsHeirs heirs;

@@ -48,9 +48,9 @@ class Companions {
   void add(const WriteAccess& access, StaleSet& set);
   void remove(ReplicaLock& lock, StaleSet& set);
   void for_each_set(absl::FunctionRef<void(StaleSet&)> visit) const;
-  // Passes changed leaves to this listener, too, until tell_no_other().
-  void also_tell(const WriteAccess& access, LeafListener* other);
-  void tell_no_other();
+  // Passes changed leaves to this listener, too, until stop_telling() or the engine's end.
+  void also_tell(const WriteAccess& access, LeafListener& other);
+  void stop_telling(LeafListener& other);
   // Tells all sets that the replica is being closed.
   void close();
 

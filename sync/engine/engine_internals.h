@@ -23,6 +23,9 @@ class SYNCLINE_EXPORT EngineInternals {
   // Like Engine::kept_sum(), but returns the whole sum until the next call, or null.
   static const FollowedSum* kept_sum(const Engine& engine, const KeyspaceState& keyspace,
                                      std::string_view prefix);
+  // Fails as Engine::commit() would, but writes nothing. End the transaction afterwards. A transaction
+  // without writes needs no access.
+  static Result<void> rehearse(Engine& engine, KeyspaceState& keyspace, Transaction& open);
   // See Intake::removed_keys().
   static std::vector<RemovedKeys>& removed_keys(Engine& engine);
   // Makes the links list a keyspace, if it is open, although it has no changes. Wake them afterwards.
