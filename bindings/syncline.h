@@ -165,6 +165,12 @@ sl_code sl_update_error(sl_update* update);
 sl_code sl_put(sl_update* update, sl_text place, sl_text type, sl_text element, sl_text value);
 // Adds to a counter. The update can fail with sl_overflow, or with sl_no_rights for a bounded_counter.
 sl_code sl_add(sl_update* update, sl_text place, sl_text type, int64_t by);
+// Adds to the pn_counter under a key, which is plain text, and commits nothing. Returns the total that this
+// replica knows, with the adds that wait and those of peers. `by` may be 0, to only read.
+//
+// After 100 ms, all sums of the keyspace become one change. An update of the keyspace, a wait for "durable",
+// a stop of the node and closing write them at once. A kill loses them. See docs/operate/service.md.
+sl_code sl_add_gathered(sl_keyspace* keyspace, sl_text key, int64_t by, int64_t* total);
 // Removes an element from an or_set, rw_set or list, a field from an lww_map, or a name from an or_map.
 sl_code sl_remove(sl_update* update, sl_text place, sl_text type, sl_text element);
 // Replaces `erased` characters of a text by `inserted`, which is plain UTF-8. Positions count code points,

@@ -204,6 +204,7 @@ std::array module_methods = {
     OFFER(sl_seed),
     OFFER(sl_put),
     OFFER(sl_add),
+    OFFER(sl_add_gathered),
     OFFER(sl_remove),
     OFFER(sl_splice),
     OFFER(sl_mark),

@@ -234,6 +234,14 @@ class Keyspace(Scope, MutableMapping[str, Any]):
         """Like update(), but takes a function, which a known token skips. Returns the version."""
         return _native.sl_write(self._target, once, _adapt(write)).decode()
 
+    def add_gathered(self, key: str, by: int = 1) -> int:
+        """Adds to a counter without a commit, and returns its total with the adds that wait, and peers' adds.
+
+        After 100 ms, all sums of the keyspace become one change. An update of the keyspace, a wait for
+        "durable", a stop of the node and closing write them at once. A kill loses them.
+        """
+        return _native.sl_add_gathered(self._target, key, by)
+
     def seed(self, write: Writer) -> str:
         """Writes defaults that exist once, however many replicas seed them; see docs/types/seeds.md."""
 

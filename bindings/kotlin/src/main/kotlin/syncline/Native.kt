@@ -103,6 +103,7 @@ internal object Native {
     external fun sl_undo(update: Long, history: Long): Long
     external fun sl_redo(update: Long, history: Long): Long
 
+    external fun sl_add_gathered(keyspace: Long, key: Utf8, by: Long): Long
     external fun sl_reserve_actor(keyspace: Long): Utf8
     external fun sl_rights(keyspace: Long, place: Utf8): Utf8
     external fun sl_rights_give(update: Long, place: Utf8, to: Utf8, amount: Long)
