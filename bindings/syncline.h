@@ -357,6 +357,8 @@ sl_code sl_json(sl_keyspace* keyspace, sl_text prefix, sl_bytes* json);
 // Returns a JSON array of the keys that start with `prefix`, in byte order. It begins at the first key that
 // isn't below `first`, and has at most `count` keys. To go on, pass the last key and a zero byte as `first`.
 sl_code sl_keys(sl_keyspace* keyspace, sl_text prefix, sl_text first, size_t count, sl_bytes* json);
+// Like sl_keys(), but sees the writes of this update.
+sl_code sl_peek_keys(sl_update* update, sl_text prefix, sl_text first, size_t count, sl_bytes* json);
 // Returns whether a place has an object of this type, or of any type if `type` is empty. For a document,
 // `pointer` may name a place in it. Reads no content.
 sl_code sl_exists(sl_keyspace* keyspace, sl_text place, sl_text type, sl_text pointer, int* exists);

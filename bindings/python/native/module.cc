@@ -256,6 +256,7 @@ std::array module_methods = {
     OFFER(sl_keys),
     OFFER(sl_exists),
     OFFER(sl_peek_exists),
+    OFFER(sl_peek_keys),
     OFFER(sl_objects),
     OFFER(sl_peek_objects),
     OFFER(sl_describe),

@@ -104,6 +104,28 @@ class Scope(Bound):
         """
         _native.sl_merge_json(self._target, encode_json(members))
 
+    def scan(self, prefix: str = "") -> Iterator[str]:
+        """Yields the keys that start with `prefix`, in the order of their bytes.
+
+        You may write meanwhile. A key that you add may come, too, so rename keys in a list() of them.
+        """
+        pages = self._pages(prefix)
+        yield from next(pages)
+        # All further keys are read at once. Otherwise a loop that adds later ones would never end.
+        for page in list(pages):
+            yield from page
+
+    def _pages(self, prefix: str = "") -> Iterator[list[str]]:
+        list_keys = _native.sl_peek_keys if self._is_update else _native.sl_keys
+        first = b""
+        while True:
+            listed = list_keys(self._target, prefix, first, KEYS_PER_PAGE)
+            page = list(map(value_of, decode_json(listed)))
+            yield page
+            if len(page) < KEYS_PER_PAGE:
+                return
+            first = text_bytes(page[-1]) + b"\0"
+
     def __getitem__(self, key: str) -> Any:
         found = Doc(self, key)._view(NOTHING)
         return read_other(self, key) if found is NOTHING else found
@@ -273,27 +295,6 @@ class Keyspace(Scope, MutableMapping[str, Any]):
         return _native.sl_reserve_actor(self._target).decode()
 
     # ---- reading ----
-
-    def scan(self, prefix: str = "") -> Iterator[str]:
-        """Yields the keys that start with `prefix`, in the order of their bytes.
-
-        You may write meanwhile. A key that you add may come, too, so rename keys in a list() of them.
-        """
-        pages = self._pages(prefix)
-        yield from next(pages)
-        # All further keys are read at once. Otherwise a loop that adds later ones would never end.
-        for page in list(pages):
-            yield from page
-
-    def _pages(self, prefix: str = "") -> Iterator[list[str]]:
-        first = b""
-        while True:
-            listed = _native.sl_keys(self._target, prefix, first, KEYS_PER_PAGE)
-            page = list(map(value_of, decode_json(listed)))
-            yield page
-            if len(page) < KEYS_PER_PAGE:
-                return
-            first = text_bytes(page[-1]) + b"\0"
 
     def __iter__(self) -> Iterator[str]:
         return self.scan()

@@ -242,6 +242,13 @@ class Types(Case):
         self.assertRaises(KeyError, tags.pop)
         self.assertRaises(KeyError, prices.popitem)
 
+    def test_an_update_lists_keys_with_its_own_writes(self):
+        self.shop["order/1"] = self.shop["order/2"] = self.shop["other"] = {}
+        with self.shop.update() as tx:
+            tx.erase("order/1")
+            tx["order/3"] = {}
+            self.assertEqual(list(tx.scan("order/")), ["order/2", "order/3"])
+
     def test_sets_and_maps_answer_questions_and_clear_in_one_change(self):
         tags, users = self.shop.set("tags"), self.shop.map("users", type="or_map")
         prices = self.shop.map("prices")
