@@ -193,6 +193,9 @@ sl_code sl_erase(sl_update* update, sl_text key);
 // Like sl_erase(), but makes as many changes as a key of any size needs. Readers may see a part of the key
 // meanwhile, or after an error. Then call it again.
 sl_code sl_erase_in_parts(sl_keyspace* keyspace, sl_text key);
+// Writes JSON of at most 16 KiB as a new document, and returns its key, which begins with `prefix`. If the
+// rules seal such keys, no user can change or erase it; see docs/users/rules.md.
+sl_code sl_seal(sl_update* update, sl_text prefix, sl_text json, sl_bytes* key);
 // Writes each member of a JSON object to the key of its name, and keeps existing data. An array for a new key
 // or a document needs a type, as in {"cart":{"$types":{"or_set":["tea"]}}}. Otherwise the update fails.
 sl_code sl_merge_json(sl_update* update, sl_text json);

@@ -226,6 +226,14 @@ sl_code sl_add_gathered(sl_keyspace* keyspace, sl_text key, int64_t by, int64_t*
   });
 }
 
+sl_code sl_seal(sl_update* update, sl_text prefix, sl_text json, sl_bytes* key) {
+  return step(update, [&](Transaction& transaction) {
+    sl_bytes& out = required(key, "key");
+    const std::string sealed = Update(transaction).seal(name_view(prefix), view(json));
+    if (!transaction.failed()) out = copy_out(sealed);
+  });
+}
+
 sl_code sl_merge_json(sl_update* update, sl_text json) {
   return step(update, [&](Transaction& transaction) { Update(transaction).write_json(view(json)); });
 }

@@ -492,6 +492,8 @@ syncline_library(store UMBRELLA
     links/waker.h
     operations/declaring_writer.cc
     operations/declaring_writer.h
+    operations/sealing.cc
+    operations/sealing.h
     operations/document_actions.cc
     operations/document_actions.h
     operations/json.cc

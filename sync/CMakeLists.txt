@@ -328,6 +328,8 @@ syncline_library(sync
     rules/rules_file.cc
     rules/schema.cc
     rules/schema.h
+    rules/sealed_record.cc
+    rules/sealed_record.h
     rules/write_check.cc
     rules/write_check.h
     rules/write_terms.cc

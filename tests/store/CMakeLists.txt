@@ -110,6 +110,7 @@ syncline_test(expiry_search_test SOURCES expiry_search_test.cc LINKS syncline_de
 syncline_test(rules_test
   SOURCES rules/device_test.cc rules/edits_test.cc rules/forged_test.cc rules/judge_test.cc
     rules/moving_search_test.cc rules/moving_test.cc rules/returning_test.cc rules/rules_fixture.h
+    rules/sealed_test.cc
   LINKS syncline::sim syncline_dep::sqlite syncline_dep::fmt)
 syncline_test(journal_test SOURCES journal_test.cc sample_journal.h LINKS syncline::store)
 # Replicas in files.

@@ -343,7 +343,7 @@ std::vector<Method> methods() {
       OFFER(saveDoc), OFFER(sl_assign), OFFER(sl_doc_set), OFFER(sl_doc_identified_by), OFFER(sl_doc_merge),
       OFFER(sl_doc_merge_existing), OFFER(sl_doc_patch), OFFER(sl_doc_erase), OFFER(sl_doc_insert),
       OFFER(sl_doc_move), OFFER(sl_doc_make), OFFER(sl_doc_splice), OFFER(sl_doc_mark), OFFER(sl_doc_add),
-      OFFER(editDoc), OFFER(sl_doc_put_if_absent), OFFER(sl_doc_declare),
+      OFFER(editDoc), OFFER(sl_doc_put_if_absent), OFFER(sl_seal), OFFER(sl_doc_declare),
       OFFER(sl_add_gathered), OFFER(sl_reserve_actor), OFFER(sl_rights), OFFER(sl_rights_give),
       OFFER(sl_rights_take_over), OFFER(sl_get), OFFER(sl_anchor), OFFER(sl_anchor_find),
       OFFER(sl_history_open), OFFER(sl_history_free), OFFER(sl_history_splice), OFFER(sl_history_mark),

@@ -211,6 +211,7 @@ std::array module_methods = {
     OFFER(sl_insert),
     OFFER(sl_move),
     OFFER(sl_erase),
+    OFFER(sl_seal),
     OFFER(sl_erase_in_parts),
     OFFER(sl_merge_json),
     OFFER(sl_peek),

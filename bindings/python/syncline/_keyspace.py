@@ -97,6 +97,17 @@ class Scope(Bound):
                 raise
             _native.sl_erase_in_parts(self._target, key)
 
+    def seal(self, prefix: str, value: Any) -> str:
+        """Writes a plain value of at most 16 KiB as a new document, and returns its key.
+
+        The key has `prefix`, a random part and the value's hash. If the rules seal such keys, no user can
+        change or erase it.
+        """
+        encoded = encode_json(value, [])
+        keys: list[bytes] = []
+        self._atomically(lambda update: keys.append(_native.sl_seal(update, prefix, encoded)))
+        return keys[-1].decode(errors="surrogateescape")
+
     def merge_json(self, members: Mapping[str, Any]) -> None:
         """Writes each member to the key of its name, and keeps existing data.
 
