@@ -3062,7 +3062,7 @@ components:
       required: [members, former]
       properties:
         members: {"type": "array", "items": {"$ref": "#/components/schemas/Grantee"}}
-        former: {"type": "array", "items": {"$ref": "#/components/schemas/Grantee"}, "description": "Removed users, whose writes stay."}
+        former: {"type": "array", "items": {"$ref": "#/components/schemas/Grantee"}, "description": "Removed users, and writers without a role."}
     Invitation:
       description: "A new invitation."
       type: object
@@ -3160,6 +3160,7 @@ components:
         uncertain: {"type": "boolean", "description": "Whether some changes were sent, and may still take effect."}
         arrived: {"type": "boolean", "description": "Whether the changes that were sent have taken effect."}
         files: {"type": "array", "items": {"type": "string"}, "description": "The references of the files that no hub had."}
+        lost_by_hub: {"type": ["boolean", "null"], "description": "True if this is no unsent work, but what a restored hub has lost."}
     SyncProblem:
       description: "Something that won't get better unless the user or an operator acts."
       type: object

@@ -202,6 +202,8 @@ syncline_library(store UMBRELLA
     commit/update_tokens.cc
     commit/update_tokens.h
     delivery/delivery_json.cc
+    delivery/finished_restores.cc
+    delivery/finished_restores.h
     delivery/only_here.cc
     delivery/only_here.h
     delivery/setting_aside.cc

@@ -186,7 +186,7 @@ class SYNCLINE_EXPORT Replica {
   Result<std::optional<Keyspace>> catch_up(std::string_view name, std::chrono::milliseconds timeout);
   // Returns whether ReplicaOptions::judged covers a keyspace, which need not exist. Takes no lock.
   bool is_judged(std::string_view keyspace) const;
-  // Returns all names, sorted.
+  // Returns all names, sorted, except those of locked keyspaces (docs/users/access.md#when-access-ends).
   std::vector<std::string> keyspaces() const;
   // Removes the keyspace here; other replicas keep it. Handles on it fail with `closed` until keyspace()
   // creates it again. Links go on. Fails with `invalid_argument` if there is no such keyspace.
@@ -258,7 +258,7 @@ class SYNCLINE_EXPORT Replica {
   // they are corrected. The list is full at EngineOptions::log_unsent_bytes_max, but an empty one takes an
   // item of any size. Fails like a read.
   Result<std::vector<SetAside>> set_aside();
-  // Returns the size of set_aside(), without reading the values. Fails like a read.
+  // Counts the items of set_aside() that aren't `lost_by_hub`, without reading values. Fails like a read.
   Result<std::size_t> count_set_aside();
   // Repeats the changes of an item as if they had arrived late, so newer edits win. Removes the item in the
   // same commit, and waits for the disk. On error, nothing changes. Fails like dismiss(), and with

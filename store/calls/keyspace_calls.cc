@@ -282,6 +282,8 @@ std::uint64_t Keyspace::repairs() const {
 Version Keyspace::version() const {
   const ReadAccess reading(state_->gate, slot_->view);
   const KeyspaceState* keyspace = slot_->find(reading);
+  if (keyspace == nullptr && reading.is_open() && slot_->is_locked())
+    keyspace = reading.find_keyspace(slot_->name);
   if (keyspace == nullptr) return {};
   return reading.engine().version(*keyspace);
 }

@@ -187,6 +187,8 @@ Result<bool> Replica::Link::Impl::receive(std::string_view bytes, bool may_put_o
   Result<bool> stored = turn->committer.after_receiving(std::move(access), arrival);
   if (stored && !handled) link->error = handled.error();
   turn->evictions.tend(turn.lock());
+  turn->restores.follow(turn.lock());
+  if (os::has_threads && has_tick && turn.is_open()) turn->restores.announce(turn.open_access());
   turn->mover.tend(turn.lock());
   if (turn.is_open()) turn->quorums.handle_frames(turn.open_access(), link);
   // Answering a tick puts off the own one, so run() may never be due on this side of an idle link.
@@ -267,6 +269,8 @@ void Replica::Link::run() {
         turn->notifier.waits().note_news();
     }
     turn->evictions.tend(turn.lock());
+    turn->restores.follow(turn.lock());
+    if (os::has_threads && turn.is_open()) turn->restores.announce(turn.open_access());
   }
   review_health(turn.finish(link.error ? nullptr : impl_->show_health(turn.lock(), turn->keeper.now())));
 }

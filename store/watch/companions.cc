@@ -202,6 +202,10 @@ void Companions::stop_telling(LeafListener& other) {
   if (routes_ != nullptr) routes_->stop_telling(other);
 }
 
+void Companions::note_all(const std::string& keyspace) {
+  if (routes_ != nullptr) routes_->note_drop(keyspace);
+}
+
 void Companions::for_each_set(absl::FunctionRef<void(StaleSet&)> visit) const {
   if (routes_ == nullptr) return;
   for (StaleSet* const set : routes_->sets()) visit(*set);

@@ -99,6 +99,7 @@ syncline_test(delivery_test
     harness.h
     copy_check_test.cc
     eviction_test.cc
+    lock_test.cc
     lost_changes_test.cc
     set_aside_test.cc
     summary_test.cc
