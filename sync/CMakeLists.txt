@@ -71,8 +71,6 @@ syncline_library(sync
     attachments/file_words.cc
     attachments/references.cc
     attachments/references.h
-    attachments/sha256.cc
-    attachments/sha256.h
     beacons/beacon_table.cc
     beacons/beacon_table.h
     beacons/beacons.cc
@@ -143,6 +141,8 @@ syncline_library(sync
     gossip/status_sender.h
     grants/grant_bytes.cc
     grants/grant_bytes.h
+    grants/keyspace_locks.cc
+    grants/keyspace_locks.h
     grants/told_facts.h
     keyspace/keyspace_table.h
     keyspace/log_cutting.cc
@@ -452,6 +452,8 @@ syncline_library(sync
     state/shared_read_mark.cc
     state/shared_read_mark.h
     state/short_queue.h
+    state/sha256.cc
+    state/sha256.h
     state/sketch.cc
     state/sketch.h
     state/staging_area.cc

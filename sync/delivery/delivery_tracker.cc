@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "sync/grants/keyspace_locks.h"
 #include "sync/keyspace/keyspace_table.h"
 #include "sync/names/names.h"
 #include "sync/names/seed_id.h"
-#include "sync/parts/known_grants.h"
 
 namespace syncline {
 namespace {
@@ -299,8 +299,8 @@ void DeliveryTracker::review(OpenKeyspace& keyspace) {
 void DeliveryTracker::review_lock(const OpenKeyspace& keyspace, const HubView& view) {
   // A hub names any other obstacle only to a device with access.
   const bool has_other_obstacle = view.obstacle && view.obstacle != Obstacle::no_access;
-  if (view.access > Access::none || has_other_obstacle) return grants_.set_locked(keyspace.name(), false);
-  if (!grants_.has_user() || !view.is_denial || view.stance == HubView::Stance::undecided) return;
+  if (view.access > Access::none || has_other_obstacle) return locks_.set_locked(keyspace.name(), false);
+  if (!locks_.has_user() || !view.is_denial || view.stance == HubView::Stance::undecided) return;
   const std::vector<IndexedRange> own = keyspace.delivery.own_beyond({});
   for (const IndexedDot& last : keyspace.version().since({})) {
     const ActorId& actor = keyspace.actors()[last.actor];
@@ -308,7 +308,7 @@ void DeliveryTracker::review_lock(const OpenKeyspace& keyspace, const HubView& v
     if (has_seed_mark(actor) || (names_.writes_as && names_.writes_as->begins(actor)) ||
         std::ranges::any_of(own, is_same_writer))
       continue;
-    return grants_.set_locked(keyspace.name(), true);
+    return locks_.set_locked(keyspace.name(), true);
   }
 }
 

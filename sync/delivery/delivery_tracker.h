@@ -27,7 +27,7 @@ namespace syncline {
 class ChangeOrder;
 class KeyspaceState;
 class KeyspaceTable;
-class KnownGrants;
+class KeyspaceLocks;
 struct OpenKeyspace;
 struct OwnNames;
 
@@ -78,11 +78,11 @@ class HealthViewer {
 class SYNCLINE_EXPORT DeliveryTracker {
  public:
   DeliveryTracker(const KeyspaceTable& keyspaces, ChangeOrder& changes, const OwnNames& names,
-                  KnownGrants& grants, bool stores_pending)
+                  KeyspaceLocks& locks, bool stores_pending)
       : keyspaces_(keyspaces),
         changes_(changes),
         names_(names),
-        grants_(grants),
+        locks_(locks),
         stores_pending_(stores_pending) {}
 
   // ---- for the replica ----
@@ -166,7 +166,7 @@ class SYNCLINE_EXPORT DeliveryTracker {
   const KeyspaceTable& keyspaces_;
   ChangeOrder& changes_;
   const OwnNames& names_;
-  KnownGrants& grants_;
+  KeyspaceLocks& locks_;
   const bool stores_pending_;
   std::vector<const HubViewer*> hubs_;
   const HealthViewer* health_ = nullptr;  // Null without a replica.

@@ -18,8 +18,6 @@ std::string demotion_fact(std::string_view keyspace) {
 std::string ended_removal_fact(std::string_view keyspace) {
   return std::string("grant ended:").append(keyspace);
 }
-std::string lock_fact(std::string_view keyspace) { return std::string("locked:").append(keyspace); }
-
 std::string former_role_fact(std::string_view keyspace) {
   return std::string("former role/").append(keyspace);
 }
@@ -160,7 +158,7 @@ bool KnownGrants::is_of_former_role(std::string_view keyspace, const Dot& dot) c
 void KnownGrants::restore() {
   for (const Grant& each : entries())
     if (each.evicts() || was_demoted(each.keyspace)) duties_.insert(each.keyspace);
-  for (std::string& keyspace : locked()) lock_news_.insert(std::move(keyspace));
+  restore_locks();
 }
 
 bool KnownGrants::was_demoted(const std::string& keyspace) const {
@@ -170,28 +168,6 @@ bool KnownGrants::was_demoted(const std::string& keyspace) const {
 void KnownGrants::end_duty(const std::string& keyspace) {
   told_.set(demotion_fact(keyspace), {});
   duties_.erase(keyspace);
-}
-
-// ---- locks ----
-
-bool KnownGrants::is_locked(std::string_view keyspace) const {
-  return !told_.all().empty() && !told_.find(lock_fact(keyspace)).empty();
-}
-
-void KnownGrants::set_locked(std::string_view keyspace, bool locks) {
-  if (locks == is_locked(keyspace)) return;
-  told_.set(lock_fact(keyspace), locks ? "1" : "");
-  lock_news_.emplace(keyspace);
-  ++revision_;
-}
-
-std::vector<std::string> KnownGrants::locked() const {
-  const std::string prefix = lock_fact({});
-  std::vector<std::string> names;
-  for (auto each = told_.all().lower_bound(prefix);
-       each != told_.all().end() && each->first.starts_with(prefix); ++each)
-    names.push_back(each->first.substr(prefix.size()));
-  return names;
 }
 
 // ---- calls ----

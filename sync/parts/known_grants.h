@@ -19,6 +19,7 @@
 #include "crdt/export.h"
 #include "sync/access_rules.h"
 #include "sync/grant.h"
+#include "sync/grants/keyspace_locks.h"
 #include "sync/grants/told_facts.h"
 #include "sync/time.h"
 
@@ -59,17 +60,17 @@ struct GrantCall {
   Time arrived{};
 };
 
-class SYNCLINE_EXPORT KnownGrants {
+class SYNCLINE_EXPORT KnownGrants : public KeyspaceLocks {
  public:
   // With so many facts, a device takes no entries of keyspaces that it neither knows nor has.
   static constexpr std::size_t facts_max = 65'536;
 
-  explicit KnownGrants(ToldFacts& told) : told_(told) {}
+  explicit KnownGrants(ToldFacts& told) : KeyspaceLocks(told), told_(told) {}
 
   // Returns why this replica may not have the keyspace, or nothing.
   std::optional<Error> refusal(Engine& engine, std::string_view keyspace) const;
   // Grows when mine() or entries() may have changed, and when a hub has got a call.
-  std::uint64_t revision() const { return revision_; }
+  std::uint64_t revision() const { return revision_ + lock_changes(); }
   // The attached files, which an eviction takes, too. Null while the replica has none.
   void use_files(FileExchange* files) { files_ = files; }
   FileExchange* files() const { return files_; }
@@ -101,16 +102,6 @@ class SYNCLINE_EXPORT KnownGrants {
   bool was_demoted(const std::string& keyspace) const;
   void end_duty(const std::string& keyspace);
 
-  // ---- on a user's device: the keyspaces that it keeps, but doesn't show (sync/border/README.md) ----
-  void note_name(std::string_view name) { has_user_ = name.starts_with("user:"); }
-  bool has_user() const { return has_user_; }
-  bool is_locked(std::string_view keyspace) const;
-  void set_locked(std::string_view keyspace, bool locks);
-  std::vector<std::string> locked() const;
-  // Returns the keyspaces whose locks may have changed since the last call.
-  bool has_lock_news() const { return !lock_news_.empty(); }
-  std::set<std::string> take_lock_news() { return std::exchange(lock_news_, {}); }
-
   // ---- the time at which an operator has last finished a restore. It is 0 while another one is open ----
   // On a hub: what it tells its devices. Wake the links afterwards.
   std::uint64_t finished_restore() const { return finished_restore_; }
@@ -136,8 +127,6 @@ class SYNCLINE_EXPORT KnownGrants {
   bool has_ended(const Grant& grant) const;
 
   ToldFacts& told_;
-  bool has_user_ = false;
-  std::set<std::string> lock_news_;
   std::uint64_t finished_restore_ = 0;
   std::uint64_t heard_restore_ = 0;
   std::uint64_t revision_ = 0;

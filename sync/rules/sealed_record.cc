@@ -6,8 +6,8 @@
 #include "crdt/document/layout.h"
 #include "crdt/leaf_key.h"
 #include "fmt/core.h"
-#include "sync/attachments/sha256.h"
 #include "sync/rules/leaf_place.h"
+#include "sync/state/sha256.h"
 
 namespace syncline::rules {
 namespace {
