@@ -119,13 +119,11 @@ class Connection {
   }
 
   void carry(std::size_t side, Replica::Link& from, Replica::Link& to) {
-    for (bool has_more = std::exchange(woken_[side], false); has_more;) {
-      const auto frame = from.send(has_more);
-      if (!frame) return;
+    if (!std::exchange(woken_[side], false)) return;
+    while (const auto frame = from.send()) {
       wire_bytes += frame->size();
-      bool has_answer = false;
-      must(to.receive(*frame, has_answer));
-      woken_[1 - side] = woken_[1 - side] || has_answer;
+      must(to.receive(*frame));
+      woken_[1 - side] = true;
     }
   }
 

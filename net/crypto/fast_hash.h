@@ -3,7 +3,7 @@
 
 #include <memory>
 
-#include "sync/state/sha256.h"
+#include "sync/attachments/sha256.h"
 
 namespace syncline {
 

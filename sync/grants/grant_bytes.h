@@ -23,8 +23,7 @@ enum class GrantMessage : char {
   check = 5,
   checked = 6,
   known = 7,
-  behind = 8,
-  restored = 9
+  behind = 8
 };
 
 inline constexpr std::size_t grant_text_bytes_max = 1'024;

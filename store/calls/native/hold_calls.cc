@@ -42,9 +42,7 @@ Result<void> KeyspaceAdmin::hold_deletions(std::string reason) const {
     holds.erase(member_id_of(turn->node));
     if (!turn->deletion_hold.empty()) holds.emplace(member_id_of(turn->node), turn->deletion_hold);
   };
-  Result<void> edited = edit_deletion_holds(turn.lock(), turn->committer, turn->links, edit);
-  if (turn.is_open()) turn->restores.announce(turn.open_access());
-  return turn.finish(std::move(edited));
+  return turn.finish(edit_deletion_holds(turn.lock(), turn->committer, turn->links, edit));
 }
 
 Result<void> KeyspaceAdmin::check_may_delete() const {
@@ -76,9 +74,7 @@ Result<void> KeyspaceAdmin::end_holds_of_absent() const {
   const auto edit = [&](DeletionHolds& holds) {
     std::erase_if(holds, [&](const auto& each) { return !is_present(each.first); });
   };
-  Result<void> edited = edit_deletion_holds(turn.lock(), turn->committer, turn->links, edit);
-  if (turn.is_open()) turn->restores.announce(turn.open_access());
-  return turn.finish(std::move(edited));
+  return turn.finish(edit_deletion_holds(turn.lock(), turn->committer, turn->links, edit));
 }
 
 }  // namespace syncline
