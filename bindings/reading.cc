@@ -160,6 +160,18 @@ sl_code sl_keys(sl_keyspace* keyspace, sl_text prefix, sl_text first, size_t cou
   });
 }
 
+sl_code sl_peek_keys(sl_update* update, sl_text prefix, sl_text first, size_t count, sl_bytes* json) {
+  return step(update, [&](Transaction& transaction) {
+    sl_bytes& out = required(json, "json");
+    const KeyRange range{
+        .prefix = std::string(name_view(prefix)), .from = std::string(name_view(first)), .limit = count};
+    Update tx(transaction);
+    Json keys = Json::array();
+    for (const std::string& key : tx.keys(range)) keys.push_back(value_to_json(key));
+    if (!transaction.failed()) out = copy_out(dump(keys));
+  });
+}
+
 sl_code sl_exists(sl_keyspace* keyspace, sl_text place, sl_text type, sl_text pointer, int* exists) {
   return call([&] {
     int& out = required(exists, "exists");

@@ -165,6 +165,12 @@ sl_code sl_update_error(sl_update* update);
 sl_code sl_put(sl_update* update, sl_text place, sl_text type, sl_text element, sl_text value);
 // Adds to a counter. The update can fail with sl_overflow, or with sl_no_rights for a bounded_counter.
 sl_code sl_add(sl_update* update, sl_text place, sl_text type, int64_t by);
+// Adds to the pn_counter under a key, which is plain text, and commits nothing. Returns the total that this
+// replica knows, with the adds that wait and those of peers. `by` may be 0, to only read.
+//
+// After 100 ms, all sums of the keyspace become one change. An update of the keyspace, a wait for "durable",
+// a stop of the node and closing write them at once. A kill loses them. See docs/operate/service.md.
+sl_code sl_add_gathered(sl_keyspace* keyspace, sl_text key, int64_t by, int64_t* total);
 // Removes an element from an or_set, rw_set or list, a field from an lww_map, or a name from an or_map.
 sl_code sl_remove(sl_update* update, sl_text place, sl_text type, sl_text element);
 // Replaces `erased` characters of a text by `inserted`, which is plain UTF-8. Positions count code points,
@@ -187,6 +193,9 @@ sl_code sl_erase(sl_update* update, sl_text key);
 // Like sl_erase(), but makes as many changes as a key of any size needs. Readers may see a part of the key
 // meanwhile, or after an error. Then call it again.
 sl_code sl_erase_in_parts(sl_keyspace* keyspace, sl_text key);
+// Writes JSON of at most 16 KiB as a new document, and returns its key, which begins with `prefix`. If the
+// rules seal such keys, no user can change or erase it; see docs/users/rules.md.
+sl_code sl_seal(sl_update* update, sl_text prefix, sl_text json, sl_bytes* key);
 // Writes each member of a JSON object to the key of its name, and keeps existing data. An array for a new key
 // or a document needs a type, as in {"cart":{"$types":{"or_set":["tea"]}}}. Otherwise the update fails.
 sl_code sl_merge_json(sl_update* update, sl_text json);
@@ -351,6 +360,8 @@ sl_code sl_json(sl_keyspace* keyspace, sl_text prefix, sl_bytes* json);
 // Returns a JSON array of the keys that start with `prefix`, in byte order. It begins at the first key that
 // isn't below `first`, and has at most `count` keys. To go on, pass the last key and a zero byte as `first`.
 sl_code sl_keys(sl_keyspace* keyspace, sl_text prefix, sl_text first, size_t count, sl_bytes* json);
+// Like sl_keys(), but sees the writes of this update.
+sl_code sl_peek_keys(sl_update* update, sl_text prefix, sl_text first, size_t count, sl_bytes* json);
 // Returns whether a place has an object of this type, or of any type if `type` is empty. For a document,
 // `pointer` may name a place in it. Reads no content.
 sl_code sl_exists(sl_keyspace* keyspace, sl_text place, sl_text type, sl_text pointer, int* exists);

@@ -6,6 +6,7 @@
 #include "bindings/step.h"
 #include "bindings/text_units.h"
 #include "crdt/key_logic.h"
+#include "store/gathered_counter.h"
 #include "store/keyspaces/open_update.h"
 
 using namespace syncline;
@@ -216,6 +217,21 @@ sl_code sl_erase(sl_update* update, sl_text key) {
 
 sl_code sl_erase_in_parts(sl_keyspace* keyspace, sl_text key) {
   return call([&] { take(erase_in_parts(unwrap(keyspace), name_view(key))); });
+}
+
+sl_code sl_add_gathered(sl_keyspace* keyspace, sl_text key, int64_t by, int64_t* total) {
+  return call([&] {
+    int64_t& out = required(total, "total");
+    out = take(GatheredCounters(unwrap(keyspace)).add(name_view(key), by));
+  });
+}
+
+sl_code sl_seal(sl_update* update, sl_text prefix, sl_text json, sl_bytes* key) {
+  return step(update, [&](Transaction& transaction) {
+    sl_bytes& out = required(key, "key");
+    const std::string sealed = Update(transaction).seal(name_view(prefix), view(json));
+    if (!transaction.failed()) out = copy_out(sealed);
+  });
 }
 
 sl_code sl_merge_json(sl_update* update, sl_text json) {

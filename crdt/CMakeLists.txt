@@ -206,6 +206,7 @@ syncline_library(crdt UMBRELLA
     sequence/spans.cc
     text.cc
     text_history.cc
+    uniques_ranks.h
     uniques_summary.cc
     value.cc
     version.cc

@@ -2,12 +2,14 @@
 
 #include <algorithm>
 #include <atomic>
+#include <iterator>
 
 #include "crdt/alone_format.h"
 #include "crdt/bytes.h"
 #include "crdt/dot_places.h"
 #include "crdt/lone_row.h"
 #include "crdt/sequence/index.h"
+#include "crdt/shared_base.h"
 
 namespace syncline {
 namespace {
@@ -171,8 +173,45 @@ std::set<std::string_view> LeafMap::removed_in(const LeafMap& other) const {
   return keys;
 }
 
+// A page has hundreds of dots, and a keystroke changes one or two. If all live dots of `other` are new here,
+// the merge only adds them, and removes the live dots that `other` has seen.
+bool LeafMap::merge_typing(const LeafMap& other) {
+  if (!indexes_ || other.leaf_count() > detail::LeafChain::few) return false;
+  const auto is_of_text = [](std::string_view key) {
+    const std::string_view object = sequence::object_of_page(key);
+    return !object.empty() && sequence::type_of(object) == Type::text && !has_derived_id(object);
+  };
+  Leaves removed;
+  bool fits = true;
+  for (const Chained* leaf = other.first_leaf(); leaf != nullptr; leaf = leaf->next()) {
+    const auto is_seen = [this](const LiveDot& live) { return context_.contains(live.dot); };
+    if (!is_of_text(leaf->key()) || std::ranges::any_of(leaf->dots(), is_seen)) return false;
+    removed.try_emplace(std::string(leaf->key()));
+  }
+  const auto note_removed = [&](const Dot& dot, const Chained& leaf) {
+    fits = fits && is_of_text(leaf.key());
+    if (fits) removed[std::string(leaf.key())].push_back(leaf.dots_from(dot).front());
+  };
+  for (const auto& each : other.context_.actors()) {
+    const std::uint64_t last = context_.next_counter(each.first) - 1;
+    each.second.for_each([&](const IntervalSet::Interval& seen) {
+      if (seen.first <= last) for_each_place({each.first, seen.first}, seen.last, note_removed);
+    });
+  }
+  if (!fits) return false;
+  for (auto& [key, dots] : removed) {
+    std::ranges::sort(dots, {}, &LiveDot::dot);
+    for (auto gone = dots.rbegin(); gone != dots.rend(); ++gone) drop(gone->dot);
+  }
+  for (const Chained* leaf = other.first_leaf(); leaf != nullptr; leaf = leaf->next())
+    for (const LiveDot& live : leaf->dots()) add(open(leaf->key()), live.dot, Payload(live.payload));
+  context_.merge(other.context_);
+  follow(removed, other);
+  return true;
+}
+
 void LeafMap::merge(const LeafMap& other) {
-  if (this == &other) return;
+  if (this == &other || merge_typing(other)) return;
   Leaves indexed;
   const auto merge_leaf = [&](std::string_view key, std::span<const LiveDot> theirs) {
     const std::span<const LiveDot> mine = dots_at(key);
@@ -193,7 +232,7 @@ void LeafMap::merge(const LeafMap& other) {
   for (const Chained* leaf = other.first_leaf(); leaf != nullptr; leaf = leaf->next())
     merge_leaf(leaf->key(), leaf->dots());
   context_.merge(other.context_);  // Comes last, because the leaves had to be merged by the old contexts.
-  follow(indexed);
+  follow(indexed, *this);
 }
 
 sequence::Index& LeafMap::open_index(std::string_view object) const {
@@ -212,19 +251,20 @@ void LeafMap::forget_index(std::string_view leaf) {
     indexes_->erase(kept);
 }
 
-void LeafMap::follow(const Leaves& before) {
+void LeafMap::follow(const Leaves& before, const LeafMap& after) {
   std::map<std::string_view, std::vector<sequence::PageChange>> objects;
   for (const auto& [leaf, dots] : before) {
     sequence::PageChange& page = objects[sequence::indexed_object_of(leaf)].emplace_back();
     page.leaf = leaf;
     for (const LiveDot& live : dots)
       page.before.push_back({live.dot, {live.payload.stamp, live.payload.bytes}});
-    for_each_live(leaf, [&](const LiveDotView& live) {
+    after.for_each_live(leaf, [&](const LiveDotView& live) {
       page.after.push_back({live.dot, {live.stamp, live.bytes}});
     });
   }
   for (const auto& [object, pages] : objects)
-    indexes_->find(object)->second->follow(pages, sequence::scan_of(*this));
+    if (const auto kept = indexes_->find(object); kept != indexes_->end())
+      kept->second->follow(pages, sequence::scan_of(*this));
 }
 
 void LeafMap::replace(std::string_view key, LiveDots dots) {
@@ -368,7 +408,7 @@ Result<LeafMap> LeafMap::from_bytes(std::string_view bytes) {
 }
 
 void LeafEdit::put(const Slot& slot, std::uint64_t stamp, std::string_view bytes) {
-  begin_rows(slot.leaf, 1);
+  begin_rows(slot.leaf, 1, state_.dots_at(slot.leaf));
   state_.put(delta_, self_, slot.leaf, {stamp, std::string(bytes)});
 }
 
@@ -377,23 +417,23 @@ void LeafEdit::put_beside(const Slot& slot, std::uint64_t stamp, std::string_vie
   std::vector<Dot> removed;
   for (const LiveDot& live : state_.dots_at(slot.leaf))
     if (std::find(kept.begin(), kept.end(), live.dot) == kept.end()) removed.push_back(live.dot);
-  begin_rows(slot.leaf, 1);
+  begin_rows(slot.leaf, 1, state_.dots_at(slot.leaf));
   add_row(slot.leaf, removed, Payload{stamp, std::string(bytes)});
 }
 
 bool LeafEdit::remove(const Slot& slot) {
   if (state_.dots_at(slot.leaf).empty()) return false;
-  begin_rows(slot.leaf, 1);
+  begin_rows(slot.leaf, 1, state_.dots_at(slot.leaf));
   ChainedLeaf& leaf = state_.open(slot.leaf);
   state_.clear_for_row(leaf, self_, delta_);
   state_.close(leaf);
   return true;
 }
 
-Dot LeafEdit::begin_rows(const std::string& leaf, std::uint64_t count) {
+Dot LeafEdit::begin_rows(const std::string& leaf, std::uint64_t count, std::span<const LiveDot> removable) {
   const Dot first{self_, next_counter()};
   if (first_counter_ == 0) first_counter_ = first.counter;
-  if (undo_ == Undo::needed) written_.push_back({leaf, copy_of(state_.dots_at(leaf)), first, count});
+  if (undo_ == Undo::needed) written_.push_back({leaf, copy_of(removable), first, count});
   return first;
 }
 
@@ -406,22 +446,32 @@ void LeafEdit::add_row(const std::string& leaf, std::span<const Dot> removed,
 
 void LeafEdit::append(const Slot& slot, PayloadView payloads, std::uint64_t count) {
   if (!is_run(payloads, count)) return fail({Errc::invalid_argument, "append: the payloads aren't a run"});
-  for (DotRun run{begin_rows(slot.leaf, count), payloads, count}; run.count > 0;)
+  for (DotRun run{begin_rows(slot.leaf, count, {}), payloads, count}; run.count > 0;)
     add_row(slot.leaf, {}, Payload{payloads.stamp, std::string(run.take(1).payload.bytes)});
 }
 
 void LeafEdit::remove(const Slot& slot, const Dot& first, std::uint64_t count) {
-  begin_rows(slot.leaf, 1);
+  const ChainedLeaf* const leaf = state_.leaves_.find(slot.leaf);
+  const std::span<const LiveDot> rest = leaf != nullptr ? leaf->dots_from(first) : std::span<const LiveDot>();
   std::vector<Dot> removed;
-  for (const LiveDot& live : state_.dots_at(slot.leaf))
-    if (live.dot.actor == first.actor && live.dot.counter - first.counter < count)
-      removed.push_back(live.dot);
+  for (const LiveDot& live : rest) {
+    if (live.dot.actor != first.actor || live.dot.counter - first.counter >= count) break;
+    removed.push_back(live.dot);
+  }
+  begin_rows(slot.leaf, 1, rest.first(removed.size()));
   add_row(slot.leaf, removed, std::nullopt);
 }
 
 void LeafEdit::undo() {
-  for (auto it = written_.rbegin(); it != written_.rend(); ++it)
-    state_.revert(it->leaf, std::move(it->before), it->dot, it->count);
+  for (auto it = written_.rbegin(); it != written_.rend(); ++it) {
+    LiveDots before;
+    std::ranges::set_union(state_.dots_at(it->leaf), it->before, std::back_inserter(before), {},
+                           &LiveDot::dot, &LiveDot::dot);
+    std::erase_if(before, [&](const LiveDot& live) {
+      return live.dot.actor == self_ && live.dot.counter - it->dot.counter < it->count;
+    });
+    state_.revert(it->leaf, std::move(before), it->dot, it->count);
+  }
   if (is_undone_) *std::exchange(is_undone_, {}) = true;
   written_.clear();
   first_counter_ = 0;

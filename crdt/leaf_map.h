@@ -259,8 +259,12 @@ class SYNCLINE_EXPORT LeafMap {
   Dot clear_for_row(Chained& leaf, const ActorId& actor, LeafMap& delta);
   sequence::Index& open_index(std::string_view object) const;
   void forget_index(std::string_view leaf);
-  // Brings indexes up to date. `before` has the old dots of their pages that changed.
-  void follow(const Leaves& before);
+  // Merges a small delta of texts without reading their whole pages. Returns false, and changes nothing, for
+  // anything else.
+  bool merge_typing(const LeafMap& other);
+  // Brings indexes up to date. `before` has the old dots of their pages that changed, and `after` the new
+  // ones. Both may leave out the dots that stay on a page of a text.
+  void follow(const Leaves& before, const LeafMap& after);
 
   detail::LeafChain leaves_;
   CausalContext context_;                      // Includes every live dot.
@@ -277,7 +281,7 @@ class SYNCLINE_EXPORT LeafEdit {
     std::string leaf;
   };
 
-  // Says whether undo() must work. That costs a copy of each leaf that is written.
+  // Says whether undo() must work. That costs a copy of the dots that a row may remove.
   enum class Undo : std::uint8_t { needed, needless };
 
   // Writes under the actor `self`. No other copy of the state may use this actor.
@@ -332,13 +336,13 @@ class SYNCLINE_EXPORT LeafEdit {
  private:
   struct Written {
     std::string leaf;
-    LiveDots before;
+    LiveDots before;  // Has at least the dots that the rows removed.
     Dot dot;
     std::uint64_t count;
   };
 
   // Remembers how to undo the next `count` rows, which are for this leaf. Returns the first one's dot.
-  Dot begin_rows(const std::string& leaf, std::uint64_t count);
+  Dot begin_rows(const std::string& leaf, std::uint64_t count, std::span<const LiveDot> removable);
   void add_row(const std::string& leaf, std::span<const Dot> removed, std::optional<Payload> payload);
 
   LeafMap& state_;

@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <bit>
 #include <cmath>
+#include <numeric>
 
 #include "crdt/group_bytes.h"
+#include "crdt/uniques_ranks.h"
 
 namespace syncline {
 namespace {
@@ -127,14 +129,16 @@ void UniquesSummary::add(std::uint16_t number, const RegisterGroup& group) {
 }
 
 std::int64_t UniquesSummary::count() const {
-  std::array<double, RegisterGroup::rank_max + 1> with_rank{};
-  with_rank[0] = registers - static_cast<double>(groups_.size() * RegisterGroup::size);
-  for (const auto& [number, group] : groups_) {
-    for (const std::uint8_t rank : group.ranks) ++with_rank[rank];
-  }
-  double sum = registers * full_series(1 - with_rank.back() / registers);
-  for (std::size_t rank = RegisterGroup::rank_max - 1; rank > 0; --rank) sum = (sum + with_rank[rank]) / 2;
-  sum += registers * empty_series(with_rank[0] / registers);
+  UniquesRanks ranks;
+  for (const auto& [number, group] : groups_) ranks.add(group, 1);
+  return ranks.count();
+}
+
+std::int64_t UniquesRanks::count() const {
+  const double empty = registers - std::accumulate(with_rank_.begin(), with_rank_.end(), 0);
+  double sum = registers * full_series(1 - with_rank_.back() / registers);
+  for (std::size_t rank = RegisterGroup::rank_max - 1; rank > 0; --rank) sum = (sum + with_rank_[rank]) / 2;
+  sum += registers * empty_series(empty / registers);
   const double estimate = registers * registers / (2 * std::log(2) * sum);
   return std::llround(std::min(estimate, 0x1p62));  // Only a lying peer fills all registers.
 }

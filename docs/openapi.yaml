@@ -2451,6 +2451,10 @@ components:
                 description: >-
                   The value of a set or map, if it reads differently from what was put without a type.
                   The answer to an update has it by key.
+              sealed:
+                type: array
+                items: {type: string}
+                description: The keys of the new sealed records. A repeated write lacks them.
               saved:
                 type: boolean
                 description: >-
@@ -2710,6 +2714,7 @@ components:
         - {$ref: '#/components/schemas/PutKey'}
         - {$ref: '#/components/schemas/PatchKey'}
         - {$ref: '#/components/schemas/EraseKey'}
+        - {$ref: '#/components/schemas/SealRecord'}
         - {$ref: '#/components/schemas/EditDocument'}
         - {$ref: '#/components/schemas/EditCounter'}
         - {$ref: '#/components/schemas/EditSet'}
@@ -2772,6 +2777,14 @@ components:
       additionalProperties: false
       properties:
         erase: {type: string}
+    SealRecord:
+      type: object
+      description: Writes a record for a sealed key, which begins with `seal`. The answer has the key.
+      required: [seal, value]
+      additionalProperties: false
+      properties:
+        seal: {type: string}
+        value: {$ref: '#/components/schemas/Json'}
     EditDocument:
       type: object
       description: >-
@@ -3049,7 +3062,7 @@ components:
       required: [members, former]
       properties:
         members: {"type": "array", "items": {"$ref": "#/components/schemas/Grantee"}}
-        former: {"type": "array", "items": {"$ref": "#/components/schemas/Grantee"}, "description": "Removed users, whose writes stay."}
+        former: {"type": "array", "items": {"$ref": "#/components/schemas/Grantee"}, "description": "Removed users, and writers without a role."}
     Invitation:
       description: "A new invitation."
       type: object
@@ -3147,6 +3160,7 @@ components:
         uncertain: {"type": "boolean", "description": "Whether some changes were sent, and may still take effect."}
         arrived: {"type": "boolean", "description": "Whether the changes that were sent have taken effect."}
         files: {"type": "array", "items": {"type": "string"}, "description": "The references of the files that no hub had."}
+        lost_by_hub: {"type": ["boolean", "null"], "description": "True if this is no unsent work, but what a restored hub has lost."}
     SyncProblem:
       description: "Something that won't get better unless the user or an operator acts."
       type: object

@@ -61,6 +61,10 @@ syncline_library(net UMBRELLA
     grants/paused_roles.h
     grants/role_cache.cc
     grants/role_cache.h
+    grants/roleless_grants.cc
+    grants/roleless_grants.h
+    grants/writer_names.cc
+    grants/writer_names.h
     login/claim_bindings.h
     login/claims.cc
     login/claims.h

@@ -76,6 +76,7 @@ syncline_library(store UMBRELLA
     async/async_work.h
     async/gathered_adds.cc
     async/gathered_adds.h
+    async/gathered_sum.h
     async/promise.h
     async/shared_replica.h
     attachments/attachment_json.cc
@@ -201,6 +202,8 @@ syncline_library(store UMBRELLA
     commit/update_tokens.cc
     commit/update_tokens.h
     delivery/delivery_json.cc
+    delivery/finished_restores.cc
+    delivery/finished_restores.h
     delivery/only_here.cc
     delivery/only_here.h
     delivery/setting_aside.cc
@@ -491,6 +494,8 @@ syncline_library(store UMBRELLA
     links/waker.h
     operations/declaring_writer.cc
     operations/declaring_writer.h
+    operations/sealing.cc
+    operations/sealing.h
     operations/document_actions.cc
     operations/document_actions.h
     operations/json.cc

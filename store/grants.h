@@ -95,7 +95,7 @@ class SYNCLINE_EXPORT Grants {
   Result<void> revoke(std::string_view keyspace, std::string_view invitation) const;
   // Returns the users with a role, sorted. Needs `read`, but no majority.
   Result<std::vector<Grantee>> of(std::string_view keyspace) const;
-  // Like of(), but also returns removed users, whose writes stay; see user_of().
+  // Like of(), but also returns removed users, and writers without a role; see user_of().
   Result<std::vector<Grantee>> writers(std::string_view keyspace) const;
   // Makes all hubs and devices drop the keyspace, and refuse its name for ever.
   Result<void> delete_keyspace(std::string_view keyspace) const;

@@ -492,6 +492,7 @@ class SYNCLINE_EXPORT Keyspace {
  private:
   friend class Agreeing;
   friend class GatheredCounter;
+  friend class GatheredCounters;
   friend class JudgeAccess;
   friend class KeyspaceAdmin;
   friend class OpenUpdate;

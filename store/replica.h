@@ -186,7 +186,7 @@ class SYNCLINE_EXPORT Replica {
   Result<std::optional<Keyspace>> catch_up(std::string_view name, std::chrono::milliseconds timeout);
   // Returns whether ReplicaOptions::judged covers a keyspace, which need not exist. Takes no lock.
   bool is_judged(std::string_view keyspace) const;
-  // Returns all names, sorted.
+  // Returns all names, sorted, except those of locked keyspaces (docs/users/access.md#when-access-ends).
   std::vector<std::string> keyspaces() const;
   // Removes the keyspace here; other replicas keep it. Handles on it fail with `closed` until keyspace()
   // creates it again. Links go on. Fails with `invalid_argument` if there is no such keyspace.
@@ -258,7 +258,7 @@ class SYNCLINE_EXPORT Replica {
   // they are corrected. The list is full at EngineOptions::log_unsent_bytes_max, but an empty one takes an
   // item of any size. Fails like a read.
   Result<std::vector<SetAside>> set_aside();
-  // Returns the size of set_aside(), without reading the values. Fails like a read.
+  // Counts the items of set_aside() that aren't `lost_by_hub`, without reading values. Fails like a read.
   Result<std::size_t> count_set_aside();
   // Repeats the changes of an item as if they had arrived late, so newer edits win. Removes the item in the
   // same commit, and waits for the disk. On error, nothing changes. Fails like dismiss(), and with
@@ -598,6 +598,10 @@ class SYNCLINE_EXPORT Replica::Link {
   // Returns the next frame for the peer, or nothing. Call it only while the transport has room. Frames are
   // created when you ask for them, so no queue builds up here.
   std::optional<std::string> send();
+  // Like send() and receive(), but also say whether send() has a frame now. If not, leave that call out:
+  // `wake` tells of the next frame. To know this, the link makes one frame ahead.
+  std::optional<std::string> send(bool& has_more);
+  Result<void> receive(std::string_view bytes, bool& has_more);
   // Does the work that is due.
   void run();
   // Returns when run() is next due, on the monotonic clock of Replica::now(). Returns milliseconds::max() for

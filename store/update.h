@@ -12,6 +12,7 @@
 // An Update and the writers that it returns live as long as the call of update(), and belong to its thread.
 #pragma once
 
+#include <string>
 #include <string_view>
 #include <utility>
 
@@ -71,6 +72,10 @@ class SYNCLINE_EXPORT Update {
   // Fails the update with `unknown_type` if there is a leaf of a type that only newer code knows, and with
   // `wrong_type` if there is a bounded counter.
   bool erase(std::string_view key);
+  // Writes JSON of at most 16 KiB as a new document, and returns its key: `prefix`, a random part, and the
+  // JSON's hash. If the rules seal such keys, no user can change or erase it (docs/users/rules.md). Fails the
+  // update with `invalid_argument` or `too_large`, and then returns an empty key.
+  std::string seal(std::string_view prefix, std::string_view json);
   // Writes each member of a JSON object to the key of its name. Keeps existing data.
   // - A value is assigned to the existing counter, flag, register or text, or else to an LwwRegister.
   // - An array's values are inserted into the existing set. An MvRegister or a List then has these values and

@@ -71,8 +71,6 @@ syncline_library(sync
     attachments/file_words.cc
     attachments/references.cc
     attachments/references.h
-    attachments/sha256.cc
-    attachments/sha256.h
     beacons/beacon_table.cc
     beacons/beacon_table.h
     beacons/beacons.cc
@@ -143,6 +141,8 @@ syncline_library(sync
     gossip/status_sender.h
     grants/grant_bytes.cc
     grants/grant_bytes.h
+    grants/keyspace_locks.cc
+    grants/keyspace_locks.h
     grants/told_facts.h
     keyspace/keyspace_table.h
     keyspace/log_cutting.cc
@@ -328,6 +328,8 @@ syncline_library(sync
     rules/rules_file.cc
     rules/schema.cc
     rules/schema.h
+    rules/sealed_record.cc
+    rules/sealed_record.h
     rules/write_check.cc
     rules/write_check.h
     rules/write_terms.cc
@@ -384,8 +386,6 @@ syncline_library(sync
     state/change_writer.h
     state/changed_documents.cc
     state/changed_documents.h
-    state/counter_sums.cc
-    state/counter_sums.h
     state/digest.cc
     state/digest.h
     state/dot_ranges.h
@@ -393,8 +393,12 @@ syncline_library(sync
     state/early_changes.h
     state/erasures.cc
     state/erasures.h
+    state/followed_sum.cc
+    state/followed_sum.h
     state/id_source.cc
     state/id_source.h
+    state/kept_sums.cc
+    state/kept_sums.h
     state/key_head.h
     state/keyspace_queries.cc
     state/keyspace_queries.h
@@ -448,6 +452,8 @@ syncline_library(sync
     state/shared_read_mark.cc
     state/shared_read_mark.h
     state/short_queue.h
+    state/sha256.cc
+    state/sha256.h
     state/sketch.cc
     state/sketch.h
     state/staging_area.cc

@@ -113,6 +113,8 @@ class SYNCLINE_EXPORT AccessRules {
   bool may_introduce() const { return !is_limited_ || is_hub_; }
   // Returns whether the peer may do nothing at all, whatever the application answers later.
   bool is_nothing() const { return is_limited_ && !asks_ && !allows_something(); }
+  // Returns whether a rule shuts this user out of everything. A device may still come to hear of removals.
+  bool is_shut_out() const;
   // Returns whether the peer may bring changes of this actor.
   bool covers(const ActorId& actor) const;
   // Returns how the ids begin under which the peer writes now. The peer must be limited.

@@ -268,6 +268,7 @@ class SYNCLINE_EXPORT Engine {
   Result<const sequence::Index*> index(const KeyspaceState& keyspace, std::string_view object) const;
 
   // Returns the kept sum of the counter with this leaf_prefix(), or nothing. See counter::sum_of_parts().
+  // For the path of a key, the total is a checksum of all its dots.
   std::optional<counter::Sum> kept_sum(const KeyspaceState& keyspace, std::string_view object) const;
   void keep_sum(const KeyspaceState& keyspace, std::string_view object) const;
   // Returns whether kept_sum() would have to change what is kept.
@@ -551,6 +552,7 @@ class SYNCLINE_EXPORT Engine {
 
  private:
   friend class Council;
+  friend class EngineInternals;
   friend class PastedKeyspace;
   friend class Seed;
   friend struct EngineParts;

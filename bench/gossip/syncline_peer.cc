@@ -74,9 +74,16 @@ void serve(ProfileOptions options) {
   auto node = Node::start(*replica, std::move(options.node));
   require(node.has_value(), node ? "" : "the node starts: " + to_string(node.error()));
   if (is_founder) require(node->bootstrap().has_value(), "the first instance begins the cluster");
+  const GatheredCounters counts(replica->keyspace("counts"));
   std::string key;
   std::string value;
   while (std::cin >> key >> value) {
+    if (key == "+" || key == "?") {
+      const Result<std::int64_t> total = counts.add("count", key == "+" ? 1 : 0);
+      require(total.has_value(), "a peer counts");
+      if (key == "?") say("sum", std::to_string(*total));
+      continue;
+    }
     say("put", key);
     require(data.update([&](Update& tx) { tx.reg(key).set(Value(value)); }).has_value(), "a peer writes");
   }

@@ -119,11 +119,13 @@ class Connection {
   }
 
   void carry(std::size_t side, Replica::Link& from, Replica::Link& to) {
-    if (!std::exchange(woken_[side], false)) return;
-    while (const auto frame = from.send()) {
+    for (bool has_more = std::exchange(woken_[side], false); has_more;) {
+      const auto frame = from.send(has_more);
+      if (!frame) return;
       wire_bytes += frame->size();
-      must(to.receive(*frame));
-      woken_[1 - side] = true;
+      bool has_answer = false;
+      must(to.receive(*frame, has_answer));
+      woken_[1 - side] = woken_[1 - side] || has_answer;
     }
   }
 

@@ -12,7 +12,7 @@
 #include "bridges/s3/s3_client.h"
 #include "net/crypto/pem_text.h"
 #include "store/system/files.h"
-#include "sync/attachments/sha256.h"
+#include "sync/state/sha256.h"
 
 namespace syncline {
 namespace {

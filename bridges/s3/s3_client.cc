@@ -13,7 +13,7 @@
 #include "bridges/http_environment.h"
 #include "bridges/s3/s3_answers.h"
 #include "net/text/saved_text.h"
-#include "sync/attachments/sha256.h"
+#include "sync/state/sha256.h"
 
 namespace syncline::bridges {
 namespace {

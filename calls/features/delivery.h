@@ -46,7 +46,8 @@ void add_delivery_calls(Table& table) {
        {"restorable", "bool", "Whether a restore can repeat the changes. Else there are only values."},
        {"uncertain", "bool", "Whether some changes were sent, and may still take effect."},
        {"arrived", "bool", "Whether the changes that were sent have taken effect."},
-       {"files?", "[string]", "The references of the files that no hub had."}});
+       {"files?", "[string]", "The references of the files that no hub had."},
+       {"lost_by_hub?", "bool?", "True if this is no unsent work, but what a restored hub has lost."}});
   table.choice("LastCopyCause", "Why no other replica is proven to keep some data.", Values::growing,
                {"unsent", "unconfirmed", "unheld", "refused", "damaged", "files", "set_aside"});
   table.record("LastCopy", "Data of one keyspace that no other replica is proven to keep.",

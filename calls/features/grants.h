@@ -20,8 +20,9 @@ void add_grant_calls(Table& table) {
                {{"user", "string"},
                 {"role", "string?", "There is none after a removal."},
                 {"writes_as", "string", "Begins the user's `writer` in events, conflicts and writes."}});
-  table.record("Grantees", "The users of a keyspace, sorted by name.",
-               {{"members", "[Grantee]"}, {"former", "[Grantee]", "Removed users, whose writes stay."}});
+  table.record(
+      "Grantees", "The users of a keyspace, sorted by name.",
+      {{"members", "[Grantee]"}, {"former", "[Grantee]", "Removed users, and writers without a role."}});
   table.record("Invitation", "A new invitation.",
                {{"code", "string", "Hubs keep only its hash, so they can't show it again."},
                 {"expires_ms", "integer", "In milliseconds since 1970."}});

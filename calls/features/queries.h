@@ -42,6 +42,9 @@ inline void add_query_calls(CallTable& table) {
       [](const Call& call, const Done& done) {
         return call.tables().wait_built_async(call.timeout(), done);
       });
+  table.answer(
+      {"tables_warnings", "Names each table and column that has had no value.", {tables}, "[string]"},
+      [](const Call& call) { return dump_json(Json(call.tables().warnings())); });
   table.watch({"query_watch",
                "Reports the result of a query, and then each change of it.",
                {tables,

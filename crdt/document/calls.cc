@@ -25,7 +25,7 @@ std::optional<Reach> reach_pointer(Source& source, Place document, const Result<
 
 // A place inside a value has the writes of that value.
 Survey survey_at(Source& source, Place document, std::string_view pointer,
-                 Survey::Scope scope = Survey::Scope::writes) {
+                 Survey::Scope scope = Survey::Scope::kinds) {
   auto steps = parse_pointer(pointer);
   if (steps) name_elements(source, document, *steps, ElementNames::positions);
   const auto reached = reach_pointer(source, document, steps);
@@ -77,7 +77,7 @@ std::vector<Write> Reading::writes() const {
   std::set<Dot> lost;
   for (const Conflict& conflict : conflicts_below(source_, document_, pointer_))
     if (!conflict.write.json.empty()) lost.insert(conflict.dot);
-  std::vector<Write> writes = survey_at(source_, document_, pointer_).writes;
+  std::vector<Write> writes = survey_at(source_, document_, pointer_, Survey::Scope::writes).writes;
   for (Write& write : writes) write.is_lost = lost.contains(write.dot);
   return writes;
 }

@@ -152,6 +152,7 @@ class Renderer {
     for (std::size_t at = 0; at < elements.size(); ++at) {
       const std::size_t pointer_size = pointer_.size();
       if (survey_ != nullptr) append_step(pointer_, std::to_string(at));
+      const std::size_t writes = survey_ != nullptr ? survey_->writes.size() : 0;
       if (leaves.empty() && elements[at].held.form == Form::value) {
         out_.append(elements[at].held.bytes);
         if (survey_ != nullptr) note_whole(out_.size() - elements[at].held.bytes.size());
@@ -161,10 +162,20 @@ class Renderer {
         add_place(path, is_next ? Snapshot::take(leaves, path) : Snapshot::below(leaves, path),
                   elements[at].held);
       }
+      if (survey_ != nullptr && survey_->scope == Survey::Scope::writes && survey_->writes.size() == writes &&
+          elements[at].held.form == Form::value)
+        note_element(source_.index(object).element_at(at), elements[at].held.bytes);
       out_.push_back(',');
       pointer_.resize(pointer_size);
     }
     end_with(']');
+  }
+
+  // An element without a register has its value in its position, which its last move has written.
+  void note_element(const sequence::ElementDot& position, std::string_view json) {
+    const auto time =
+        position.stamp > sequence::ElementDot::tied_stamp ? time_of(position.stamp) : std::nullopt;
+    survey_->writes.push_back({pointer_, position.dot, time, std::string(json), false});
   }
 
   std::vector<Element> elements_of(const std::string& object, Leaves pages,

@@ -25,11 +25,11 @@ std::string render_held(Source& source, std::string_view path, Snapshot::Leaves 
 
 // What JSON doesn't show, at the places that readers see.
 struct Survey {
-  enum class Scope { writes, arrays };
+  enum class Scope { kinds, writes, arrays };
 
-  Scope scope = Scope::writes;  // Which of these two it has.
+  Scope scope = Scope::kinds;  // Whether it has `writes` or `arrays`, besides the kinds of places.
   std::vector<PinnedArray> arrays;
-  std::vector<Write> writes;  // The live dots of the registers. None counts as lost.
+  std::vector<Write> writes;  // The live dots of the registers and elements. None counts as lost.
   std::vector<TypedPlace> typed_places;
   std::vector<std::string> whole;  // The pointers of the arrays and objects that are one value.
 };

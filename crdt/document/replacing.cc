@@ -89,7 +89,7 @@ std::optional<sequence::ElementId> replace_typed_element(Sink& sink, const Spot&
   const Spot old = array.element(sink, position);
   if (old.form() != Form::object || !wanted.is_object() || wanted.is_whole() || !sink.has_concurrent_writes())
     return std::nullopt;
-  const std::vector<TypedPlace> typed = survey(sink, old, {}, Survey::Scope::writes).typed_places;
+  const std::vector<TypedPlace> typed = survey(sink, old, {}, Survey::Scope::kinds).typed_places;
   const sequence::ElementId id = sequence::stir(1, array.elements(sink).element_at(position).id);
   if (typed.empty() || array.elements(sink).elements.shown(id) != nullptr) return std::nullopt;
   erase_element(sink, array, position);

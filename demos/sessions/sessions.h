@@ -32,6 +32,12 @@ class Sessions {
     }
     if (const auto ready = replica_.check_ready(); !ready) return "unavailable: " + ready.error().detail;
     if (verb == "dump") return edge_.to_json().value_or("null");
+    if (verb == "visit") {
+      const auto window = replica_.now().wall / std::chrono::seconds(10) * 10;
+      const auto count = rates_.add("rate/" + std::to_string(window) + "/" + name, 1);
+      if (!count) return to_string(count.error());
+      if (*count > visits_max) return "slow down";
+    }
     const auto saved = edge_.update([&](syncline::Update& tx) {
       if (verb == "login") {
         expiry_.put(tx, "session/" + name, "{}", lifetime_);
@@ -51,8 +57,9 @@ class Sessions {
 
  private:
   static constexpr int visits_max = 100;  // Of one session in ten seconds.
-  static constexpr const char* rules = R"({"edge": {"expire": {
-      "session/*": {"at": "/until"}, "revoked/*": {"at": "/until"}, "rate/{time}/*": {"after": "20s"}}}})";
+  static constexpr const char* rules = R"({
+      "edge": {"expire": {"session/*": {"at": "/until"}, "revoked/*": {"at": "/until"}}},
+      "rates": {"expire": {"rate/{time}/*": {"after": "20s"}}}})";
 
   // A revocation must outlast this instance, so another one must have it before the client hears "ok".
   std::string confirm(const syncline::Version& saved) const {
@@ -75,10 +82,6 @@ class Sessions {
     if (tx.map("flags").find("closed") == syncline::Value("yes")) return "closed";
     if (tx.doc("revoked/" + session).exists()) return "log in";
     if (!expiry_.renew(tx, "session/" + session, lifetime_)) return "log in";
-    const auto window = replica_.now().wall / std::chrono::seconds(10) * 10;
-    auto rate = tx.counter("rate/" + std::to_string(window) + "/" + session);
-    if (rate.total() >= visits_max) return "slow down";
-    rate.add(1);
     tx.counter("visits").add(1);
     return "ok";
   }
@@ -86,6 +89,8 @@ class Sessions {
   syncline::Replica& replica_;
   const std::chrono::seconds lifetime_;
   syncline::Keyspace edge_ = replica_.keyspace("edge");
+  // Each update of their keyspace would write the gathered adds, so they have their own.
+  syncline::GatheredCounters rates_{replica_.keyspace("rates")};
   syncline::Expiry expiry_;
   syncline::Node* node_ = nullptr;
   std::string address_;

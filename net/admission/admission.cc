@@ -5,7 +5,10 @@
 #include <vector>
 
 #include "net/grants/grant_generations.h"
+#include "net/grants/roleless_grants.h"
+#include "net/grants/writer_names.h"
 #include "net/names/users.h"
+#include "store/health/health_admin.h"
 #include "sync/grants/peer_roles.h"
 
 namespace syncline {
@@ -50,13 +53,37 @@ Result<void> PeerAdmission::use_roles(std::shared_ptr<const RulesFile> rules, bo
     running->use(std::move(rules), roles_only);
     return {};
   }
-  if (grant_options_->keyspace.empty() && !has_any_roles(rules.get()) && !has_grants_for_logins()) return {};
+  rules_ = std::move(rules);
+  roles_only_ = roles_only;
+  const bool needs_grants =
+      !grant_options_->keyspace.empty() || has_any_roles(rules_.get()) || has_grants_for_logins();
+  return needs_grants ? start_grants() : start_roleless_grants();
+}
+
+Result<void> PeerAdmission::start_grants() {
   if (grant_options_->keyspace.empty()) grant_options_->keyspace = default_grants_keyspace;
-  auto started = GrantService::start(*replica_, *grant_options_, std::move(rules), roles_only);
+  const auto started = GrantService::start(*replica_, *grant_options_, rules_, roles_only_);
   if (!started) return tl::unexpected(started.error());
-  credentials_->use_grants(std::move(*started));
-  if (are_grants_stopped_) stop_grants();
+  credentials_->use_grants(*started);
+  if (const auto stand_in = credentials_->roleless()) {
+    stand_in->retire();
+    ReplicaGrants(Grants(*replica_)).wake_links();  // The open links of users have no roles, and must end.
+  }
+  if (are_grants_stopped_) (*started)->stop();
   return {};
+}
+
+Result<void> PeerAdmission::start_roleless_grants() {
+  const Credentials::Files files = credentials_->files();
+  if (!files || files->logins() == nullptr || credentials_->roleless()) return {};
+  const auto start = [this]() -> Result<std::shared_ptr<GrantService>> {
+    const std::lock_guard lock(starting_grants_);
+    const Result<void> started = credentials_->grants() ? Result<void>() : start_grants();
+    return started.map([this] { return credentials_->grants(); });
+  };
+  const auto stand_in = std::make_shared<granting::RolelessGrants>(*replica_, grant_options_->joins, start);
+  credentials_->use_roleless(stand_in);
+  return stand_in->begin();
 }
 
 void PeerAdmission::set_visit_of_hubs(std::function<void()> visit) {
@@ -66,6 +93,10 @@ void PeerAdmission::set_visit_of_hubs(std::function<void()> visit) {
 
 void PeerAdmission::stop_grants() {
   are_grants_stopped_ = true;
+  std::unique_lock lock(starting_grants_);  // Waits for a stand-in that is just beginning.
+  const auto stand_in = credentials_->roleless();
+  lock.unlock();
+  if (stand_in) stand_in->stop();
   if (const auto running = credentials_->grants()) running->stop();
 }
 
@@ -128,6 +159,7 @@ std::optional<Denial> PeerAdmission::Visit::admit() {
     takes_room_ = true;
   }
   peer_.admitted = true;
+  note_user();
   start_adoptions();
   return std::nullopt;
 }
@@ -140,6 +172,7 @@ void PeerAdmission::Visit::end() {
 
 std::optional<Denial> PeerAdmission::Visit::check() {
   if (!peer_.proof) return std::nullopt;
+  note_user();
   follow_roles();
   return after_answer(admission_.credentials_->check(*peer_.proof, checked_, admission_.wall()));
 }
@@ -148,6 +181,16 @@ std::optional<Denial> PeerAdmission::Visit::check_roles() {
   if (!peer_.proof || !peer_.proof->rules.roles()) return std::nullopt;
   follow_roles();
   return after_answer(admission_.credentials_->check_roles(*peer_.proof));
+}
+
+// A new hub first needs the notes of the others: it tells by their absence that it hasn't heard them yet.
+void PeerAdmission::Visit::note_user() {
+  if (is_user_noted_ || !peer_.admitted || !peer_.proof || !peer_.proof->name.starts_with(user_prefix))
+    return;
+  if (HealthAdmin(*admission_.replica_).is_joining()) return;
+  is_user_noted_ = true;
+  granting::note_writer(*admission_.replica_, peer_.proof->rules.writer(),
+                        std::string_view(peer_.proof->name).substr(user_prefix.size()));
 }
 
 // Any user can give or take a role, so that must not end the link.

@@ -45,7 +45,8 @@ class PeerAdmission {
   // Forgets the quotas of quiet names, because no list bounds the names of users.
   void forget_unused();
   // Lets a hub's grants follow these rules, which may be null; see GrantService::use(). Starts the grants if
-  // the rules have roles, if Security::grants is set, or if a hub with logins has stored grants.
+  // the rules have roles, if Security::grants is set, or if a hub with logins has stored grants. Any other
+  // hub with logins starts them when it needs them (net/grants/roleless_grants.h).
   Result<void> use_roles(std::shared_ptr<const RulesFile> rules, bool roles_only = false);
   // Sets GrantService::Options::visit_hubs. Call it before use_roles().
   void set_visit_of_hubs(std::function<void()> visit);
@@ -53,6 +54,9 @@ class PeerAdmission {
 
  private:
   bool has_grants_for_logins() const;
+  // Hold `starting_grants_` for these two.
+  Result<void> start_grants();
+  Result<void> start_roleless_grants();
   Milliseconds now() const { return replica_->now().monotonic; }
   Credentials::Moment wall() const { return Credentials::Moment(replica_->now().wall); }
 
@@ -66,8 +70,10 @@ class PeerAdmission {
   std::atomic<std::uint64_t> adoption_calls_{0};
 
   std::atomic<bool> are_grants_stopped_{false};
-  std::mutex starting_grants_;                          // Guards `grant_options_`.
+  std::mutex starting_grants_;                          // Guards the next three.
   std::optional<GrantService::Options> grant_options_;  // Empty on a device.
+  std::shared_ptr<const RulesFile> rules_;
+  bool roles_only_ = false;
 
   std::mutex mutex_;  // Guards the fields below. No call of the replica happens under it.
   std::size_t devices_ = 0;
@@ -116,6 +122,7 @@ class PeerAdmission::Visit {
 
  private:
   void follow_roles();
+  void note_user();
   std::optional<Denial> after_answer(std::optional<Denial> denial);
 
   PeerAdmission& admission_;
@@ -129,6 +136,7 @@ class PeerAdmission::Visit {
   std::optional<Milliseconds> answer_due_;  // See after_answer().
   std::size_t file_credit_ = 0;             // Bytes that were charged before they turned out to be of a file.
   bool takes_room_ = false;
+  bool is_user_noted_ = false;
 };
 
 }  // namespace syncline

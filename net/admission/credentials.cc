@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "net/grants/grant_service.h"
+#include "net/grants/roleless_grants.h"
 
 namespace syncline {
 namespace {
@@ -37,7 +38,24 @@ std::shared_ptr<GrantService> Credentials::grants() const {
   return grants_;
 }
 
+void Credentials::use_roleless(std::shared_ptr<granting::RolelessGrants> stand_in) {
+  const std::lock_guard lock(mutex_);
+  roleless_ = std::move(stand_in);
+}
+
+std::shared_ptr<granting::RolelessGrants> Credentials::roleless() const {
+  const std::lock_guard lock(mutex_);
+  return roleless_;
+}
+
+std::shared_ptr<GrantAnswerer> Credentials::grant_answerer() const {
+  const std::lock_guard lock(mutex_);
+  if (grants_) return grants_;
+  return roleless_;
+}
+
 void Credentials::add_roles(Proof& proof) const {
+  if (const auto stand_in = roleless()) stand_in->review();  // No caller may take new grants for plain data.
   if (const auto hub = grants(); hub && !proof.rules.roles()) hub->add_roles(proof);
 }
 

@@ -13,7 +13,11 @@
 
 namespace syncline {
 
+class GrantAnswerer;
 class GrantService;
+namespace granting {
+class RolelessGrants;
+}
 
 // Why a node turns a peer or a caller away.
 struct Denial {
@@ -46,6 +50,11 @@ class Credentials {
   void use_grants(std::shared_ptr<GrantService> grants);
   // Returns null unless this is a hub with grants.
   std::shared_ptr<GrantService> grants() const;
+  // Lets this stand in until there are grants.
+  void use_roleless(std::shared_ptr<granting::RolelessGrants> stand_in);
+  std::shared_ptr<granting::RolelessGrants> roleless() const;
+  // Returns the grants, or else their stand-in, or null.
+  std::shared_ptr<GrantAnswerer> grant_answerer() const;
   // Adds the roles to a proof, unless it has them.
   void add_roles(Proof& proof) const;
   // Like check(), but only looks at the roles.
@@ -67,6 +76,7 @@ class Credentials {
   mutable std::mutex mutex_;  // Guards the fields below.
   Files files_;
   std::shared_ptr<GrantService> grants_;
+  std::shared_ptr<granting::RolelessGrants> roleless_;
 };
 
 }  // namespace syncline

@@ -3,7 +3,7 @@
 
 #include <memory>
 
-#include "sync/attachments/sha256.h"
+#include "sync/state/sha256.h"
 
 namespace syncline {
 

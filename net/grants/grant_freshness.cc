@@ -96,14 +96,18 @@ Result<void> GrantFreshness::prepare_change(std::chrono::milliseconds timeout) {
   return pause_roles(replica_.keyspace(keyspace()), timeout).map([this] { note_decided(); });
 }
 
+bool GrantFreshness::knows_other_hubs(Replica& replica) {
+  const std::string self = replica.member_id();
+  // A backup has no identity, so its only member may have been this very hub.
+  return ReplicaGrants(Grants(replica)).has_link_to_hub() ||
+         replica.members().value_or(std::vector<Member>()).size() > 1 ||
+         std::ranges::any_of(replica.addresses(),
+                             [&](const NodeAddress& each) { return each.store != self; });
+}
+
 bool GrantFreshness::is_alone() {
   if (knows_hubs_) return false;
-  const std::string self = replica_.member_id();
-  // A backup has no identity, so its only member may have been this very hub.
-  if (host_.has_link_to_hub() || replica_.voters(keyspace()).size() > 1 ||
-      replica_.members().value_or(std::vector<Member>()).size() > 1 ||
-      std::ranges::any_of(replica_.addresses(), [&](const NodeAddress& each) { return each.store != self; }))
-    knows_hubs_ = true;
+  if (knows_other_hubs(replica_) || replica_.voters(keyspace()).size() > 1) knows_hubs_ = true;
   return !knows_hubs_;
 }
 

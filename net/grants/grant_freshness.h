@@ -29,6 +29,9 @@ class GrantFreshness {
   // Notes in the store that it was restored. A program that knows this from an earlier opening calls it.
   SYNCLINE_EXPORT static void note_restore(Replica& replica);
 
+  // Returns whether the store or its links show that this hub isn't the only one.
+  static bool knows_other_hubs(Replica& replica);
+
   State state() const { return state_; }
   // Returns whether the store was restored, and no voter has decided anything since.
   bool is_restored() const { return is_restored_ && state_ != State::current; }

@@ -7,6 +7,7 @@
 #include "net/crypto/identity.h"
 #include "net/crypto/tokens.h"
 #include "net/grants/paused_roles.h"
+#include "net/grants/writer_names.h"
 #include "net/names/users.h"
 #include "net/system/system.h"
 #include "store/keyspaces/keyspace_admin.h"
@@ -57,6 +58,22 @@ void add_legacy(UserDeletion& deletion, Legacy legacy, const std::string& keyspa
 }
 
 }  // namespace
+
+Result<void> check_may_list(const std::string& keyspace, const AccessRules& access, bool is_operator) {
+  if (is_operator || access.of(keyspace) != Access::none) return {};
+  return failure(Errc::denied,
+                 fmt::format("this caller may not read \"{}\": ask its owner for a role", keyspace));
+}
+
+Result<void> check_is_known(Replica& replica, const std::string& keyspace) {
+  if (may_have_rules(keyspace) &&
+      (replica.find_keyspace(keyspace) || KeyspaceAdmin(replica).is_on_hub(keyspace)))
+    return {};
+  return failure(
+      Errc::invalid_argument,
+      fmt::format("the rules have no roles for \"{}\", and no hub has data of users there: check its name",
+                  keyspace));
+}
 
 GrantRequestHandler::GrantRequestHandler(const Office& office, const GrantChange::Asker& asker,
                                          const AccessRules& access, std::chrono::milliseconds timeout)
@@ -169,8 +186,13 @@ Result<void> GrantRequestHandler::check(const GrantRequest& request) const {
   if (is_about_user || kind == RequestKind::accept) return {};
   if (!can_be_shared(request.keyspace))
     return wrong("the name of a keyspace with roles must be 1 to 255 bytes of UTF-8");
-  if (!rules_.has_roles(request.keyspace))
-    return wrong(fmt::format("the rules have no roles for \"{}\": check its name", request.keyspace));
+  if (!rules_.has_roles(request.keyspace)) {
+    if (kind != RequestKind::members && (kind != RequestKind::remove || !asker_.is_operator))
+      return wrong(fmt::format("the rules have no roles for \"{}\": check its name", request.keyspace));
+    if (auto allowed = check_may_list(request.keyspace, access_, asker_.is_operator); !allowed)
+      return allowed;
+    if (auto known = check_is_known(office_.replica, request.keyspace); !known) return known;
+  }
   if (access_.shuts(request.keyspace))
     return failure(Errc::denied, fmt::format("the policy shuts this caller out of \"{}\"", request.keyspace));
   const bool reads_by_policy = kind == RequestKind::members && access_.of(request.keyspace) != Access::none;
@@ -306,9 +328,8 @@ Result<GrantAnswer> GrantRequestHandler::invite(const GrantRequest& request) {
 }
 
 Result<GrantAnswer> GrantRequestHandler::members(const std::string& keyspace) const {
-  if (!asker_.is_operator && access_.of(keyspace) == Access::none)
-    return failure(Errc::denied,
-                   fmt::format("this caller may not read \"{}\": ask its owner for a role", keyspace));
+  if (auto allowed = check_may_list(keyspace, access_, asker_.is_operator); !allowed)
+    return tl::unexpected(allowed.error());
   std::optional<RoleEntries> entries;
   const auto read = grants_.read([&](Reader& reader) {
     const GrantReader<Reader> book(reader, rules_);
@@ -319,6 +340,7 @@ Result<GrantAnswer> GrantRequestHandler::members(const std::string& keyspace) co
   GrantAnswer found;
   for (const auto& [user, entry] : *entries)
     found.members.push_back({user, entry.role, actors_of(office_.cluster, name_of_user(user))});
+  add_writers(office_.replica, keyspace, found.members);
   return found;
 }
 

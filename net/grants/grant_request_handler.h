@@ -15,6 +15,12 @@
 
 namespace syncline::granting {
 
+// Fails with `denied` unless the caller may see who uses the keyspace.
+Result<void> check_may_list(const std::string& keyspace, const AccessRules& access, bool is_operator);
+// For a keyspace without roles, whose name no pattern confirms. Fails with `invalid_argument` unless this hub
+// or a linked one has it.
+Result<void> check_is_known(Replica& replica, const std::string& keyspace);
+
 class GrantRequestHandler {
  public:
   // What the hub lends to each handler.

@@ -135,10 +135,6 @@ class RunningGrants final : public GrantService, public std::enable_shared_from_
     return cache_.setting()->rules->has_roles(keyspace);
   }
 
-  Result<GrantAnswer> operate(const GrantRequest& request, std::chrono::milliseconds timeout) override {
-    return answer(request, {}, {}, true, timeout);
-  }
-
   Result<GrantAnswer> answer(const GrantRequest& request, std::string_view name, const AccessRules& access,
                              bool is_operator, std::chrono::milliseconds timeout) override {
     if (is_stopped_) return failure(Errc::closed, "the node was stopped");

@@ -58,7 +58,19 @@ struct NewerEntry {
   bool is_doubted = false;             // An operator has found this user's devices wrong before.
 };
 
-class SYNCLINE_EXPORT GrantService : public GrantAuthority {
+// Answers requests about grants, whether or not the hub keeps any yet.
+class SYNCLINE_EXPORT GrantAnswerer : public GrantAuthority {
+ public:
+  // Answers the caller with this name and access. Fails like the calls of Grants.
+  virtual Result<GrantAnswer> answer(const GrantRequest& request, std::string_view name,
+                                     const AccessRules& access, bool is_operator,
+                                     std::chrono::milliseconds timeout) = 0;
+  Result<GrantAnswer> operate(const GrantRequest& request, std::chrono::milliseconds timeout) final {
+    return answer(request, {}, {}, true, timeout);
+  }
+};
+
+class SYNCLINE_EXPORT GrantService : public GrantAnswerer {
  public:
   struct Options {
     std::string keyspace;
@@ -91,10 +103,6 @@ class SYNCLINE_EXPORT GrantService : public GrantAuthority {
   virtual bool has_roles(std::string_view keyspace) const = 0;
   static bool is_deleted_user(const Proof& proof);
 
-  // Answers the caller with this name and access. Fails like the calls of Grants.
-  virtual Result<GrantAnswer> answer(const GrantRequest& request, std::string_view name,
-                                     const AccessRules& access, bool is_operator,
-                                     std::chrono::milliseconds timeout) = 0;
   virtual GrantReport report() const = 0;
   // Returns them sorted by user.
   virtual std::vector<NewerEntry> newer_entries() = 0;

@@ -47,6 +47,8 @@ HubRoles::Content HubRoles::read(Reader& reader, const RulesFile& rules, std::st
                                  bool pauses_all) {
   const GrantReader<Reader> book(reader, rules);
   Content content{book.user_deleted_at(user) != 0 ? Kind::deleted : Kind::user, std::string(user)};
+  // While a restore holds the deletion back, the user's devices may have the last copies.
+  if (!book.is_deletion_held(user)) content.deleted_at = book.user_deleted_at(user);
   const std::uint64_t paused_until = pauses_all ? all_serials : book.paused_until();
   for (auto& [keyspace, entry] : book.entries(by_user, user)) {
     if (!may_have_rules(keyspace) || keyspace.empty()) continue;
@@ -78,7 +80,8 @@ HubRoles::HubRoles(std::shared_ptr<const RoleSetting> setting, Content content)
       spelled_(spelled_id(user())),
       deleted_(std::move(content.deleted)),
       paused_(std::move(content.paused)),
-      to_secrets_(content.to_secrets) {
+      to_secrets_(content.to_secrets),
+      deleted_at_(content.deleted_at) {
   if (kind_ == Kind::no_user) return;
   for (const std::string& keyspace : paused_)
     if (setting_->rules->owner_of(keyspace) == spelled_) put_grant_text(paused_creations_, keyspace);

@@ -1,6 +1,7 @@
 // What the grants and the rules let one peer or caller do, as a hub knew it at one moment.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <set>
@@ -48,6 +49,7 @@ class HubRoles final : public PeerRoles {
     std::set<std::string, std::less<>> deleted{};  // Those of the entries' keyspaces that were deleted.
     Access to_secrets = Access::none;
     std::set<std::string, std::less<>> paused{};  // The keyspaces of the paused roles, which `entries` lacks.
+    std::uint64_t deleted_at = 0;                 // See PeerRoles::deleted_at().
   };
 
   static Content read(Reader& reader, const RulesFile& rules, std::string_view user, bool pauses_all);
@@ -57,12 +59,13 @@ class HubRoles final : public PeerRoles {
   bool is_paused(std::string_view keyspace) const { return paused_.contains(keyspace); }
   // Returns whether both differ at most in their entries.
   bool is_like(const HubRoles& other) const {
-    return kind_ == other.kind_ && setting_->print == other.setting_->print &&
-           paused_creations_ == other.paused_creations_;
+    return kind_ == other.kind_ && deleted_at_ == other.deleted_at_ &&
+           setting_->print == other.setting_->print && paused_creations_ == other.paused_creations_;
   }
   // Is equal if the user's roles are.
   const std::string& print() const { return print_; }
 
+  std::uint64_t deleted_at() const override { return deleted_at_; }
   const Grant* grant_in(std::string_view keyspace) const override;
   std::span<const Grant> owned() const override;
   Access access(std::string_view keyspace, Access otherwise) const override;
@@ -80,6 +83,7 @@ class HubRoles final : public PeerRoles {
   const std::set<std::string, std::less<>> deleted_;
   const std::set<std::string, std::less<>> paused_;
   const Access to_secrets_;
+  const std::uint64_t deleted_at_;
   // The paused keyspaces that the user has created. No entry need change when their pause ends.
   std::string paused_creations_;
   std::string print_;

@@ -13,7 +13,7 @@ namespace syncline::granting {
 
 class LinkRequests {
  public:
-  LinkRequests(Replica& replica, GrantService& hub) : replica_(replica), host_(Grants(replica)), hub_(hub) {}
+  LinkRequests(Replica& replica, GrantAnswerer& hub) : replica_(replica), host_(Grants(replica)), hub_(hub) {}
 
   // Returns false if no request waits.
   bool answer_next() {
@@ -50,7 +50,7 @@ class LinkRequests {
 
   Replica& replica_;
   const ReplicaGrants host_;
-  GrantService& hub_;
+  GrantAnswerer& hub_;
   // The last answers. A device repeats its request if the link breaks, and an invitation works only once.
   std::deque<std::pair<std::string, std::string>> answers_;
 };

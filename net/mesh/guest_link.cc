@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "net/mesh/guests.h"
+#include "store/health/health_admin.h"
 
 namespace syncline {
 
@@ -97,7 +98,9 @@ std::optional<std::string> GuestLink::send() {
   if (frames) return frames;
   note_verdict(false);
   if (const auto error = link_->error()) {
-    const bool is_shut_out = peer_.proof && peer_.proof->rules.is_nothing();
+    const bool is_shut_out =
+        peer_.proof && (peer_.proof->rules.is_nothing() ||
+                        (peer_.proof->rules.is_shut_out() && error->code == Errc::denied));
     is_shut_out ? deny({Denial::Kind::no_access, error->detail}) : end(*error);
   }
   tell_of_nodes();
@@ -141,6 +144,9 @@ void GuestLink::end(const Error& reason) {
 
 void GuestLink::deny(Denial denial) {
   if (has_ended_) return;
+  // A refusal makes the device lock its keyspaces, which only a hub that is ready may cause.
+  if (denial.kind == Denial::Kind::no_access && HealthAdmin(replica_).is_joining())
+    denial.kind = Denial::Kind::no_room;
   end(denial.error());
   denial_ = std::move(denial);
 }

@@ -163,6 +163,8 @@ Caller Gate::identify_token(std::string_view token) const {
   auto proof = credentials_->identify(token, now());
   if (!proof) throw refusal_of(proof.error());
   if (GrantService::is_deleted_user(*proof)) throw Refusal(Errc::denied, "this user was deleted");
+  if (proof->rules.is_shut_out())
+    throw Refusal(Errc::denied, "the policy allows '" + proof->name + "' nothing");
   const bool is_operator =
       credentials_->files()->policy().check(proof->name, false, members_keyspace).access == Access::carry;
   return {std::move(*proof), is_operator};

@@ -13,7 +13,7 @@ bool operates_grants(const Call& call) {
 Result<GrantAnswer> ask_about_grants(const Call& call, const GrantRequest& request) {
   Daemon& daemon = call.daemon;
   const Proof& proof = call.caller.proof;
-  if (const auto hub = daemon.grants()) {
+  if (const auto hub = daemon.grant_answerer()) {
     const bool sees_all = request.only_reads() && !proof.rules.is_limited();
     if (!request.only_reads() && !operates_grants(call))
       daemon.quotas.take_write(proof.name, 0, daemon.replica.now().monotonic);
@@ -30,7 +30,7 @@ Result<GrantAnswer> ask_about_grants(const Call& call, const GrantRequest& reque
 
 std::map<ActorPrefix, std::string> users_by_prefix(const Call& call) {
   std::map<ActorPrefix, std::string> users;
-  if (!call.daemon.grants()) return users;
+  if (!call.daemon.grant_answerer()) return users;
   const GrantAnswer answer = ask_about_grants(call, {GrantRequest::Kind::members, call.required("keyspace")})
                                  .value_or(GrantAnswer());
   for (const Grantee& each : answer.members) users[each.writes_as] = each.user;

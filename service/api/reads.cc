@@ -69,15 +69,22 @@ std::optional<operations::Path> path_asked(const Call& call, const char* paramet
 Response get_key(const Call& call, const Keyspace& keyspace, const std::string& key) {
   TaggedForm read;
   const auto text = path_asked(call, "spans"), list = path_asked(call, "items");
+  const JsonTypes types = types_asked(call);
+  bool is_unchanged = false;
   or_refuse(keyspace.read([&](Reader& reader) {
-    read = tagged_form(reader, key, types_asked(call));
+    if (call.request.headers.contains("if-none-match") && !text && !list) {
+      read.tag = key_tag(reader, key);
+      is_unchanged = !read.tag.empty() && has_tag(call, read.tag);
+      if (is_unchanged) return;
+    }
+    read = tagged_form(reader, key, types);
     if (read.form.is_null()) return;
     if (call.has("formats")) add_formats(reader, key, read.form);
     if (text) read.form["spans"] = for_javascript(operations::read_spans(reader, *text));
     if (list) read.form["items"] = for_javascript(operations::read_items(reader, *list));
   }));
-  if (read.form.is_null()) throw not_found("key \"" + key + "\"");
-  if (call.has("writes")) add_writes(call, keyspace, key, read.form);
+  if (!is_unchanged && read.form.is_null()) throw not_found("key \"" + key + "\"");
+  if (!is_unchanged && call.has("writes")) add_writes(call, keyspace, key, read.form);
   return tagged(call, read.tag, [&] { return json_text(read.form); });
 }
 

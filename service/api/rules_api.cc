@@ -1,10 +1,12 @@
 // Handles the requests that ask what write rules allow.
+#include <algorithm>
 #include <optional>
 #include <string>
 
 #include "crdt/document/pointer.h"
 #include "service/api/call.h"
 #include "store/reading/leaf_group.h"
+#include "sync/rules/sealed_record.h"
 #include "sync/rules/write_check.h"
 
 namespace syncline::service {
@@ -31,9 +33,12 @@ std::optional<rules::Misfit> check_typed_place(const TypedPlace& place, const do
 class StoredCheck {
  public:
   StoredCheck(const RulesFile& file, std::string_view keyspace) {
-    for (const RulesSection& section : file.sections())
-      for (const KeyRule& rule : section.keys)
-        if (section.covers(keyspace)) rules_.push_back(&rule);
+    for (const RulesSection& section : file.sections()) {
+      if (!section.covers(keyspace)) continue;
+      lists_keys_ = lists_keys_ || !section.keys_json.empty();
+      for (const KeyRule& rule : section.keys) rules_.push_back(&rule);
+      sealed_.insert(sealed_.end(), section.sealed.begin(), section.sealed.end());
+    }
   }
 
   // Returns false if the page is full.
@@ -53,7 +58,10 @@ class StoredCheck {
 
  private:
   std::optional<std::string> check(Reader& reader, const LeafGroup& group) {
-    bool is_named = false;
+    if (is_sealed(group.key) && !is_record(reader, group))
+      return fmt::format("{} is sealed, but its key doesn't end with the hash of its value",
+                         rules::shown_text(group.key));
+    bool is_named = !lists_keys_;
     for (const KeyRule* const rule : rules_) {
       if (!rule->keys.match(group.key)) continue;
       is_named = true;
@@ -62,6 +70,15 @@ class StoredCheck {
     }
     if (is_named) return std::nullopt;
     return rules::sentence_about(group.key, {{}, "may not be changed by any device"}, nullptr);
+  }
+
+  bool is_sealed(std::string_view key) const {
+    return std::ranges::any_of(sealed_, [&](const NamePattern& keys) { return keys.match(key).has_value(); });
+  }
+  bool is_record(Reader& reader, const LeafGroup& group) {
+    const std::string json = group.type == Type::document ? reader.doc(group.key).json().value_or("") : "";
+    bytes_ += json.size();
+    return rules::SealedRecord::fits(group.key, json);
   }
 
   std::optional<rules::Misfit> check_value(Reader& reader, const LeafGroup& group,
@@ -78,6 +95,8 @@ class StoredCheck {
   }
 
   std::vector<const KeyRule*> rules_;
+  std::vector<NamePattern> sealed_;
+  bool lists_keys_ = false;
   Json misfits_ = Json::object();
   std::optional<std::string> last_;
   std::size_t keys_ = 0;

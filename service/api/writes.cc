@@ -276,6 +276,8 @@ Response CheckedWrite::answer(const Result<Version>& written) {
   const Version version = or_refuse(written);
   Json answer = {{"repeated", is_repeated_}};
   if (!differing_.empty()) answer["reads_as"] = call_.has("key") ? differing_.front() : differing_;
+  if (!is_repeated_)  // Otherwise the records have the keys of the first attempt.
+    for (const std::string& key : operations_.sealed_keys()) answer["sealed"].push_back(member_name(key));
   if (has_lost_) {
     answer["saved"] = false;
     answer.emplace("warning",

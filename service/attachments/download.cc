@@ -6,7 +6,7 @@
 #include "service/attachments/file_routes.h"
 #include "service/attachments/media_types.h"
 #include "service/http/byte_range.h"
-#include "sync/attachments/sha256.h"
+#include "sync/state/sha256.h"
 
 namespace syncline::service {
 namespace {

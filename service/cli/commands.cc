@@ -40,6 +40,8 @@ std::span<const Command> all_commands() {
        "file pointer base identified-by whole if-absent replace ttl" + writes, run_doc_put},
       {"doc set", "KEYSPACE KEY [JSON]", "Write JSON into a document, and end the conflicts of that place",
        "file pointer identified-by whole" + writes, run_doc_set},
+      {"doc seal", "KEYSPACE PREFIX [JSON]", "Write a record for a sealed key, and print that key",
+       "file" + writes, run_doc_seal},
       {"doc patch", "KEYSPACE KEY [JSON]", "Merge an object into a document, or apply a JSON Patch",
        "file pointer existing identified-by whole ttl" + writes, run_doc_patch},
       {"doc list", "KEYSPACE [PREFIX]", "List documents", "fresh" + reads, run_doc_list},

@@ -40,6 +40,7 @@ int run_import(const CommandLine& line);
 int run_doc_get(const CommandLine& line);
 int run_doc_put(const CommandLine& line);
 int run_doc_set(const CommandLine& line);
+int run_doc_seal(const CommandLine& line);
 int run_doc_patch(const CommandLine& line);
 int run_doc_list(const CommandLine& line);
 int run_doc_conflicts(const CommandLine& line);

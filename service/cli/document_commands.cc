@@ -84,6 +84,14 @@ int run_doc_set(const CommandLine& line) {
   return write_document(line, std::move(operation));
 }
 
+int run_doc_seal(const CommandLine& line) {
+  const Json operation = {{"seal", member_name(line.argument(1))}, {"value", given_json(line)}};
+  Client client(line);
+  const Json answer = send_update(client, line, json_text(Json::array({operation})));
+  if (!answer.contains("sealed")) return show_write(line, answer);
+  return show(line, answer, printable(answer.at("sealed").at(0).get<std::string>()) + "\n");
+}
+
 int run_doc_patch(const CommandLine& line) {
   Json patch = given_json(line);
   // As a merge patch, any other value would replace the document.

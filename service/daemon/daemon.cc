@@ -239,6 +239,10 @@ std::shared_ptr<GrantService> Daemon::grants() const {
   return node ? Entrance::of(*node).admission->credentials()->grants() : nullptr;
 }
 
+std::shared_ptr<GrantAnswerer> Daemon::grant_answerer() const {
+  return node ? Entrance::of(*node).admission->credentials()->grant_answerer() : nullptr;
+}
+
 Result<std::vector<LastCopy>> Daemon::begin_leaving(std::chrono::milliseconds timeout, LeaveOptions chosen,
                                                     const std::function<bool()>& is_cancelled) {
   if (!node || !options.on_leave)

@@ -23,6 +23,10 @@
 #include "store/expiry.h"
 #include "sync/names/names.h"
 
+namespace syncline {
+class GrantAnswerer;
+}
+
 namespace syncline::service {
 
 // Returns whether a keyspace belongs to Syncline itself.
@@ -70,6 +74,8 @@ struct Daemon {
   Result<void> use_roles();
   // Returns null unless this is a hub with grants.
   std::shared_ptr<GrantService> grants() const;
+  // Like grants(), but a hub with logins always has one.
+  std::shared_ptr<GrantAnswerer> grant_answerer() const;
   // Hands the data over, ends the membership, and asks for the stop. On error, the daemon goes on. Returns
   // what is lost, which is nothing without `force`. Fails with `aborted` once `is_cancelled` returns true.
   Result<std::vector<LastCopy>> begin_leaving(std::chrono::milliseconds timeout, LeaveOptions chosen,

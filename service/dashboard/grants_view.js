@@ -26,7 +26,7 @@ export function showGrants(grants) {
 /** @type {(query: URLSearchParams) => Promise<{heading: string[], rows: unknown[][]}>} */
 async function findRoles(query) {
   const {members, former, grants} = await askJson(`v1/grants?${query}`);
-  const ofUser = ({user, role, writes_as: prefix}) => [user, role ?? 'removed', element('code', {}, prefix)];
+  const ofUser = ({user, role, writes_as: prefix}) => [user, role ?? 'none', element('code', {}, prefix)];
   const ofKeyspace = ({keyspace, role, access, manages}) =>
       [element('a', {href: dataLink({keyspace})}, keyspace), role, manages ? 'manage' : access];
   if (grants) return {heading: ['Keyspace', 'Role', 'Access'], rows: grants.map(ofKeyspace)};

@@ -1,16 +1,19 @@
 #include "service/data/key_form.h"
 
 #include <fmt/core.h>
-#include <xxhash.h>
 
 #include <cmath>
+#include <cstdint>
+#include <limits>
 #include <map>
+#include <optional>
 
 #include "crdt/document/json_scalars.h"
 #include "service/data/formats.h"
 #include "service/data/plain_documents.h"
 #include "service/data/refusal.h"
 #include "store/reading/leaf_group.h"
+#include "sync/state/followed_sum.h"
 
 namespace syncline::service {
 namespace {
@@ -48,12 +51,15 @@ struct KeySurvey {
   std::string tag;
 };
 
-// Finds both in one scan, because starting a scan of a file costs more than reading a few leaves.
+// Finds both in one scan, because starting a scan of a file costs more than reading a few leaves. Returns
+// nothing if the key has more than `dots_max` dots.
 template <LeafReader R>
-KeySurvey survey_of(R& reader, std::string_view key, bool reads_values) {
+std::optional<KeySurvey> survey_of(R& reader, std::string_view key, bool reads_values,
+                                   std::size_t dots_max = std::numeric_limits<std::size_t>::max()) {
   const std::string path = Place(key).path();
   KeySurvey survey;
   std::string buffer;
+  std::size_t dots = 0;
   reader.scan(path, [&](std::string_view leaf, std::span<const LiveDotView> live) {
     const Type type{static_cast<std::uint8_t>(leaf[path.size()])};
     KeySurvey::Object& object = survey.objects[type];
@@ -63,10 +69,11 @@ KeySurvey survey_of(R& reader, std::string_view key, bool reads_values) {
         flat_element(leaf, path.size() + 1, buffer, element))
       for (const Value& value : leaf_reading(type, element, live))
         add_shown(object.value, shape, element, value);
-    for (const LiveDotView& each : live)
-      object.sum += XXH64(each.dot.actor.bytes.data(), ActorId::size_bytes, each.dot.counter);
-    return true;
+    object.sum += sum_of_dots(live);
+    dots += live.size();
+    return dots <= dots_max;
   });
+  if (dots > dots_max) return std::nullopt;
   std::erase_if(survey.objects, [&](const auto& each) {
     return is_hidden(each.first) || (each.second.value.is_null() && !object_exists(reader, key, each.first));
   });
@@ -74,6 +81,45 @@ KeySurvey survey_of(R& reader, std::string_view key, bool reads_values) {
   for (const auto& [type, object] : survey.objects) total += object.sum;
   if (!survey.objects.empty()) survey.tag = fmt::format("{:016x}", total);
   return survey;
+}
+
+// Returns the tag of survey_of() if the replica keeps the sum of the key's dots. Reads only the objects that
+// readers don't see.
+template <LeafReader R>
+std::optional<std::string> kept_tag(R& reader, std::string_view key) {
+  const std::string path = Place(key).path();
+  const std::optional<counter::Sum> kept = reader.kept_sum(path);
+  if (!kept) return std::nullopt;
+  auto total = static_cast<std::uint64_t>(static_cast<std::int64_t>(kept->total));
+  bool exists = false;
+  for (std::string from = path, object; from.starts_with(path); from = prefix_end(object)) {
+    object.clear();
+    reader.scan_from(path, from, [&](std::string_view leaf, std::span<const LiveDotView>) {
+      object = leaf.substr(0, path.size() + 1);
+      return false;
+    });
+    if (object.empty()) break;
+    const Type type{static_cast<std::uint8_t>(object.back())};
+    if (!is_hidden(type) && object_exists(reader, key, type)) {
+      exists = true;
+      continue;
+    }
+    reader.scan(object, [&total](std::string_view, std::span<const LiveDotView> live) {
+      total -= sum_of_dots(live);
+      return true;
+    });
+  }
+  return exists ? fmt::format("{:016x}", total) : std::string();
+}
+
+template <LeafReader R>
+std::string tag_of(R& reader, std::string_view key) {
+  constexpr std::size_t surveyed_dots_max = 128;
+  if (auto tag = kept_tag(reader, key)) return *std::move(tag);
+  if (auto small = survey_of(reader, key, false, surveyed_dots_max)) return std::move(small->tag);
+  reader.keep_sum(Place(key).path());
+  if (auto tag = kept_tag(reader, key)) return *std::move(tag);
+  return survey_of(reader, key, false)->tag;
 }
 
 Json form_of(Reader& reader, std::string_view key, std::map<Type, KeySurvey::Object> objects,
@@ -221,14 +267,12 @@ std::string writing_of(std::string_view key, const Json& form) {
   return json_text(writing);
 }
 
-std::string key_tag(Update& update, std::string_view key) {
-  return survey_of(update.leaves(), key, false).tag;
-}
+std::string key_tag(Update& update, std::string_view key) { return tag_of(update.leaves(), key); }
 
-std::string key_tag(Reader& reader, std::string_view key) { return survey_of(reader, key, false).tag; }
+std::string key_tag(Reader& reader, std::string_view key) { return tag_of(reader, key); }
 
 TaggedForm tagged_form(Reader& reader, std::string_view key, JsonTypes types) {
-  KeySurvey survey = survey_of(reader, key, true);
+  KeySurvey survey = *survey_of(reader, key, true);
   return {form_of(reader, key, std::move(survey.objects), types), std::move(survey.tag)};
 }
 

@@ -11,6 +11,7 @@
 #include "service/data/restoring.h"
 #include "service/data/sequence_actions.h"
 #include "store/operations/rights.h"
+#include "store/operations/sealing.h"
 #include "store/reading/leaf_group.h"
 
 namespace syncline::service {
@@ -134,7 +135,8 @@ void Operations::add(const Json& operation) {
   if (operation.contains("restore"))
     return steps_.push_back({name_in(operation["restore"]), restore_step(operation)});
   if (has_members(operation, {"erase"})) return erase(name_in(operation["erase"]));
-  std::string known = "expect + tag, put + value, patch + value, erase, document + a verb";
+  if (has_members(operation, {"seal", "value"})) return seal(name_in(operation["seal"]), operation["value"]);
+  std::string known = "expect + tag, put + value, patch + value, seal + value, erase, document + a verb";
   for (const Verb& verb : verbs())
     if (has_members(operation, {verb.object, verb.verb}, {"type", "path"}))
       return edit(operation_of(verb, operation));
@@ -193,6 +195,16 @@ void Operations::edit(operations::Operation operation, const std::optional<std::
 void Operations::erase(std::string key) {
   untyped_.erase(key);
   steps_.push_back({std::nullopt, [key = std::move(key)](Update& update) { update.erase(key); }});
+}
+
+// The key is chosen once, because an update may run several times.
+void Operations::seal(std::string_view prefix, const Json& value) {
+  const auto record = operations::new_sealed_record(prefix, json_text(value));
+  if (record) sealed_keys_.push_back(record->key);
+  const auto write = [record](Update& update) {
+    record ? record->write(update.leaves()) : update.fail(record.error());
+  };
+  steps_.push_back({std::nullopt, write});
 }
 
 void Operations::take_integers_as_exact() {

@@ -34,6 +34,7 @@ class Operations {
 
   bool has_conditions() const { return !conditions_.empty(); }
   bool expects_a_key() const;
+  const std::vector<std::string>& sealed_keys() const { return sealed_keys_; }
   // Returns the puts with a base.
   std::vector<operations::Operation> saves() const;
   // Runs the operations. Fails the update with `aborted` if a condition doesn't hold. Throws a Refusal
@@ -65,11 +66,13 @@ class Operations {
   };
 
   void add(const Json& operation);
+  void seal(std::string_view prefix, const Json& value);
   bool must_be_absent(std::string_view key) const;
   void write_value(std::string_view key, const Json& form, JsonWrite mode);
 
   std::vector<Condition> conditions_;
   std::vector<Step> steps_;
+  std::vector<std::string> sealed_keys_;
   std::map<std::string, Json> untyped_;  // By key: values that may read differently.
 };
 

@@ -115,7 +115,11 @@ Response get_keyspaces(Call& call) {
   const RowChoice choice(call, by_trouble ? rows_by_default : rows_max);
   std::vector<std::string> names =
       call.readable(call.has("offered") ? call.daemon.offered() : replica.keyspaces());
-  std::erase_if(names, [&](const std::string& name) { return !choice.matches(name); });
+  const auto is_locked = [&](const std::string& name) {
+    const auto here = call.daemon.options.node.attach.empty() ? std::nullopt : replica.find_keyspace(name);
+    return here && here->access() == Access::none;
+  };
+  std::erase_if(names, [&](const std::string& name) { return !choice.matches(name) || is_locked(name); });
   Json answer = {{"total", names.size()}, {"keyspaces", Json::array()}, {"next", nullptr}};
   Troubles troubles;
   if (by_trouble && call.daemon.node)

@@ -1,24 +1,141 @@
 #include "store/async/gathered_adds.h"
 
 #include <algorithm>
+#include <string>
 #include <utility>
+
+#include "absl/container/flat_hash_map.h"
+#include "absl/strings/string_view.h"
+#include "sync/state/leaf_listener.h"
 
 namespace syncline {
 
-Result<void> GatheredAdds::add(const std::shared_ptr<GatheredSum>& sum) {
+// The sums of one keyspace.
+struct GatheredAdds::Table {
+  const Sum* find(std::string_view key) const {
+    const auto found = sums.find(absl::string_view(key.data(), key.size()));
+    return found != sums.end() ? &found->second : nullptr;
+  }
+  void forget_idle() {
+    for (auto each = sums.begin(); each != sums.end();)
+      each->second.use_count() == 1 ? sums.erase(each++) : void(++each);
+    sums_max = std::max(idle_sums_max, 2 * sums.size());
+  }
+
+  absl::flat_hash_map<absl::string_view, Sum> sums;  // Each sum owns its key.
+  std::size_t sums_max = idle_sums_max;
+  std::vector<Sum> listed;
+};
+
+// Makes a sum forget its total when a peer or an update writes its key.
+class GatheredAdds::Listener final : public LeafListener {
+ public:
+  explicit Listener(GatheredAdds& adds) : adds_(adds) {}
+
+  void note_leaf(const std::string& keyspace, std::string_view leaf, View view) override {
+    if (view != View::newest || adds_.is_writing_) return;
+    const std::lock_guard lock(adds_.mutex_);
+    const Table* const table = adds_.find_table(keyspace);
+    std::string_view key;
+    if (table == nullptr || !flat_element(escaped_key_of(leaf), 0, buffer_, key)) return;
+    if (const Sum* const sum = table->find(key)) (*sum)->forget_total();
+  }
+  void note_all(const std::string& keyspace, View /*view*/) override { note_drop(keyspace); }
+  void note_drop(const std::string& keyspace) override {
+    const std::lock_guard lock(adds_.mutex_);
+    if (const Table* const table = adds_.find_table(keyspace))
+      for (const auto& each : table->sums) each.second->forget_total();
+  }
+
+ private:
+  GatheredAdds& adds_;
+  std::string buffer_;
+};
+
+// ---- adding ----
+
+GatheredAdds::Table* GatheredAdds::find_table(std::string_view keyspace) const {
+  const auto found = tables_.find(keyspace);
+  return found != tables_.end() ? found->second.get() : nullptr;
+}
+
+GatheredAdds::Sum GatheredAdds::sum_of(KeyspaceSlot& slot, std::string_view key) {
+  const std::lock_guard lock(mutex_);
+  std::shared_ptr<Table>& table = tables_[slot.name];
+  if (!table) table = std::make_shared<Table>();
+  if (const Sum* const known = table->find(key)) return *known;
+  if (table->sums.size() >= table->sums_max) table->forget_idle();
+  Sum made = std::make_shared<GatheredSum>(slot, key);
+  table->sums.emplace(made->key(), made);
+  return made;
+}
+
+std::optional<std::int64_t> GatheredAdds::try_add(const KeyspaceSlot& slot, std::string_view key,
+                                                  std::int64_t amount, Millis window) {
+  std::unique_lock lock(mutex_);
+  Table* const table = is_closed_ ? nullptr : find_table(slot.name);
+  const Sum* const found = table != nullptr ? table->find(key) : nullptr;
+  if (found == nullptr) return std::nullopt;
+  GatheredSum& sum = **found;
+  if (!sum.has_total() || (amount != 0 && sum.state() != GatheredSum::State::writable)) return std::nullopt;
+  const std::int64_t total = sum.add(amount);
+  if (amount != 0 && !sum.is_listed_for(window)) list(lock, *table, *found, window);
+  return total;
+}
+
+Result<void> GatheredAdds::list(const Sum& sum, Millis window) {
   std::unique_lock lock(mutex_);
   if (is_closed_) return tl::unexpected(closed_error());
-  has_sums_ = true;
-  if (!sum->note_listed()) return {};
-  listed_.push_back(sum);
-  if (timer_window_ <= sum->window()) return {};
-  timer_window_ = new_window_ = sum->window();
-  lock.unlock();
-  keeper_.reconsider();
+  if (!sum->is_listed_for(window)) list(lock, *find_table(sum->slot().name), sum, window);
   return {};
 }
 
-std::chrono::milliseconds GatheredAdds::due() {
+// May release the lock.
+void GatheredAdds::list(std::unique_lock<std::mutex>& lock, Table& table, const Sum& sum, Millis window) {
+  has_sums_ = true;
+  if (!sum->list_for(window)) {
+    if (table.listed.empty()) listed_.push_back(&table);
+    table.listed.push_back(sum);
+  }
+  if (timer_window_ <= window) return;
+  timer_window_ = new_window_ = window;
+  lock.unlock();
+  keeper_.reconsider();
+}
+
+Result<std::int64_t> GatheredAdds::read(ReplicaLock& lock, GatheredSum& sum, std::int64_t amount) {
+  KeyspaceSlot& slot = sum.slot();
+  const AppGate& app = committer_.app_gate();
+  if (auto refused = amount != 0 ? app.write_refusal(slot.name) : app.read_refusal(slot.name))
+    return tl::unexpected(*std::move(refused));
+  const auto access = slot.enter(lock);
+  if (!access) return tl::unexpected(access.error());
+  if (amount != 0) {
+    std::optional<Error> refused = why_no_update(slot, nullptr);
+    if (!refused) refused = committer_.update_refusal(*access, slot.keyspace(*access));
+    if (!refused) refused = committer_.known_refusal();
+    if (refused) return tl::unexpected(*std::move(refused));
+  }
+  if (!listener_) companions_.also_tell(*access, *(listener_ = std::make_shared<Listener>(*this)));
+  std::int64_t total = 0;
+  const Result<void> done = updater_.rehearse(*access, slot, [&](Update& tx) {
+    const CounterTotal counted = counter_total(tx.leaves(), Type::pn_counter, Place(sum.key()));
+    total = counted.total;
+    // An erasure may have made room for another type.
+    if (amount != 0 && (!counted.exists || sum.state() != GatheredSum::State::writable))
+      tx.counter(sum.key()).add(amount);
+  });
+  if (!done) return tl::unexpected(done.error());
+  if (amount != 0) sum.enter(GatheredSum::State::writable);
+  // Near the ends of 64 bits, the sum's numbers would wrap around. So each add then reads again.
+  constexpr std::int64_t known_max = std::int64_t{1} << 62;
+  if (total > -known_max && total < known_max) sum.learn_total(total);
+  return counter::clamped_total(detail::Wide{total} + detail::Wide{sum.waiting()} + detail::Wide{amount});
+}
+
+// ---- writing ----
+
+GatheredAdds::Millis GatheredAdds::due() {
   const std::lock_guard lock(mutex_);
   if (new_window_ != Timekeeper::never)
     due_ = std::min(due_, keeper_.chore_time() + std::exchange(new_window_, Timekeeper::never));
@@ -34,7 +151,8 @@ bool GatheredAdds::take_due() {
 
 bool GatheredAdds::lists(const KeyspaceSlot& slot) {
   const std::lock_guard lock(mutex_);
-  return std::ranges::any_of(listed_, [&](const auto& sum) { return &sum->slot() == &slot; });
+  const Table* const table = find_table(slot.name);
+  return table != nullptr && !table->listed.empty();
 }
 
 Result<void> GatheredAdds::take_loss() {
@@ -42,10 +160,21 @@ Result<void> GatheredAdds::take_loss() {
   return std::exchange(loss_, {});
 }
 
-GatheredAdds::Sums GatheredAdds::take_all() {
+// Returns the sums of each keyspace that has some.
+std::vector<std::vector<GatheredAdds::Taken>> GatheredAdds::take_all() {
   const std::lock_guard lock(mutex_);
   has_sums_ = false;
-  return std::exchange(listed_, {});
+  std::vector<std::vector<Taken>> all;
+  for (Table* const table : std::exchange(listed_, {})) {
+    std::vector<Taken> taken;
+    taken.reserve(table->listed.size());
+    for (Sum& sum : std::exchange(table->listed, {})) {
+      sum->unlist();
+      if (const std::int64_t amount = sum->take()) taken.push_back({std::move(sum), amount});
+    }
+    if (!taken.empty()) all.push_back(std::move(taken));
+  }
+  return all;
 }
 
 // Sums leave the list only under the replica's lock. So a caller that finds the list empty, and then takes
@@ -55,20 +184,34 @@ void GatheredAdds::write(const std::shared_ptr<Turns>& turns) {
   if (const std::lock_guard lock(mutex_); listed_.empty()) return;
   Turn turn(turns);
   if (!turn.is_open()) return turn.finish();
-  std::vector<std::pair<std::shared_ptr<GatheredSum>, std::int64_t>> written;
-  for (const auto& sum : take_all()) {
-    const std::int64_t amount = sum->take();
-    if (amount == 0) continue;
-    const auto add = [&](Update& tx) { tx.counter(sum->key()).add(amount); };
-    if (const auto done = updater_.write_in_batch(turn.lock(), {&sum->slot(), {}, add, {}})) {
-      written.emplace_back(sum, amount);
-    } else {
-      note_lost(*sum, amount, done.error());
-    }
-  }
+  std::vector<std::vector<Taken>> all = take_all();
+  for (std::vector<Taken>& sums : all) write_change(turn.lock(), sums);
   if (const Result<void> stored = committer_.commit(turn.open_access(), Need::exclusive).stored; !stored)
-    for (const auto& [sum, amount] : written) note_lost(*sum, amount, stored.error());
+    for (std::vector<Taken>& sums : all)
+      for (Taken& each : sums) note_lost(each, stored.error());
   turn.finish();
+}
+
+// Halves a change that fails. So it loses only the sums that fail by themselves, and is never too large.
+void GatheredAdds::write_change(ReplicaLock& lock, std::span<Taken> sums) {
+  KeyspaceSlot& slot = sums.front().sum->slot();
+  const auto add_all = [&](Update& tx) {
+    for (Taken& each : sums) {
+      // The adds came in time, and have expired with their key.
+      if (slot.screens() != nullptr && tx.leaves().hides(Place(each.sum->key()).path())) {
+        each.amount = 0;
+        each.sum->forget_total();
+      }
+      tx.counter(each.sum->key()).add(each.amount);
+    }
+  };
+  is_writing_ = true;
+  const Result<Version> done = updater_.write_in_batch(lock, {&slot, {}, add_all, {}});
+  is_writing_ = false;
+  if (done) return;
+  if (sums.size() == 1) return note_lost(sums.front(), done.error());
+  write_change(lock, sums.first(sums.size() / 2));
+  write_change(lock, sums.subspan(sums.size() / 2));
 }
 
 void GatheredAdds::close(const std::shared_ptr<Turns>& turns) {
@@ -79,8 +222,12 @@ void GatheredAdds::close(const std::shared_ptr<Turns>& turns) {
   write(turns);
 }
 
-void GatheredAdds::note_lost(GatheredSum& sum, std::int64_t amount, const Error& why) {
-  sum.note_write(false);
+void GatheredAdds::note_lost(Taken& taken, const Error& why) {
+  const std::int64_t amount = std::exchange(taken.amount, 0);
+  if (amount == 0) return;
+  GatheredSum& sum = *taken.sum;
+  sum.enter(GatheredSum::State::failing);
+  sum.forget_total();
   sum.note_loss(why);
   sum.slot().note_undone(why);
   log_.add(LogLevel::error, "gathered adds to a counter were lost",

@@ -1,72 +1,45 @@
-// The sums of a replica's GatheredCounters that wait to be written.
+// The sums of a replica's gathered counters, by keyspace and key.
 //
-// Internal to store/. It has a lock of its own, so that an add never waits for the replica's.
+// Internal to store/. It has a lock of its own, so that an add seldom waits for the replica's.
 #pragma once
 
 #include <atomic>
 #include <chrono>
+#include <cstddef>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
-#include <string>
+#include <span>
 #include <string_view>
-#include <utility>
 #include <vector>
 
+#include "store/async/gathered_sum.h"
 #include "store/keyspaces/updater.h"
 
 namespace syncline {
 
-// Any thread may call it.
-class GatheredSum {
- public:
-  GatheredSum(KeyspaceSlot& slot, std::string_view key, std::chrono::milliseconds window)
-      : slot_(slot), key_(key), window_(window) {}
-
-  KeyspaceSlot& slot() const { return slot_; }
-  const std::string& key() const { return key_; }
-  std::chrono::milliseconds window() const { return window_; }
-
-  // Returns whether the last write has succeeded. Only then may adds be gathered.
-  bool is_writable() const { return is_writable_.load(std::memory_order_relaxed); }
-  void note_write(bool has_succeeded) { is_writable_ = has_succeeded; }
-
-  // Returns whether the sum is on the list. If so, a later take() gets this amount.
-  bool add(std::int64_t amount) {
-    amount_ += amount;
-    return is_listed_;
-  }
-  // Returns false if it was on the list before.
-  bool note_listed() { return !is_listed_.exchange(true); }
-  std::int64_t take() {
-    is_listed_ = false;
-    return amount_.exchange(0);
-  }
-
-  // ---- under the replica's lock ----
-  void note_loss(const Error& why) { loss_ = why; }
-  std::optional<Error> take_loss() { return std::exchange(loss_, std::nullopt); }
-
- private:
-  KeyspaceSlot& slot_;
-  const std::string key_;
-  const std::chrono::milliseconds window_;
-  std::atomic<std::int64_t> amount_ = 0;
-  std::atomic<bool> is_listed_ = false;
-  std::atomic<bool> is_writable_ = false;
-  std::optional<Error> loss_;
-};
-
 class GatheredAdds {
  public:
-  GatheredAdds(Timekeeper& keeper, Updater& updater, Committer& committer, ReplicaLog& log)
-      : keeper_(keeper), updater_(updater), committer_(committer), log_(log) {}
+  using Millis = std::chrono::milliseconds;
+  using Sum = std::shared_ptr<GatheredSum>;
+  // From so many sums on, a keyspace forgets those that neither wait nor have a handle.
+  static constexpr std::size_t idle_sums_max = 16'384;
 
-  // Puts a sum on the list. Fails after close().
-  Result<void> add(const std::shared_ptr<GatheredSum>& sum);
-  // Writes all sums. After a failure, the next flush of their keyspace fails. Call it without the replica's
-  // lock.
+  GatheredAdds(Timekeeper& keeper, Updater& updater, Committer& committer, Companions& companions,
+               ReplicaLog& log)
+      : keeper_(keeper), updater_(updater), committer_(committer), companions_(companions), log_(log) {}
+
+  Sum sum_of(KeyspaceSlot& slot, std::string_view key);
+  // Adds to a sum that is writable and has a total, and returns that total. Otherwise does nothing. An amount
+  // of 0 needs only the total.
+  std::optional<std::int64_t> try_add(const KeyspaceSlot& slot, std::string_view key, std::int64_t amount,
+                                      Millis window);
+  // Makes write() due within `window`, after GatheredSum::add(). Fails after close().
+  Result<void> list(const Sum& sum, Millis window);
+  // Writes all sums, as one change for each keyspace. After a failure, the next flush of their keyspace
+  // fails. Call it without the replica's lock.
   void write(const std::shared_ptr<Turns>& turns);
   // Returns whether a sum of this keyspace waits. Without any sum, it takes no lock.
   bool has_sum_in(const KeyspaceSlot& slot) { return has_sums_ && lists(slot); }
@@ -76,33 +49,50 @@ class GatheredAdds {
   void close(const std::shared_ptr<Turns>& turns);
 
   // ---- under the replica's lock ----
+  // Returns the counter's total with what waits. The sum then has it until another change writes the key.
+  // Unless `amount` is 0, first rehearses its add, and fails as that update would.
+  Result<std::int64_t> read(ReplicaLock& lock, GatheredSum& sum, std::int64_t amount);
   // Returns when write() is due.
-  std::chrono::milliseconds due();
+  Millis due();
   // Returns whether that time has come. Then call write().
   bool take_due();
 
  private:
-  using Sums = std::vector<std::shared_ptr<GatheredSum>>;
+  struct Table;
+  class Listener;
+  struct Taken {
+    Sum sum;
+    std::int64_t amount;
+  };
 
   bool lists(const KeyspaceSlot& slot);
-  Sums take_all();
-  void note_lost(GatheredSum& sum, std::int64_t amount, const Error& why);
+  Table* find_table(std::string_view keyspace) const;
+  void list(std::unique_lock<std::mutex>& lock, Table& table, const Sum& sum, Millis window);
+  std::vector<std::vector<Taken>> take_all();
+  void write_change(ReplicaLock& lock, std::span<Taken> sums);
+  void note_lost(Taken& taken, const Error& why);
 
   Timekeeper& keeper_;
   Updater& updater_;
   Committer& committer_;
+  Companions& companions_;
   ReplicaLog& log_;
 
+  // The replica's lock guards these two.
+  std::shared_ptr<Listener> listener_;  // Null before the first read(), so that other writes pay nothing.
+  bool is_writing_ = false;  // The changed leaves are those of a window, which totals have already.
+
   std::atomic<bool> has_sums_ = false;
-  std::mutex mutex_;  // Guards the fields below.
-  Sums listed_;
+  std::mutex mutex_;                                           // Guards the fields below.
+  std::map<std::string_view, std::shared_ptr<Table>> tables_;  // By the name of the slot.
+  std::vector<Table*> listed_;
   Result<void> loss_;
   // The shortest window that has begun since due(). The app's clock may only be read under the replica's
   // lock.
-  std::chrono::milliseconds new_window_ = Timekeeper::never;
-  std::chrono::milliseconds due_ = Timekeeper::never;
+  Millis new_window_ = Timekeeper::never;
+  Millis due_ = Timekeeper::never;
   // The timer ends within this time. It outlasts an early write, so that the next add needn't wake a thread.
-  std::chrono::milliseconds timer_window_ = Timekeeper::never;
+  Millis timer_window_ = Timekeeper::never;
   bool is_closed_ = false;
 };
 

@@ -119,7 +119,7 @@ void FileConnector::tend(const WriteAccess& access) {
   open_->now_ = access.now();
   if (access.engine().is_hub()) files.set_role(FileExchange::Role::hub, open_->now_);
   for (const std::string& keyspace : files.take_new_keyspaces()) {
-    notifier_.companions().also_tell(access, &open_->search_);
+    notifier_.companions().also_tell(access, open_->search_);
     EngineInternals::note_use(access.engine(), keyspace);
     links_.wake_later();
     open_->search_.restart(keyspace);
@@ -150,7 +150,7 @@ void FileConnector::catch_up(const WriteAccess& access) {
 
 void FileConnector::close() {
   if (driver_) driver_->close();
-  notifier_.companions().tell_no_other();
+  if (open_) notifier_.companions().stop_telling(open_->search_);
   open_.reset();
 }
 

@@ -31,11 +31,11 @@ Access Keyspace::access() const {
 std::uint64_t Keyspace::pending_changes() const {
   auto lock = state_->gate.lock();
   state_->committer.load_logs(lock);
-  const auto access = slot_->enter(lock);
-  if (!access) return 0;
+  const auto access = lock.access();
+  if (!access || slot_->find_even_if_locked(*access) == nullptr) return 0;
   // Without the logs, the count is too small, but not 0.
   static_cast<void>(state_->committer.need_logs(*access));
-  return access->engine().pending_changes(slot_->keyspace(*access));
+  return access->engine().pending_changes(*access->engine().find_keyspace(slot_->name));
 }
 
 std::vector<Dot> Keyspace::refused() const {

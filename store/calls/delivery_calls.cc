@@ -26,8 +26,11 @@ AwaitedState first_sync_of(KeyspaceSlot& slot, Committer& committer) {
       return Error{Errc::invalid_argument,
                    fmt::format("keyspace \"{}\" belongs to Syncline, and has no first sync", slot.name)};
     const ReadAccess view(access, slot.view);
-    const KeyspaceState& keyspace = slot.keyspace(access);
+    const KeyspaceState& keyspace = *slot.find_even_if_locked(access);
     DeliveryTracker& tracker = access.engine().delivery_desk();
+    if (slot.is_locked())  // The next hub may give access again.
+      return Error{tracker.obstacle_to_loading(keyspace) ? Errc::denied : Errc::timeout,
+                   slot.problem().detail};
     const Delivery now = tracker.state_of(keyspace, access.now());
     if (now.loaded) {
       // The caller reads next.
@@ -43,7 +46,7 @@ AwaitedState first_sync_of(KeyspaceSlot& slot, Committer& committer) {
                  fmt::format("the first sync of keyspace \"{}\" didn't come in time: {}", now.keyspace,
                              now.connected ? "a hub is connected, so wait longer" : "no hub is connected")};
   };
-  return {&slot, AwaitedState::Trigger::peers, why_not};
+  return {.slot = &slot, .trigger = AwaitedState::Trigger::peers, .why_not = why_not, .awaits_unlock = true};
 }
 
 }  // namespace
@@ -51,15 +54,16 @@ AwaitedState first_sync_of(KeyspaceSlot& slot, Committer& committer) {
 Delivery Keyspace::delivery() const {
   auto lock = state_->gate.lock();
   state_->committer.load_logs(lock);
-  const auto access = slot_->enter(lock);
-  if (!access) {
+  const auto access = lock.access();
+  const KeyspaceState* const keyspace = access ? slot_->find_even_if_locked(*access) : nullptr;
+  if (keyspace == nullptr) {
     Delivery closed;
     closed.keyspace = slot_->name;
     return closed;
   }
   // Without the logs, the count is too small, but not 0.
   static_cast<void>(state_->committer.need_logs(*access));
-  return access->engine().delivery_desk().state_of(slot_->keyspace(*access), access->now());
+  return access->engine().delivery_desk().state_of(*keyspace, access->now());
 }
 
 Result<void> Keyspace::wait_loaded(std::chrono::milliseconds timeout) const {
@@ -89,6 +93,7 @@ void Replica::note_denied() {
   CallTurn turn(state_);
   if (auto access = turn.access()) {
     access->engine().delivery_desk().note_denied();
+    turn->evictions.save(*access);
     turn->notifier.waits().note_news();
     // On error, the next write reports it.
     static_cast<void>(turn->committer.commit(std::move(*access), Need::soon));

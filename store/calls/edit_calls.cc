@@ -10,6 +10,7 @@
 #include "store/edits/judge_access.h"
 #include "store/reading/leaf_group.h"
 #include "sync/parts/judged_keyspaces.h"
+#include "sync/parts/known_grants.h"
 
 namespace syncline {
 namespace {
@@ -109,6 +110,7 @@ Result<void> Replica::name_writer(std::string_view name) {
   if (turn->file.store() != nullptr || os::has_threads)  // In a tab, only the keeper knows the user.
     if (auto noted = note_user(access->engine(), name); !noted) return turn.fail(noted.error());
   access->engine().edit_desk().name_writer(name);
+  access->engine().grants().note_name(name);
   turn->evictions.save(*access);  // The next commit stores the name.
   return turn.finish(Result<void>());
 }

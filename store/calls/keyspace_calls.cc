@@ -216,6 +216,11 @@ Result<std::vector<LiveWrite>> Keyspace::describe(std::string_view key) const {
       return true;
     });
     for (const std::string& path : documents) add_document_writes(reader, Place::at(path), all);
+    for (LiveWrite& write : all)  // The elements of an array have no timestamps.
+      if (const auto made =
+              write.time ? std::nullopt : reading.engine().made_at(*slot_->find(reading), write.dot);
+          made > 0U)
+        write.time = Hlc::to_wall(*made);
     return all;
   });
 }
@@ -277,6 +282,8 @@ std::uint64_t Keyspace::repairs() const {
 Version Keyspace::version() const {
   const ReadAccess reading(state_->gate, slot_->view);
   const KeyspaceState* keyspace = slot_->find(reading);
+  if (keyspace == nullptr && reading.is_open() && slot_->is_locked())
+    keyspace = reading.find_keyspace(slot_->name);
   if (keyspace == nullptr) return {};
   return reading.engine().version(*keyspace);
 }

@@ -64,7 +64,15 @@ struct Replica::Link::Impl {
     }
   }
   // Takes bytes, and commits what they bring. With `may_put_off`, returns true instead if that can wait.
-  Result<bool> receive(std::string_view bytes, bool may_put_off) const;
+  // Sets `has_more` like look_ahead(), unless it is null or the call fails.
+  Result<bool> receive(std::string_view bytes, bool may_put_off, bool* has_more = nullptr) const;
+  // Returns the next frame. Without one, the link wants to be woken again.
+  std::optional<std::string> poll_frame(Turn& turn) const;
+  // Returns whether poll_frame() has a frame.
+  bool look_ahead(Turn& turn) const {
+    if (!link->ahead) link->ahead = poll_frame(turn);
+    return link->ahead.has_value();
+  }
   void close() const;
   // Lets the judge of health see this link's work. Returns the replica if review_health() is due, because a
   // watcher may destroy the link before.
@@ -136,7 +144,7 @@ void Replica::Link::Impl::close() const {
   turn.finish();
 }
 
-Result<bool> Replica::Link::Impl::receive(std::string_view bytes, bool may_put_off) const {
+Result<bool> Replica::Link::Impl::receive(std::string_view bytes, bool may_put_off, bool* has_more) const {
   if (state->gate.is_barred()) return tl::unexpected(state->gate.refusal());
   CallTurn turn(state, link.get());
   turn->committer.before_receiving(turn.lock(), *link);
@@ -179,6 +187,8 @@ Result<bool> Replica::Link::Impl::receive(std::string_view bytes, bool may_put_o
   Result<bool> stored = turn->committer.after_receiving(std::move(access), arrival);
   if (stored && !handled) link->error = handled.error();
   turn->evictions.tend(turn.lock());
+  turn->restores.follow(turn.lock());
+  if (os::has_threads && has_tick && turn.is_open()) turn->restores.announce(turn.open_access());
   turn->mover.tend(turn.lock());
   if (turn.is_open()) turn->quorums.handle_frames(turn.open_access(), link);
   // Answering a tick puts off the own one, so run() may never be due on this side of an idle link.
@@ -186,6 +196,7 @@ Result<bool> Replica::Link::Impl::receive(std::string_view bytes, bool may_put_o
   const std::shared_ptr<ReplicaState> to_review = show_health(turn.lock(), now);
   if (!is_idle) turn->notifier.waits().note_news();
   if (stored && !handled) return turn.fail(handled.error());
+  if (stored && has_more != nullptr) *has_more = look_ahead(turn);
   turn.finish();
   review_health(to_review);
   return stored;
@@ -196,23 +207,43 @@ Result<void> Replica::Link::receive(std::string_view bytes) {
   return received ? Result<void>() : tl::unexpected(received.error());
 }
 
+Result<void> Replica::Link::receive(std::string_view bytes, bool& has_more) {
+  has_more = true;  // After an error, a frame may tell the peer the reason.
+  const Result<bool> received = impl_->receive(bytes, false, &has_more);
+  return received ? Result<void>() : tl::unexpected(received.error());
+}
+
 Result<bool> Replica::Link::hand_in(std::string_view bytes) { return impl_->receive(bytes, true); }
 
-std::optional<std::string> Replica::Link::send() {
-  LinkState& link = *impl_->link;
-  CallTurn turn(impl_->state, &link);
-  if (!turn.is_open()) return turn.finish(std::nullopt);
-  turn->committer.before_sending(turn.lock());
+std::optional<std::string> Replica::Link::Impl::poll_frame(Turn& turn) const {
   std::optional<std::string> frame;
-  if (link.session) frame = link.session->poll_frame(turn->keeper.now());
-  if (!frame && turn->committer.after_sending(turn.lock()) && link.session)
-    frame = link.session->poll_frame(turn->keeper.now());
-  if (!frame) link.holds_proposal = false;
+  if (!turn.is_open()) return frame;
+  state->committer.before_sending(turn.lock());
+  if (link->ahead) {
+    frame.swap(link->ahead);
+    return frame;
+  }
+  if (link->session) frame = link->session->poll_frame(state->keeper.now());
+  if (!frame && state->committer.after_sending(turn.lock()) && link->session)
+    frame = link->session->poll_frame(state->keeper.now());
+  if (!frame) link->holds_proposal = false;
   // Files come last, so that no change waits for them here.
-  if (!frame && turn->files.send(turn.lock(), impl_->link))
-    frame = link.session->poll_frame(turn->keeper.now());
-  if (!frame) link.waker.rest();
-  return turn.finish(std::move(frame));
+  if (!frame && state->files.send(turn.lock(), link)) frame = link->session->poll_frame(state->keeper.now());
+  if (!frame) link->waker.rest();
+  return frame;
+}
+
+std::optional<std::string> Replica::Link::send() {
+  CallTurn turn(impl_->state, impl_->link.get());
+  return turn.finish(impl_->poll_frame(turn));
+}
+
+std::optional<std::string> Replica::Link::send(bool& has_more) {
+  CallTurn turn(impl_->state, impl_->link.get());
+  std::optional<std::string> frame = impl_->poll_frame(turn);
+  has_more = frame && impl_->look_ahead(turn);
+  turn.finish();
+  return frame;
 }
 
 void Replica::Link::run() {
@@ -238,6 +269,8 @@ void Replica::Link::run() {
         turn->notifier.waits().note_news();
     }
     turn->evictions.tend(turn.lock());
+    turn->restores.follow(turn.lock());
+    if (os::has_threads && turn.is_open()) turn->restores.announce(turn.open_access());
   }
   review_health(turn.finish(link.error ? nullptr : impl_->show_health(turn.lock(), turn->keeper.now())));
 }

@@ -254,6 +254,9 @@ std::vector<std::string> Replica::keyspaces() const {
   std::erase(names, members_keyspace);
   std::erase(names, hubs_keyspace);
   std::erase_if(names, is_local_keyspace);
+  // A node must go on seeking hubs for a locked keyspace. The npm package has its own list for the app.
+  if (state_.user() == detail::ReplicaHandle::User::app && os::has_threads)
+    std::erase_if(names, [this](const std::string& name) { return state_->keyspaces.is_locked(name); });
   return names;
 }
 

@@ -18,6 +18,7 @@
 #include "store/chores/chores.h"
 #include "store/commit/agreements.h"
 #include "store/commit/committer.h"
+#include "store/delivery/finished_restores.h"
 #include "store/delivery/work_mover.h"
 #include "store/dropping/drops.h"
 #include "store/dropping/order_changes.h"
@@ -72,7 +73,7 @@ struct ReplicaState final : private CommitListener, public std::enable_shared_fr
   Notifier notifier;
   Turns turns;
   Updater updater;
-  GatheredAdds gathered{keeper, updater, committer, log};
+  GatheredAdds gathered{keeper, updater, committer, notifier.companions(), log};
   AsyncWork async;
   RightsGiver rights;
   RightsHeirs heirs;
@@ -83,6 +84,7 @@ struct ReplicaState final : private CommitListener, public std::enable_shared_fr
   SettingAside setting_aside;
   WorkMover mover{aside, setting_aside, committer, keyspaces, notifier, files, links, log};
   Evictions evictions{setting_aside, committer, keyspaces, links, log};
+  FinishedRestores restores{setting_aside, committer, keyspaces, links, log};
   CloseWatch before_close{log};
   std::weak_ptr<GrantAuthority> grant_authority;  // Empty unless this is a hub with grants.
   NamedLinks named_links;

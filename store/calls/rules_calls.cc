@@ -36,7 +36,7 @@ std::uint64_t Keyspace::rules_revision() const {
 
 std::uint64_t fingerprint_of(const RulesFile& file) {
   const auto binds_devices = [](const RulesSection& each) {
-    return !each.roles.empty() || !each.keys_json.empty();
+    return !each.roles.empty() || each.binds_writers();
   };
   if (std::ranges::none_of(file.sections(), binds_devices)) return 0;
   std::uint64_t hash = 0xcbf2'9ce4'8422'2325;  // FNV-1a.

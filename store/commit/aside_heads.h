@@ -15,6 +15,7 @@ struct AsideHead {
   std::uint64_t id = 0;
   std::string keyspace;
   bool has_only_files = false;
+  bool is_lost_by_hub = false;  // See SetAside::lost_by_hub.
 };
 
 // Returns the items, oldest first, and reads none of their values. Leaves out those that a failed commit has

@@ -28,6 +28,7 @@ constexpr std::string_view keyspace_field = "keyspace";
 constexpr std::string_view time_field = "time";
 constexpr std::string_view cause_field = "cause";
 constexpr std::string_view rule_field = "rule";
+constexpr std::string_view lost_field = "lost";
 constexpr std::string_view role_field = "role";  // These two are the ticket.
 constexpr std::string_view after_field = "after";
 constexpr std::string_view file_field = "file";  // Followed by 0, 1...
@@ -95,6 +96,7 @@ Result<AsideEntry> read_aside_item(Engine& engine, std::uint64_t id, bool with_w
   item.time = std::chrono::milliseconds(static_cast<std::int64_t>(count_in(fields.find(time_field))));
   item.obstacle = obstacle_from(count_in(fields.find(cause_field)));
   item.rule = blob_in(fields.find(rule_field));
+  item.lost_by_hub = fields.find(lost_field).has_value();
   entry.ticket = {blob_in(fields.find(role_field)), count_in(fields.find(after_field))};
   item.values = joined("");
   const std::uint64_t work_bytes = count_in(fields.find(work_bytes_field));
@@ -153,6 +155,7 @@ Result<void> write_aside_item(Engine& engine, const AsideEntry& entry) {
     tx.map(key).set(time_field, item.time.count());
     tx.map(key).set(cause_field, std::int64_t{number_of(item.obstacle)});
     if (!item.rule.empty()) tx.map(key).set(rule_field, Blob{item.rule.substr(0, piece_bytes)});
+    if (item.lost_by_hub) tx.map(key).set(lost_field, true);
     if (!entry.ticket.role.empty()) {
       tx.map(key).set(role_field, Blob{entry.ticket.role});
       tx.map(key).set(after_field, entry.ticket.after);
@@ -194,7 +197,8 @@ Result<std::vector<AsideHead>> read_aside_heads(Engine& engine) {
   for (const auto& [id, bytes] : index->bytes) {
     const auto fields = reader.map(std::to_string(id));
     heads.push_back({id, blob_in(fields.find(keyspace_field)),
-                     bytes == empty_object_bytes && fields.find(fmt::format("{}0", file_field))});
+                     bytes == empty_object_bytes && fields.find(fmt::format("{}0", file_field)),
+                     fields.find(lost_field).has_value()});
   }
   if (reader.error()) return tl::unexpected(*reader.error());
   return heads;
@@ -220,8 +224,14 @@ Result<std::vector<SetAside>> AsideList::read(Engine& engine) {
 Result<std::size_t> AsideList::count(Engine& engine) const {
   const auto index = read_aside_index(engine);
   if (!index) return tl::unexpected(index.error());
-  const auto is_undone = [&](const Entry& entry) { return entry.item.id > index->last_id; };
-  return index->bytes.size() + static_cast<std::size_t>(std::ranges::count_if(unsaved_, is_undone));
+  const auto heads = read_aside_heads(engine);
+  if (!heads) return tl::unexpected(heads.error());
+  const auto is_unsent = [](const AsideHead& head) { return !head.is_lost_by_hub; };
+  const auto is_undone = [&](const Entry& entry) {
+    return entry.item.id > index->last_id && !entry.item.lost_by_hub;
+  };
+  return static_cast<std::size_t>(std::ranges::count_if(*heads, is_unsent) +
+                                  std::ranges::count_if(unsaved_, is_undone));
 }
 
 Result<AsideEntry> AsideList::find(Engine& engine, std::uint64_t id) {

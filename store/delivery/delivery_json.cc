@@ -52,6 +52,7 @@ Json json_about(const SetAside& item) {
   json["arrived"] = item.arrived;
   json["values"] = raw_json(item.values);
   for (const std::string& reference : item.files) json["files"].push_back(reference);
+  if (item.lost_by_hub) json["lost_by_hub"] = true;
   return json;
 }
 

@@ -57,6 +57,7 @@ Result<void> SettingAside::drop(WriteAccess access, std::string_view name, std::
   if (engine.records_edits(name)) work.bytes.clear();  // The judge needs each edit by itself.
   SetAside item{
       0, names.front(), now.wall, delivery.obstacle, std::move(values), delivery.rule, std::move(files)};
+  item.lost_by_hub = cause == Obstacle::hub_lost_data;
   const auto id =
       aside_.add(engine, {std::move(item), std::move(work.bytes), work.left}, AsideList::OnFailure::repeated);
   if (!id) return tl::unexpected(id.error());

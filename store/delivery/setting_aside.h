@@ -22,7 +22,7 @@ class SettingAside {
   // Like Drops::drop() for one keyspace. On a device, the same record sets aside what only it has.
   Result<void> drop(WriteAccess access, std::string_view name);
   // Like drop(), but sets these values aside, unless they are an empty object. Without a `cause`, the state
-  // of delivery gives it.
+  // of delivery gives it. The cause `hub_lost_data` says that the values are no unsent work.
   Result<void> drop(WriteAccess access, std::string_view name, std::string values, Drops::WhenGone when_gone,
                     std::optional<Obstacle> cause = {});
   // Returns whether attached files wait for a hub. Each drop sets them aside, too.

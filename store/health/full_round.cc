@@ -4,6 +4,7 @@
 
 #include "fmt/core.h"
 #include "store/health/peer_names.h"
+#include "sync/parts/known_grants.h"
 #include "sync/session/session_internals.h"
 
 namespace syncline {
@@ -43,7 +44,8 @@ std::optional<Error> FullRound::why_not(const WriteAccess& access) {
   for (; !rounds_->empty(); rounds_->pop_front()) {
     std::optional<Error> reason = rounds_->front().why_not(access);
     const KeyspaceState* const keyspace = access.engine().find_keyspace(rounds_->front().keyspace());
-    const bool has_data = has_any_change(keyspace);
+    const bool has_data =
+        has_any_change(keyspace) && !access.engine().grants().is_locked(rounds_->front().keyspace());
     if (reason && (reason->code == Errc::timeout || has_data || access.engine().delivery_desk().is_denied()))
       return reason;
   }

@@ -62,8 +62,12 @@ const char* remedy_for_items(Engine& engine, const std::string& keyspace) {
 SummaryJudge::Names keyspaces_with_items(Engine& engine, std::size_t count) {
   const std::vector<AsideHead> heads = read_aside_heads(engine).value_or(std::vector<AsideHead>());
   SummaryJudge::Names names;
-  for (const AsideHead& head : heads) names.insert(head.keyspace);
-  if (count > heads.size()) names.emplace();
+  for (const AsideHead& head : heads) {
+    if (head.is_lost_by_hub) continue;
+    names.insert(head.keyspace);
+    count -= std::min<std::size_t>(count, 1);
+  }
+  if (count > 0) names.emplace();
   return names;
 }
 
@@ -104,7 +108,10 @@ bool SummaryJudge::is_served(const KeyspaceState& keyspace, const Delivery& deli
 void SummaryJudge::judge(const std::string& name, Time now) {
   if (name == aside_keyspace) aside_count_.reset();
   if (!has_delivery(name)) return;
-  const KeyspaceState* const keyspace = engine_.find_keyspace(name);
+  const KeyspaceState* keyspace = engine_.find_keyspace(name);
+  // A locked keyspace shows nothing outdated. It matters only if the hubs may lack some of it.
+  const bool is_locked = keyspace != nullptr && engine_.grants().is_locked(name);
+  if (is_locked && !may_have_last_copy(engine_, links_, name, now)) keyspace = nullptr;
   Delivery delivery = keyspace != nullptr ? engine_.delivery_desk().state_of(*keyspace, now) : Delivery();
   // These two concern the whole device.
   if (delivery.obstacle == Obstacle::needs_login || delivery.obstacle == Obstacle::store_stopped)
@@ -112,7 +119,7 @@ void SummaryJudge::judge(const std::string& name, Time now) {
   const bool has_data = has_any_change(keyspace);
   const bool is_doubted = delivery.obstacle && delivery.obstacle != Obstacle::damaged;
   set_membership(unsafe_, name, has_data && (is_doubted || may_have_last_copy(engine_, links_, name, now)));
-  const bool is_unserved = keyspace != nullptr && !is_served(*keyspace, delivery);
+  const bool is_unserved = keyspace != nullptr && !is_locked && !is_served(*keyspace, delivery);
   set_membership(unserved_, name, is_unserved);
   // The time says nothing about a keyspace that has never loaded.
   if (is_unserved && expects_first_sync(engine_, *keyspace, delivery)) current_at_.reset();
@@ -170,9 +177,10 @@ void SummaryJudge::handle_work(const Session& session, Time now) {
 void SummaryJudge::count_hubs() {
   const auto former = std::exchange(hubs_, {});
   for (const auto& link : links_.all()) {
-    if (!link->session || !link->session->is_to_hub() || link->session->lists_revision() == 0) continue;
-    ++hubs_.first;
-    if (link->session->peer_vouches()) ++hubs_.second;
+    if (!link->session || !link->session->is_to_hub()) continue;
+    const bool vouches = link->session->peer_vouches();  // Only a hub that has sent its lists does.
+    if (vouches || link->session->lists_revision() != 0) ++hubs_.first;
+    if (vouches) ++hubs_.second;
   }
   if (hubs_ != former) engine_.delivery_desk().note_links_changed();
 }

@@ -5,6 +5,7 @@
 #include <string_view>
 #include <utility>
 
+#include "sync/engine/engine_internals.h"
 #include "sync/names/names.h"
 #include "sync/own/printed_token.h"
 
@@ -78,6 +79,14 @@ Result<Version> Updater::write_in_batch(ReplicaLock& lock, const BatchedUpdate& 
   if (const auto refused = committer_.update_refusal(*access, slot.keyspace(*access)))
     return tl::unexpected(*refused);
   return write_to(*access, slot, token, update.write);
+}
+
+Result<void> Updater::rehearse(const WriteAccess& access, KeyspaceSlot& slot, Write write) {
+  const bool is_partial = lacks_data(access, slot);
+  Transaction transaction = begin(access, slot);
+  write_inside(access, transaction, write);
+  if (is_partial && transaction.depends_on_state()) return tl::unexpected(former_data_error(slot.name));
+  return EngineInternals::rehearse(access.engine(), slot.keyspace(access), transaction);
 }
 
 std::optional<Result<Version>> Updater::repeated(const WriteAccess& access, const KeyspaceSlot& slot,

@@ -72,6 +72,8 @@ class Updater {
     write_inside(access, transaction, write);
     return apply(access, slot, std::move(transaction), is_partial);
   }
+  // Runs `write`, and fails like run(), but writes nothing. It asks neither the disk nor the AppGate.
+  Result<void> rehearse(const WriteAccess& access, KeyspaceSlot& slot, Write write);
   // Applies a transaction. `is_partial` is what lacks_data() returned before it began.
   [[gnu::always_inline]] Result<Version> apply(const WriteAccess& access, const KeyspaceSlot& slot,
                                                Transaction&& transaction, bool is_partial) {

@@ -35,6 +35,7 @@ struct LinkState {
   std::optional<Error> error;
   SessionMetrics last_metrics;  // The metrics of the session after its end.
   Waker waker;
+  std::optional<std::string> ahead;  // The next frame, if a call had to say whether there is one.
   bool holds_proposal = false;       // The transport hasn't fetched all frames since Links::propose().
   std::uint64_t question_taken = 0;  // The number of the peer's last question that DeviceWaits knows.
 

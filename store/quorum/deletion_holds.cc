@@ -1,6 +1,7 @@
 #include "store/quorum/deletion_holds.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "fmt/core.h"
@@ -11,6 +12,7 @@ namespace syncline {
 namespace {
 
 constexpr std::string_view deletion_holds_key = "holds";
+constexpr std::string_view end_of_holds_key = "holds ended";
 
 // A new hub may get the data of a restored one before its hold.
 bool awaits_first_holds(Engine& engine, const Links& links) {
@@ -37,14 +39,26 @@ Result<DeletionHolds> read_deletion_holds(Engine& engine) {
   return holds;
 }
 
+std::uint64_t read_end_of_holds(Engine& engine) {
+  const KeyspaceState* const keyspace = engine.find_keyspace(hubs_keyspace);
+  const auto holds = read_deletion_holds(engine);
+  if (keyspace == nullptr || !holds || !holds->empty()) return 0;
+  Reader reader(engine, *keyspace);
+  const std::optional<Value> time = reader.reg(end_of_holds_key).value();
+  return time && time->integer() != nullptr ? static_cast<std::uint64_t>(*time->integer()) : 0;
+}
+
 Result<void> change_deletion_holds(const WriteAccess& access, const DeletionHolds& before,
                                    const DeletionHolds& after) {
   const auto keyspace = access.engine().open_keyspace(hubs_keyspace);
   if (!keyspace) return tl::unexpected(keyspace.error());
   Transaction transaction = access.engine().begin(**keyspace, access.now());
   Update tx(transaction);
-  for (const auto& [store, reason] : before)
-    if (!after.contains(store)) tx.map(deletion_holds_key).erase(store);
+  for (const auto& [store, reason] : before) {
+    if (after.contains(store)) continue;
+    tx.map(deletion_holds_key).erase(store);
+    tx.reg(end_of_holds_key).set(std::int64_t{access.now().wall.count()});
+  }
   for (const auto& [store, reason] : after)
     if (!before.contains(store) || before.at(store) != reason)
       tx.map(deletion_holds_key).set(store, Value(reason));

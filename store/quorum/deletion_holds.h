@@ -5,6 +5,7 @@
 // Internal to store/. Use it under the replica's lock.
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <string>
 #include <string_view>
@@ -18,6 +19,8 @@ using DeletionHolds = std::map<std::string, std::string>;  // The reason of each
 
 // Fails like a read.
 Result<DeletionHolds> read_deletion_holds(Engine& engine);
+// Returns when a hold has last ended, in milliseconds since 1970. Returns 0 while there is one, and on error.
+std::uint64_t read_end_of_holds(Engine& engine);
 // Writes the differences into the engine. Commit them afterwards. Fails like an update.
 Result<void> change_deletion_holds(const WriteAccess& access, const DeletionHolds& before,
                                    const DeletionHolds& after);

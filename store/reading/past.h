@@ -9,6 +9,8 @@
 #include "crdt/hlc.h"
 #include "crdt/sequence/pages.h"
 #include "sync/engine.h"
+#include "sync/engine/engine_internals.h"
+#include "sync/state/followed_sum.h"
 
 namespace syncline {
 
@@ -36,9 +38,7 @@ class Past {
   std::string_view value(std::string_view leaf) {
     read_undone();
     if (const auto at = was_.find(leaf); at != was_.end()) return at->second;
-    const auto found = engine_.find(keyspace_, leaf);
-    if (!found) error_ = found.error();
-    return found ? found->value_or(std::string_view()) : std::string_view();
+    return present_value(leaf);
   }
 
   template <class See>
@@ -52,6 +52,7 @@ class Past {
   template <class Visit>
   void scan_from(std::string_view prefix, std::string_view from, Visit&& visit) {
     scan_values(prefix, from, [&](std::string_view leaf, std::string_view stored) {
+      ++scanned_leaves_;
       live_.clear();
       each(stored, [this](const LiveDotView& dot) { live_.push_back(dot); });
       return visit(leaf, std::span<const LiveDotView>(live_));
@@ -78,6 +79,33 @@ class Past {
     return index;
   }
 
+  // Returns the engine's kept sum of an object, with the leaves that it has here. Returns nothing if none is
+  // kept. O(undone leaves of the object).
+  std::optional<FollowedSum> followed_sum(std::string_view object) {
+    const FollowedSum* const kept = EngineInternals::kept_sum(engine_, keyspace_, object);
+    if (kept == nullptr) return std::nullopt;
+    FollowedSum sum = *kept;
+    read_undone();
+    for (auto each = was_.lower_bound(object); each != was_.end() && each->first.starts_with(object); ++each)
+      sum.note(each->first, present_value(each->first));
+    catch_up(sum, object);
+    return sum;
+  }
+  // Makes the sum count its noted leaves as they are here.
+  void catch_up(FollowedSum& sum, std::string_view object) {
+    sum.catch_up(
+        object, [this](std::string_view stored, FollowedSum::See see) { each(stored, see); },
+        [this](std::string_view leaf, FollowedSum::See see) { for_each_live(leaf, see); });
+  }
+  // Like Engine::kept_sum() and keep_sum(). The caller must have a WriteAccess.
+  std::optional<counter::Sum> kept_sum(std::string_view object) {
+    const std::optional<FollowedSum> sum = followed_sum(object);
+    return sum ? std::optional(sum->sum()) : std::nullopt;
+  }
+  void keep_sum(std::string_view object) const { engine_.keep_sum(keyspace_, object); }
+  // Returns how many leaves all scans have visited.
+  std::size_t scanned_leaves() const { return scanned_leaves_; }
+
   // Returns why a read failed, or nothing.
   const std::optional<Error>& error() const { return error_; }
 
@@ -98,6 +126,11 @@ class Past {
   }
 
  private:
+  std::string_view present_value(std::string_view leaf) {
+    const auto found = engine_.find(keyspace_, leaf);
+    if (!found) error_ = found.error();
+    return found ? found->value_or(std::string_view()) : std::string_view();
+  }
   // Waits for the first read, because the events of most types need only the old value of each changed leaf.
   void read_undone() {
     for (const LeavesChanged* const change : unread_) {
@@ -134,6 +167,7 @@ class Past {
   absl::btree_map<std::string_view, std::string_view> was_;
   std::vector<std::optional<std::string_view>> covered_;  // What each undone leaf replaced in `was_`.
   std::vector<LiveDotView> live_;
+  std::size_t scanned_leaves_ = 0;
   std::optional<Error> error_;
 };
 

@@ -9,7 +9,7 @@ Result<WriteAccess> KeyspaceSlot::enter(ReplicaLock& lock) {
 }
 
 KeyspaceState* KeyspaceSlot::find_in(Engine* engine) {
-  if (keyspace_ == nullptr) {
+  if (keyspace_ == nullptr && !is_locked_) {
     keyspace_ = engine->find_keyspace(name);
     if (keyspace_ != nullptr && !watchers.empty()) engine->watch_only(*keyspace_, watchers.leaves());
   }

@@ -31,6 +31,11 @@ struct KeyspaceSlot {
   const KeyspaceState* find(const ReadAccess& access) {
     return access.is_open() ? find_in(access.engine_if_open()) : nullptr;
   }
+  // A locked keyspace counts as absent, except for this call. Use it only for what shows no data.
+  const KeyspaceState* find_even_if_locked(const WriteAccess& access) {
+    return is_locked_ ? access.engine().find_keyspace(name) : find(access);
+  }
+  bool is_locked() const { return is_locked_; }
   // Returns the keyspace if the last search found it, and it still exists.
   const KeyspaceState* found(const SharedRead& /*admitted*/) const { return keyspace_; }
   // Returns an access during which the keyspace exists. Fails with problem().
@@ -71,6 +76,7 @@ struct KeyspaceSlot {
   std::atomic<const KeyScreens*> screens_ = nullptr;
   Error problem_{Errc::closed, "the keyspace isn't open"};
   UpdateTokens::Life life_;
+  bool is_locked_ = false;
   std::optional<Error> undone_;
 };
 

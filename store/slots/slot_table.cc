@@ -47,6 +47,11 @@ KeyspaceSlot* SlotTable::find_slot(std::string_view name) {
   return found == slots_.end() ? nullptr : &found->second;
 }
 
+bool SlotTable::is_locked(std::string_view name) const {
+  const auto found = slots_.find(name);
+  return found != slots_.end() && found->second.is_locked();
+}
+
 KeyspaceSlot* SlotTable::next_slot(CollectingSchedule& turns) {
   const auto next = turns.next(slots_);
   return next == slots_.end() ? nullptr : &next->second;
@@ -64,7 +69,7 @@ void SlotTable::create(const WriteAccess& access, KeyspaceSlot& slot) {
 void SlotTable::open(ReplicaLock& lock, KeyspaceSlot& slot) {
   finish_drop(lock, slot.name);
   auto access = lock.access();
-  if (!access || slot.find(*access) != nullptr) return;
+  if (!access || slot.find_even_if_locked(*access) != nullptr) return;
   create(*access, slot);
   static_cast<void>(committer_.commit(std::move(*access), Need::soon));
 }
@@ -80,11 +85,21 @@ void SlotTable::finish_drop(ReplicaLock& lock, std::string_view name) {
 void SlotTable::note_dropped(KeyspaceSlot& slot, const Error& why) {
   slot.keyspace_ = nullptr;
   slot.problem_ = why;
+  slot.is_locked_ = false;
   slot.life_ = committer_.tokens().begin_life();
   committer_.tokens().drop_unsaved(slot.name);
   slot.is_whole = false;
   slot.collecting.reset();
   slot.leases.reset();
+}
+
+void SlotTable::set_locked(KeyspaceSlot& slot, bool is_locked) {
+  slot.is_locked_ = is_locked;
+  if (!is_locked) return;
+  slot.keyspace_ = nullptr;
+  slot.problem_ = {Errc::denied, "keyspace \"" + slot.name +
+                                     "\" is locked, because the hub denies it to this user: ask the hub's "
+                                     "operator for access"};
 }
 
 void SlotTable::note_discarded(std::string_view name) {
@@ -98,6 +113,7 @@ void SlotTable::note_undone(const Error& why) {
 void SlotTable::close() {
   for (auto& [name, each] : slots_) {
     each.keyspace_ = nullptr;
+    each.is_locked_ = false;
     each.problem_ = closed_error();
     each.watchers.end();
   }

@@ -29,6 +29,7 @@ class SlotTable {
   KeyspaceSlot& slot(std::string_view name);
   // Returns null if there is no such slot.
   KeyspaceSlot* find_slot(std::string_view name);
+  bool is_locked(std::string_view name) const;
   // Returns the slot whose turn it is, or null if there are none.
   KeyspaceSlot* next_slot(CollectingSchedule& turns);
 
@@ -41,6 +42,7 @@ class SlotTable {
 
   // ---- events ----
   void note_dropped(KeyspaceSlot& slot, const Error& why);
+  void set_locked(KeyspaceSlot& slot, bool is_locked);
   // Notes that the engine has discarded a keyspace on trial.
   void note_discarded(std::string_view name);
   // Makes the next flush() of each keyspace fail.

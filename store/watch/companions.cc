@@ -43,8 +43,12 @@ class Companions::Routes final : public LeafListener {
  public:
   explicit Routes(const Committer& committer) : committer_(committer) {}
 
-  bool empty() const { return sets_.empty() && other_ == nullptr; }
-  void also_tell(LeafListener* other) { other_ = other; }
+  bool empty() const { return sets_.empty() && others_.empty(); }
+  void also_tell(LeafListener& other) {
+    stop_telling(other);
+    others_.push_back(&other);
+  }
+  void stop_telling(LeafListener& other) { std::erase(others_, &other); }
   void add(StaleSet& set) {
     forget_routes();
     if (!sets_.insert(&set).second) return;
@@ -60,7 +64,7 @@ class Companions::Routes final : public LeafListener {
   const std::set<StaleSet*>& sets() const { return sets_; }
 
   void note_leaf(const std::string& keyspace, std::string_view leaf, View view) override {
-    if (other_ != nullptr) other_->note_leaf(keyspace, leaf, view);
+    for (LeafListener* const other : others_) other->note_leaf(keyspace, leaf, view);
     if (sets_.empty()) return;
     const Route& route = route_of(keyspace);
     for (const auto& [set, stale] : route.targets) {
@@ -72,12 +76,13 @@ class Companions::Routes final : public LeafListener {
     }
   }
   void note_all(const std::string& keyspace, View view) override {
-    if (other_ != nullptr) other_->note_all(keyspace, view);
+    for (LeafListener* const other : others_) other->note_all(keyspace, view);
     const Route& route = route_of(keyspace);
     for (const auto& [set, stale] : route.targets)
       view == route.view ? set->note_all(*stale) : set->note_moved(*stale);
   }
   void note_drop(const std::string& keyspace) override {
+    for (LeafListener* const other : others_) other->note_drop(keyspace);
     for (const auto& [set, stale] : route_of(keyspace).targets) set->note_all(*stale);
     forget_routes();
   }
@@ -113,7 +118,7 @@ class Companions::Routes final : public LeafListener {
   }
 
   const Committer& committer_;
-  LeafListener* other_ = nullptr;
+  std::vector<LeafListener*> others_;
   std::set<StaleSet*> sets_;
   std::set<std::pair<std::string, StaleSet*>> named_;      // By the keyspaces that the sets name.
   std::vector<StaleSet*> wide_;                            // The sets that cover further keyspaces.
@@ -187,14 +192,18 @@ void Companions::remove(ReplicaLock& lock, StaleSet& set) {
   routes_.reset();
 }
 
-void Companions::also_tell(const WriteAccess& access, LeafListener* other) {
+void Companions::also_tell(const WriteAccess& access, LeafListener& other) {
   if (routes_ == nullptr) routes_ = std::make_unique<Routes>(committer_);
   routes_->also_tell(other);
   access.engine().listen(routes_.get());
 }
 
-void Companions::tell_no_other() {
-  if (routes_ != nullptr) routes_->also_tell(nullptr);
+void Companions::stop_telling(LeafListener& other) {
+  if (routes_ != nullptr) routes_->stop_telling(other);
+}
+
+void Companions::note_all(const std::string& keyspace) {
+  if (routes_ != nullptr) routes_->note_drop(keyspace);
 }
 
 void Companions::for_each_set(absl::FunctionRef<void(StaleSet&)> visit) const {

@@ -47,10 +47,12 @@ class Companions {
   // Passes the engine's changes to a set, until remove(). Call add() again after StaleSet::start().
   void add(const WriteAccess& access, StaleSet& set);
   void remove(ReplicaLock& lock, StaleSet& set);
+  // Makes the sets read this keyspace again.
+  void note_all(const std::string& keyspace);
   void for_each_set(absl::FunctionRef<void(StaleSet&)> visit) const;
-  // Passes changed leaves to this listener, too, until tell_no_other().
-  void also_tell(const WriteAccess& access, LeafListener* other);
-  void tell_no_other();
+  // Passes changed leaves to this listener, too, until stop_telling() or the engine's end.
+  void also_tell(const WriteAccess& access, LeafListener& other);
+  void stop_telling(LeafListener& other);
   // Tells all sets that the replica is being closed.
   void close();
 

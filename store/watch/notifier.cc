@@ -11,6 +11,7 @@
 #include "sync/delivery/delivery_tracker.h"
 #include "sync/names/holding.h"
 #include "sync/names/names.h"
+#include "sync/parts/known_grants.h"
 
 namespace syncline {
 
@@ -47,7 +48,9 @@ void Notifier::begin_watch(const WriteAccess& access, KeyspaceSlot& slot,
   const ReadAccess start = view_of_start(access, keyspace);
   drop_unwatched_indexes(slot);
   slot.watchers.add(watcher, keyspace == nullptr ? Version() : start.engine().version(*keyspace));
-  if (keyspace != nullptr) access.engine().watch_only(*keyspace, slot.watchers.leaves());
+  // A locked keyspace needs events for the changes that arrive together with its access.
+  if (KeyspaceState* const here = access.engine().find_keyspace(slot.name))
+    access.engine().watch_only(*here, slot.watchers.leaves());
 }
 
 void Notifier::end_watch(ReplicaLock& lock, KeyspaceSlot& slot, const std::shared_ptr<Watcher>& watcher) {
@@ -128,9 +131,41 @@ void Notifier::add_drop(KeyspaceSlot& slot, std::optional<TypedChange> removal) 
   if (os::has_threads) waits_.note_change(slot);
 }
 
+// To watchers and tables, a lock looks like a drop, and its end like a first sync.
+void Notifier::follow_locks(const WriteAccess& access) {
+  committer_.report(access);
+  KnownGrants& grants = access.engine().grants();
+  for (const std::string& name : grants.take_lock_news()) {
+    const bool locks = grants.is_locked(name) && access.engine().find_keyspace(name) != nullptr;
+    if (locks == keyspaces_.is_locked(name)) continue;
+    KeyspaceSlot& slot = keyspaces_.slot(name);
+    std::optional<TypedChange> removal = locks ? prepare_drop(access, slot) : std::nullopt;
+    keyspaces_.set_locked(slot, locks);
+    locks ? add_drop(slot, std::move(removal)) : add_unlock(access, slot);
+    companions_.note_all(name);
+    log_.add(LogLevel::info, locks ? "locked a keyspace that the hub denies" : "unlocked a keyspace",
+             {{"keyspace", name}});
+  }
+}
+
+// In the npm package, a lock ends all watches.
+void Notifier::add_unlock(const WriteAccess& access, KeyspaceSlot& slot) {
+  const KeyspaceState* const keyspace = slot.find(access);
+  if (!os::has_threads || keyspace == nullptr) return;
+  waits_.note_change(slot);
+  if (slot.watchers.empty()) return;
+  const ReadAccess on_disk = view_of_start(access, keyspace);
+  Result<TypedChange> all = typed_replay(on_disk.engine(), *keyspace, {}, {});
+  if (!all) return;  // The app's next read reports the damage.
+  const Version version = on_disk.engine().version(*keyspace);
+  for (const auto& [actor, counter] : version.entries()) all->raised.push_back({actor, counter});
+  queue_.add(slot.watchers, *std::move(all));
+}
+
 void Notifier::tell(ReplicaLock& lock, const LinkState* caller, Room room) {
   if (lock.is_open()) {
     const WriteAccess access = lock.open_access();
+    if (access.engine().grants().has_lock_news()) follow_locks(access);
     presence_.tend(access);
     deliveries_.tend(access);
     grants_.tend(access);

@@ -104,6 +104,8 @@ class Notifier {
   void close();
 
  private:
+  void follow_locks(const WriteAccess& access);
+  void add_unlock(const WriteAccess& access, KeyspaceSlot& slot);
   void drop_unwatched_indexes(const KeyspaceSlot& slot);
   void limit_backlog(const WriteAccess& access, KeyspaceSlot& slot);
 

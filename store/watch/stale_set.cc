@@ -160,7 +160,8 @@ Result<StaleKeys::Progress> StaleSet::take(const WriteAccess& access, StaleKeyRe
   added_ = 0;
   for (; !queued_.empty() && room > 0 && !copy.is_full(); room -= std::min<std::size_t>(room, 1)) {
     StaleKeyspace& next = *queued_.front();
-    const KeyspaceState* const stored = access.engine().find_keyspace(*next.name_);
+    const KeyspaceState* const stored =
+        slots_.is_locked(*next.name_) ? nullptr : access.engine().find_keyspace(*next.name_);
     if (next.state_ == State::resuming) resume(access, next, stored);
     if (next.state_ == State::outdated && is_most(access, next, stored)) return Progress::mostly_void;
     if (stored == nullptr) {

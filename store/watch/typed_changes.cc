@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <chrono>
+#include <functional>
+#include <map>
 #include <optional>
 #include <set>
 #include <span>
@@ -17,6 +19,9 @@
 namespace syncline {
 namespace {
 
+// The sums of the objects that earlier changes of a commit have written, by their leaf_prefix().
+using BurstSums = std::map<std::string, FollowedSum, std::less<>>;
+
 // What the events of a change follow: those of the change before, or in a replay, a version.
 struct EventBasis {
   WatchedIndexes* indexes = nullptr;
@@ -25,6 +30,7 @@ struct EventBasis {
   const Watchers* watchers = nullptr;
   bool is_judged = false;
   BurstIndexes* of_documents = nullptr;
+  BurstSums* sums = nullptr;
 };
 
 // Creates the events of one change, object by object.
@@ -53,23 +59,24 @@ class Teller {
                     leaves);
     } else {
       attribute(event, leaves);
-      event.before = scalar_reading(before_, Place::at(object.place), object.type);
-      event.after = scalar_reading(after_, Place::at(object.place), object.type);
+      read_scalars(event, object, leaves);
       add(std::move(event));
     }
   }
   // Adds an event for leaves of a type or shape that only newer code knows.
   void tell_unknown(const LeafGroup& group) {
+    if (basis_.sums != nullptr) basis_.sums->clear();
     events_.push_back(event_at(group.key, group.type, from_change_));
   }
 
-  // Adds an event without details. The indexes of these leaves' texts and lists miss the change.
+  // Adds an event without details. The indexes and sums of these leaves miss the change.
   void tell_key(const LeafGroup& group, std::span<const ChangedLeaf> leaves) {
     events_.push_back(event_at(group.key, group.type, {}));
     events_.back().lacks_details = true;
     std::erase_if(*basis_.of_documents, [path = Place(group.key).path()](const auto& each) {
       return each.first.starts_with(path);
     });
+    if (basis_.sums != nullptr) basis_.sums->clear();
     for (const ChangedLeaf& leaf : leaves) {
       const std::string_view object = sequence::indexed_object_of(leaf.leaf);
       if (auto* const index = object.empty() ? nullptr : basis_.indexes->find(basis_.owner, object))
@@ -150,6 +157,29 @@ class Teller {
       path.push_back(name);
       map = child;
     }
+  }
+
+  // Reads an object with many leaves only once. From then on, its sum follows the changed leaves.
+  void read_scalars(Event& event, const ObjectLeaf& object, std::span<const ChangedLeaf> leaves) {
+    const std::string_view prefix = std::string_view(leaves.front().leaf).substr(0, object.prefix_size());
+    const bool is_summed =
+        basis_.sums != nullptr && FollowedSum::is_summed(object.type) && content_id_of(prefix).empty();
+    if (FollowedSum* const sum = is_summed ? sum_before(prefix) : nullptr) {
+      event.before = sum->reading(prefix);
+      for (const ChangedLeaf& leaf : leaves) sum->note(leaf.leaf, before_.value(leaf.leaf));
+      after_.catch_up(*sum, prefix);
+      event.after = sum->reading(prefix);
+      return;
+    }
+    const std::size_t scanned = after_.scanned_leaves();
+    event.before = scalar_reading(before_, Place::at(object.place), object.type);
+    event.after = scalar_reading(after_, Place::at(object.place), object.type);
+    if (is_summed && after_.scanned_leaves() - scanned >= counter::kept_parts_min) after_.keep_sum(prefix);
+  }
+  FollowedSum* sum_before(std::string_view prefix) {
+    if (const auto known = basis_.sums->find(prefix); known != basis_.sums->end()) return &known->second;
+    std::optional<FollowedSum> sum = before_.followed_sum(prefix);
+    return sum ? &basis_.sums->emplace(prefix, *std::move(sum)).first->second : nullptr;
   }
 
   void tell_sequence(Event event, std::string_view object, std::span<const ChangedLeaf> leaves) {
@@ -300,6 +330,7 @@ std::vector<TypedChange> typed_changes(const Engine& engine, const KeyspaceState
   }
   std::vector<TypedChange> told;
   BurstIndexes of_documents;
+  BurstSums sums;
   for (std::size_t i = 0; i < changes.size(); ++i) {
     if (i > 0) before.redo(changes[i - 1]), after.redo(changes[i]);
     LeavesChanged& change = changes[i];
@@ -310,8 +341,9 @@ std::vector<TypedChange> typed_changes(const Engine& engine, const KeyspaceState
     typed.batch.is_too_large = change.is_too_large;
     typed.is_judged = engine.records_edits(slot.name);
     typed.leaves = change.leaves.size();
-    typed.events = events_of(change, before, after,
-                             {&indexes, &slot, nullptr, &slot.watchers, typed.is_judged, &of_documents});
+    typed.events =
+        events_of(change, before, after,
+                  {&indexes, &slot, nullptr, &slot.watchers, typed.is_judged, &of_documents, &sums});
     typed.lowered = std::move(change.lowered);
     typed.raised = std::move(change.raised);
   }

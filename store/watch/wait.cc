@@ -5,7 +5,8 @@
 namespace syncline {
 
 std::optional<Result<void>> AwaitedState::look(ReplicaLock& lock, bool is_late) {
-  const auto access = slot != nullptr ? slot->enter(lock) : lock.access();
+  const bool needs_keyspace = slot != nullptr && !(awaits_unlock && lock.is_open() && slot->is_locked());
+  const auto access = needs_keyspace ? slot->enter(lock) : lock.access();
   std::optional<Error> reason = access ? why_not(*access) : access.error();
   if (access && reason && !is_late && (reason->code == Errc::timeout || reason->code == passing))
     return std::nullopt;

@@ -32,6 +32,7 @@ struct AwaitedState {
   // also be destroyed under the lock, where it withdraws its questions.
   std::function<std::optional<Error>(const WriteAccess&)> why_not{};
   Errc passing = Errc::timeout;  // Another error of `why_not` that doesn't end the wait.
+  bool awaits_unlock = false;    // `why_not` also runs while the keyspace is locked.
 
   // Returns the result of the wait, or nothing if it goes on. Always has a result if it `is_late`. Keeps the
   // lock, and destroys `why_not` at the end.

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "sync/attachments/exchange_impl.h"
-#include "sync/attachments/sha256.h"
+#include "sync/state/sha256.h"
 
 namespace syncline {
 namespace {

@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "sync/grants/keyspace_locks.h"
 #include "sync/keyspace/keyspace_table.h"
 #include "sync/names/names.h"
+#include "sync/names/seed_id.h"
 
 namespace syncline {
 namespace {
@@ -53,12 +55,13 @@ HubView DeliveryTracker::view_of_all(const OpenKeyspace& keyspace) const {
       all.rule = view.rule;
     }
     all.is_passing = all.is_passing || view.is_passing;
+    all.is_denial = all.is_denial || view.is_denial;
     if (view.access) all.access = std::max(all.access.value_or(Access::none), *view.access);
     if (view.has && !all.has) all.has.emplace();
     if (view.has) all.has->merge(*view.has);
   }
   if (all.stance != HubView::Stance::absent || !is_denied_) return all;
-  return {.obstacle = Obstacle::no_access, .access = Access::none};
+  return {.obstacle = Obstacle::no_access, .access = Access::none, .is_denial = is_denier_ready_};
 }
 
 // ---- for the replica ----
@@ -145,6 +148,16 @@ bool DeliveryTracker::knows_loss(const KeyspaceState& state) const {
   return keyspaces_.of(state).delivery.knows_loss();
 }
 
+std::optional<bool> DeliveryTracker::has_reader_lost(const KeyspaceState& state) const {
+  const OpenKeyspace& keyspace = keyspaces_.of(state);
+  const HubView view = view_of_all(keyspace);
+  if (hubs_.empty() || view.stance == HubView::Stance::undecided) return std::nullopt;
+  if (view.access != Access::read || !view.has || view.has->includes(keyspace.version()) ||
+      !keyspace.delivery.waiting().empty())
+    return false;
+  return keyspace.delivery.knows_loss() && have_hubs_lost_data(keyspace) ? std::optional(true) : std::nullopt;
+}
+
 bool DeliveryTracker::has_met_hub(const KeyspaceState& state) const {
   const OpenKeyspace& keyspace = keyspaces_.of(state);
   return is_denied_ || keyspace.delivery.has_met_hub() || keyspace.deliveries.access() < Access::carry;
@@ -158,9 +171,10 @@ bool DeliveryTracker::is_device(const KeyspaceState& state) const {
 
 bool DeliveryTracker::expects_hubs() const { return !names_.is_hub && (has_transport_ || names_.writes_as); }
 
-void DeliveryTracker::note_denied() {
+void DeliveryTracker::note_denied(bool is_hub_ready) {
   if (names_.is_hub || !hubs_.empty()) return;
   is_denied_ = true;
+  is_denier_ready_ = is_hub_ready;
   note_links_changed();
   for (const auto& keyspace : keyspaces_.all())
     if (has_delivery(keyspace->name())) review(*keyspace);
@@ -277,7 +291,25 @@ void DeliveryTracker::review(OpenKeyspace& keyspace) {
   if (view.stance == HubView::Stance::declines && view.obstacle == Obstacle::read_only)
     note_first_sync(keyspace);
   if (is_news) keyspace.delivery.note_changed();
+  review_lock(keyspace, view);
   note_news(keyspace);
+}
+
+// One hub that gives access is enough. Silence changes nothing, in either direction.
+void DeliveryTracker::review_lock(const OpenKeyspace& keyspace, const HubView& view) {
+  // A hub names any other obstacle only to a device with access.
+  const bool has_other_obstacle = view.obstacle && view.obstacle != Obstacle::no_access;
+  if (view.access > Access::none || has_other_obstacle) return locks_.set_locked(keyspace.name(), false);
+  if (!locks_.has_user() || !view.is_denial || view.stance == HubView::Stance::undecided) return;
+  const std::vector<IndexedRange> own = keyspace.delivery.own_beyond({});
+  for (const IndexedDot& last : keyspace.version().since({})) {
+    const ActorId& actor = keyspace.actors()[last.actor];
+    const auto is_same_writer = [&](const IndexedRange& each) { return each.actor == last.actor; };
+    if (has_seed_mark(actor) || (names_.writes_as && names_.writes_as->begins(actor)) ||
+        std::ranges::any_of(own, is_same_writer))
+      continue;
+    return locks_.set_locked(keyspace.name(), true);
+  }
 }
 
 bool DeliveryTracker::has_active_hub(const OpenKeyspace& keyspace) const {

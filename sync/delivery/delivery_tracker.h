@@ -27,6 +27,7 @@ namespace syncline {
 class ChangeOrder;
 class KeyspaceState;
 class KeyspaceTable;
+class KeyspaceLocks;
 struct OpenKeyspace;
 struct OwnNames;
 
@@ -50,6 +51,7 @@ struct HubView {
   std::string_view rule{};     // See Delivery::rule. Valid until the link works again.
   bool has_lost_data = false;  // The hub has long lacked a change of another writer that this device has.
   bool is_passing = false;     // The device is about to move its work past a forbidden change.
+  bool is_denial = false;      // The hub is ready, and denies the keyspace.
 };
 
 // A link to a hub, as the tracker sees it.
@@ -76,8 +78,12 @@ class HealthViewer {
 class SYNCLINE_EXPORT DeliveryTracker {
  public:
   DeliveryTracker(const KeyspaceTable& keyspaces, ChangeOrder& changes, const OwnNames& names,
-                  bool stores_pending)
-      : keyspaces_(keyspaces), changes_(changes), names_(names), stores_pending_(stores_pending) {}
+                  KeyspaceLocks& locks, bool stores_pending)
+      : keyspaces_(keyspaces),
+        changes_(changes),
+        names_(names),
+        locks_(locks),
+        stores_pending_(stores_pending) {}
 
   // ---- for the replica ----
   Delivery state_of(const KeyspaceState& state, Time now);
@@ -93,6 +99,9 @@ class SYNCLINE_EXPORT DeliveryTracker {
   bool has_last_copy(const KeyspaceState& state) const;
   // Returns whether the device has seen that its hubs lack changes of other writers.
   bool knows_loss(const KeyspaceState& state) const;
+  // Returns whether the linked hubs have lost changes that this device has, where it may only read and has no
+  // own ones to deliver. Returns nothing while that is open.
+  std::optional<bool> has_reader_lost(const KeyspaceState& state) const;
   // Returns whether a hub has served or refused the keyspace, with this replica as its device.
   bool has_met_hub(const KeyspaceState& state) const;
   // Returns whether this replica is known to be a device, and isn't a front in the keyspace.
@@ -102,7 +111,7 @@ class SYNCLINE_EXPORT DeliveryTracker {
   // Returns whether this replica is no hub, and has a transport or the name of a device.
   bool expects_hubs() const;
   // Notes that a hub doesn't let this device in. This holds until a hub does.
-  void note_denied();
+  void note_denied(bool is_hub_ready = true);
   bool is_denied() const { return is_denied_; }
   // Notes whether this replica's own store refuses writes.
   void set_store_stopped(bool is_stopped);
@@ -152,14 +161,17 @@ class SYNCLINE_EXPORT DeliveryTracker {
 
  private:
   HubView view_of_all(const OpenKeyspace& keyspace) const;
+  void review_lock(const OpenKeyspace& keyspace, const HubView& view);
 
   const KeyspaceTable& keyspaces_;
   ChangeOrder& changes_;
   const OwnNames& names_;
+  KeyspaceLocks& locks_;
   const bool stores_pending_;
   std::vector<const HubViewer*> hubs_;
   const HealthViewer* health_ = nullptr;  // Null without a replica.
   bool is_denied_ = false;
+  bool is_denier_ready_ = false;
   bool is_store_stopped_ = false;
   bool needs_login_ = false;
   std::uint8_t joining_ = 0;

@@ -401,8 +401,9 @@ Result<const sequence::Index*> Engine::index(const KeyspaceState& keyspace, std:
 }
 
 std::optional<counter::Sum> Engine::kept_sum(const KeyspaceState& keyspace, std::string_view object) const {
-  CounterSums& sums = impl_->shown_sums();
-  return sums.empty() ? std::nullopt : sums.find(keyspace, object);
+  KeptSums& sums = impl_->shown_sums();
+  const FollowedSum* const kept = sums.empty() ? nullptr : sums.find(keyspace, object);
+  return kept != nullptr ? std::optional(kept->sum()) : std::nullopt;
 }
 
 bool Engine::is_sum_behind(const KeyspaceState& keyspace, std::string_view object) const {

@@ -7,12 +7,14 @@
 #include "fmt/core.h"
 #include "sync/edits/edit_record.h"
 #include "sync/engine/engine_impl.h"
+#include "sync/engine/engine_internals.h"
 #include "sync/names/names.h"
 #include "sync/rules/own_change.h"
 #include "sync/seed.h"
 #include "sync/state/key_head.h"
 #include "sync/transaction/change_limits.h"
 #include "sync/transaction/edit_recorder.h"
+#include "sync/transaction/update_screen.h"
 
 namespace syncline {
 
@@ -277,6 +279,22 @@ Result<Version> Engine::commit_row(const Transaction& open, const RowView& row, 
   if (const auto checked = check_limits(keyspace.deliveries.access() < Access::carry); !checked)
     return tl::unexpected(checked.error());
   return apply(open, Origin::here);
+}
+
+Result<void> EngineInternals::rehearse(Engine& engine, KeyspaceState& state, Transaction& open) {
+  Engine::Impl& impl = *engine.impl_;
+  TransactionScratch& scratch = impl.scratch;
+  const OpenKeyspace& keyspace = impl.keyspaces.of(state);
+  if (scratch.screen) std::exchange(scratch.screen, nullptr)->finish(open);
+  if (scratch.error) return tl::unexpected(*scratch.error);
+  const auto writes = [](const Op& op) { return op.write != TransactionScratch::Write::none; };
+  if (std::none_of(scratch.ops.begin(), scratch.ops.end(), writes)) return {};
+  if (auto allowed = check_access(keyspace, impl.options, impl.edits); !allowed) return allowed;
+  if (auto checked = engine.check_limits(keyspace.deliveries.access() < Access::carry); !checked)
+    return checked;
+  if (!impl.has_rules(keyspace)) return {};
+  make_rows(scratch, keyspace, {keyspace.self(), keyspace.version()[keyspace.self()] + 1});
+  return impl.obeys_rules(keyspace, open, scratch.rows) ? Result<void>() : tl::unexpected(*scratch.error);
 }
 
 Result<Version> Engine::apply(const Transaction& open, Origin origin) {

@@ -11,6 +11,11 @@ namespace syncline {
 EngineParts& EngineParts::of(Engine& engine) { return *engine.impl_; }
 SpareIds& EngineInternals::spare_ids(Engine& engine) { return EngineParts::of(engine).spares; }
 
+const FollowedSum* EngineInternals::kept_sum(const Engine& engine, const KeyspaceState& keyspace,
+                                             std::string_view prefix) {
+  return engine.impl_->shown_sums().find(keyspace, prefix);
+}
+
 std::size_t EngineInternals::frontier_size(const KeyspaceState& keyspace) {
   return keyspace.persisted_frontier().size();
 }

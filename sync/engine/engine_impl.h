@@ -31,9 +31,7 @@ struct Engine::Impl : EngineParts {
            (scratch.open || keyspace.leaves().has_pending(object) || keyspace.is_showing_pass());
   }
   // Returns the sums of what reads show.
-  CounterSums& shown_sums() {
-    return shows_persisted ? work.indexes.persisted().counters() : work.indexes.counters();
-  }
+  KeptSums& shown_sums() { return shows_persisted ? work.indexes.persisted().sums() : work.indexes.sums(); }
   void report_lost(const KeyspaceState& keyspace) { reports.report_lost(*keyspaces.all()[keyspace.place]); }
   void fail_commit(const Error& error);
 

@@ -10,6 +10,8 @@
 
 namespace syncline {
 
+class FollowedSum;
+
 class SYNCLINE_EXPORT EngineInternals {
  public:
   // Returns the writers' ids that this replica may take over, or hand on.
@@ -18,6 +20,12 @@ class SYNCLINE_EXPORT EngineInternals {
   static std::chrono::milliseconds changed_at(Engine& engine);
   // Returns on how many writers the next change of a keyspace depends, by the state on disk.
   static std::size_t frontier_size(const KeyspaceState& keyspace);
+  // Like Engine::kept_sum(), but returns the whole sum until the next call, or null.
+  static const FollowedSum* kept_sum(const Engine& engine, const KeyspaceState& keyspace,
+                                     std::string_view prefix);
+  // Fails as Engine::commit() would, but writes nothing. End the transaction afterwards. A transaction
+  // without writes needs no access.
+  static Result<void> rehearse(Engine& engine, KeyspaceState& keyspace, Transaction& open);
   // See Intake::removed_keys().
   static std::vector<RemovedKeys>& removed_keys(Engine& engine);
   // Makes the links list a keyspace, if it is open, although it has no changes. Wake them afterwards.

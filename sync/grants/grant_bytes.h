@@ -23,7 +23,8 @@ enum class GrantMessage : char {
   check = 5,
   checked = 6,
   known = 7,
-  behind = 8
+  behind = 8,
+  restored = 9
 };
 
 inline constexpr std::size_t grant_text_bytes_max = 1'024;

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <algorithm>
+#include <cstdint>
 #include <span>
 #include <string>
 #include <string_view>
@@ -32,6 +33,13 @@ class SYNCLINE_EXPORT PeerRoles {
   const Grant* entry(std::string_view keyspace) const {
     const auto found = first_from(keyspace);
     return found != entries_.end() && found->keyspace == keyspace ? &*found : nullptr;
+  }
+
+  // Returns the serial of the user's deletion if its devices must give up all keyspaces, or else 0.
+  virtual std::uint64_t deleted_at() const { return 0; }
+  bool has_removals() const {
+    return deleted_at() != 0 ||
+           std::ranges::any_of(entries_, [](const Grant& each) { return each.role.empty(); });
   }
 
   // Returns the entry, or else the one of owned() that applies, or null.

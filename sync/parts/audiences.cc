@@ -25,7 +25,7 @@ Audiences::Tags Audiences::take_called(bool is_for_broad) {
   Tags tags = is_for_broad ? broad() : Tags();
   for (const Listener* const each : called_) tags.push_back(each->tag_);
   called_.clear();
-  std::sort(tags.begin(), tags.end());
+  if (tags.size() > 1) std::sort(tags.begin(), tags.end());
   return tags;
 }
 

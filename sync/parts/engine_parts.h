@@ -35,10 +35,10 @@ struct EngineParts {
   Admission admission{options, keyspaces, reports};
   Beacons beacons{keyspaces, work.changes, ids};
   Audiences audiences{work.changes, beacons.table()};
-  DeliveryTracker delivery{keyspaces, work.changes, names, options.stores_pending};
-  TurnedAway turned_away;
   ToldFacts told;
   KnownGrants grants{told};
+  DeliveryTracker delivery{keyspaces, work.changes, names, grants, options.stores_pending};
+  TurnedAway turned_away;
   JudgedKeyspaces edits{told};
   rules::KnownRules write_rules{keyspaces, told, names, edits};
   Lending lending{clock, ids, names, reports};

@@ -15,6 +15,9 @@ std::string demotion_fact(std::string_view keyspace) {
   return std::string("grant demoted:").append(keyspace);
 }
 
+std::string ended_removal_fact(std::string_view keyspace) {
+  return std::string("grant ended:").append(keyspace);
+}
 std::string former_role_fact(std::string_view keyspace) {
   return std::string("former role/").append(keyspace);
 }
@@ -96,11 +99,23 @@ void KnownGrants::handle_user(std::string_view bytes) {
   if (former.empty() || former == user()) return;
   for (const Grant& each : entries()) {
     told_.set(entry_fact(each.keyspace), {});
+    told_.set(ended_removal_fact(each.keyspace), {});
     end_duty(each.keyspace);
   }
 }
 
+void KnownGrants::end_removal(std::string_view keyspace) {
+  if (const auto known = entry(keyspace); known && known->role.empty() && !known->evicts())
+    told_.set(ended_removal_fact(keyspace), "1");
+}
+
+bool KnownGrants::has_ended(const Grant& grant) const {
+  return grant.evicts() && !told_.find(ended_removal_fact(grant.keyspace)).empty() &&
+         entry(grant.keyspace).value_or(Grant()).serial == grant.serial;
+}
+
 bool KnownGrants::may_cost_copy(const Grant& grant) const {
+  if (has_ended(grant)) return false;
   const std::uint64_t known = entry(grant.keyspace).value_or(Grant()).serial;
   return grant.evicts() ? grant.serial >= known : grant.access == Access::read && grant.serial > known;
 }
@@ -109,11 +124,13 @@ bool KnownGrants::may_cost_copy(const Grant& grant) const {
 bool KnownGrants::handle_entry(const Grant& grant, bool has_keyspace) {
   const std::optional<Grant> known = entry(grant.keyspace);
   if (known ? known->serial > grant.serial : !has_keyspace && told_.all().size() >= facts_max) return false;
+  if (has_ended(grant)) return false;
   std::string bytes;
   put_grant(bytes, grant);
   if (!told_.set(entry_fact(grant.keyspace), bytes)) return false;
   ++revision_;
   const bool is_newer = grant.serial > (known ? known->serial : 0);
+  if (is_newer) told_.set(ended_removal_fact(grant.keyspace), {});
   const bool demotes = has_keyspace && is_newer && grant.access == Access::read;
   if (grant.access != Access::read) end_duty(grant.keyspace);
   if (demotes) told_.set(demotion_fact(grant.keyspace), "1");
@@ -123,6 +140,7 @@ bool KnownGrants::handle_entry(const Grant& grant, bool has_keyspace) {
 
 void KnownGrants::note_opened_or_dropped(std::string_view keyspace) {
   if (as_creator(keyspace)) ++revision_;
+  set_locked(keyspace, false);
 }
 
 void KnownGrants::note_new_role(const OpenKeyspace& keyspace) {
@@ -140,6 +158,7 @@ bool KnownGrants::is_of_former_role(std::string_view keyspace, const Dot& dot) c
 void KnownGrants::restore() {
   for (const Grant& each : entries())
     if (each.evicts() || was_demoted(each.keyspace)) duties_.insert(each.keyspace);
+  restore_locks();
 }
 
 bool KnownGrants::was_demoted(const std::string& keyspace) const {

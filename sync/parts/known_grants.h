@@ -19,6 +19,7 @@
 #include "crdt/export.h"
 #include "sync/access_rules.h"
 #include "sync/grant.h"
+#include "sync/grants/keyspace_locks.h"
 #include "sync/grants/told_facts.h"
 #include "sync/time.h"
 
@@ -59,17 +60,17 @@ struct GrantCall {
   Time arrived{};
 };
 
-class SYNCLINE_EXPORT KnownGrants {
+class SYNCLINE_EXPORT KnownGrants : public KeyspaceLocks {
  public:
   // With so many facts, a device takes no entries of keyspaces that it neither knows nor has.
   static constexpr std::size_t facts_max = 65'536;
 
-  explicit KnownGrants(ToldFacts& told) : told_(told) {}
+  explicit KnownGrants(ToldFacts& told) : KeyspaceLocks(told), told_(told) {}
 
   // Returns why this replica may not have the keyspace, or nothing.
   std::optional<Error> refusal(Engine& engine, std::string_view keyspace) const;
   // Grows when mine() or entries() may have changed, and when a hub has got a call.
-  std::uint64_t revision() const { return revision_; }
+  std::uint64_t revision() const { return revision_ + lock_changes(); }
   // The attached files, which an eviction takes, too. Null while the replica has none.
   void use_files(FileExchange* files) { files_ = files; }
   FileExchange* files() const { return files_; }
@@ -86,18 +87,28 @@ class SYNCLINE_EXPORT KnownGrants {
   bool may_cost_copy(const Grant& grant) const;
   // Keeps the entry, unless there is one with a greater serial. Returns whether its own is greater.
   bool handle_entry(const Grant& grant, bool has_keyspace);
+  // Notes that the present removal has served its purpose, so a later loss of access only locks the keyspace.
+  void end_removal(std::string_view keyspace);
   void note_opened_or_dropped(std::string_view keyspace);
   // Notes that the user's role has changed, so the changes that wait now were made under a former one.
   void note_new_role(const OpenKeyspace& keyspace);
   // Returns whether the own change with this dot waited while the role changed.
   bool is_of_former_role(std::string_view keyspace, const Dot& dot) const;
 
-  // Finds the duties that an earlier run has left.
+  // Finds the duties and the locks that an earlier run has left.
   void restore();
   // Returns the keyspaces that the replica may still have to evict, or to start over.
   const std::set<std::string>& duties() const { return duties_; }
   bool was_demoted(const std::string& keyspace) const;
   void end_duty(const std::string& keyspace);
+
+  // ---- the time at which an operator has last finished a restore. It is 0 while another one is open ----
+  // On a hub: what it tells its devices. Wake the links afterwards.
+  std::uint64_t finished_restore() const { return finished_restore_; }
+  void set_finished_restore(std::uint64_t time) { finished_restore_ = time; }
+  // On a device: what its newest link has told it.
+  std::uint64_t heard_restore() const { return heard_restore_; }
+  void hear_restore(std::uint64_t time) { heard_restore_ = time; }
 
   // ---- on a hub ----
   void use(std::shared_ptr<const GrantSource> source) { source_ = std::move(source); }
@@ -112,8 +123,12 @@ class SYNCLINE_EXPORT KnownGrants {
  private:
   // Returns the role that the user has as the keyspace's creator.
   std::optional<Grant> as_creator(std::string_view keyspace) const;
+  // Returns whether this is a removal that end_removal() has ended.
+  bool has_ended(const Grant& grant) const;
 
   ToldFacts& told_;
+  std::uint64_t finished_restore_ = 0;
+  std::uint64_t heard_restore_ = 0;
   std::uint64_t revision_ = 0;
   std::set<std::string> duties_;
   std::shared_ptr<const GrantSource> source_;

@@ -149,7 +149,7 @@ Result<void> PassMerge::merge_leaf(std::string_view leaf, std::string_view their
   if (merged == mine) return {};
   const rules::PassCheck* const check = pass_.check.get();
   if (check != nullptr)
-    if (auto allowed = check->check_changed(leaf, mine.empty()); !allowed) return allowed;
+    if (auto allowed = check->check_changed(leaf, mine, merged); !allowed) return allowed;
   changed_ = true;
   if (keyspace_.in_memory() && check == nullptr) {
     keyspace_.write_leaf(leaf, *found, merged);

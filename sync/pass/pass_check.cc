@@ -1,6 +1,7 @@
 #include "sync/pass/pass_check.h"
 
 #include <map>
+#include <set>
 #include <utility>
 
 #include "crdt/leaf_key.h"
@@ -11,6 +12,13 @@ namespace {
 
 std::optional<Breach> breach_in_pass(std::string_view leaf, const char* why) {
   return Breach{shown_text(path_names(leaf).key).append(why)};
+}
+
+bool keeps_all_dots(std::string_view before, std::string_view merged) {
+  std::set<IndexedDot> gone;
+  for_each_live_in(before, [&](const IndexedLive& live) { gone.insert(live.dot); });
+  for_each_live_in(merged, [&](const IndexedLive& live) { gone.erase(live.dot); });
+  return gone.empty();
 }
 
 }  // namespace
@@ -84,11 +92,14 @@ std::optional<Breach> PassCheck::check_held() {
   return breach;
 }
 
-Result<void> PassCheck::check_changed(std::string_view leaf, bool is_new) const {
+Result<void> PassCheck::check_changed(std::string_view leaf, std::string_view before,
+                                      std::string_view merged) const {
   if (write_check_->is_edit_record_at(leaf))
-    return is_new ? Result<void>()
-                  : failure(Errc::denied, breach_of_edit_record(path_names(leaf).key).sentence);
+    return before.empty() ? Result<void>()
+                          : failure(Errc::denied, breach_of_edit_record(path_names(leaf).key).sentence);
   if (write_check_->may_remove_at(leaf)) return {};
+  // add() has judged the new dots. They may stand beside the same record from before a move.
+  if (write_check_->is_sealed_at(leaf) && keeps_all_dots(before, merged)) return {};
   return failure(Errc::denied, write_check_->refusal_of(path_names(leaf).key, true));
 }
 

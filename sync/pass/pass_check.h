@@ -28,8 +28,8 @@ class PassCheck {
   Result<std::optional<Breach>> add(std::shared_ptr<const WriteCheck> write_check,
                                     const KeyspaceState& keyspace, const StagedPass& pass,
                                     const StagedChunk& chunk, bool is_closing);
-  // Fails with `denied` if the sender may change nothing at this leaf. `is_new` says that it was empty.
-  Result<void> check_changed(std::string_view leaf, bool is_new) const;
+  // Fails with `denied` if the sender may not turn this leaf's value into the merged one.
+  Result<void> check_changed(std::string_view leaf, std::string_view before, std::string_view merged) const;
 
  private:
   struct NewRun {

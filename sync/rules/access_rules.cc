@@ -41,7 +41,7 @@ bool AccessRules::Rule::matches(std::string_view keyspace) const {
 
 bool AccessRules::allows_something() const {
   // A user without any role must still hear of a removal, and be able to accept an invitation.
-  if (roles_ && !roles_->user().empty() && !shuts("*")) return true;
+  if (roles_ && !roles_->user().empty() && (!shuts("*") || roles_->has_removals())) return true;
   // A rule grants nothing if a rule that says `none` covers all its keyspaces. Votes alone grant nothing.
   const auto grants = [this](const Rule& rule) {
     if (has_votes(rule.keyspaces)) return false;
@@ -54,6 +54,8 @@ bool AccessRules::allows_something() const {
            return answer.second > Access::none && !has_votes(answer.first);
          });
 }
+
+bool AccessRules::is_shut_out() const { return roles_ && !roles_->user().empty() && shuts("*"); }
 
 bool AccessRules::needs_answer(std::string_view keyspace) const {
   return asks_ && !is_system(keyspace) && !answers_.contains(keyspace);
@@ -115,7 +117,9 @@ Access AccessRules::of(std::string_view keyspace) const {
 Access AccessRules::without_roles(std::string_view keyspace) const {
   if (!is_limited_) return Access::carry;
   if (is_system(keyspace))
-    return !allows_something() ? Access::none : is_hub_ ? hub_access_to(keyspace, *this) : Access::read;
+    return is_shut_out() || !allows_something() ? Access::none
+           : is_hub_                            ? hub_access_to(keyspace, *this)
+                                                : Access::read;
   if (!answers_.contains(keyspace)) return ruling(keyspace).access;
   if (!has_votes(keyspace)) return answer_about(keyspace);
   // Most applications say `none` about all names that they don't know, so that doesn't shut the votes.

@@ -78,6 +78,8 @@ std::optional<Breach> WriteCheck::check_reserved(std::string_view key, std::span
 std::optional<Breach> WriteCheck::check_edited(const EditRow& row) const {
   if (row.key.starts_with(edit_prefix)) return breach_of_edit_record(row.key);
   const Matches matches = match(row.key);
+  // The judge would write the row as any other, and is exempt from the seal.
+  if (matches.seal != nullptr) return breach_of_reserved(row.key, "is sealed, so no judge may take it");
   if (!row.after)
     return matches.right == Right::none ? std::optional(Breach{refusal_of(row.key, true)}) : std::nullopt;
   if (row.key.starts_with(rejection_prefix))

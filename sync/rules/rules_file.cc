@@ -83,6 +83,20 @@ Result<void> read_key_rules(const document::JsonNode& json, RulesSection& sectio
   return {};
 }
 
+Result<void> read_sealed(const document::JsonNode& json, RulesSection& section) {
+  constexpr std::string_view form = R"(give a list of patterns that end with a star, like ["log/{user}/*"])";
+  if (!json.is_array()) return wrong_rule(json, form);
+  section.sealed_json = json.text();
+  for (const document::JsonNode& each : json.children()) {
+    if (each.kind() != document::JsonKind::string) return wrong_rule(json, form);
+    const auto keys = NamePattern::parse(each.string());
+    if (!keys) return wrong_rule(json, keys.error().detail);
+    if (!keys->has_star()) return wrong_rule(json, form);
+    section.sealed.push_back(*keys);
+  }
+  return {};
+}
+
 Result<void> read_role(const document::JsonNode& json, RulesSection& section) {
   const std::string name(json.name());
   const bool has_control =
@@ -98,7 +112,8 @@ Result<void> read_role(const document::JsonNode& json, RulesSection& section) {
 
 // Reads the parts of a section that only hubs need.
 Result<void> read_roles_and_expiry(const document::JsonNode& json, RulesSection& section) {
-  constexpr std::string_view form = R"(a keyspace takes the objects "roles", "keys" and "expire")";
+  constexpr std::string_view form =
+      R"(a keyspace takes the objects "roles", "keys" and "expire", and "sealed")";
   if (is_agreed(json.name()))
     return failure(Errc::invalid_argument,
                    "an agreed keyspace takes no rules: let only the app's server write there, and use leases "
@@ -107,6 +122,7 @@ Result<void> read_roles_and_expiry(const document::JsonNode& json, RulesSection&
     return failure(Errc::invalid_argument, "this name is reserved: choose another");
   if (!json.is_object()) return failure(Errc::invalid_argument, std::string(form));
   for (const document::JsonNode& part : json.children()) {
+    if (part.name() == "sealed") continue;
     if (!part.is_object() || (part.name() != "roles" && part.name() != "keys" && part.name() != "expire"))
       return failure(Errc::invalid_argument, fmt::format("\"{}\" is wrong: {}", part.name(), form));
     for (const document::JsonNode& each : part.children()) {
@@ -153,13 +169,16 @@ std::string_view unknown_placeholder_in(std::string_view pattern) {
 // A word such as {user_id} seems to narrow a right, but would match any text.
 Result<void> check_key_placeholders(std::span<const RulesSection> sections) {
   for (const RulesSection& section : sections) {
-    for (const KeyRule& rule : section.keys) {
-      const std::string_view word = unknown_placeholder_in(rule.keys.text());
-      if (word.empty() || (rule.writers.empty() && rule.removers.empty())) continue;
+    std::vector<NamePattern> patterns = section.sealed;
+    for (const KeyRule& rule : section.keys)
+      if (!rule.writers.empty() || !rule.removers.empty()) patterns.push_back(rule.keys);
+    for (const NamePattern& keys : patterns) {
+      const std::string_view word = unknown_placeholder_in(keys.text());
+      if (word.empty()) continue;
       return failure(Errc::invalid_argument,
                      fmt::format(R"("{}": "{}": {} would match the keys of all users: write {{user}} for )"
                                  "the writer's id, or {{any}} for any text",
-                                 section.keyspaces.text(), rule.keys.text(), word));
+                                 section.keyspaces.text(), keys.text(), word));
     }
   }
   return {};
@@ -228,6 +247,12 @@ Result<std::shared_ptr<RulesFile>> RulesFile::read_sections(std::string_view jso
     const auto keyspaces = NamePattern::parse(each.name());
     if (!keyspaces) return wrong_rule(each, keyspaces.error().detail);
     file->sections_.push_back({*keyspaces});
+    if (const document::JsonNode* const sealed = each.is_object() ? each.member("sealed") : nullptr) {
+      count += sealed->children().size();
+      if (count > rules_max) return too_many_rules();
+      if (const auto read = read_sealed(*sealed, file->sections_.back()); !read)
+        return wrong_rule(each, read.error().detail);
+    }
     const document::JsonNode* const keys = each.is_object() ? each.member("keys") : nullptr;
     if (keys == nullptr || !keys->is_object()) continue;
     count += keys->children().size();
@@ -266,7 +291,7 @@ bool RulesFile::has_roles(std::string_view keyspace) const {
 
 bool RulesFile::has_keys(std::string_view keyspace) const {
   return std::ranges::any_of(
-      sections_, [&](const RulesSection& each) { return !each.keys_json.empty() && each.covers(keyspace); });
+      sections_, [&](const RulesSection& each) { return each.binds_writers() && each.covers(keyspace); });
 }
 
 std::optional<RoleRight> RulesFile::right_of(std::string_view keyspace, std::string_view role) const {

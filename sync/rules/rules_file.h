@@ -61,7 +61,10 @@ struct RulesSection {
   std::vector<KeyRule> keys{};
   std::string_view keys_json{};  // Empty if the section has no "keys". Valid as long as the file.
   std::vector<ExpiryRule> expire{};
+  std::vector<NamePattern> sealed{};
+  std::string_view sealed_json{};  // Like `keys_json`.
 
+  bool binds_writers() const { return !keys_json.empty() || !sealed.empty(); }
   bool covers(std::string_view keyspace) const {
     return keyspaces.match(keyspace) && may_have_rules(keyspace);
   }
@@ -72,12 +75,12 @@ class SYNCLINE_EXPORT RulesFile {
  public:
   static constexpr std::size_t bytes_max = std::size_t{1} << 20;
   static constexpr std::size_t levels_max = 64;
-  static constexpr std::size_t rules_max = 256;  // Of "keys" in all sections, and again of "expire".
+  static constexpr std::size_t rules_max = 256;  // Of "keys" and "sealed" in all sections; again of "expire".
   static constexpr std::size_t role_bytes_max = 64;
 
   // Fails with `invalid_argument`, which names the wrong rule, or with `too_large`.
   static Result<std::shared_ptr<const RulesFile>> parse(std::string_view json);
-  // Like parse(), but reads only "keys", and takes any name for a role. Devices get no more.
+  // Like parse(), but reads only "keys" and "sealed", and takes any name for a role. Devices get no more.
   static Result<std::shared_ptr<const RulesFile>> parse_keys(std::string_view json);
 
   // Returns the canonical JSON. Files that differ only in layout and order have the same.
@@ -85,6 +88,7 @@ class SYNCLINE_EXPORT RulesFile {
   std::span<const RulesSection> sections() const { return sections_; }
 
   bool has_roles(std::string_view keyspace) const;
+  // Returns whether the keyspace has "keys" or "sealed".
   bool has_keys(std::string_view keyspace) const;
   // Returns nothing if the keyspace has no such role.
   std::optional<RoleRight> right_of(std::string_view keyspace, std::string_view role) const;

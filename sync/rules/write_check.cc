@@ -8,6 +8,7 @@
 #include "fmt/core.h"
 #include "sync/edits/edit_record.h"
 #include "sync/rules/document_rows.h"
+#include "sync/rules/sealed_record.h"
 
 namespace syncline::rules {
 namespace {
@@ -28,6 +29,23 @@ bool only_takes_away(const RowView& row) {
          counter::from_bytes(row.payload).has_value();
 }
 
+// Each payload must be the record, and nothing may go. An own pass can bring a record twice, after a move,
+// and has an empty row between the two.
+bool only_adds_record(std::string_view key, std::span<const RowView> of_key, std::size_t path_size) {
+  const auto is_sound = [&](const RowView& row) {
+    return row.removed.empty() && row.leaf.substr(path_size) == root_step &&
+           (!row.has_payload || (row.count == 1 && SealedRecord::fits(key, row.payload)));
+  };
+  return of_key.front().has_payload && std::ranges::all_of(of_key, is_sound);
+}
+
+std::string sentence_about_seal(std::string_view key, const NamePattern& seal, bool is_of_other) {
+  return fmt::format(
+      "{} {} (sealed \"{}\")", shown_text(key),
+      is_of_other ? "names another user" : "can't be changed or erased, and only seal() creates it",
+      shown_text(seal.text()));
+}
+
 }  // namespace
 
 std::shared_ptr<const WriteCheck> WriteCheck::of(const WriteTerms& terms, std::string_view keyspace,
@@ -41,6 +59,8 @@ std::shared_ptr<const WriteCheck> WriteCheck::of(const WriteTerms& terms, std::s
   write_check->role_ = terms.role_in(keyspace);
   for (const RulesSection& section : terms.file()->sections()) {
     if (!section.covers(keyspace)) continue;
+    write_check->lists_keys_ = write_check->lists_keys_ || !section.keys_json.empty();
+    for (const NamePattern& keys : section.sealed) write_check->sealed_.push_back(&keys);
     for (const KeyRule& rule : section.keys) {
       Entry entry{&rule, Right::none, rule.keys.has_user()};
       if (lists_role(rule.removers, write_check->role_)) entry.right = Right::remove;
@@ -65,8 +85,7 @@ bool WriteCheck::is_edit_record_at(std::string_view leaf) const {
 WriteCheck::Matches WriteCheck::match(std::string_view key) const {
   if (takes_edits_ && is_reserved_for_edits(key))
     return {.right = key.starts_with(rejection_prefix) ? Right::remove : Right::none};
-  if (!file_) return {.right = Right::write};
-  Matches found;
+  Matches found{.right = lists_keys_ ? Right::none : Right::write};
   const char first = key.empty() ? '\0' : key.front();
   for (const Entry& entry : entries_) {
     const NamePattern& keys = entry.rule->keys;
@@ -82,6 +101,15 @@ WriteCheck::Matches WriteCheck::match(std::string_view key) const {
     }
     found.right = std::max(found.right, right);
     if (entry.rule->schema && found.schemas++ == 0) found.first_schema = &entry;
+  }
+  for (const NamePattern* const keys : sealed_) {
+    const auto parts = keys->match(key);
+    if (!parts) continue;
+    found.seal = keys;
+    found.is_sealed_for_other = keys->has_user() && (user_.empty() || parts->user != user_);
+    if (!found.is_sealed_for_other) continue;
+    found.right = Right::none;
+    break;
   }
   return found;
 }
@@ -108,6 +136,9 @@ std::optional<Breach> WriteCheck::check(std::span<const RowView> rows, Outcome* 
       continue;
     }
     const Matches matches = match(key);
+    if (matches.seal != nullptr &&
+        (matches.is_sealed_for_other || !only_adds_record(key, of_key, path.size())))
+      return Breach{sentence_about_seal(key, *matches.seal, matches.is_sealed_for_other)};
     if (matches.right != Right::write) {
       const bool removes = std::ranges::all_of(of_key, only_takes_away);
       if (!removes || matches.right == Right::none) return Breach{refusal_of(key, removes)};
@@ -136,6 +167,9 @@ std::optional<Breach> WriteCheck::check_schemas(std::string_view key, Matches ma
 }
 
 std::string WriteCheck::refusal_of(std::string_view key, bool removes) const {
+  if (const Matches matches = match(key);
+      matches.seal != nullptr && (removes || matches.right == Right::write))
+    return sentence_about_seal(key, *matches.seal, false);
   const KeyRule* nearest = nullptr;
   for (const Entry& entry : entries_)
     if (entry.rule->keys.match(key) &&

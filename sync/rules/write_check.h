@@ -48,7 +48,7 @@ class Outcome {
 
 class SYNCLINE_EXPORT WriteCheck {
  public:
-  // Returns null if the terms have no "keys" for the keyspace. With `takes_edits`, the keyspace is judged:
+  // Returns null if the terms have no "keys" or "sealed" there. With `takes_edits`, the keyspace is judged:
   // then the rules also apply to the rows of edit records (edit_rows.cc).
   static std::shared_ptr<const WriteCheck> of(const WriteTerms& terms, std::string_view keyspace,
                                               bool takes_edits = false);
@@ -60,11 +60,13 @@ class SYNCLINE_EXPORT WriteCheck {
 
   // Returns the writer's role, or "none".
   const std::string& role() const { return role_; }
-  bool may_write(std::string_view key) const { return match(key).right == Right::write; }
-  bool may_remove(std::string_view key) const { return match(key).right >= Right::remove; }
-  // Take a leaf instead of its key.
+  // Both are false for a sealed key, which can only be created.
+  bool may_write(std::string_view key) const { return match(key).right_to_edit() == Right::write; }
+  bool may_remove(std::string_view key) const { return match(key).right_to_edit() >= Right::remove; }
+  // Take a leaf instead of its key. A sealed key may be written, if check() accepts the rows.
   bool may_write_at(std::string_view leaf) const { return match_at(leaf).right == Right::write; }
-  bool may_remove_at(std::string_view leaf) const { return match_at(leaf).right >= Right::remove; }
+  bool may_remove_at(std::string_view leaf) const { return match_at(leaf).right_to_edit() >= Right::remove; }
+  bool is_sealed_at(std::string_view leaf) const { return match_at(leaf).seal != nullptr; }
   // Returns whether the leaf belongs to an edit record, which a writer may add but never change.
   bool is_edit_record_at(std::string_view leaf) const;
   // Returns whether check() needs all rows of this leaf's key at once.
@@ -89,6 +91,10 @@ class SYNCLINE_EXPORT WriteCheck {
     const Entry* first_schema = nullptr;
     std::uint32_t schemas = 0;
     Right right = Right::none;
+    const NamePattern* seal = nullptr;  // A pattern of "sealed" that matches.
+    bool is_sealed_for_other = false;   // Its {user} isn't the writer.
+
+    Right right_to_edit() const { return seal == nullptr ? right : Right::none; }
   };
 
   Matches match(std::string_view key) const;
@@ -99,10 +105,12 @@ class SYNCLINE_EXPORT WriteCheck {
                                        std::size_t path_size) const;
   std::optional<Breach> check_edited(const EditRow& row) const;
 
-  std::shared_ptr<const RulesFile> file_;  // Null if each ordinary key is allowed.
+  std::shared_ptr<const RulesFile> file_;
   std::vector<Entry> entries_;
+  std::vector<const NamePattern*> sealed_;
   std::string user_;
   std::string role_;
+  bool lists_keys_ = false;  // Otherwise each ordinary key is allowed.
   bool takes_edits_ = false;
   bool takes_notes_ = true;
 };

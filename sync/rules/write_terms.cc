@@ -25,8 +25,7 @@ bool concerns_writer(const NamePattern& keyspaces, const AccessRules& access) {
 }  // namespace
 
 WriteTerms::WriteTerms(std::shared_ptr<const RulesFile> file, std::string_view user) {
-  const auto has_keys = [](const RulesSection& section) { return !section.keys_json.empty(); };
-  if (!file || std::ranges::none_of(file->sections(), has_keys)) return;
+  if (!file || std::ranges::none_of(file->sections(), &RulesSection::binds_writers)) return;
   file_ = std::move(file);
   user_ = spelled_id(user);
 }
@@ -50,11 +49,16 @@ std::string WriteTerms::to_json(const AccessRules& access) const {
   json.append(R"(},"rules":{)");
   bool has_keys = false;
   for (const RulesSection& section : file_->sections()) {
-    const bool is_needed = !section.keys_json.empty() || section.keyspaces.has_owner();
+    const bool is_needed = section.binds_writers() || section.keyspaces.has_owner();
     if (!is_needed || !concerns_writer(section.keyspaces, access)) continue;
     begin_terms_member(json, section.keyspaces.text());
-    json.append(section.keys_json.empty() ? "{" : R"({"keys":)").append(section.keys_json).push_back('}');
-    has_keys = has_keys || !section.keys_json.empty();
+    json.append(section.keys_json.empty() ? "{" : R"({"keys":)").append(section.keys_json);
+    if (!section.sealed.empty()) {
+      begin_terms_member(json, "sealed");
+      json.append(section.sealed_json);
+    }
+    json.push_back('}');
+    has_keys = has_keys || section.binds_writers();
   }
   document::append_string(json.append(R"(},"user":)"), user_);
   return has_keys ? json + '}' : std::string();

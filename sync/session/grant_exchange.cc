@@ -11,6 +11,7 @@
 namespace syncline {
 
 void GrantExchange::begin() {
+  if (is_device()) grants_.hear_restore(0);
   const PeerRoles* const roles = link_.peer.rules().roles().get();
   if (roles == nullptr || roles->user().empty()) return;
   std::string bytes;
@@ -62,15 +63,31 @@ void GrantExchange::tell_entries(std::span<const std::string> keyspaces) {
   say(GrantMessage::entries, entries);
 }
 
+std::optional<Grant> GrantExchange::removal_from(const std::string& keyspace) const {
+  const PeerRoles* const roles = link_.peer.rules().roles().get();
+  if (roles == nullptr || !may_have_rules(keyspace)) return std::nullopt;
+  const Grant* const entry = roles->entry(keyspace);
+  if (entry != nullptr && !entry->role.empty()) return std::nullopt;  // A deletion of the user ends it later.
+  const std::uint64_t serial = std::max(entry != nullptr ? entry->serial : 0, roles->deleted_at());
+  return serial != 0 ? std::optional(Grant{.keyspace = keyspace, .serial = serial}) : std::nullopt;
+}
+
 void GrantExchange::tell_deleted(std::span<const std::string> listed) {
   const GrantSource* const source = grants_.source();
   if (source == nullptr || !link_.peer.is_attached()) return;
   constexpr std::size_t bytes_max = std::size_t{64} * 1024;
+  const PeerRoles* const roles = link_.peer.rules().roles().get();
+  const bool is_user_deleted = roles != nullptr && roles->deleted_at() != 0;
   std::string entries;
   for (const std::string& name : listed) {
-    if (link_.keyspaces.find(name) != nullptr) continue;  // After its drop, the device lists it again.
-    if (const std::uint64_t serial = source->deleted_at(engine_, name); serial != 0)
+    // After the drop of a keyspace that is still here, the device lists it again.
+    const std::uint64_t serial =
+        link_.keyspaces.find(name) == nullptr ? source->deleted_at(engine_, name) : 0;
+    if (serial != 0) {
       put_grant(entries, {.keyspace = name, .serial = serial});
+    } else if (const auto removal = is_user_deleted ? removal_from(name) : std::nullopt) {
+      put_grant(entries, *removal);
+    }
     if (entries.size() > bytes_max) say(GrantMessage::entries, std::exchange(entries, {}));
   }
   say(GrantMessage::entries, entries);
@@ -104,6 +121,7 @@ Result<void> GrantExchange::handle(std::string_view body, Time now) {
   }
   if (!is_device()) return {};  // Only its hubs may make a replica give up data.
   if (kind == GrantMessage::behind) is_hub_behind_ = true;
+  if (kind == GrantMessage::restored) grants_.hear_restore(ByteReader(body).varint().value_or(0));
   if (kind == GrantMessage::entries) return take_entries(ByteReader(body));
   if (kind == GrantMessage::checked) return take_checked(body);
   if (kind == GrantMessage::user) {
@@ -151,6 +169,28 @@ void GrantExchange::follow(const Grant& entry) {
   // The hub's list may come much later, or lack the keyspace.
   if (is_newer && keyspace != nullptr && entry.access > Access::none)
     own_.note_access(*keyspace, entry.access);
+  overruled_.erase(entry.keyspace);
+  if (!entry.role.empty() || entry.evicts() || grants_.entry(entry.keyspace) != entry) return;
+  // A copy that loads after the removal isn't the one that the operator meant.
+  if (keyspace == nullptr || !keyspace->delivery.is_loaded()) return grants_.end_removal(entry.keyspace);
+  overruled_.insert(entry.keyspace);
+  removal_ends_at_ = {};
+}
+
+// The user's token may keep its claim for a while. Access that lasts longer was given on purpose.
+void GrantExchange::end_old_removals(Time now) {
+  constexpr std::chrono::hours patience{24};
+  removal_ends_at_ = std::chrono::milliseconds::max();
+  std::erase_if(overruled_, [&](const std::string& keyspace) {
+    const std::uint64_t serial = grants_.entry(keyspace).value_or(Grant()).serial;
+    const auto end = std::chrono::milliseconds(std::min<std::uint64_t>(serial, INT64_MAX / 2)) + patience;
+    if (now.wall >= end) {
+      grants_.end_removal(keyspace);
+      return true;
+    }
+    removal_ends_at_ = std::min<std::chrono::milliseconds>(removal_ends_at_, end);
+    return false;
+  });
 }
 
 // Names the newest entry that the hub hasn't sent. A hub whose disk went back has no other way to notice
@@ -177,6 +217,11 @@ void GrantExchange::tell_known() {
 
 bool GrantExchange::send_due() {
   if (std::exchange(may_know_more_, false)) tell_known();
+  if (owes_restore()) {
+    std::string bytes;
+    put_varint(bytes, restore_said_ = grants_.finished_restore());
+    say(GrantMessage::restored, bytes);
+  }
   if (!checked_.empty()) say(GrantMessage::checked, std::exchange(checked_, {}));
   if (copies_.holds_any()) say(GrantMessage::check, copies_.take_question());
   if (link_.outbox.frames() > 0) return true;

@@ -51,7 +51,7 @@ bool KeyspaceAnnouncer::leaves_out(const OpenKeyspace& keyspace) const {
 
 void KeyspaceAnnouncer::announce_news() {
   if (link_.demands_records() && !link_.peer.has_told_judged()) return;  // The list has the peer's access.
-  if (scope_.is_chosen() && lists_heard_ == 0) return;
+  if (lists_heard_ == 0 && (scope_.is_chosen() || link_.peer.rules().is_shut_out())) return;
   std::vector<OpenKeyspace*> fresh;
   for (OpenKeyspace* const each : scope_.take()) {
     if (link_.peer.rules().needs_answer(each->name())) {

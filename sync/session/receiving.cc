@@ -17,6 +17,10 @@ bool is_routine(const Message& message) {
          std::holds_alternative<Cut>(message);
 }
 
+tl::unexpected<Error> denial_of_device() {
+  return failure(Errc::denied, "the hub's policy gives this device no access to any keyspace");
+}
+
 }  // namespace
 
 // Hands a message to the keyspace that it is about.
@@ -112,8 +116,7 @@ Result<void> Session::Impl::on(const Hello& hello, Time now) {
                                           std::to_string(Hello{}.protocol));
   if (auto supported = check_release(hello); !supported) return supported;
   refusals.handle(hello, now);
-  if (link.peer.rules().is_nothing())
-    return failure(Errc::denied, "the hub's policy gives this device no access to any keyspace");
+  if (link.peer.rules().is_nothing()) return denial_of_device();
   state = State::open;
   link.peer.handle_hello(hello);
   // Copies of a store share the first half of this id (R-ID-4).
@@ -143,7 +146,13 @@ Result<void> Session::Impl::on(const Keyspaces& keyspaces, Time now) {
   if (announcer.lists_heard() == 0) refusals.begin();
   if (announcer.lists_heard() == 0) write_rules.handle_first_list(keyspaces);
   refusals.handle(keyspaces.refusals);
-  return announcer.handle(keyspaces, now);
+  if (auto handled = announcer.handle(keyspaces, now); !handled || !link.peer.rules().is_shut_out())
+    return handled;
+  // Such a device stays only until it has given up the keyspaces from which its user was removed.
+  const auto is_removed = [this](const auto& offer) { return grants.removal_from(offer.first).has_value(); };
+  if (std::ranges::none_of(shared.lists().offers(), is_removed)) return denial_of_device();
+  announcer.announce_news();
+  return {};
 }
 
 Result<void> Session::Impl::on(const Tick& tick, Time now) {
@@ -178,7 +187,7 @@ Result<void> Session::Impl::on(const Bye& bye, Time) {
   state = State::closed;
   refusals.end();
   const bool is_denied = bye.code == static_cast<std::uint16_t>(Errc::denied) && announcer.lists_heard() == 0;
-  if (is_denied && link.options.attached) parts.delivery.note_denied();
+  if (is_denied && link.options.attached) parts.delivery.note_denied(link.peer.joining() == 0);
   return failure(Errc::closed, "the peer closed the connection: " + bye.reason);
 }
 

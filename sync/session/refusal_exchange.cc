@@ -91,7 +91,11 @@ HubView RefusalExchange::view_of(const OpenKeyspace& keyspace) const {
 
 HubView RefusalExchange::view_of_unshared(const std::string& keyspace) const {
   const std::optional<Obstacle> heard = link_.obstacles.of(keyspace).heard;
-  if (heard == Obstacle::no_access) return {HubView::Stance::declines, heard, Access::none};
+  if (heard == Obstacle::no_access)
+    return {.stance = HubView::Stance::declines,
+            .obstacle = heard,
+            .access = Access::none,
+            .is_denial = link_.peer.vouches()};
   const bool is_excluded = link_.peer.excludes(keyspace);
   const auto covers = [&](const std::string& prefix) { return keyspace.starts_with(prefix); };
   if (is_excluded && std::any_of(group_prefixes_.begin(), group_prefixes_.end(), covers)) return {};

@@ -30,6 +30,7 @@ Result<void> Session::handle_frame(Time now, std::string_view frame) {
       whole.feature ? impl.receive_feature(*whole.feature, now) : impl.receive(whole.message, now);
   if (!received && !impl.is_void()) return impl.close(received.error().code, received.error().detail);
   if (established()) impl.refusals.look(now);
+  if (established()) impl.grants.look(now);
   impl.follow_pace(now);
   return received;
 }

@@ -10,7 +10,7 @@
 #include <string>
 
 #include "crdt/sequence/index_cache.h"
-#include "sync/state/counter_sums.h"
+#include "sync/state/kept_sums.h"
 #include "sync/state/persisted_indexes.h"
 
 namespace syncline {
@@ -56,7 +56,7 @@ class OpenIndexes {
   // Notes that a leaf of the keyspace is about to change.
   void note_write(const KeyspaceState& keyspace, std::string_view leaf, std::string_view before) {
     if (cache_.size() > 0 && !is_in_step(keyspace, leaf)) remember(keyspace, leaf, before);
-    if (!counters_.empty()) counters_.note_write(keyspace, leaf, before);
+    if (!sums_.empty()) sums_.note_write(keyspace, leaf, before);
     persisted_.note_write(keyspace, leaf, before);
   }
   // Drops the index that depends on this leaf.
@@ -68,16 +68,16 @@ class OpenIndexes {
   }
   void forget(const KeyspaceState& keyspace) {
     cache_.drop(&keyspace);
-    counters_.forget(keyspace);
+    sums_.forget(keyspace);
     persisted_.forget(keyspace);
   }
   void forget_all() {
     cache_.drop_if([](const void*, const Entry&) { return true; });
-    counters_.forget_all();
+    sums_.forget_all();
     persisted_.forget_all();
   }
   // These two follow the same writes.
-  CounterSums& counters() { return counters_; }
+  KeptSums& sums() { return sums_; }
   PersistedIndexes& persisted() { return persisted_; }
 
  private:
@@ -105,7 +105,7 @@ class OpenIndexes {
   static bool catch_up(const KeyspaceState& keyspace, Entry& entry, const sequence::PageScan& scan);
 
   sequence::IndexCache<Entry> cache_;
-  CounterSums counters_{CounterSums::View::newest};
+  KeptSums sums_{KeptSums::View::newest};
   PersistedIndexes persisted_;
   std::uint64_t change_ = 1;  // The number of the open or next transaction that uses an index.
   std::size_t written_ = 0;   // How many entries the open transaction has used.

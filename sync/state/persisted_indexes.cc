@@ -32,7 +32,7 @@ void PersistedIndexes::keep_older(std::size_t bytes_max) {
 
 void PersistedIndexes::forget_all() {
   cache_.drop_if([](const void*, const Entry&) { return true; });
-  counters_.forget_all();
+  sums_.forget_all();
 }
 
 Result<const sequence::Index*> PersistedIndexes::read(const KeyspaceState& keyspace,

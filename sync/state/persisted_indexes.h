@@ -1,4 +1,4 @@
-// The indexes of texts and lists, and the sums of counters, as they are on disk. They serve reads while newer
+// The indexes of texts and lists, and the kept sums, as they are on disk. They serve reads while newer
 // changes wait for a commit.
 //
 // An index remembers what each written page held, and catches up when it is used after a commit. Internal to
@@ -15,7 +15,7 @@
 #include "absl/functional/function_ref.h"
 #include "crdt/error.h"
 #include "crdt/sequence/index_cache.h"
-#include "sync/state/counter_sums.h"
+#include "sync/state/kept_sums.h"
 
 namespace syncline {
 
@@ -30,21 +30,21 @@ class PersistedIndexes {
   Result<const sequence::Index*> read(const KeyspaceState& keyspace, std::string_view object);
   // Like IndexCache::keep_last_during().
   void keep_last_during(absl::FunctionRef<void()> other_reads) { cache_.keep_last_during(other_reads); }
-  CounterSums& counters() { return counters_; }
+  KeptSums& sums() { return sums_; }
 
   // Notes that a leaf of the keyspace is about to change.
   void note_write(const KeyspaceState& keyspace, std::string_view leaf, std::string_view before) {
     if (cache_.size() > 0) remember(keyspace, leaf, before);
-    if (!counters_.empty()) counters_.note_write(keyspace, leaf, before);
+    if (!sums_.empty()) sums_.note_write(keyspace, leaf, before);
   }
   // Notes that a record has reached the disk.
   void note_commit() {
     ++commits_;
-    counters_.note_commit();
+    sums_.note_commit();
   }
   void forget(const KeyspaceState& keyspace) {
     cache_.drop(&keyspace);
-    counters_.forget(keyspace);
+    sums_.forget(keyspace);
   }
   void forget_all();
 
@@ -60,7 +60,7 @@ class PersistedIndexes {
   static Result<void> catch_up(const KeyspaceState& keyspace, std::string_view object, Entry& entry);
 
   sequence::IndexCache<Entry> cache_;
-  CounterSums counters_{CounterSums::View::persisted};
+  KeptSums sums_{KeptSums::View::persisted};
   std::uint64_t commits_ = 0;
 };
 

@@ -634,19 +634,19 @@ bool Transaction::can_use_sum(std::string_view object) const {
   constexpr std::size_t ops_max = 256;
   return !scratch_->reads && !hides(object) && scratch_->ops.size() <= ops_max &&
          std::all_of(scratch_->ops.begin(), scratch_->ops.end(), [&](const Op& op) {
-           return !op.leaf.starts_with(object) || CounterSums::owner_of(object, op.leaf) == self_;
+           return !op.leaf.starts_with(object) || FollowedSum::owner_of(object, op.leaf) == self_;
          });
 }
 
 std::optional<counter::Sum> Transaction::kept_sum(std::string_view object) const {
-  CounterSums& sums = keyspace_->indexes().counters();
+  KeptSums& sums = keyspace_->indexes().sums();
   if (sums.empty() || !can_use_sum(object)) return std::nullopt;
   return sums.find(*keyspace_, object, self_,
-                   [this](std::string_view leaf, CounterSums::See see) { each_live(leaf, see); });
+                   [this](std::string_view leaf, FollowedSum::See see) { each_live(leaf, see); });
 }
 
 void Transaction::keep_sum(std::string_view object) const {
-  if (can_use_sum(object)) keyspace_->indexes().counters().keep(*keyspace_, object);
+  if (can_use_sum(object)) keyspace_->indexes().sums().keep(*keyspace_, object);
 }
 
 std::string Transaction::step_back(std::string_view end, std::size_t count) const {

@@ -180,6 +180,19 @@ TEST(CListing, KeysComeInPagesAndObjectsByType) {
   EXPECT_EQ(output_of<uint64_t>(sl_pending, shop.keyspace), 2U);
 }
 
+TEST(CGathering, AnAddReturnsTheTotalAndAnUpdateSeesIt) {
+  const CReplica shop;
+  shop.merge(R"({"name":"tea"})");
+  EXPECT_EQ(output_of<int64_t>(sl_add_gathered, shop.keyspace, "hits"_t, 2), 2);
+  EXPECT_EQ(output_of<int64_t>(sl_add_gathered, shop.keyspace, "hits"_t, -5), -3);
+  int64_t total = 7;
+  EXPECT_EQ(sl_add_gathered(shop.keyspace, "name"_t, 1, &total), sl_wrong_type);
+  EXPECT_EQ(total, 7);
+  shop.write([](sl_update* update) {
+    EXPECT_EQ(fetch(sl_peek_objects, update, R"(["hits"])"_t), R"({"pn_counter":-3})");
+  });
+}
+
 // White space around an argument keeps it from the short way.
 TEST(CListing, PlainArgumentsReadLikeAnyJson) {
   const CReplica shop;

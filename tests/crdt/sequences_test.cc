@@ -48,6 +48,41 @@ using ListAlone = TwoCopies<List>;
 using Spans = std::vector<TextSpan>;
 using Listed = std::vector<Value>;
 
+// A text that was read has an index, and merges keystrokes by a shorter way than a copy that has none.
+TEST(TextAloneTyping, MergesInAnyOrderLikeAnUnreadCopyAndUndoesAFailedEdit) {
+  for (std::uint64_t seed = 1; seed <= 5 + scaled(200) && !HasFailure(); ++seed) {
+    SCOPED_TRACE(seed);
+    Random random(seed);
+    Text writers[2], reader, unread;
+    std::vector<Text> deltas;
+    for (std::uint64_t step = 1; step <= 150; ++step) {
+      const std::size_t who = random.below(2);
+      Text& text = writers[who];
+      const auto edit = [&](Text::Writer<LeafEdit>& writer) {
+        const std::size_t at = random.chance(1, 2) ? writer.size() : random.below(writer.size() + 1);
+        const std::size_t erased = std::min<std::size_t>(random.below(3), writer.size() - at);
+        writer.splice(
+            at, erased,
+            std::string(random.chance(1, 30) ? 300 : random.below(3), static_cast<char>('a' + step % 26)));
+        if (random.chance(1, 20)) writer.mark({0, writer.size()}, "bold", true);
+      };
+      if (random.chance(1, 10)) {
+        const std::string before = text.to_bytes();
+        EXPECT_FALSE(text.update(who == 0 ? actor(1) : actor(2), step, [&](auto& writer) {
+          edit(writer), edit(writer), writer.erase(writer.size() + 1);
+        }));
+        ASSERT_EQ(text.to_bytes(), before);
+      }
+      deltas.push_back(*text.update(who == 0 ? actor(1) : actor(2), step, edit));
+      if (random.chance(1, 8)) text.merge(writers[1 - who]);
+      const Text& delta = random.chance(2, 3) ? deltas.back() : deltas[random.below(deltas.size())];
+      reader.merge(delta), unread.merge(delta);
+      ASSERT_EQ(reader, unread);
+      ASSERT_EQ(reader.str(), Text(unread).str());
+    }
+  }
+}
+
 TEST_F(TextAlone, ConcurrentEditsAllTakeEffect) {
   at_once([](auto& text) { text.insert(0, "Hello world"); });
   at_once([](auto& text) { text.splice(0, 5, "Grüß"); }, [](auto& text) { text.insert(11, " 🌍"); });

@@ -24,6 +24,9 @@ class OneDaemon(Case):
         rows = self.cli("get", "shop", "check", "--writes")
         self.assertRegex(rows, r"\n/paid +this daemon .* 1.50\n")
         self.assertRegex(rows, r'\n/to/name +this daemon .* "Ada"\n')
+        self.cli("doc", "put", "shop", "check", '{"tags":["new","paid"]}')
+        rows = self.cli("get", "shop", "check", "--writes")
+        self.assertRegex(rows, r'\n/tags/1 +this daemon +20.* "paid"\n')
 
     def test_put_get_list_and_erase(self):
         self.assertEqual(self.cli("put", "shop", "cart/42", '["apples"]', "--type=or_set"), "")

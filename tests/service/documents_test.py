@@ -179,6 +179,23 @@ class Resource(DocumentCase):
         self.assertRefused(self.ask("DELETE", headers={"If-Match": seen}), 412, "changed")
         self.assertEqual(self.get(), {"a": [1, 2]})
 
+    def test_the_tag_of_a_large_key_follows_its_writes_and_equals_that_of_a_whole_read(self):
+        self.put({"tasks": [{"id": each, "done": False} for each in range(200)]})
+        tags = set()
+        for number in range(3):
+            seen = self.ask("GET", pointer="/tasks/0").headers["ETag"]
+            tags.add(seen)
+            self.assertEqual(self.daemon.ask("GET", "/v1/data", key="k").headers["ETag"], seen)
+            again = self.daemon.ask("GET", "/v1/data", None, {"If-None-Match": seen}, key="k")
+            self.assertEqual(again.status, 304)
+            self.put(True, headers={"If-Match": seen}, pointer=f"/tasks/{number}/done")
+            self.assertRefused(self.ask("DELETE", headers={"If-Match": seen}), 412, "changed")
+        self.assertEqual(len(tags), 3)
+        self.ask("DELETE")
+        gone = self.daemon.ask("GET", "/v1/data", None, {"If-None-Match": "*"}, key="k")
+        self.assertEqual(gone.status, 404)
+        self.put([1], headers={"If-None-Match": "*"})
+
     def test_pages_have_only_documents(self):
         for key in ("a/1", "a/3", "b"):
             self.put([key], key=key)

@@ -172,7 +172,7 @@ class Answers(Case):
         mark = {"begin": 0, "end": 2, "attribute": "bold", "value": True, "expand": "none"}
         verbs = [
             {"set": "a", "insert": 1}, {"put": "a", "value": [2, 1]}, {"patch": "b", "value": {"c": 1}},
-            {"erase": "b"},
+            {"erase": "b"}, {"seal": "log/", "value": {"by": 1}},
             {"document": "order/7", "pointer": "/status", "mark": mark},
             {"document": "order/7", "pointer": "/lines", "insert": {"at": 0, "value": {"id": 3}}},
             {"document": "order/7", "pointer": "/lines", "move": {"from": 0, "to": 1}},

@@ -36,6 +36,7 @@ syncline_test(watch_test
     former_data_test.cc
     groups_test.cc
     harness.h
+    kept_sums_test.cc
     linked_replicas.h
     past_costs_test.cc
     polled_test.cc
@@ -98,6 +99,7 @@ syncline_test(delivery_test
     harness.h
     copy_check_test.cc
     eviction_test.cc
+    lock_test.cc
     lost_changes_test.cc
     set_aside_test.cc
     summary_test.cc
@@ -109,6 +111,7 @@ syncline_test(expiry_search_test SOURCES expiry_search_test.cc LINKS syncline_de
 syncline_test(rules_test
   SOURCES rules/device_test.cc rules/edits_test.cc rules/forged_test.cc rules/judge_test.cc
     rules/moving_search_test.cc rules/moving_test.cc rules/returning_test.cc rules/rules_fixture.h
+    rules/sealed_test.cc
   LINKS syncline::sim syncline_dep::sqlite syncline_dep::fmt)
 syncline_test(journal_test SOURCES journal_test.cc sample_journal.h LINKS syncline::store)
 # Replicas in files.

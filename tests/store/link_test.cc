@@ -1,3 +1,4 @@
+#include <array>
 #include <atomic>
 #include <fstream>
 #include <future>
@@ -226,6 +227,33 @@ TEST_F(LinkTest, WakesAreCalledOnceUntilSendYieldedNothing) {
 }
 
 // A link that isn't woken would send its frames at the next tick, which would hide the mistake.
+TEST_F(LinkTest, SendAndReceiveSayWhetherAFrameIsLeft) {
+  int woken = 0;
+  const std::array links{ada.connect({}, [&woken] { ++woken; }), bob.connect({}, nullptr)};
+  std::array<bool, 2> has_more{true, true};
+  const auto exchange = [&] {
+    while (has_more[0] || has_more[1]) {
+      const std::size_t side = has_more[0] ? 0 : 1;
+      const auto frame = links[side]->send(has_more[side]);
+      ASSERT_TRUE(frame) << "a call was empty";
+      must(links[1 - side]->receive(*frame, has_more[1 - side]));
+    }
+    EXPECT_FALSE(links[0]->send() || links[1]->send()) << "a frame was left";
+  };
+  exchange();
+  for (int change = 1; change <= 200; ++change) {
+    woken = 0;
+    must(adas.update([](auto& tx) { tx.counter("stock").add(1); }));
+    ASSERT_EQ(woken, 1);
+    has_more[0] = true;
+    exchange();
+    ASSERT_EQ(must(bobs.counter("stock").total()), change);
+  }
+
+  EXPECT_FALSE(links[1]->receive("these bytes are no frame", has_more[1]));
+  EXPECT_TRUE(has_more[1]);
+}
+
 TEST_F(LinkTest, EachCallThatCausesAFrameWakesTheLink) {
   int woken = 0;
   Wire wire(clock, ada, bob, {}, [&woken] { ++woken; });

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "sync/attachments/file_job.h"
-#include "sync/attachments/sha256.h"
+#include "sync/state/sha256.h"
 
 namespace syncline::test {
 

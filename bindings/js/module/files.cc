@@ -9,7 +9,7 @@
 
 #include "bindings/js/module/boundary.h"
 #include "store/attachments/file_host.h"
-#include "sync/attachments/sha256.h"
+#include "sync/state/sha256.h"
 
 namespace syncline::web {
 

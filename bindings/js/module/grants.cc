@@ -1,10 +1,13 @@
 // What a device knows of roles and write rules. src/core/replication.ts and src/linked/keyspace.ts call it.
 #include "store/grants.h"
 
+#include <string>
 #include <string_view>
 
 #include "bindings/js/module/boundary.h"
 #include "bindings/js/module/keyspace_handle.h"
+#include "store/journal/pasted_keyspace.h"
+#include "sync/parts/known_grants.h"
 
 namespace syncline::web {
 
@@ -17,6 +20,15 @@ SYNCLINE_CALL(keeper_evicted) void keeper_evicted(Replica* keeper) {
   Output& out = answer().begin_array();
   for (const Grant& each : Grants(*keeper).entries())
     if (each.evicts()) out.text(each.keyspace);
+  out.end();
+}
+
+// Answer: the keyspaces that the device keeps, but may not show.
+SYNCLINE_CALL(keeper_locked) void keeper_locked(Replica* keeper) {
+  const PastedKeyspace open(*keeper, {});
+  Output& out = answer().begin_array();
+  for (const std::string& name : open.engine().grants().locked())
+    if (open.engine().find_keyspace(name) != nullptr) out.text(name);
   out.end();
 }
 

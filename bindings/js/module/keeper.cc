@@ -12,7 +12,9 @@
 #include "bindings/js/module/boundary.h"
 #include "store/agreed/voter_admin.h"
 #include "store/journal/journal_store.h"
+#include "store/journal/pasted_keyspace.h"
 #include "store/replica.h"
+#include "sync/parts/known_grants.h"
 
 namespace syncline::web {
 namespace {
@@ -119,7 +121,9 @@ SYNCLINE_CALL(keeper_open) Replica* keeper_open(const JournalHandle* journal, st
 SYNCLINE_CALL(keeper_write_as) int keeper_write_as(Replica* keeper) {
   Input in;
   const std::string_view cluster = in.bytes();
-  const ActorPrefix prefix = prefix_of_name(cluster, in.bytes());
+  const std::string_view name = in.bytes();
+  const ActorPrefix prefix = prefix_of_name(cluster, name);
+  PastedKeyspace(*keeper, {}).engine().grants().note_name(name);
   const Result<void> done = keeper->write_as(prefix);
   if (done) answer().bytes({reinterpret_cast<const char*>(prefix.bytes.data()), prefix.bytes.size()});
   return status(done);

@@ -144,6 +144,7 @@ const calls = {
   'grants.delete': (s) => db.grants.deleteKeyspace(s.keyspace),
   may_write: (s) => shop.mayWrite(s.key),
   may_remove: (s) => shop.mayRemove(s.key),
+  seal: (s) => shop.seal(s.prefix, s.value),
   'edits.put': (s) => void (kept.edit = shop.doc(s.key).put(s.value)),
   'edits.judged': async (s) => (await kept.edit.judged({ timeout: s.timeout_ms }))?.code,
   'edits.waiting': () => shop.waitingEdits().map(({ rows }) => rows),

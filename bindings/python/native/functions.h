@@ -182,6 +182,7 @@ class Parameter<T*> {
   T* get(Call& /*call*/) { return &value_; }
   PyObject* result(Call& /*call*/) const {
     if (std::is_same_v<T, std::size_t> && value_ == std::numeric_limits<T>::max()) return new_none();
+    if constexpr (std::is_signed_v<T>) return PyLong_FromLongLong(value_);
     return PyLong_FromUnsignedLongLong(static_cast<unsigned long long>(value_));
   }
 

@@ -102,7 +102,7 @@ class Grants:
         return [each for each in await self.writers_async(keyspace, timeout=timeout) if each.role]
 
     def writers(self, keyspace: str, *, timeout: float = 10) -> list[Grantee]:
-        """Like of(), but also returns removed users, whose writes stay."""
+        """Like of(), but also returns removed users, and writers without a role."""
         return _writers(self._ask("grants_of", timeout, keyspace=keyspace))
 
     async def writers_async(self, keyspace: str, *, timeout: float = 10) -> list[Grantee]:

@@ -97,12 +97,45 @@ class Scope(Bound):
                 raise
             _native.sl_erase_in_parts(self._target, key)
 
+    def seal(self, prefix: str, value: Any) -> str:
+        """Writes a plain value of at most 16 KiB as a new document, and returns its key.
+
+        The key has `prefix`, a random part and the value's hash. If the rules seal such keys, no user can
+        change or erase it.
+        """
+        encoded = encode_json(value, [])
+        keys: list[bytes] = []
+        self._atomically(lambda update: keys.append(_native.sl_seal(update, prefix, encoded)))
+        return keys[-1].decode(errors="surrogateescape")
+
     def merge_json(self, members: Mapping[str, Any]) -> None:
         """Writes each member to the key of its name, and keeps existing data.
 
         A list for a new key or a document needs a type, as in {"cart": {"$types": {"or_set": ["tea"]}}}.
         """
         _native.sl_merge_json(self._target, encode_json(members))
+
+    def scan(self, prefix: str = "") -> Iterator[str]:
+        """Yields the keys that start with `prefix`, in the order of their bytes.
+
+        You may write meanwhile. A key that you add may come, too, so rename keys in a list() of them.
+        """
+        pages = self._pages(prefix)
+        yield from next(pages)
+        # All further keys are read at once. Otherwise a loop that adds later ones would never end.
+        for page in list(pages):
+            yield from page
+
+    def _pages(self, prefix: str = "") -> Iterator[list[str]]:
+        list_keys = _native.sl_peek_keys if self._is_update else _native.sl_keys
+        first = b""
+        while True:
+            listed = list_keys(self._target, prefix, first, KEYS_PER_PAGE)
+            page = list(map(value_of, decode_json(listed)))
+            yield page
+            if len(page) < KEYS_PER_PAGE:
+                return
+            first = text_bytes(page[-1]) + b"\0"
 
     def __getitem__(self, key: str) -> Any:
         found = Doc(self, key)._view(NOTHING)
@@ -234,6 +267,14 @@ class Keyspace(Scope, MutableMapping[str, Any]):
         """Like update(), but takes a function, which a known token skips. Returns the version."""
         return _native.sl_write(self._target, once, _adapt(write)).decode()
 
+    def add_gathered(self, key: str, by: int = 1) -> int:
+        """Adds to a counter without a commit, and returns its total with the adds that wait, and peers' adds.
+
+        After 100 ms, all sums of the keyspace become one change. An update of the keyspace, a wait for
+        "durable", a stop of the node and closing write them at once. A kill loses them.
+        """
+        return _native.sl_add_gathered(self._target, key, by)
+
     def seed(self, write: Writer) -> str:
         """Writes defaults that exist once, however many replicas seed them; see docs/types/seeds.md."""
 
@@ -265,27 +306,6 @@ class Keyspace(Scope, MutableMapping[str, Any]):
         return _native.sl_reserve_actor(self._target).decode()
 
     # ---- reading ----
-
-    def scan(self, prefix: str = "") -> Iterator[str]:
-        """Yields the keys that start with `prefix`, in the order of their bytes.
-
-        You may write meanwhile. A key that you add may come, too, so rename keys in a list() of them.
-        """
-        pages = self._pages(prefix)
-        yield from next(pages)
-        # All further keys are read at once. Otherwise a loop that adds later ones would never end.
-        for page in list(pages):
-            yield from page
-
-    def _pages(self, prefix: str = "") -> Iterator[list[str]]:
-        first = b""
-        while True:
-            listed = _native.sl_keys(self._target, prefix, first, KEYS_PER_PAGE)
-            page = list(map(value_of, decode_json(listed)))
-            yield page
-            if len(page) < KEYS_PER_PAGE:
-                return
-            first = text_bytes(page[-1]) + b"\0"
 
     def __iter__(self) -> Iterator[str]:
         return self.scan()

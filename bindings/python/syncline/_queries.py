@@ -177,6 +177,11 @@ class Tables:
             self._handle, sql, _parameters(parameters), encode_options(options)
         ).decode()
 
+    def warnings(self) -> list[str]:
+        """Names each table and column that has had no value, which is often a typo."""
+        self.wait()
+        return list(call(self._handle, "tables_warnings"))
+
     def watch(
         self, sql: str = "", parameters: Parameters = (), *, queue_bytes: int = QUEUE_BYTES, **options: str
     ) -> Stream[RowChanges]:

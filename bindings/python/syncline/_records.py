@@ -193,7 +193,7 @@ class Grantees:
 
     members: tuple[Grantee, ...]
     former: tuple[Grantee, ...]
-    """Removed users, whose writes stay."""
+    """Removed users, and writers without a role."""
 
 
 def grantees_of(parsed: dict[str, Any]) -> Grantees:
@@ -456,6 +456,8 @@ class SetAside(_SetAsideFields):
     """Whether the changes that were sent have taken effect."""
     files: tuple[str, ...] = ()
     """The references of the files that no hub had."""
+    lost_by_hub: bool | None = None
+    """True if this is no unsent work, but what a restored hub has lost."""
 
 
 def set_aside_of(parsed: dict[str, Any]) -> SetAside:
@@ -471,6 +473,7 @@ def set_aside_of(parsed: dict[str, Any]) -> SetAside:
     record.uncertain = parsed["uncertain"]
     record.arrived = parsed["arrived"]
     record.files = tuple(parsed.get("files", ()))
+    record.lost_by_hub = parsed.get("lost_by_hub")
     return record
 
 

@@ -121,6 +121,11 @@ class Conversions(Case):
         with self.db.tables("t", {"keyspaces": "shop", "tables": {"t": {"columns": ["a"]}}}) as tables:
             return tables.query(sql)
 
+    def test_tables_warn_of_a_column_without_values(self):
+        self.shop["k"] = {"b": 1}
+        with self.db.tables("t", {"keyspaces": "shop", "tables": {"t": {"columns": ["amount"]}}}) as tables:
+            self.assertIn("amount", " ".join(tables.warnings()))
+
     def test_rows_are_named_and_copied_like_named_tuples(self):
         box = dataclasses.make_dataclass("Box", ["row"])
         for sql, names in [("SELECT 'tea' AS a", ("a",)), ("SELECT 1 AS a, 2 AS a", ("a", "a"))]:

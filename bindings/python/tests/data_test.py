@@ -26,6 +26,15 @@ class Updates(Case):
             self.assertEqual([event.key for event in changes.next(0).events], ["a", "b"])
         self.shop.wait(tx.version, "durable", 0)
 
+    def test_a_gathered_add_returns_the_total_and_a_wait_for_the_disk_writes_it(self):
+        self.shop.counter("hits").add(1)
+        totals = [self.shop.add_gathered("hits", *by) for by in ((), (-5,), (0,))]
+        self.assertEqual(totals, [2, -3, -3])
+        self.shop.wait(self.shop.version, "durable", 0)
+        self.assertEqual(self.shop["hits"], -3)
+        self.shop["name"] = "tea"
+        self.assertRaises(syncline.WrongTypeError, self.shop.add_gathered, "name")
+
     def test_an_exception_cancels_the_block(self):
         with self.assertRaises(ZeroDivisionError), self.shop.update() as tx:
             tx["a"] = 1
@@ -232,6 +241,13 @@ class Types(Case):
         self.assertEqual(tags.pop(), 9)
         self.assertRaises(KeyError, tags.pop)
         self.assertRaises(KeyError, prices.popitem)
+
+    def test_an_update_lists_keys_with_its_own_writes(self):
+        self.shop["order/1"] = self.shop["order/2"] = self.shop["other"] = {}
+        with self.shop.update() as tx:
+            tx.erase("order/1")
+            tx["order/3"] = {}
+            self.assertEqual(list(tx.scan("order/")), ["order/2", "order/3"])
 
     def test_sets_and_maps_answer_questions_and_clear_in_one_change(self):
         tags, users = self.shop.set("tags"), self.shop.map("users", type="or_map")

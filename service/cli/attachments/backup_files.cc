@@ -11,8 +11,8 @@
 #include "service/cli/new_file.h"
 #include "service/cli/pages.h"
 #include "store/file/backup_reader.h"
-#include "sync/attachments/sha256.h"
 #include "sync/delivery/delivery_tracker.h"
+#include "sync/state/sha256.h"
 
 namespace syncline::service {
 namespace {

@@ -8,7 +8,7 @@
 #include <thread>
 
 #include "service/attachments/file_words.h"
-#include "sync/attachments/sha256.h"
+#include "sync/state/sha256.h"
 
 namespace syncline::service {
 namespace {

@@ -21,7 +21,7 @@
 #include "store/system/files.h"
 #include "store/system/owned_name.h"
 #include "sync/attachments/file_job.h"
-#include "sync/attachments/sha256.h"
+#include "sync/state/sha256.h"
 
 namespace syncline {
 

@@ -147,6 +147,8 @@ Result<std::string> Attachment::read(std::uint64_t offset, std::size_t size) con
   const auto look = [this]() -> Result<FileRecord::Bytes> {
     auto lock = state_->gate.lock();
     if (!lock.is_open()) return tl::unexpected(closed_error());
+    if (state_->keyspaces.is_locked(file_.keyspace))
+      return tl::unexpected(state_->keyspaces.slot(file_.keyspace).problem());
     FileExchange& files = state_->files.open(lock.open_access());
     files.note_use(file_);
     const FileRecord::Bytes bytes = files.record(file_).value_or(FileRecord()).bytes;

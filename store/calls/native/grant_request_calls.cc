@@ -39,7 +39,7 @@ Result<GrantAnswer> ReplicaGrants::ask(GrantRequest request) const {
     if (!access) return tl::unexpected(access.error());
     authority = state_->grant_authority.lock();
     if (!authority && access->engine().is_hub())
-      return failure(Errc::invalid_argument, "this hub has no grants: start it with rules that have roles");
+      return failure(Errc::invalid_argument, "this hub has no grants: start it with logins");
   }
   if (authority) return authority->operate(request, timeout_);
   if (const auto drawn = os::draw_random(&request.id, sizeof request.id); !drawn)
@@ -67,7 +67,11 @@ Result<GrantAnswer> ReplicaGrants::ask_hub(const GrantRequest& request) const {
     if (!lock.is_open()) return tl::unexpected(closed_error());
     if (call->was_sent)
       return failure(Errc::timeout, "the hub didn't answer in time; a change may still take effect");
-    return failure(Errc::no_peer, "no hub with grants is connected: try again when this device is online");
+    const bool has_hub = std::ranges::any_of(
+        state_->links.all(), [](const auto& link) { return link->session && link->session->is_to_hub(); });
+    return failure(Errc::no_peer, has_hub ? "the connected hub answers no requests about grants: give it "
+                                            "logins, or rules that have roles"
+                                          : "no hub is connected: try again when this device is online");
   }
   Result<GrantAnswer> answer = read_grant_answer(call->answer);
   if (answer && request.kind == GrantRequest::Kind::accept && answer->grants.size() != 1)

@@ -42,7 +42,9 @@ Result<void> KeyspaceAdmin::hold_deletions(std::string reason) const {
     holds.erase(member_id_of(turn->node));
     if (!turn->deletion_hold.empty()) holds.emplace(member_id_of(turn->node), turn->deletion_hold);
   };
-  return turn.finish(edit_deletion_holds(turn.lock(), turn->committer, turn->links, edit));
+  Result<void> edited = edit_deletion_holds(turn.lock(), turn->committer, turn->links, edit);
+  if (turn.is_open()) turn->restores.announce(turn.open_access());
+  return turn.finish(std::move(edited));
 }
 
 Result<void> KeyspaceAdmin::check_may_delete() const {
@@ -74,7 +76,9 @@ Result<void> KeyspaceAdmin::end_holds_of_absent() const {
   const auto edit = [&](DeletionHolds& holds) {
     std::erase_if(holds, [&](const auto& each) { return !is_present(each.first); });
   };
-  return turn.finish(edit_deletion_holds(turn.lock(), turn->committer, turn->links, edit));
+  Result<void> edited = edit_deletion_holds(turn.lock(), turn->committer, turn->links, edit);
+  if (turn.is_open()) turn->restores.announce(turn.open_access());
+  return turn.finish(std::move(edited));
 }
 
 }  // namespace syncline

@@ -79,7 +79,9 @@ class Story {
   bool reports(Id id, Code code) { return std::ranges::count(findings(id), code, &Finding::code) > 0; }
   std::size_t keys(Id id, std::string_view prefix) {
     std::size_t count = 0;
-    EXPECT_TRUE(edge(id).read([&](syncline::Reader& reader) {
+    const char* const name = prefix == "rate/" ? "rates" : "edge";
+    const Keyspace data = cloud.on(id, [&](Replica& replica) { return replica.keyspace(name); });
+    EXPECT_TRUE(data.read([&](syncline::Reader& reader) {
       reader.show_expired();
       for (const std::string& key : reader.keys())
         if (key.starts_with(prefix)) ++count;
@@ -189,6 +191,20 @@ TEST(ServiceLives, ARevocationSurvivesItsInstanceAndTheOthersStayListed) {
   cloud.run_for(10s);
   EXPECT_THAT(cloud.ask(1, "instances"), testing::AllOf(testing::MatchesRegex("[^ ]+:80[^ ]* [^ ]+:80[^ ]*"),
                                                         testing::HasSubstr(":80/west")));
+}
+
+TEST(ServiceLives, ARateLimitCountsTheVisitsThatAStoppedInstanceHadGathered) {
+  Cloud cloud(1);
+  for (int i = 0; i < 2; ++i) cloud.start({});
+  cloud.run_for(5s);
+  ASSERT_EQ(cloud.ask(0, "login ada"), "ok");
+  const auto wall = cloud.on(0, [](Replica& replica) { return replica.now().wall; });
+  cloud.run_for(11s - wall % 10s);  // All visits fall into one window of the limit.
+  for (int i = 0; i < 99; ++i) ASSERT_EQ(cloud.ask(0, "visit ada"), "ok");
+  cloud.stop(0);
+  cloud.run_for(2s);
+  EXPECT_EQ(cloud.ask(1, "visit ada"), "ok");
+  EXPECT_EQ(cloud.ask(1, "visit ada"), "slow down");
 }
 
 TEST(ServiceLives, ARevocationEndsALoginThatArrivesLater) {

@@ -136,6 +136,13 @@ WRITES = {
 }
 
 
+def seal(s: Step) -> str:
+    update = sl("begin", shop(), "")
+    key = str(sl("seal", update, s.prefix, dumps(s.value)))
+    sl("commit", update, None)
+    return key
+
+
 def writer(writes: list[Any]) -> Callable[..., int]:
     def write(_context: int, update: int) -> int:
         try:
@@ -234,6 +241,7 @@ CALLS = dict.fromkeys(WRITES, write_alone) | {
     "expiry.renew": write_and_answer,
     "may_write": lambda s: bool(sl("may_write", shop(), s.key)),
     "may_remove": lambda s: bool(sl("may_remove", shop(), s.key)),
+    "seal": seal,
     "edits.put": put_edit,
     "edits.judged": lambda s: (read("judged", shop(), kept["edit"], s.timeout_ms) or {}).get("code"),
     "edits.waiting": lambda s: [each["rows"] for each in read("waiting_edits", shop())],

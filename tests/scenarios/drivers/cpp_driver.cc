@@ -227,6 +227,12 @@ const std::map<std::string, std::string (*)(Player&, Step)> questions = {
     {"expiry.get", read_unexpired},
     {"may_write", [](Player& p, Step s) { return json_of(take(p.shop->may_write(s.key()))); }},
     {"may_remove", [](Player& p, Step s) { return json_of(take(p.shop->may_remove(s.key()))); }},
+    {"seal",
+     [](Player& p, Step s) {
+       std::string key;
+       take(p.shop->update([&](Update& tx) { key = tx.seal(s.text("prefix"), s.json("value")); }));
+       return json_of(key);
+     }},
     {"edits.judged",
      [](Player& p, Step s) {
        const auto rejection = take(p.shop->judged(p.edit, s.timeout()));

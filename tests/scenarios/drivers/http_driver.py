@@ -218,6 +218,7 @@ CALLS = dict.fromkeys(OPERATIONS, update) | {
     "expiry.renew": renew,
     "may_write": lambda s: ask(s, "GET", "may-write", key=s.key)["may_write"],
     "may_remove": lambda s: ask(s, "GET", "may-write", key=s.key)["may_remove"],
+    "seal": lambda s: ask(s, "POST", "update", dumps([{"seal": s.prefix, "value": s.value}]))["sealed"][0],
     "edits.put": lambda s: kept.update(edit=document(s, "PUT", dumps(s.value))["version"]),
     "edits.judged": verdict,
     "edits.waiting": lambda s: [each["rows"] for each in ask(s, "GET", "edits")["edits"]],

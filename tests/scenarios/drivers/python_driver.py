@@ -127,6 +127,7 @@ CALLS = {
     "expiry.renew": lambda s: expiry.renew(shop(s), s.key, s.ttl_ms / 1000),
     "may_write": lambda s: shop(s).may_write(s.key),
     "may_remove": lambda s: shop(s).may_remove(s.key),
+    "seal": lambda s: shop(s).seal(s.prefix, s.value),
     "edits.put": lambda s: kept.update(edit=shop(s).write(lambda tx: tx.doc(s.key).put(s.value))),
     "edits.judged": lambda s: getattr(shop(s).judged(kept["edit"], s.timeout_ms / 1000), "code", None),
     "edits.waiting": lambda s: [[row._asdict() for row in each.rows] for each in shop(s).waiting_edits()],

@@ -11,6 +11,7 @@
 #include "crdt/document/calls.h"
 #include "store/operations/declaring_writer.h"
 #include "store/operations/operation.h"
+#include "sync/rules/sealed_record.h"
 
 namespace syncline::web {
 namespace {
@@ -65,6 +66,18 @@ SYNCLINE_CALL(erase_key) int erase_key(KeyspaceHandle* handle) {
   const std::string_view key = Input().bytes();
   handle->forget_type();
   return handle->write([&](Transaction& transaction) { Update(transaction).erase(key); });
+}
+
+// Takes the beginning of a key, with its random part, and JSON. Answers the key.
+SYNCLINE_CALL(seal_record) int seal_record(KeyspaceHandle* handle) {
+  Input in;
+  const std::string_view stem = in.bytes();
+  const auto record = rules::SealedRecord::of(stem, in.bytes());
+  const int written = handle->write([&](Transaction& transaction) {
+    record ? record->write(transaction) : transaction.fail(record.error());
+  });
+  if (written >= 0 && record) answer().text(record->key);
+  return written;
 }
 
 // Takes bytes with types after the address, and erases the objects of these types.

@@ -2,7 +2,7 @@
 import { SynclineError } from '../core/errors.js';
 import type { Front } from '../core/replication.js';
 import { Deferred } from '../link/deferred.js';
-import { errorOf, evictionOf } from '../link/problem.js';
+import { errorOf, evictionOf, lockOf } from '../link/problem.js';
 import { LOSSES } from '../link/summary.js';
 import { until } from '../link/until.js';
 import type { Workspace } from '../link/workspace.js';
@@ -226,12 +226,15 @@ export class Borrower {
     }
     if ('wasDropped' in loan) {
       if (open?.progress.unsaved) this.#keepUnsaved(loan.keyspace, this.#front.unsavedValues(loan.keyspace));
-      this.#workspace.handleGivenUp(loan.keyspace, loan.wasEvicted ? 'evict' : 'drop');
+      this.#workspace.handleGivenUp(
+        loan.keyspace,
+        loan.isLocked ? 'lock' : loan.wasEvicted ? 'evict' : 'drop',
+      );
       this.#front.drop(loan.keyspace);
       this.#keyspaces.delete(loan.keyspace);
       borrowed?.loaded.reject(
         loan.wasEvicted
-          ? evictionOf(loan.keyspace)
+          ? (loan.isLocked ? lockOf : evictionOf)(loan.keyspace)
           : new SynclineError('closed', `the keyspace "${loan.keyspace}" was dropped`),
       );
       return;

@@ -25,7 +25,7 @@ export class Commands {
   /** Finds the keyspaces that the keeper has given up by itself, because of roles, rules or a recovery. */
   followRoles(): void {
     const all = this.#keeper.takeGivenUp();
-    for (const { keyspace, kind } of all) this.#givenUp.set(keyspace, kind);
+    for (const { keyspace, kind } of all) if (kind !== 'lock') this.#givenUp.set(keyspace, kind);
     if (all.length > 0) this.#endLines();
   }
 

@@ -59,7 +59,9 @@ export interface Lent {
 }
 
 export type Loan =
-  Lent | { keyspace: string; wasDropped: true; wasEvicted: boolean } | { keyspace: string; problem: Problem };
+  | Lent
+  | { keyspace: string; wasDropped: true; wasEvicted: boolean; isLocked?: boolean }
+  | { keyspace: string; problem: Problem };
 
 /** What the keeper has, by keyspace. */
 export type Versions = readonly (readonly [string, Uint8Array])[];

@@ -108,9 +108,10 @@ export class ServedFront {
   // A loan adds its keyspace. So a front that knows of the keyspace from before a drop must get none.
   #refuseIfLost(keyspace: string, wasStored: boolean): boolean {
     const { replica } = this.#host;
-    const wasEvicted = replica.isEvicted(keyspace);
+    const isLocked = replica.isLocked(keyspace);
+    const wasEvicted = isLocked || replica.isEvicted(keyspace); // A tab of 0.8 knows no locks.
     const isLost = wasEvicted || (wasStored && !replica.has(keyspace));
-    if (isLost) this.#loans.push({ keyspace, wasDropped: true, wasEvicted });
+    if (isLost) this.#loans.push({ keyspace, wasDropped: true, wasEvicted, isLocked });
     return isLost;
   }
 

@@ -26,9 +26,9 @@ export type Command =
 
 /**
  * A keyspace whose waiting changes the keeper has taken back. It evicts one when the user has lost the role there,
- * and moves allowed changes past a forbidden one.
+ * and moves allowed changes past a forbidden one. A lock takes nothing back, but also ends the keyspace's objects.
  */
 export interface GivenUp {
-  readonly kind: 'start-over' | 'drop' | 'evict' | 'move';
+  readonly kind: 'start-over' | 'drop' | 'evict' | 'lock' | 'move';
   readonly keyspace: string;
 }

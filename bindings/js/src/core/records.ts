@@ -119,7 +119,7 @@ export interface Grantee {
 /** The users of a keyspace, sorted by name. */
 export interface Grantees {
   readonly members: readonly Grantee[];
-  /** Removed users, whose writes stay. */
+  /** Removed users, and writers without a role. */
   readonly former: readonly Grantee[];
 }
 
@@ -263,6 +263,8 @@ export interface SetAside {
   readonly arrived: boolean;
   /** The references of the files that no hub had. */
   readonly files?: readonly string[];
+  /** True if this is no unsent work, but what a restored hub has lost. */
+  readonly lost_by_hub?: boolean | null;
 }
 
 /** Something that won't get better unless the user or an operator acts. */

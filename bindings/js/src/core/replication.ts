@@ -22,6 +22,7 @@ interface ReplicationCalls {
   keeper_keyspaces(keeper: number): void;
   keeper_given_up(keeper: number): void;
   keeper_evicted(keeper: number): void;
+  keeper_locked(keeper: number): void;
   keeper_grants_revision(keeper: number): number;
   keeper_delivery(keeper: number): void;
   keeper_knows_loss(keeper: number): number;
@@ -180,6 +181,9 @@ export class Keeper extends Device {
   #setAside: string | undefined;
   #grants = { revision: -1, mine: '[]' };
   #evicted = { revision: -1, names: new Set<string>() };
+  #locked = { revision: -1, names: new Set<string>() };
+  /** The locks that takeGivenUp() has seen. */
+  #reportedLocks = this.#locked.names;
   /** Whether earlier entries have the data of an evicted keyspace. */
   #mustCompact = false;
   #name = '';
@@ -395,7 +399,12 @@ export class Keeper extends Device {
       this.#setAside = undefined;
       this.#mustCompact ||= kind === 'evict';
     }
-    return all.filter((each): each is GivenUp => each.kind !== 'arrival');
+    const givenUp = all.filter((each): each is GivenUp => each.kind !== 'arrival');
+    const [former, locks] = [this.#reportedLocks, this.#locks()];
+    this.#reportedLocks = locks;
+    if (locks !== former)
+      for (const keyspace of locks) if (!former.has(keyspace)) givenUp.push({ kind: 'lock', keyspace });
+    return givenUp;
   }
 
   /** Returns the user's roles as JSON. Carries out the evictions that wait, so open the files first. */
@@ -412,6 +421,20 @@ export class Keeper extends Device {
       this.#evicted = { revision, names: new Set(this.core.answer().read() as string[]) };
     }
     return this.#evicted.names.has(keyspace);
+  }
+
+  /** Returns whether the keeper has the keyspace, but may not show it, because the hub denies it to the user. */
+  isLocked(keyspace: string): boolean {
+    return this.#locks().has(keyspace);
+  }
+
+  #locks(): Set<string> {
+    const revision = this.calls.keeper_grants_revision(this.handle);
+    if (revision !== this.#locked.revision) {
+      this.calls.keeper_locked(this.handle);
+      this.#locked = { revision, names: new Set(this.core.answer().read() as string[]) };
+    }
+    return this.#locked.names;
   }
 
   override close(): void {

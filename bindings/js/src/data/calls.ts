@@ -25,6 +25,7 @@ export interface DataCalls {
   read_types(keyspace: number): number;
   read_keys(keyspace: number): number;
   erase_key(keyspace: number): number;
+  seal_record(keyspace: number): number;
   erase_objects(keyspace: number, at: number): number;
 
   counter_change(keyspace: number, at: number): number;

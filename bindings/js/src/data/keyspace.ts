@@ -4,6 +4,7 @@ import type { ReplicaRef } from '../core/replica.js';
 import { Binding, type KeyspaceHost, Scope } from './binding.js';
 import { Address } from './calls.js';
 import type { Doc } from './doc.js';
+import { DocumentJson } from './document-json.js';
 import { valueFollower } from './following.js';
 import { Handles } from './handles.js';
 import type { List } from './list.js';
@@ -85,6 +86,27 @@ export class Transaction<Schema = AnySchema> extends Handles {
     const to = this.#scope.toWrite();
     to.core.input().name(key);
     return to.wrote(to.calls.erase_key(to.handle));
+  }
+
+  /**
+   * Writes a plain value of at most 16 KiB as a new document, and returns its key: `prefix`, a random part, and the
+   * value's hash. If the rules seal such keys, no user can change or erase it.
+   */
+  seal(prefix: string, value: unknown, ...more: []): string {
+    refuseMore('seal()', more);
+    if (typeof prefix !== 'string') throw invalidArgument('a string', prefix);
+    const { text } = new DocumentJson(value);
+    // The module gets the random part, so that a tab which repeats this write makes the same key.
+    const digits = Array.from(crypto.getRandomValues(new Uint8Array(16)), (byte) => (byte & 15).toString(16));
+    const to = this.#scope.toWrite();
+    to.core
+      .input()
+      .name(prefix + digits.join(''))
+      .text(text);
+    const status = to.calls.seal_record(to.handle);
+    const key = to.answer(status).text();
+    to.wrote(status);
+    return key;
   }
 
   override doc<Key extends KeyOf<Schema>>(key: Key): Doc<Schema[Key]>;

@@ -144,7 +144,7 @@ export class Grants {
   }
 
   /**
-   * Returns the present or former member behind the `origin` of a batch, or the `writer` of a conflict. Other
+   * Returns the user behind the `origin` of a batch, or the `writer` of a conflict. Other
    * writers, such as hubs, give undefined. Asks the hub only once for each writer.
    */
   async userOf(keyspace: string, writer: string): Promise<string | undefined> {

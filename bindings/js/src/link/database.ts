@@ -121,7 +121,7 @@ export class Database {
       );
     const opened = this.#inTurn(name, async () => {
       this.#checkOpen();
-      if (!this.#workspace.keyspaces.has(name)) await this.#backend.load(name);
+      if (!this.#workspace.keyspaces.has(name)) await this.#load(name);
       return this.#workspace.open(name, this.#backend) as unknown as LinkedKeyspace<Schema>;
     });
     return this.#workspace.board.whileOpening(name, opened);
@@ -308,7 +308,7 @@ export class Database {
 
   async #countLosses(): Promise<{ unsynced: number; setAside: number; files: number; lost: LastCopy[] }> {
     const waiting = await this.#backend.countUnsynced();
-    const setAside = this.setAside.list().length;
+    const { setAside } = this.status;
     const files = this.status.unsentFiles;
     // This device may have the last copy of what others wrote.
     const evidence = this.#evidence();
@@ -319,8 +319,21 @@ export class Database {
   async #knownLastCopies(): Promise<LastCopy[]> {
     await this.#backend.countUnsynced(); // Other tabs may have unsaved changes.
     // The status lacks a keyspace that was only just opened.
-    const deliveries = this.keyspaces().map((name) => this.#workspace.board.delivery(name));
+    const names = [...this.keyspaces(), ...this.status.deliveries.map((each) => each.keyspace)];
+    const deliveries = appKeyspaces(names, '').map((name) => this.#workspace.board.delivery(name));
     return lastCopiesOf(deliveries, this.status.unsentFiles, this.#evidence(), this.setAside.list());
+  }
+
+  // Access to a locked keyspace may have returned while the app was closed, so the hub gets a chance to say so.
+  async #load(name: string): Promise<void> {
+    try {
+      await this.#backend.load(name);
+    } catch (thrown) {
+      if (!this.#workspace.board.workIn(name)?.isLocked || !(await this.#isConnectedSoon())) throw thrown;
+      await this.#backend.catchUp(undefined, { timeout: HUB_ANSWER_MS }).catch(() => undefined);
+      this.#checkOpen();
+      await this.#backend.load(name);
+    }
   }
 
   // A page that only logs out calls this during the first attempt to connect, so it waits for that attempt.

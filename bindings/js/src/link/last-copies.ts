@@ -81,7 +81,7 @@ export function lastCopiesOf(
       reason: 'no hub has some files',
       remedy: remedyOf(evidence, 'files') ?? 'wait for uploaded()',
     });
-  for (const keyspace of new Set(setAside.map((item) => item.keyspace)))
+  for (const keyspace of new Set(setAside.filter((item) => !item.lost_by_hub).map((item) => item.keyspace)))
     copies.push({
       keyspace,
       cause: 'set_aside',

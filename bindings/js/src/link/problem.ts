@@ -16,6 +16,11 @@ export function evictionOf(keyspace: string): SynclineError {
   return new SynclineError('denied', `${what}: ask its owner for a role`);
 }
 
+export function lockOf(keyspace: string): SynclineError {
+  const what = `the keyspace "${keyspace}" is locked, because the hub denies it to this user`;
+  return new SynclineError('denied', `${what}: it keeps all changes, so open it again when access returns`);
+}
+
 export function messageOf(thrown: unknown): string {
   return thrown instanceof Error ? thrown.message || thrown.name : String(thrown);
 }

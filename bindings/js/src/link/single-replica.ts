@@ -9,7 +9,7 @@ import type { WaitOptions } from '../linked/index.js';
 import { Deferred } from './deferred.js';
 import { Gate, type Journal, type Outbox } from './gate.js';
 import type { HubAccess } from './hub-socket.js';
-import { errorOf, evictionOf, type Problem } from './problem.js';
+import { errorOf, evictionOf, lockOf, type Problem } from './problem.js';
 import type { Report } from './status.js';
 import { Uplink } from './uplink.js';
 import type { Backend, Workspace } from './workspace.js';
@@ -111,6 +111,7 @@ export class SingleReplica implements Backend {
   }
 
   load(keyspace: string): Promise<void> {
+    if (this.#keeper.isLocked(keyspace)) return Promise.reject(lockOf(keyspace));
     return this.#keeper.isEvicted(keyspace) ? Promise.reject(evictionOf(keyspace)) : Promise.resolve();
   }
 
@@ -200,7 +201,7 @@ export class SingleReplica implements Backend {
   }
 
   #handleGivenUp({ keyspace, kind }: GivenUp): void {
-    if (kind !== 'move') {
+    if (kind !== 'move' && kind !== 'lock') {
       this.#emptied.set(keyspace, this.#reports);
       this.#workspace.board.setIncomplete(this.#emptied.keys());
     }

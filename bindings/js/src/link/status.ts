@@ -39,9 +39,9 @@ export interface Status {
   readonly unsynced: number;
   /** The keyspaces with changes that the hub doesn't accept. The changes stay on this device. */
   readonly refused: readonly string[];
-  /** The number of items in `db.setAside`. `unsynced` doesn't count them. */
+  /** The number of items in `db.setAside`, except those with `lost_by_hub`. `unsynced` doesn't count them. */
   readonly setAside: number;
-  /** The keyspaces on this device. */
+  /** The keyspaces on this device, except the locked ones. */
   readonly keyspaces: readonly string[];
   /** What happened to earlier data on this device, if something did. */
   readonly lost: Loss | null;
@@ -69,6 +69,8 @@ export interface Work {
   readonly hubLacks?: boolean;
   /** See Keeper.isUnserved(). */
   readonly isUnserved?: boolean;
+  /** See Keeper.isLocked(). */
+  readonly isLocked?: boolean;
   /** The keyspace has no change. It is only given with `delivery.cause`. */
   readonly isEmpty?: boolean;
   /** Why the first sync can't come at present. */
@@ -207,6 +209,7 @@ export class StatusBoard {
     if (!isPartial) for (const all of [this.#work, this.#unsynced, this.#outdated]) all.clear();
     this.#report = { connection, problem };
     for (const each of work) {
+      if (each.isLocked !== this.#work.get(each.keyspace)?.isLocked) this.#lists = undefined;
       this.#work.set(each.keyspace, each);
       if (each.unsynced > 0) this.#unsynced.set(each.keyspace, each);
       else this.#unsynced.delete(each.keyspace);
@@ -220,6 +223,12 @@ export class StatusBoard {
     for (const all of [this.#work, this.#unsynced, this.#deliveries]) all.delete(keyspace);
     this.#lists = undefined;
     this.touch();
+  }
+
+  /** Takes a keyspace off the list at once, before the keeper's next report. */
+  noteLocked(keyspace: string): void {
+    const work = this.#work.get(keyspace);
+    if (work) this.setReport({ ...this.#report, work: [{ ...work, isLocked: true }], isPartial: true });
   }
 
   setConnection(connection: ConnectionState): void {
@@ -370,7 +379,10 @@ export class StatusBoard {
       const shown = names.filter((name) => !name.startsWith('votes/'));
       const deliveries = shown.map((name) => this.delivery(name));
       this.#lists = {
-        keyspaces: reuse(former?.keyspaces, names),
+        keyspaces: reuse(
+          former?.keyspaces,
+          names.filter((name) => !this.#work.get(name)?.isLocked),
+        ),
         deliveries: reuse(former?.deliveries, deliveries),
         places: new Map(shown.map((name, at) => [name, at])),
       };

@@ -17,7 +17,7 @@ const WRITES =
   `erase_key erase_objects counter_change summary_add register_write set_add set_delete map_write map_delete
   list_add list_replace list_reorder list_delete text_replace text_rewrite text_format document_put document_save document_set
   document_set_json document_put_if_absent document_merge document_apply document_erase document_insert
-  document_move`.split(/\s+/);
+  document_move seal_record`.split(/\s+/);
 // These work on the tab's actor or on dots, so a second call would have another effect.
 const UNREPEATABLE = ['keyspace_seed', 'rights_move', 'history_revert'];
 const BYTES_MAX = 1 << 20;

@@ -118,6 +118,7 @@ export class WorkTable {
       delivery,
       hubLacks: this.#keeper.knowsLoss(keyspace),
       isUnserved,
+      isLocked: this.#keeper.isLocked(keyspace),
       isEmpty: delivery.cause !== null && this.#keeper.isEmpty(keyspace),
       loadingProblem: this.#loadingProblem(delivery),
       missingOption: access === 'read' ? problemIn(() => this.#keeper.checkJudged(keyspace)) : undefined,

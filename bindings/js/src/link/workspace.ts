@@ -11,7 +11,7 @@ import { LinkedKeyspace, type WaitOptions } from '../linked/index.js';
 import { FirstSync } from './first-sync.js';
 import { ListCopy } from './list-copy.js';
 import { Listeners } from './listeners.js';
-import { errorOf, evictionOf, type Problem } from './problem.js';
+import { errorOf, evictionOf, lockOf, type Problem } from './problem.js';
 import { Progress } from './progress.js';
 import { type Report, StatusBoard, type StorageState, type Work } from './status.js';
 import { UNKNOWN } from './summary.js';
@@ -23,8 +23,8 @@ export interface Backend {
   readonly fileStore: FileStore;
   readonly hasHub: boolean;
   /**
-   * Resolves when the replica has all of the keyspace that is on disk. Rejects with `denied` if it is evicted, and with
-   * `closed` if it is dropped meanwhile. With `ifStored`, it never adds the keyspace to the disk.
+   * Resolves when the replica has all of the keyspace that is on disk. Rejects with `denied` if it is evicted or locked,
+   * and with `closed` if it is dropped meanwhile. With `ifStored`, it never adds the keyspace to the disk.
    */
   load(keyspace: string, options?: { ifStored?: boolean }): Promise<void>;
   /** Returns the place for the writes of a keyspace, if the backend may have to repeat them. */
@@ -62,7 +62,7 @@ export class Workspace {
   readonly board = new StatusBoard(this.#open);
   readonly setAside = new ListCopy<SetAsideItem>();
   readonly grants = new ListCopy<Grant>();
-  /** They hear that an open keyspace was dropped or evicted. */
+  /** They hear that an open keyspace was dropped, evicted or locked. */
   readonly losses = new Listeners();
   readonly #files = new FileBoard();
   readonly #watchers = new Set<() => void>();
@@ -73,7 +73,7 @@ export class Workspace {
 
   constructor() {
     this.setAside.watch((items) => {
-      this.board.setAsideCount(items.length);
+      this.board.setAsideCount(items.filter((item) => !item.lost_by_hub).length);
     });
   }
 
@@ -176,7 +176,13 @@ export class Workspace {
   /** Notes that the keeper has taken back the waiting changes of a keyspace. */
   handleGivenUp(name: string, kind: GivenUp['kind']): void {
     const open = this.#open.get(name);
+    if (kind === 'lock') this.board.noteLocked(name);
     if (!open) return;
+    if (kind === 'lock') {
+      open.progress.noteLost('saved', lockOf(name));
+      this.remove(name, 'locked');
+      return;
+    }
     open.followed = undefined;
     open.progress.noteTakenBack();
     if (kind === 'move') return;
@@ -188,12 +194,14 @@ export class Workspace {
   }
 
   /** Ends the objects of a keyspace in this tab. */
-  remove(name: string, how: 'closed' | 'dropped' | 'evicted'): void {
+  remove(name: string, how: 'closed' | 'dropped' | 'evicted' | 'locked'): void {
     const open = this.#open.get(name);
     const ending =
       how === 'evicted'
         ? evictionOf(name)
-        : new SynclineError('closed', `the keyspace "${name}" was ${how}: open it again to use it`);
+        : how === 'locked'
+          ? lockOf(name)
+          : new SynclineError('closed', `the keyspace "${name}" was ${how}: open it again to use it`);
     this.#open.delete(name);
     this.#noteKeyspacesChanged();
     open?.firstSync.set(ending);

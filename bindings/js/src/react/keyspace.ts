@@ -12,8 +12,8 @@ import type { LinkedKeyspace } from '../linked/index.js';
  * - `ready`: the first sync has come, or there is no hub. A keyspace without keys is really empty.
  * - `forbidden`: the hub gives this user no access.
  * - `unavailable`: the hub doesn't serve the keyspace for another reason, such as a quota.
- * - `failed`: the keyspace couldn't be opened, or was closed or dropped. If the user was removed from it, the error
- *   is `denied`, and a new role opens it again.
+ * - `failed`: the keyspace couldn't be opened, or was closed or dropped. If the user has lost it, the error is
+ *   `denied`, and new access opens it again.
  */
 export type KeyspaceState<Schema = AnySchema> = Readonly<
   | { state: 'opening'; keyspace: undefined; error: null }
@@ -57,9 +57,14 @@ class KeyspaceStore {
     const reopen = () => {
       if (this.#absence()?.code === 'denied') void this.#open().then(notify);
     };
+    let { keyspaces } = this.#db.status;
     const stops = [
       this.#db.grants.watch(reopen),
-      this.#db.watchStatus(notify),
+      this.#db.watchStatus((status) => {
+        if (status.keyspaces !== keyspaces && status.keyspaces.includes(this.#name)) reopen(); // It may be unlocked.
+        ({ keyspaces } = status);
+        notify();
+      }),
       this.#db.workspace.watchKeyspaces(notify),
     ];
     void this.#open().then(notify);

@@ -134,6 +134,14 @@ class Keyspace internal constructor(
     suspend fun update(once: String? = null, write: Writer): String =
         direct { keyspace -> attempt(write) { Native.write(keyspace, once?.utf8(), it).text() } }
 
+    /**
+     * Adds to a counter without a commit, and returns its total with the adds that wait, and peers' adds.
+     * After 100 ms, all sums of the keyspace become one change. An update of the keyspace, a wait for [Goal.DURABLE],
+     * a stop of the node and closing write them at once. A kill loses them.
+     */
+    @JvmOverloads
+    suspend fun addGathered(key: String, by: Long = 1): Long = direct { Native.sl_add_gathered(it, key.utf8(), by) }
+
     /** Like [update], but for defaults that exist once. Runs [write] twice; see docs/types/seeds.md. */
     suspend fun seed(write: Writer): String = direct { keyspace -> attempt(write) { Native.seed(keyspace, it).text() } }
 

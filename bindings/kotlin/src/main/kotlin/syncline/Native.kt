@@ -49,6 +49,7 @@ internal object Native {
     external fun sl_insert(update: Long, place: Utf8, at: Long, type: Utf8?, value: Utf8?)
     external fun sl_move(update: Long, place: Utf8, element: Utf8, to: Long)
     external fun sl_erase(update: Long, key: Utf8)
+    external fun sl_seal(update: Long, prefix: Utf8, json: Utf8): Utf8
     external fun sl_merge_json(update: Long, json: Utf8)
     external fun sl_peek_objects(update: Long, place: Utf8): Utf8
 
@@ -103,6 +104,7 @@ internal object Native {
     external fun sl_undo(update: Long, history: Long): Long
     external fun sl_redo(update: Long, history: Long): Long
 
+    external fun sl_add_gathered(keyspace: Long, key: Utf8, by: Long): Long
     external fun sl_reserve_actor(keyspace: Long): Utf8
     external fun sl_rights(keyspace: Long, place: Utf8): Utf8
     external fun sl_rights_give(update: Long, place: Utf8, to: Utf8, amount: Long)

@@ -219,7 +219,7 @@ data class Grantee(
 @Serializable
 data class Grantees(
     val members: List<Grantee>,
-    /** Removed users, whose writes stay. */
+    /** Removed users, and writers without a role. */
     val former: List<Grantee>,
 )
 
@@ -366,6 +366,8 @@ data class SetAside(
     val arrived: Boolean,
     /** The references of the files that no hub had. */
     val files: List<String> = emptyList(),
+    /** True if this is no unsent work, but what a restored hub has lost. */
+    @SerialName("lost_by_hub") val lostByHub: Boolean? = null,
 )
 
 /** Something that won't get better unless the user or an operator acts. */

@@ -84,6 +84,12 @@ class Update internal constructor(private val pointer: Long, internal val format
     fun erase(key: String) = step { Native.sl_erase(it, key.utf8()) }
 
     /**
+     * Writes a plain value of at most 16 KiB as a new document, and returns its key, which begins with [prefix]. If the
+     * rules seal such keys, no user can change or erase it.
+     */
+    fun seal(prefix: String, value: Any?): String = step { Native.sl_seal(it, prefix.utf8(), jsonOf(value)).text() }
+
+    /**
      * Writes each value to the key of its name, and keeps existing data. A list for a new key or a document needs a
      * type, as in the JSON `{"$types":{"or_set":["tea"]}}`.
      */

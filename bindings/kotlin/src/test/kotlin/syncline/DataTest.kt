@@ -32,6 +32,13 @@ class DataTest : Case() {
     private val declaration =
         """{"keyspaces":"shop","tables":{"orders":{"prefix":"","columns":["paid","lines","n"]}}}"""
 
+    @Test fun `a gathered add returns the total, and a wait for the disk writes it`() = test {
+        val shop = inMemory().keyspace("shop")
+        assertEquals(listOf(1L, -4L), listOf(shop.addGathered("hits"), shop.addGathered("hits", -5)))
+        shop.awaitVersion(shop.version(), Goal.DURABLE)
+        assertEquals(JsonPrimitive(-4), shop.get("hits"))
+    }
+
     @Test fun `an edit keeps the members that the class lacks`() = test {
         val shop = inMemory().keyspace("shop")
         shop.json("order").put("""{"status":"open","price":1.50}""")

@@ -176,6 +176,11 @@ private class Driver(private val db: Database, private val expiry: Expiry) {
         "expiry.get" to { s -> expiry.get(shop, s.key) },
         "may_write" to { s -> shop.mayWrite(s.key) },
         "may_remove" to { s -> shop.mayRemove(s.key) },
+        "seal" to { s ->
+            var key = ""
+            shop.update { key = seal(s["prefix"], s.value) }
+            key
+        },
         "edits.put" to { s -> edit = shop.update { doc(s).put(s.value) } },
         "edits.judged" to { shop.edits.awaitVerdict(edit)?.code },
         "edits.waiting" to { shop.edits.waiting().map { each -> each.rows.map(::membersOf) } },

@@ -1,4 +1,4 @@
-#include "sync/attachments/sha256.h"
+#include "sync/state/sha256.h"
 
 #include <sha2.h>
 
