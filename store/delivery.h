@@ -28,8 +28,8 @@ struct SetAside {
   bool restorable = false;  // Replica::restore() can repeat the changes. Otherwise there are only the values.
   bool uncertain = false;   // Some changes may have left the device, and may take effect by themselves.
   bool arrived = false;     // All changes that had left have taken effect. A restore skips them.
-  bool lost_by_hub =
-      false;  // It is no unsent work, but what a restored hub has lost, and a reader still had.
+  // It is no unsent work, but what a restored hub has lost, and a reader still had.
+  bool lost_by_hub = false;
 
   friend bool operator==(const SetAside&, const SetAside&) = default;
 };

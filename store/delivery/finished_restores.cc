@@ -1,5 +1,6 @@
 #include "store/delivery/finished_restores.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string_view>
@@ -48,6 +49,8 @@ void FinishedRestores::follow(ReplicaLock& lock) {
     if (!lock.is_open()) return;
   }
   if (is_settled) engine.told().set(followed_restore_fact, restore);
+  // Otherwise each frame would cost a look at all keyspaces.
+  retry_at_ = std::max(retry_at_, now + std::chrono::milliseconds(engine.keyspace_count() / 16));
 }
 
 Result<void> FinishedRestores::take_hubs_data(ReplicaLock& lock, const std::string& name) {
