@@ -162,6 +162,7 @@ void Departure::judge(const Parts& parts, const std::string& keyspace, Goal& goa
     if (needs_all && found == Heir::heir && has_last_files(parts, keyspace)) found = Heir::lacks_files;
     if (found == Heir::behind || found == Heir::unanswered) {
       has_straggler = has_straggler || !peer.is_silent;
+      if (!peer.is_silent) goal.straggler = hub.peer_node();
       if (peer.probes() < probes_max && !peer.awaits_probe()) peer.probe();
     }
     // A hub that has just stopped may still have a link here. So only one that answers fails the stop.
@@ -192,6 +193,17 @@ void Departure::judge(const Parts& parts, const std::string& keyspace, Goal& goa
                                             : goal.may_arrive || terms_.awaits_successor || may_be_alone;
 }
 
+// Each event would otherwise compare a version of all writers with that of each link.
+bool Departure::awaits_same_straggler(const Parts& parts, const std::string& keyspace, const Goal& goal) {
+  if (!proof_ || goal.best != Heir::heir) return false;
+  return std::ranges::any_of(hubs_.all(), [&](Hub& peer) {
+    if (peer.session().peer_node() != goal.straggler || peer.is_silent) return false;
+    if (peer.probes() < probes_max && !peer.awaits_probe()) peer.probe();
+    const Heir found = proof_->judge(parts.access, peer.link(), keyspace, goal.version);
+    return found == Heir::behind || found == Heir::unanswered;
+  });
+}
+
 // Returns whether the situation has changed.
 bool Departure::follow_hubs(const Parts& parts) {
   hubs_.follow(parts.facts.links, [this](const LinkState& link) {
@@ -215,7 +227,8 @@ bool Departure::review_awaited(const Parts& parts, bool is_thorough) {
     const Goals::iterator goal = awaited_.front();
     awaited_.pop_front();
     const std::uint64_t asked = questions();
-    judge(parts, goal->first, goal->second);
+    if (is_thorough || !awaits_same_straggler(parts, goal->first, goal->second))
+      judge(parts, goal->first, goal->second);
     if (!goal->second.is_awaited) continue;
     awaited_.push_back(goal);
     if (questions() == asked) ++idle;

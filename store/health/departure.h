@@ -95,6 +95,7 @@ class SYNCLINE_EXPORT Departure {
     Version version;
     CopyProof::State best = CopyProof::State::absent;
     NodeName hub{};
+    NodeName straggler{};  // The last hub that still lacked the version.
     std::optional<Obstacle> refusal{};
     bool may_arrive = false;
     bool is_awaited = false;
@@ -123,6 +124,7 @@ class SYNCLINE_EXPORT Departure {
   bool review_awaited(const Parts& parts, bool is_thorough);
   bool review_all(const Parts& parts);
   void judge(const Parts& parts, const std::string& keyspace, Goal& goal);
+  bool awaits_same_straggler(const Parts& parts, const std::string& keyspace, const Goal& goal);
   void add_last_copy(LastCopy copy, Errc code);
 
   Terms terms_;
