@@ -95,7 +95,10 @@ std::optional<RelayTalk::Milliseconds> RelayTalk::due_in() const {
 
 RelayChoice::Facts RelayTalk::facts(Milliseconds now) const {
   RelayChoice::Facts all{.now = now, .wall = replica_.now().wall};
-  all.is_loading = topology_.is_joining() && HealthAdmin(replica_).joining_state() == JoiningState::loading;
+  const JoiningState joining =
+      topology_.is_joining() ? HealthAdmin(replica_).joining_state() : JoiningState::settled;
+  all.is_new = joining != JoiningState::settled;
+  all.is_loading = joining == JoiningState::loading;
   if (choice_.is_relay()) all.listed = roster_.roster()->sure_hubs();
   if (choice_.is_relay() && topology_.fleet().is_on()) all.is_cut_off = topology_.is_cut_off(links_.peers());
   for (const auto& [link, hub] : links_.peers().hubs()) {

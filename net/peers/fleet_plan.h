@@ -17,7 +17,8 @@ struct FleetPlan {
 
   std::size_t size = 0;  // About how many instances the cluster has. 0 for a full mesh.
   bool is_follower = false;
-  bool is_unaware = false;  // This instance is new, and no peer has told it the size yet.
+  bool is_unaware = false;     // This instance is new, and no peer has told it the size yet.
+  bool awaits_relays = false;  // See Surroundings.
   // This hub has lost all relays. Its list of nodes came from them, so it must dial listed hubs, too.
   bool distrusts_list = false;
   std::optional<bool> is_cut_off{};  // By the word of the active relay. Nothing without a sound one.

@@ -9,20 +9,22 @@ namespace {
 using std::chrono::seconds;
 
 constexpr std::size_t instances_per_relay = 64;  // A relay then has about twice as many links.
-constexpr std::size_t slack_max = 16;    // A deploy may add a third to a full mesh, and no relay resigns.
-constexpr std::size_t size_step = 32;    // Above this, not each arrival is worth a note to all peers.
-constexpr seconds size_memory{30};       // Lists are short for a moment after the loss of a relay.
-constexpr seconds newness{10};           // A new relay has heard of its seniors by then.
-constexpr seconds distrust_time{5};      // The list of a lost relay has expired by then.
-constexpr seconds visit_time{1};         // Both ends have heard of each other's relays by then.
-constexpr seconds bridge_delay{2};       // Most relays that a hub lacks are only new.
-constexpr seconds appointment_time{1};   // A follower has read its appointment by then.
-constexpr seconds appointment_pause{3};  // The appointed relays are named by then.
-constexpr seconds crowded_time{20};      // Shed followers have tried all other relays by then.
-constexpr seconds demand_memory{30};     // An app that has needed many hubs will need them again.
-constexpr seconds hand_over_time{1};     // A relay that works has taken a follower's data by then.
-constexpr std::size_t spare_links = 3;   // The listed hubs may include frozen relays.
-constexpr std::size_t demand_max = 100;  // A relay has room for so many beside its followers.
+constexpr std::size_t slack_max = 16;     // A deploy may add a third to a full mesh, and no relay resigns.
+constexpr std::size_t size_step = 32;     // Above this, not each arrival is worth a note to all peers.
+constexpr seconds size_memory{30};        // Lists are short for a moment after the loss of a relay.
+constexpr seconds newness{10};            // A new relay has heard of its seniors by then.
+constexpr seconds distrust_time{5};       // The list of a lost relay has expired by then.
+constexpr seconds visit_time{1};          // Both ends have heard of each other's relays by then.
+constexpr seconds bridge_delay{2};        // Most relays that a hub lacks are only new.
+constexpr seconds appointment_time{1};    // A follower has read its appointment by then.
+constexpr seconds appointment_pause{3};   // The appointed relays are named by then.
+constexpr seconds crowded_time{20};       // Shed followers have tried all other relays by then.
+constexpr seconds failover_time{8};       // The followers of a silent relay have pushed to another by then.
+constexpr std::size_t visited_max = 128;  // In a larger cluster, a relay has no room for all new instances.
+constexpr seconds demand_memory{30};      // An app that has needed many hubs will need them again.
+constexpr seconds hand_over_time{1};      // A relay that works has taken a follower's data by then.
+constexpr std::size_t spare_links = 3;    // The listed hubs may include frozen relays.
+constexpr std::size_t demand_max = 100;   // A relay has room for so many beside its followers.
 
 bool is_senior_relay(const NamedRelay& a, const NamedRelay& b) {
   return std::tie(a.rank, a.node) < std::tie(b.rank, b.node);
@@ -292,6 +294,23 @@ void RelayChoice::bridge(Milliseconds now) {
 
 // ---- links past the relays ----
 
+// Each write of a follower is at a relay, or waits for a dead one. So a new hub loads from all relays, or
+// waits until the followers have given up on the silent ones.
+void RelayChoice::await_relays(const Named& named, Milliseconds now, FleetPlan& plan) {
+  plan.awaits_relays = !has_heard_;
+  if (!plan.has_relays()) return;
+  awaits_since_ = awaits_since_.value_or(now);
+  if (now - *awaits_since_ >= failover_time) return;
+  std::size_t room = allowed_relays(plan.size) + 1;
+  for (const NamedRelay& each : named) {
+    if (!each.is_lasting() && room-- == 0) break;
+    if (plan.size > visited_max && !plan.wanted.contains(each.address)) continue;
+    plan.wanted.insert(each.address);
+    const auto end = find_end(each.node);
+    if (end == ends_.end() || !end->second.heard) plan.awaits_relays = true;
+  }
+}
+
 void RelayChoice::handle_demand(std::size_t hubs, Milliseconds now) {
   if (hubs == 0) return;
   demand_ = std::max(now < demand_until_ ? demand_ : 0, std::min(hubs, demand_max));
@@ -373,6 +392,7 @@ RelayChoice::Decision RelayChoice::decide(const Facts& facts) {
     follow(named, plan);
   }
   if (has_relays) bridge(facts.now);
+  if (facts.is_new) await_relays(named, facts.now, plan);
   // At a cold start, hundreds are about to resign. Followers would try them all.
   const auto lasting = static_cast<std::size_t>(std::ranges::count_if(own_.relays, &NamedRelay::is_lasting));
   if (has_relays) own_.relays.resize(std::min(own_.relays.size(), lasting + allowed_relays(size) + 1));
@@ -386,8 +406,12 @@ RelayChoice::Decision RelayChoice::decide(const Facts& facts) {
   std::ranges::sort(relays, is_senior_relay);
   for (NamedRelay& each : relays) plan.relays.push_back(std::move(each.address));
   plan.distrusts_list = !has_serving_relay() && (is_leaving_ || facts.now < orphan_until_);
-  for (const NamedRelay& each : named)
-    if (each.is_lasting()) plan.lasting.push_back(each);
+  for (const NamedRelay& each : named) {
+    if (!each.is_lasting()) continue;
+    plan.lasting.push_back(each);
+    if (plan.direct_links > 0 && size <= visited_max)
+      plan.wanted.insert(each.address);  // It may be a member.
+  }
   for (auto& [link, end] : ends_) decision.ties.push_back(tie_of(link, end, facts.now));
   // A kill must not lose a whole round of a relay's own changes, so one peer gets them sooner.
   for (const LinkPace::Peer heir : {LinkPace::Peer::fellow_relay, LinkPace::Peer::follower}) {

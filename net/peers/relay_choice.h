@@ -38,6 +38,7 @@ class RelayChoice {
     Milliseconds wall{0};
     std::size_t listed = 1;            // The hubs in this one's list of nodes, with itself.
     bool is_cut_off = false;           // By its own count.
+    bool is_new = false;               // It awaits its first sync.
     bool is_loading = false;           // It is new, and data is on its way.
     std::set<std::uint64_t> silent{};  // The links whose peer's tick is overdue.
   };
@@ -117,6 +118,7 @@ class RelayChoice {
   void appoint(const Named& named, Milliseconds now);
   void follow(const Named& named, FleetPlan& plan);
   void bridge(Milliseconds now);
+  void await_relays(const Named& named, Milliseconds now, FleetPlan& plan);
   std::size_t count_direct_links(Milliseconds now);
   Tie tie_of(std::uint64_t link, End& end, Milliseconds now);
 
@@ -141,6 +143,7 @@ class RelayChoice {
   Milliseconds orphan_until_ = Milliseconds::min();
   Milliseconds appoint_at_ = Milliseconds::min();
   std::optional<Milliseconds> full_since_;
+  std::optional<Milliseconds> awaits_since_;
   std::optional<Milliseconds> leaves_since_;
   std::size_t demand_ = 0;
   Milliseconds demand_until_ = Milliseconds::min();

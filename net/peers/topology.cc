@@ -175,6 +175,7 @@ Surroundings Topology::surroundings(const LinkPeers& links) const {
                       .fleet_size = fleet_.plan().size,
                       .listed = met_.listed(),
                       .is_follower = fleet_.plan().is_follower,
+                      .awaits_relays = fleet_.plan().awaits_relays,
                       .relays = fleet_.plan().relays};
   std::ranges::replace(around.relays, std::string(), address_);
   std::vector<std::string> held;

@@ -28,7 +28,7 @@ bool Topology::follow(FleetPlan plan, const LinkPeers& links, Milliseconds now) 
   }
   has_named_many_ = has_named_many_ || names_many_hubs();
   bool has_changed = fleet_.set_plan(std::move(plan));
-  if (!fleet_.is_on()) return has_changed && book_.entries().size() > FleetPlan::mesh_max;
+  if (!fleet_.is_on()) return has_changed && (is_joining_ || book_.entries().size() > FleetPlan::mesh_max);
   met_.count_listed();
   for (const std::string& address : fleet_.plan().wanted) {
     if (links.lead_to(address) || book_.find(address) != nullptr || !check_join(address, true)) continue;

@@ -54,6 +54,7 @@ Joining::Joining(Engine& engine, Links& links, const Transports& transports, con
 bool Joining::has_data(Millis now) const {
   if (offers_.has(Offer::coming) || any_transport(transports_, &Surroundings::is_attaching)) return false;
   if (!whole_since_) return has_all_parts();
+  if (any_transport(transports_, &Surroundings::awaits_relays)) return false;
   // The first hub to answer is often the one with the least data. A device keeps only two hubs.
   const bool is_dialling =
       any_transport(transports_, &Surroundings::is_searching) && (engine_.is_hub() || offers_.links() < 2);

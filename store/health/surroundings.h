@@ -63,6 +63,7 @@ struct Surroundings {
   std::size_t fleet_size = 0;  // It has at least so many instances. 0 in a full mesh.
   std::size_t listed = 0;      // The first so many of `met` are in this hub's list of nodes.
   bool is_follower = false;
+  bool awaits_relays = false;         // This hub is new, and a relay that hasn't answered may hold up writes.
   std::vector<std::string> relays{};  // Their addresses, the seniors first. Empty in a full mesh.
 };
 

@@ -206,6 +206,7 @@ class HubQuestion {
   // Ends the question. Call it under the lock.
   void withdraw() {
     for (const AskedPeer& hub : hubs_.all()) hub.withdraw_count();
+    if (demand_ != 0) links_.hub_demand().end(std::exchange(demand_, 0), false);
   }
 
  private:
@@ -214,6 +215,7 @@ class HubQuestion {
     for (const auto& link : links_.all()) {
       if (!link->session || !SessionInternals::counts_for_us(*link->session)) continue;
       if (!subject_.empty() && link->session->peer_excludes(subject_)) continue;
+      if (demand_ == 0) demand_ = links_.hub_demand().begin(1);  // No relay may have links to enough members.
       AskedPeer& hub = hubs_.of(links_, link);
       if (!hub.has_open_count() && is_ready(hub.session())) hub.ask_count(keyspace_, question_);
     }
@@ -227,6 +229,7 @@ class HubQuestion {
   std::string keyspace_;
   std::string subject_;
   AskCount question_;
+  std::uint64_t demand_ = 0;  // Its number in HubDemand.
   std::size_t own_ = 0;  // 1 if this device is a member. It counts itself, because a hub may not believe it.
   QuestionTable<> hubs_{AskedPeer::Wakes::all};
 };

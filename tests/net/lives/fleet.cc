@@ -283,7 +283,11 @@ void Fleet::check_marks() {
 
 void Fleet::check_expiry() {
   const std::vector<Host*> hubs = site_.running_hubs();
-  if (!site_.has_expiry() || hubs.empty()) return;
+  const auto misses_members = [](Host* hub) {
+    return std::ranges::count(hub->findings(), Finding::Code::members_missing, &Finding::code) > 0;
+  };
+  // Expiry waits for the clocks of all members, until the operator removes the lost ones.
+  if (!site_.has_expiry() || hubs.empty() || std::ranges::all_of(hubs, misses_members)) return;
   take_other_({"expire-at-once", {hubs.back()->name()}});
   const auto has_key = [](Host* hub) {
     bool found = false;

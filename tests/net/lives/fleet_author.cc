@@ -27,6 +27,8 @@ class FleetAuthor {
       add("wait {}", pick<const char*>({"1s", "3s", "13s", "32s"}));
     }
     add("calm; wait 50s; check-nodes; check-shape; check-pushes; check-presence; check-expiry");
+    if (random_.chance(1, 4)) add("check-confirm-by-all");
+    if (!has_lasting_ && random_.chance(1, 4)) add("relays {} freeze; check-hand-over", all);
     return parse_story(text_);
   }
 
@@ -35,6 +37,7 @@ class FleetAuthor {
 
   void open() {
     const std::size_t lasting = pick<std::size_t>({0, 0, 0, 0, 1, 2, 3});
+    has_lasting_ = lasting > 0;
     add("set expiry on; set profile {}", lasting > 0 ? "lasting-hubs" : "instances");
     add("set delay {}", pick<const char*>({"1ms", "1ms", "10ms", "80ms"}));
     if (random_.chance(1, 2)) add("set records 8");
@@ -124,6 +127,7 @@ class FleetAuthor {
   Random random_;
   std::string text_;
   std::size_t size_ = 0;
+  bool has_lasting_ = false;
 };
 
 }  // namespace

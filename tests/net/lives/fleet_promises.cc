@@ -47,6 +47,7 @@ void Fleet::check_rights() {
 void Fleet::check_confirm_by_all() {
   const std::size_t others = site_.running_hubs().size() - 1;
   for (const Role role : {Role::follower, Role::relay}) {
+    if (all_of(role).empty()) continue;
     Host& writer = *all_of(role).back();
     const Writes write = ledger_.write(writer, Ledger::Sort::value);
     const bool is_confirmed = in_keyspace(writer, "app", [&](const Keyspace& app) {
@@ -61,7 +62,8 @@ void Fleet::check_confirm_by_all() {
 
 // Holds also while the relays are frozen.
 void Fleet::check_hand_over() {
-  Host& writer = *all_of(Role::follower).at(0);
+  if (all_of(Role::follower).empty() || site_.running_hubs().size() < 2) return;
+  Host& writer = *all_of(Role::follower).front();
   const Writes write = ledger_.write(writer, Ledger::Sort::value);
   const Micros began = site_.world().age();
   take_other_({"stop", {writer.name()}});

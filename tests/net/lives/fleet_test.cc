@@ -61,6 +61,11 @@ TEST(FleetStories, ANewInstanceLoadsFromAllItsRecordsWhileTheRelaysAreLost) {
       "13s");
 }
 
+TEST(FleetStories, ANewInstanceAwaitsTheWritesThatALostRelayHoldsUp) {
+  expect_true_in_fleet("relays 1 lose; wait 1s; followers 99 write; wait 1s; grow 20; settle",
+                       "set records 8");
+}
+
 TEST(FleetStories, FollowersLeaveAFrozenRelay) {
   expect_true_in_fleet("relays 1 freeze; wait 8s; check-pushes; wait 12s; check-nodes; check-shape");
 }
@@ -112,6 +117,13 @@ TEST(FleetStories, AFollowerReachesAMemberThroughARelayThatIsItsBridge) {
       "start a lasting; wait 100ms; bootstrap a; grow 10; settle; wait 11s; grow 20; settle; wait 4s; "
       "members a; voters a; revoke a; log-in a; followers 1 write; followers 2 tag; wait 2s; cut-relays 1; "
       "cut-followers 8; wait 32s");
+}
+
+TEST(FleetStories, AFollowerDialsTheMembersIfNoRelayReachesAll) {
+  expect_no_violation(
+      "set profile lasting-hubs; set delay 10ms; start a lasting; start b lasting; wait 100ms; bootstrap a; "
+      "write a; grow 15; settle; wait 4s; members a; wait 2s; relays 1 isolate; wait 25s; heal; wait 1s; "
+      "cut-relays 99; wait 32s");
 }
 
 TEST(FleetStories, ADeviceAndItsReserveHubWaitForTheRounds) {
