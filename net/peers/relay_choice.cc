@@ -319,9 +319,9 @@ void RelayChoice::handle_demand(std::size_t hubs, Milliseconds now) {
 
 std::size_t RelayChoice::count_direct_links(Milliseconds now) {
   if (is_leaving_ && !leaves_since_) leaves_since_ = now;
-  const bool lacks_heir = !is_relay() && leaves_since_ && now - *leaves_since_ >= hand_over_time;
-  const std::size_t hubs = now < demand_until_ ? demand_ : lacks_heir ? 1 : 0;
-  return hubs == 0 ? 0 : hubs + spare_links;
+  const auto tries = !is_relay() && leaves_since_ ? (now - *leaves_since_) / hand_over_time : 0;
+  const std::size_t heirs = std::min(static_cast<std::size_t>(tries) * (1 + spare_links), demand_max);
+  return std::max(heirs, now < demand_until_ ? demand_ + spare_links : 0);
 }
 
 // ---- the decision ----

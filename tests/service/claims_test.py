@@ -1,13 +1,14 @@
 """Access by a claim, without roles: locks, removals, the names of writers, and sealed keys."""
 
 import json
+import shutil
 import time
 import unittest
 from pathlib import Path
 from typing import Any
 
 from grants_test import answer_of
-from harness import Daemon, eventually, syncline
+from harness import ROOT, Daemon, eventually, syncline
 from login_test import JWT, LoginCase
 
 NORTH = "shop/north"
@@ -120,7 +121,8 @@ class EndOfAccess(Shop):
         self.assertEqual(answer_of(bob, "set-aside")["items"][0]["values"], {"order/2": {}})
 
     def test_two_hubs_share_the_names_of_writers_and_agree_on_a_removal(self) -> None:
-        Path("secret").write_text("s" * 64)
+        Path("secret").touch(0o600)
+        Path("secret").write_text("5a" * 32)
         first = self.start_hub("--secret", "secret")
         second = self.start_hub("--secret", "secret", "--join", first.address, folder="second")
         bob = self.start_clerk(first)
@@ -135,6 +137,12 @@ class EndOfAccess(Shop):
         second.cli("grant", NORTH, "bob", "none")
         self.come_back(bob)
         eventually(lambda: not stored(bob))
+
+    def test_the_golden_store_names_its_writer(self) -> None:
+        Path("hub").mkdir()
+        shutil.copy(ROOT / "tests/service/golden/named_writer_1.db", "hub/replica.db")
+        hub = self.start_hub()
+        self.assertIn("user:bob", hub.cli("get", NORTH, "order/2", "--writes"))
 
 
 class SealedKeys(Shop):
@@ -151,12 +159,13 @@ class SealedKeys(Shop):
         for forged in (
             {"erase": key},
             {"document": key, "pointer": "/by", "put": 0},
-            {"document": key, "set": {"by": -1}, "whole": [""]},
+            {"document": key, "set": {"by": 0}, "whole": [""]},
             {"document": key + "0", "put": {"by": -1}, "whole": [""]},
             {"put": key, "type": "pn_counter", "value": 1},
             {"seal": "log/ada/", "value": {}},
         ):
-            self.assertRefused(update(forged), 403, "denied")
+            with self.subTest(forged):
+                self.assertRefused(update(forged), 403, "denied")
         self.assertRefused(update({"seal": "log/bob/", "value": "a" * 16383}), 413, "too_large")
         other = hub.cli("doc", "seal", NORTH, "log/office/", '{"by":1.50}').strip()
         self.assertEqual(hub.cli("doc", "get", NORTH, other), '{"by":1.50}\n')

@@ -188,7 +188,7 @@ class Resource(DocumentCase):
             self.assertEqual(self.daemon.ask("GET", "/v1/data", key="k").headers["ETag"], seen)
             again = self.daemon.ask("GET", "/v1/data", None, {"If-None-Match": seen}, key="k")
             self.assertEqual(again.status, 304)
-            self.put(True, headers={"If-Match": seen}, pointer=f"/tasks/{number}/done")
+            self.put(b"true", headers={"If-Match": seen}, pointer=f"/tasks/{number}/done")
             self.assertRefused(self.ask("DELETE", headers={"If-Match": seen}), 412, "changed")
         self.assertEqual(len(tags), 3)
         self.ask("DELETE")

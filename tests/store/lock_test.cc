@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <array>
 #include <cstdlib>
+#include <filesystem>
 #include <fstream>
 #include <set>
 #include <sstream>
@@ -9,9 +10,11 @@
 #include "store/journal.h"
 #include "store/journal/pasted_keyspace.h"
 #include "store/keyspaces/keyspace_admin.h"
+#include "store/quorum/deletion_holds.h"
 #include "sync/delivery/delivery_tracker.h"
 #include "sync/grants/peer_roles.h"
 #include "tests/store/delivery_fixture.h"
+#include "tests/support/folder.h"
 #include "tests/support/source_path.h"
 
 namespace syncline {
@@ -328,6 +331,13 @@ TEST_F(RestoredForReader, KeepsItsCopyAtALaterLossUntilThatIsFinishedToo) {
   EXPECT_EQ(shown(), R"({"jam":1,"tea":1})");
   restore_and_finish();
   EXPECT_EQ(shown(), R"({"tea":1})");
+}
+
+TEST(FinishedRestore, TheGoldenStoreOfAHubHasItsTime) {
+  const Folder folder;
+  std::filesystem::copy(source_path("tests/service/golden/named_writer_1.db"), folder / "hub.db");
+  Replica hub = must(Replica::open({.path = folder / "hub.db"}));
+  EXPECT_GT(read_end_of_holds(PastedKeyspace(hub, {}).engine()), 1'700'000'000'000U);
 }
 
 TEST_F(RestoredForReader, KeepsItsCopyIfItMayWrite) {
