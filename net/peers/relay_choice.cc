@@ -297,7 +297,8 @@ void RelayChoice::bridge(Milliseconds now) {
 // Each write of a follower is at a relay, or waits for a dead one. So a new hub loads from all relays, or
 // waits until the followers have given up on the silent ones.
 void RelayChoice::await_relays(const Named& named, Milliseconds now, FleetPlan& plan) {
-  plan.awaits_relays = !has_heard_;
+  // After the loss of all relays, the followers need longer than this hub to give up on them.
+  plan.awaits_relays = !has_heard_ || now - distrust_time < orphan_until_;
   if (!plan.has_relays()) return;
   awaits_since_ = awaits_since_.value_or(now);
   if (now - *awaits_since_ >= failover_time) return;

@@ -125,8 +125,12 @@ void SummaryJudge::judge(const std::string& name, Time now) {
   if (is_unserved && expects_first_sync(engine_, *keyspace, delivery)) current_at_.reset();
   if (delivery.obstacle) {
     troubled_.insert_or_assign(name, std::move(delivery));
-  } else {
-    troubled_.erase(name);
+  } else if (const auto former = troubled_.find(name); former != troubled_.end()) {
+    // A reader that has started over is empty until it has the hub's data.
+    const bool is_reloading = keyspace != nullptr && !delivery.loaded &&
+                              former->second.access == Access::read &&
+                              former->second.obstacle == Obstacle::hub_lost_data;
+    if (!is_reloading) troubled_.erase(former);
   }
 }
 

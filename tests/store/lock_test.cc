@@ -323,6 +323,21 @@ TEST_F(RestoredForReader, TakesTheHubsDataWhenTheRestoreIsFinished) {
   }
 }
 
+TEST_F(RestoredForReader, HasItsProblemUntilTheHubsDataIsThere) {
+  hold("restored");
+  connect(may(Access::read));
+  run(2s);
+  EXPECT_EQ(problems(), "unsafe shop");
+  line.reset();
+  must(device->start_over("shop"));
+  EXPECT_EQ(shown(), "{}");
+  EXPECT_EQ(device->summary().problems.at(0).kind, SyncProblem::Kind::delivery);
+  connect(may(Access::read));
+  run(2s);
+  EXPECT_THAT(device->summary().problems,
+              testing::Each(testing::Field(&SyncProblem::kind, SyncProblem::Kind::set_aside)));
+}
+
 TEST_F(RestoredForReader, KeepsItsCopyAtALaterLossUntilThatIsFinishedToo) {
   restore_and_finish();
   lose("jam");

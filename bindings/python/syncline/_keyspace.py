@@ -1,5 +1,6 @@
 """A keyspace, and an open update of it."""
 
+import builtins
 import json
 from collections.abc import Callable, ItemsView, Iterator, Mapping, MutableMapping, ValuesView
 from contextlib import AbstractContextManager
@@ -126,7 +127,7 @@ class Scope(Bound):
         for page in list(pages):
             yield from page
 
-    def _pages(self, prefix: str = "") -> Iterator[list[str]]:
+    def _pages(self, prefix: str = "") -> Iterator[builtins.list[str]]:
         list_keys = _native.sl_peek_keys if self._is_update else _native.sl_keys
         first = b""
         while True:

@@ -66,6 +66,11 @@ TEST(FleetStories, ANewInstanceAwaitsTheWritesThatALostRelayHoldsUp) {
                        "set records 8");
 }
 
+TEST(FleetStories, ANewInstanceAwaitsTheNewRelaysAfterAllWereLost) {
+  expect_true_in_fleet("relays 9 lose; wait 1s; followers 99 write; wait 1s; grow 20; settle",
+                       "set records 8");
+}
+
 TEST(FleetStories, FollowersLeaveAFrozenRelay) {
   expect_true_in_fleet("relays 1 freeze; wait 8s; check-pushes; wait 12s; check-nodes; check-shape");
 }
