@@ -14,10 +14,12 @@ namespace {
 // Returns whether the keyspace's members are known, and the user isn't among them.
 bool is_known_outsider(const CommandLine& line, const std::string& keyspace, const std::string& user) {
   try {
-    const Json members =
-        Client(line).ask({Client::Method::get, "/v1/grants", {{"keyspace", keyspace}}}).at("members");
-    return std::none_of(members.begin(), members.end(),
-                        [&](const Json& row) { return row.at("user") == user; });
+    const Json users = Client(line).ask({Client::Method::get, "/v1/grants", {{"keyspace", keyspace}}});
+    const auto names_user = [&](const Json& rows) {
+      return std::any_of(rows.begin(), rows.end(), [&](const Json& row) { return row.at("user") == user; });
+    };
+    // Without roles, a keyspace has only writers.
+    return !names_user(users.at(users.at("members").empty() ? "former" : "members"));
   } catch (const std::exception&) {
     return false;  // The change of the role reports its own errors.
   }

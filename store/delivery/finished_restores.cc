@@ -48,7 +48,11 @@ void FinishedRestores::follow(ReplicaLock& lock) {
     if (!take_hubs_data(lock, name)) retry_at_ = now + pause;
     if (!lock.is_open()) return;
   }
-  if (is_settled) engine.told().set(followed_restore_fact, restore);
+  if (is_settled) {
+    engine.grants().note_restore();
+    engine.told().set(followed_restore_fact, restore);
+    engine.delivery_desk().note_links_changed();
+  }
   // Otherwise each frame would cost a look at all keyspaces.
   retry_at_ = std::max(retry_at_, now + std::chrono::milliseconds(engine.keyspace_count() / 16));
 }

@@ -297,8 +297,7 @@ Result<void> Departure::decide(const Parts& parts) {
   const Result<std::vector<SetAside>> items = proof_ ? parts.aside.read(engine) : std::vector<SetAside>();
   if (!items) return verdict_ = tl::unexpected(items.error());
   std::map<std::string, std::size_t> counts;
-  for (const SetAside& item : *items)
-    if (!item.lost_by_hub) ++counts[item.keyspace];
+  for (const SetAside& item : *items) ++counts[item.keyspace];
   for (const auto& [name, count] : counts)
     add_last_copy({name, LastCopy::Cause::set_aside,
                    fmt::format("no hub has the changes in \"{}\" that were set aside ({} item{})", name,

@@ -27,6 +27,15 @@ std::vector<std::string> KeyspaceLocks::locked() const {
   return names;
 }
 
+void KeyspaceLocks::note_restore() {
+  for (const std::string& keyspace : locked())
+    if (facts_.set(lock_fact(keyspace), "2")) ++changes_;
+}
+
+bool KeyspaceLocks::was_locked_at_restore(std::string_view keyspace) const {
+  return facts_.find(lock_fact(keyspace)) == "2";
+}
+
 void KeyspaceLocks::restore_locks() {
   for (std::string& keyspace : locked()) news_.insert(std::move(keyspace));
 }

@@ -25,6 +25,9 @@ class SYNCLINE_EXPORT KeyspaceLocks {
   bool is_locked(std::string_view keyspace) const;
   void set_locked(std::string_view keyspace, bool locks);
   std::vector<std::string> locked() const;
+  // A hub says nothing about a keyspace that it denies. So after a restore, it may lack any locked one.
+  void note_restore();
+  bool was_locked_at_restore(std::string_view keyspace) const;
   // Returns the keyspaces whose locks may have changed since the last call.
   bool has_lock_news() const { return !news_.empty(); }
   std::set<std::string> take_lock_news() { return std::exchange(news_, {}); }

@@ -134,7 +134,7 @@ class EndOfAccess(Shop):
         self.assertRefused(by_stranger, 403, "denied")
         self.assertIn("--found", output_of(second, "grant", NORTH, "bob", "none"))
         second.cli("voters", "agreed/grants", "--found")
-        second.cli("grant", NORTH, "bob", "none")
+        self.assertEqual(output_of(second, "grant", NORTH, "bob", "none").count("warning"), 0)
         self.come_back(bob)
         eventually(lambda: not stored(bob))
 

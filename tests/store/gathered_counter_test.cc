@@ -16,9 +16,9 @@
 namespace syncline {
 namespace {
 
-using Gathering = FileTest;
+using GatheredAddsTest = FileTest;
 
-TEST_F(Gathering, WritesASumWhenItsWindowEnds) {
+TEST_F(GatheredAddsTest, WritesASumWhenItsWindowEnds) {
   Replica replica = open_replica(clock, 1, {.host_runs = true});
   Keyspace stats = replica.keyspace("stats");
   {
@@ -35,7 +35,7 @@ TEST_F(Gathering, WritesASumWhenItsWindowEnds) {
   EXPECT_EQ(stats.version().entries().front().second, 2U);
 }
 
-TEST_F(Gathering, EndsByTheThreadOfAReplicaInMemory) {
+TEST_F(GatheredAddsTest, EndsByTheThreadOfAReplicaInMemory) {
   Replica replica = open_replica(clock, 1);
   Keyspace stats = replica.keyspace("stats");
   GatheredCounter hits(stats, "hits", 1ms);
@@ -44,7 +44,7 @@ TEST_F(Gathering, EndsByTheThreadOfAReplicaInMemory) {
   must(stats.wait_until([](Reader& reader) { return reader.counter("hits").total() == 3; }, 60s));
 }
 
-TEST_F(Gathering, EndsBeforeEachCallThatCoversAllWrites) {
+TEST_F(GatheredAddsTest, EndsBeforeEachCallThatCoversAllWrites) {
   std::optional<Replica> replica = open(path);
   Keyspace stats = replica->keyspace("stats");
   GatheredCounter hits(stats, "hits", 1h);
@@ -74,7 +74,7 @@ TEST_F(Gathering, EndsBeforeEachCallThatCoversAllWrites) {
   for (int i = 0; i < 2; ++i) EXPECT_EQ(code_of(hits.add(1)), "closed");
 }
 
-TEST_F(Gathering, EndsBeforeALaterErasureOrDrop) {
+TEST_F(GatheredAddsTest, EndsBeforeALaterErasureOrDrop) {
   Replica replica = open(path);
   Keyspace stats = replica.keyspace("stats");
   GatheredCounter hits(stats, "hits", 1h);
@@ -96,7 +96,7 @@ TEST_F(Gathering, EndsBeforeALaterErasureOrDrop) {
   EXPECT_EQ(must(hits.total()), 0);
 }
 
-TEST_F(Gathering, CountsEachAddOfManyThreadsOnce) {
+TEST_F(GatheredAddsTest, CountsEachAddOfManyThreadsOnce) {
   Replica replica = open(path, {.durability = Durability::relaxed});
   GatheredCounter hits(replica.keyspace("stats"), "hits", 0ms);
   const auto count = [&] {
@@ -112,7 +112,7 @@ TEST_F(Gathering, CountsEachAddOfManyThreadsOnce) {
   EXPECT_EQ(must(hits.total()), 15'000);
 }
 
-TEST_F(Gathering, ReportsALostSumAndGathersNothingWhileWritesFail) {
+TEST_F(GatheredAddsTest, ReportsALostSumAndGathersNothingWhileWritesFail) {
   FaultyDisk disk;
   Replica replica =
       open_replica(clock, 1,
@@ -146,7 +146,7 @@ TEST_F(Gathering, ReportsALostSumAndGathersNothingWhileWritesFail) {
 
 // ---- by key ----
 
-TEST_F(Gathering, ByKeyReturnsTotalsAndMakesOneChangeOfAWindow) {
+TEST_F(GatheredAddsTest, ByKeyReturnsTotalsAndMakesOneChangeOfAWindow) {
   Replica replica = open_replica(clock, 1, {.host_runs = true});
   Keyspace rates = replica.keyspace("rates");
   const GatheredCounters counters(rates);
@@ -165,7 +165,7 @@ TEST_F(Gathering, ByKeyReturnsTotalsAndMakesOneChangeOfAWindow) {
   EXPECT_EQ(must(counters.add("49", 5'000'000)), 4'999'999);
 }
 
-TEST_F(Gathering, ByKeyRefusesWhatAnUpdateWouldRefuse) {
+TEST_F(GatheredAddsTest, ByKeyRefusesWhatAnUpdateWouldRefuse) {
   Replica replica = open_replica(clock, 1, {.host_runs = true});
   Keyspace rates = replica.keyspace("rates");
   const auto expiry = Expiry::start(replica, R"({"rates": {"expire": {"{time}/*": {"after": "1s"}}}})");
@@ -188,7 +188,7 @@ TEST_F(Gathering, ByKeyRefusesWhatAnUpdateWouldRefuse) {
   EXPECT_EQ(must(counters.add("hits", 1)), 1);
 }
 
-TEST_F(Gathering, ByKeyLosesOnlyTheSumOfAKeyThatAPeerGaveAnotherType) {
+TEST_F(GatheredAddsTest, ByKeyLosesOnlyTheSumOfAKeyThatAPeerGaveAnotherType) {
   Replica ada = open_replica(clock, 1, {.host_runs = true}), bob = open_replica(clock, 2);
   Keyspace rates = ada.keyspace("rates");
   const GatheredCounters counters(rates, 1h);
@@ -202,7 +202,7 @@ TEST_F(Gathering, ByKeyLosesOnlyTheSumOfAKeyThatAPeerGaveAnotherType) {
   EXPECT_EQ(code_of(counters.add("b", 1)), "wrong_type");
 }
 
-TEST_F(Gathering, ByKeySplitsAWindowThatIsTooLargeAndKeepsItsTotals) {
+TEST_F(GatheredAddsTest, ByKeySplitsAWindowThatIsTooLargeAndKeepsItsTotals) {
   ReplicaOptions options{.host_runs = true};
   options.engine.change_rows_max = 5'000;
   Replica replica = open_replica(clock, 1, std::move(options));
@@ -220,7 +220,7 @@ TEST_F(Gathering, ByKeySplitsAWindowThatIsTooLargeAndKeepsItsTotals) {
   EXPECT_EQ(must(counters.add("1", 1)), 2);
 }
 
-TEST_F(Gathering, ByKeyGivesEachAddOfManyThreadsItsOwnTotal) {
+TEST_F(GatheredAddsTest, ByKeyGivesEachAddOfManyThreadsItsOwnTotal) {
   Replica replica = open(path, {.durability = Durability::relaxed});
   const GatheredCounters counters(replica.keyspace("rates"), 0ms);
   std::vector<std::int64_t> first, second;
@@ -237,7 +237,7 @@ TEST_F(Gathering, ByKeyGivesEachAddOfManyThreadsItsOwnTotal) {
   EXPECT_EQ(*all.rbegin(), 6'000);
 }
 
-TEST_F(Gathering, ByKeyKnowsTheTotalAfterPeersAbortsFailedCommitsAndPurges) {
+TEST_F(GatheredAddsTest, ByKeyKnowsTheTotalAfterPeersAbortsFailedCommitsAndPurges) {
   for (std::uint64_t history = 1; history <= 10 && !HasFailure(); ++history) {
     SCOPED_TRACE(history);
     Random random(history);

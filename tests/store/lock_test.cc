@@ -13,6 +13,7 @@
 #include "store/quorum/deletion_holds.h"
 #include "sync/delivery/delivery_tracker.h"
 #include "sync/grants/peer_roles.h"
+#include "sync/parts/known_grants.h"
 #include "tests/store/delivery_fixture.h"
 #include "tests/support/folder.h"
 #include "tests/support/source_path.h"
@@ -351,8 +352,22 @@ TEST_F(RestoredForReader, KeepsItsCopyAtALaterLossUntilThatIsFinishedToo) {
 TEST(FinishedRestore, TheGoldenStoreOfAHubHasItsTime) {
   const Folder folder;
   std::filesystem::copy(source_path("tests/service/golden/named_writer_1.db"), folder / "hub.db");
-  Replica hub = must(Replica::open({.path = folder / "hub.db"}));
+  Replica hub = Replica::open({.path = folder / "hub.db"}).value();
   EXPECT_GT(read_end_of_holds(PastedKeyspace(hub, {}).engine()), 1'700'000'000'000U);
+}
+
+TEST_F(RestoredForReader, DoubtsAKeyspaceThatWasLockedAtTheRestore) {
+  const auto is_doubted = [this] {
+    return PastedKeyspace(*device, {}).engine().grants().was_locked_at_restore("shop");
+  };
+  hold("restored");
+  connect(may(Access::none));
+  run(2s);
+  EXPECT_EQ(shown(), "denied");
+  EXPECT_FALSE(is_doubted());
+  hold("");
+  run(3s);
+  EXPECT_TRUE(is_doubted());
 }
 
 TEST_F(RestoredForReader, KeepsItsCopyIfItMayWrite) {

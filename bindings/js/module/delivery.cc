@@ -8,6 +8,7 @@
 #include "store/links/hub_doubts.h"
 #include "store/replica.h"
 #include "sync/delivery/delivery_tracker.h"
+#include "sync/parts/known_grants.h"
 
 namespace syncline::web {
 
@@ -21,7 +22,8 @@ SYNCLINE_CALL(keeper_delivery) void keeper_delivery(Replica* keeper) {
 SYNCLINE_CALL(keeper_knows_loss) bool keeper_knows_loss(Replica* keeper) {
   const PastedKeyspace locked(*keeper, {});
   const KeyspaceState* const keyspace = locked.engine().find_keyspace(Input().bytes());
-  return keyspace != nullptr && locked.engine().delivery_desk().knows_loss(*keyspace);
+  return keyspace != nullptr && (locked.engine().delivery_desk().knows_loss(*keyspace) ||
+                                 locked.engine().grants().was_locked_at_restore(keyspace->name()));
 }
 
 // Input: a keyspace. Returns whether the hub leaves it out without a word; see HubDoubt::unserved.

@@ -3,7 +3,7 @@
 import builtins
 import json
 from collections.abc import Callable, ItemsView, Iterator, Mapping, MutableMapping, ValuesView
-from contextlib import AbstractContextManager
+from contextlib import AbstractContextManager, suppress
 from typing import Any, Literal, NamedTuple
 
 from . import _native
@@ -12,7 +12,7 @@ from ._block import Block
 from ._calls import call, call_async, flag, in_ms, integer, named, subscribe, watch
 from ._documents import NOTHING, Doc
 from ._editing import run_step
-from ._errors import InvalidArgumentError, TooLargeError, WrongTypeError
+from ._errors import InvalidArgumentError, SynclineError, TooLargeError, WrongTypeError
 from ._events import Batch, batch_of
 from ._files import Content, File, attach, use_files
 from ._in_place import Remembering, save_difference
@@ -415,16 +415,22 @@ class Keyspace(Scope, MutableMapping[str, Any]):
 
         It needs no members. Returns how many hubs have the version.
         """
-        awaited = self.version if version is None else version
+        awaited = self._version_with_gathered() if version is None else version
         arguments = {"version": awaited, "hubs": integer(hubs), "timeout_ms": in_ms(timeout)}
         return int(call(self._target, "confirm_hubs", **arguments))
 
     async def confirm_hubs_async(
         self, hubs: int = 1, version: str | None = None, timeout: float | None = None
     ) -> int:
-        awaited = self.version if version is None else version
+        awaited = self._version_with_gathered() if version is None else version
         arguments = {"version": awaited, "hubs": integer(hubs), "timeout_ms": in_ms(timeout)}
         return int(await call_async(self._target, "confirm_hubs", **arguments))
+
+    def _version_with_gathered(self) -> str:
+        # Even an empty update writes the gathered adds. A keyspace that refuses it has none.
+        with suppress(SynclineError):
+            self.write(lambda _tx: None)
+        return self.version
 
     def wait_loaded(self, timeout: float | None = None) -> None:
         """Waits for the first sync. Raises at once if it can't come, such as DeniedError without access."""

@@ -32,6 +32,9 @@ class Updates(Case):
         self.assertEqual(totals, [2, -3, -3])
         self.shop.wait(self.shop.version, "durable", 0)
         self.assertEqual(self.shop["hits"], -3)
+        self.shop.add_gathered("hits")
+        self.assertRaises(syncline.SynclineError, self.shop.confirm_hubs, 1, timeout=0)
+        self.assertEqual(self.shop["hits"], -2)
         self.shop["name"] = "tea"
         self.assertRaises(syncline.WrongTypeError, self.shop.add_gathered, "name")
 

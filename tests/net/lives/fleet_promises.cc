@@ -47,7 +47,7 @@ void Fleet::check_rights() {
 void Fleet::check_confirm_by_all() {
   const std::size_t others = site_.running_hubs().size() - 1;
   for (const Role role : {Role::follower, Role::relay}) {
-    if (all_of(role).empty()) continue;
+    if (all_of(role).empty() || others == 0) continue;
     Host& writer = *all_of(role).back();
     const Writes write = ledger_.write(writer, Ledger::Sort::value);
     const bool is_confirmed = in_keyspace(writer, "app", [&](const Keyspace& app) {

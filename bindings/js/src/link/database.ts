@@ -308,7 +308,7 @@ export class Database {
 
   async #countLosses(): Promise<{ unsynced: number; setAside: number; files: number; lost: LastCopy[] }> {
     const waiting = await this.#backend.countUnsynced();
-    const { setAside } = this.status;
+    const setAside = this.setAside.list().length;
     const files = this.status.unsentFiles;
     // This device may have the last copy of what others wrote.
     const evidence = this.#evidence();

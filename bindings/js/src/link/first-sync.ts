@@ -1,22 +1,26 @@
 // The calls of loaded() that wait for the first sync of one keyspace.
 import type { SynclineError } from '../core/errors.js';
 import type { WaitOptions } from '../linked/waits.js';
+import { errorOf, type Problem } from './problem.js';
 import { until } from './until.js';
+
+type Outcome = 'awaited' | 'loaded' | SynclineError | { readonly problem: Problem };
 
 export class FirstSync {
   readonly #checks = new Set<() => void>();
-  #outcome: 'awaited' | 'loaded' | SynclineError = 'awaited';
+  #outcome: Outcome = 'awaited';
 
-  /** Notes how the first sync stands. An error says why it can't come at present. */
-  set(outcome: 'awaited' | 'loaded' | SynclineError): void {
+  /** Notes how the first sync stands. An error or a problem says why it can't come at present. */
+  set(outcome: Outcome): void {
     this.#outcome = outcome;
     for (const check of this.#checks) check();
   }
 
   wait(options: WaitOptions): Promise<void> {
     const isMet = () => {
-      if (typeof this.#outcome !== 'string') throw this.#outcome;
-      return this.#outcome === 'loaded';
+      const outcome = this.#outcome;
+      if (typeof outcome === 'string') return outcome === 'loaded';
+      throw 'problem' in outcome ? errorOf(outcome.problem) : outcome;
     };
     const watch = (check: () => void) => {
       this.#checks.add(check);

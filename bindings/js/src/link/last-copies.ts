@@ -81,11 +81,12 @@ export function lastCopiesOf(
       reason: 'no hub has some files',
       remedy: remedyOf(evidence, 'files') ?? 'wait for uploaded()',
     });
-  for (const keyspace of new Set(setAside.filter((item) => !item.lost_by_hub).map((item) => item.keyspace)))
+  const unsent = new Set(setAside.filter((item) => !item.lost_by_hub).map((item) => item.keyspace));
+  for (const keyspace of new Set(setAside.map((item) => item.keyspace)))
     copies.push({
       keyspace,
       cause: 'set_aside',
-      reason: 'unsent changes were set aside',
+      reason: unsent.has(keyspace) ? 'unsent changes were set aside' : 'what the hub has lost was set aside',
       remedy: remedyOf(evidence, 'set_aside', keyspace) ?? 'restore or dismiss them',
     });
   return copies;

@@ -282,7 +282,7 @@ export class Workspace {
     const { waiting, cause } = work.delivery;
     if (waiting === 0) open.progress.noteSynced();
     else if (cause === 'hub_lost_data' || cause === 'log_lost') open.progress.doubtSynced();
-    if (work.loadingProblem) open.firstSync.set(errorOf(work.loadingProblem));
+    if (work.loadingProblem) open.firstSync.set({ problem: work.loadingProblem });
     else open.firstSync.set(isLoaded ? 'loaded' : 'awaited');
   }
 }
