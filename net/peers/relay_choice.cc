@@ -9,16 +9,17 @@ namespace {
 using std::chrono::seconds;
 
 constexpr std::size_t instances_per_relay = 64;  // A relay then has about twice as many links.
-constexpr std::size_t slack_max = 16;     // A deploy may add a third to a full mesh, and no relay resigns.
-constexpr std::size_t size_step = 32;     // Above this, not each arrival is worth a note to all peers.
-constexpr seconds size_memory{30};        // Lists are short for a moment after the loss of a relay.
-constexpr seconds newness{10};            // A new relay has heard of its seniors by then.
-constexpr seconds distrust_time{5};       // The list of a lost relay has expired by then.
-constexpr seconds visit_time{1};          // Both ends have heard of each other's relays by then.
-constexpr seconds bridge_delay{2};        // Most relays that a hub lacks are only new.
-constexpr seconds appointment_time{1};    // A follower has read its appointment by then.
-constexpr seconds appointment_pause{3};   // The appointed relays are named by then.
-constexpr seconds crowded_time{20};       // Shed followers have tried all other relays by then.
+constexpr std::size_t slack_max = 16;    // A deploy may add a third to a full mesh, and no relay resigns.
+constexpr std::size_t size_step = 32;    // Above this, not each arrival is worth a note to all peers.
+constexpr seconds size_memory{30};       // Lists are short for a moment after the loss of a relay.
+constexpr seconds newness{10};           // A new relay has heard of its seniors by then.
+constexpr seconds distrust_time{5};      // The list of a lost relay has expired by then.
+constexpr seconds visit_time{1};         // Both ends have heard of each other's relays by then.
+constexpr seconds bridge_delay{2};       // Most relays that a hub lacks are only new.
+constexpr seconds appointment_time{1};   // A follower has read its appointment by then.
+constexpr seconds appointment_pause{3};  // The appointed relays are named by then.
+constexpr seconds crowded_time{20};      // Shed followers have tried all other relays by then.
+constexpr std::chrono::milliseconds note_time{250};  // A note follows the first list by then.
 constexpr seconds failover_time{8};       // The followers of a silent relay have pushed to another by then.
 constexpr std::size_t visited_max = 128;  // In a larger cluster, a relay has no room for all new instances.
 constexpr seconds demand_memory{30};      // An app that has needed many hubs will need them again.
@@ -298,7 +299,10 @@ void RelayChoice::bridge(Milliseconds now) {
 // waits until the followers have given up on the silent ones.
 void RelayChoice::await_relays(const Named& named, Milliseconds now, FleetPlan& plan) {
   // After the loss of all relays, the followers need longer than this hub to give up on them.
-  plan.awaits_relays = !has_heard_ || now - distrust_time < orphan_until_;
+  plan.awaits_relays = now - distrust_time < orphan_until_;
+  // A peer that limits this hub sends no note.
+  const auto may_send_note = [&](const auto& each) { return now - each.second.since < note_time; };
+  if (!has_heard_ && std::ranges::all_of(ends_, may_send_note)) plan.awaits_relays = true;
   if (!plan.has_relays()) return;
   awaits_since_ = awaits_since_.value_or(now);
   if (now - *awaits_since_ >= failover_time) return;

@@ -44,14 +44,17 @@ struct HelpSection {
 
 std::vector<HelpSection> help_sections() {
   return {
-      {"commands", {"serve", "status", "doctor", "doc", "watch", "query", "import", "backup", "help"}},
+      {"commands",
+       {"serve", "status", "doctor", "doc get", "doc put", "doc set", "doc patch", "doc list", "doc conflicts",
+        "watch", "query", "import", "backup", "help"}},
       {"keys of any type", {"get", "list", "put", "add", "erase", "update", "export", "hold"}},
       {"attached files", {"file"}},
       {"keyspaces", {"keyspaces", "fetch", "drop", "hand-over", "erase-by", "purge"}},
       {"the cluster", {"join", "forget", "bootstrap", "leave", "last-copies", "members", "voters"}},
       {"devices", {"delivery", "load", "set-aside", "restore-work", "dismiss", "start-over"}},
       {"users and roles",
-       {"grant", "grants", "invite", "accept", "invitations", "uninvite", "delete-keyspace", "delete-user"}},
+       {"grant", "grants", "invite", "accept", "invitations", "uninvite", "delete-keyspace", "delete-user",
+        "doc seal"}},
       {"PostgreSQL", {"postgres", "edits", "verdict", "rejections", "dismiss-rejection"}},
       {"the program and its configuration",
        {"config", "rules", "reload", "convert", "completion", "manual", "version"}},

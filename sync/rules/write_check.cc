@@ -42,7 +42,7 @@ bool only_adds_record(std::string_view key, std::span<const RowView> of_key, std
 std::string sentence_about_seal(std::string_view key, const NamePattern& seal, bool is_of_other) {
   return fmt::format(
       "{} {} (sealed \"{}\")", shown_text(key),
-      is_of_other ? "names another user" : "can't be changed or erased, and only seal() creates it",
+      is_of_other ? "names another user" : "can't be changed or erased, and only sealing creates it",
       shown_text(seal.text()));
 }
 

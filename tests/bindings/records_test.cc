@@ -47,7 +47,7 @@ TEST(Records, OfDeliveryHaveEachMemberAndEachCause) {
     expect_text(
         delivery_json(Delivery{.access = Access::read, .progress = PassProgress{}, .obstacle = obstacle}),
         "Delivery");
-    const SetAside item{.obstacle = obstacle, .values = "{}", .files = {"a"}};
+    const SetAside item{.obstacle = obstacle, .values = "{}", .files = {"a"}, .lost_by_hub = true};
     expect_text(set_aside_json({&item, 1}), "[SetAside]");
     const RefusedWork work{.obstacle = obstacle.value_or(Obstacle::quota)};
     expect_text(refused_work_json({&work, 1}), "[RefusedWork]");

@@ -272,7 +272,8 @@ class OneHub(Case):
         hub.start()
         eventually(lambda: "can't set its unsent changes aside" in findings(bob))
         Path("bob.full").unlink()
-        eventually(lambda: not has(bob))
+        self.assertFalse(has(bob))  # It is locked until the eviction succeeds.
+        eventually(lambda: answer_of(bob, "set-aside")["items"])
         hub.stop()
         bob.stop()
         bob.start()

@@ -487,7 +487,10 @@ class Devices(LoginCase):
         ]:
             answer = hub.ask(method, path, token=token, **query)
             self.assertEqual(answer.status, status, answer)
-            self.assertNotRegex(str(answer.body), r"user:(bob|eve)|127\.0|localhost|(free|store)_bytes|pages")
+            self.assertNotRegex(str(answer.body), r"127\.0|localhost|(free|store)_bytes|pages")
+            # Only the writers of data that this user may read have names.
+            self.assertEqual("user:bob" in str(answer.body), "writes" in query)
+            self.assertEqual("user:eve" in str(answer.body), "writes" in query)
         peers = hub.ask("GET", "/v1/peers", token=token).body["peers"]
         self.assertEqual([each["peer"] for each in peers], ["hub 1", "user:ada"])
         self.assertEqual(hub.ask("GET", "/v1/peers", token=token, contains="bob").body["total"], 0)

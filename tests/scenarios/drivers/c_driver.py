@@ -139,7 +139,7 @@ WRITES = {
 def seal(s: Step) -> str:
     update = sl("begin", shop(), "")
     key = str(sl("seal", update, s.prefix, dumps(s.value)))
-    sl("commit", update, None)
+    sl("commit", update)
     return key
 
 

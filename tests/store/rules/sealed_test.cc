@@ -50,7 +50,7 @@ TEST_F(SealedKeys, RefuseEditsAtOnceAndLeaveOtherKeysFree) {
   const std::string key = must(seal());
   line.reset();
   EXPECT_THAT(try_put(key, R"({"by":0,"stock":"tea"})"),
-              HasSubstr(R"(only seal() creates it (sealed "log/{user}/*"))"));
+              HasSubstr(R"(only sealing creates it (sealed "log/{user}/*"))"));
   EXPECT_THAT(denial_in(shop().update([&](Update& tx) { tx.erase(key); })),
               HasSubstr("can't be changed or erased"));
   EXPECT_NE(try_put("log/ada/1", sale), "");
