@@ -10,6 +10,9 @@ namespace {
 
 constexpr std::string_view hub_list_key = "addresses";
 
+// A hub that is known only from a relay's list counts as ephemeral, too, but may be lasting.
+bool said_it_is_ephemeral(const AddressBook::Entry& entry) { return entry.is_ephemeral && entry.has_listed; }
+
 }  // namespace
 
 HubList::HubList(Replica& replica, const NodeOptions& options, Topology& topology)
@@ -81,7 +84,7 @@ bool HubList::read(const LinkPeers& links, std::chrono::milliseconds now) {
     const AddressBook::Entry* const entry = book.find(address);
     const bool is_known =
         listed_.contains(address) ||
-        (entry != nullptr && (entry->reason != AddressBook::Reason::told || entry->is_ephemeral));
+        (entry != nullptr && (entry->reason != AddressBook::Reason::told || said_it_is_ephemeral(*entry)));
     const bool is_own = address == topology_.address() || store == store_of(topology_.node()) ||
                         (entry != nullptr && entry->self);
     if (!is_known && !is_own && !forgotten_.contains(address))
@@ -97,12 +100,14 @@ void HubList::write(const LinkPeers& links) {
   for (const auto& [address, store] : listed_) {
     // A hub before 0.6 also lists ephemeral hubs, for as long as it has a link to them.
     const AddressBook::Entry* const entry = topology_.book().find(address);
-    const bool has_vanished = entry != nullptr && entry->is_ephemeral && entry->lost && entry->node &&
-                              store_of(*entry->node) == store;
+    const bool has_vanished = entry != nullptr && said_it_is_ephemeral(*entry) && entry->lost &&
+                              entry->node && store_of(*entry->node) == store;
     if (has_vanished || forgotten_.contains(address)) removals_.insert(address);
   }
   Stores added;
-  const auto has_room = [&] { return listed_.size() - removals_.size() + added.size() <= options_.peers_max; };
+  const auto has_room = [&] {
+    return listed_.size() - removals_.size() + added.size() <= options_.peers_max;
+  };
   for (const auto& [_, hub] : links.hubs()) {
     if (!must_list(*hub, links)) continue;
     remove_former_ports(*hub, links);

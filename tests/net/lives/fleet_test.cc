@@ -131,6 +131,15 @@ TEST(FleetStories, AFollowerDialsTheMembersIfNoRelayReachesAll) {
       "cut-relays 99; wait 32s");
 }
 
+TEST(FleetStories, ALastingHubThatANewInstanceKnowsOnlyFromAListStaysMissed) {
+  expect_no_violation(
+      "set seed 900601031; set expiry on; set profile lasting-hubs; set delay 1ms; set records 8; start a "
+      "lasting; start b lasting; start c lasting; wait 100ms; bootstrap a; grow 14; settle; wait 4s; members "
+      "a; revoke a; log-in a; followers 1 write; followers 2 tag; wait 2s; replace-all 4; followers 2 write; "
+      "wait 1s; relays 99 lose; wait 13s; grow 14; followers 2 write; wait 3s; followers 1 kill; wait 3s; "
+      "grow 14; followers 2 write; wait 3s; calm; wait 50s");
+}
+
 TEST(FleetStories, ADeviceAndItsReserveHubWaitForTheRounds) {
   expect_true_in_fleet(
       "start x device; start y device; start z device; settle; wait 5s; check-pushes; check-pushes; "
