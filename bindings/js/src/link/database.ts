@@ -338,7 +338,7 @@ export class Database {
 
   // A page that only logs out calls this during the first attempt to connect, so it waits for that attempt.
   async #isConnectedSoon(): Promise<boolean> {
-    const isUndecided = () => this.status.connection === 'connecting' && !this.status.error;
+    const isUndecided = () => this.#workspace.board.isAtFirstAttempt;
     if (isUndecided())
       await new Promise<void>((resolve) => {
         const end = () => {

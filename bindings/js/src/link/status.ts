@@ -83,6 +83,8 @@ export interface Work {
 export interface Report {
   readonly connection: ConnectionState;
   readonly problem: Problem | null;
+  /** `problem` is about refused changes, and not about the connection. */
+  readonly isRefusal?: boolean;
   readonly work: readonly Work[];
   /** Says that the keyspaces are those of the last report, and that `work` has only the changed ones. */
   readonly isPartial?: boolean;
@@ -135,7 +137,7 @@ export class StatusBoard {
   /** The keyspaces whose deliveries in #lists may be outdated. */
   readonly #outdated = new Set<string>();
   readonly #watchers = new Set<{ notify: (status: Status) => void }>();
-  #report: Pick<Report, 'connection' | 'problem'> = { connection: 'offline', problem: null };
+  #report: Pick<Report, 'connection' | 'problem' | 'isRefusal'> = { connection: 'offline', problem: null };
   #storage: StorageState = 'ok';
   #summary = UNKNOWN;
   #isLagging = false;
@@ -203,11 +205,11 @@ export class StatusBoard {
     return () => void this.#watchers.delete(watcher);
   }
 
-  setReport({ connection, problem, work, isPartial, summary }: Report): void {
+  setReport({ connection, problem, isRefusal = false, work, isPartial, summary }: Report): void {
     this.#summary = summary ?? this.#summary;
     if (!isPartial || connection !== this.#report.connection) this.#lists = undefined;
     if (!isPartial) for (const all of [this.#work, this.#unsynced, this.#outdated]) all.clear();
-    this.#report = { connection, problem };
+    this.#report = { connection, problem, isRefusal };
     for (const each of work) {
       if (each.isLocked !== this.#work.get(each.keyspace)?.isLocked) this.#lists = undefined;
       this.#work.set(each.keyspace, each);
@@ -223,6 +225,12 @@ export class StatusBoard {
     for (const all of [this.#work, this.#unsynced, this.#deliveries]) all.delete(keyspace);
     this.#lists = undefined;
     this.touch();
+  }
+
+  /** Whether an attempt to connect is under way, and none has failed. */
+  get isAtFirstAttempt(): boolean {
+    const { connection, problem, isRefusal } = this.#report;
+    return connection === 'connecting' && (!problem || isRefusal === true);
   }
 
   /** Takes a keyspace off the list at once, before the keeper's next report. */

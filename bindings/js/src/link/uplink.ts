@@ -151,7 +151,9 @@ export class Uplink {
     this.#refresh();
     const summary = withoutTicks(this.#summary, this.#keeper.summary());
     this.#summary = summary;
-    return { connection: this.#connection.state, problem: this.problem, summary, ...this.work.takeChanges() };
+    const { problem } = this;
+    const isRefusal = problem !== null && !this.#connection.problem;
+    return { connection: this.#connection.state, problem, isRefusal, summary, ...this.work.takeChanges() };
   }
 
   /** Adds the answers to the waits that have ended. Call it after takeReport(). */

@@ -1,11 +1,14 @@
 // A keyspace that the hub denies to its user is locked, in Node and in tabs.
 import assert from 'node:assert/strict';
 import { after, afterEach, before, test } from 'node:test';
+import { fileURLToPath } from 'node:url';
+
+import { build } from 'vite';
 
 import { openTables } from '../../dist/sql/index.js';
 import { loaded, openDevice } from '../support/sharing.mjs';
 import { launch } from './harness/chromium.mjs';
-import { openTab } from './harness/plain.mjs';
+import { tryOpen } from './harness/plain.mjs';
 import { scratchFolder } from './harness/programs.mjs';
 import { startSite } from './harness/site.mjs';
 import { until } from './harness/until.mjs';
@@ -18,7 +21,15 @@ const declaration = {
   tables: { orders: { prefix: 'order/', columns: ['customer'] }, log: { prefix: 'log/', columns: ['by'] } },
 };
 let site, browser;
-before(async () => ([site, browser] = await Promise.all([startSite({ policy: OPEN, rules }), launch()])));
+before(async () => {
+  const root = scratchFolder();
+  await build({
+    root: fileURLToPath(new URL('tables', import.meta.url)),
+    logLevel: 'error',
+    build: { outDir: root },
+  });
+  [site, browser] = await Promise.all([startSite({ root, policy: OPEN, rules }), launch()]);
+});
 afterEach(() => browser?.closeTabs());
 after(() => Promise.all([browser?.close(), site?.stop()]));
 
@@ -65,11 +76,12 @@ test('all tabs lose a locked keyspace and its stored tables, and a removal evict
   const name = 'shop/tabs';
   allow('user:* shop/* write');
   site.hub.command('doc', 'put', name, 'order/1', '{"customer":"Ada"}');
-  const tabs = [await openTab(browser, site, 'tina'), await openTab(browser, site, 'tina')];
+  const tabs = [await browser.visit(site.url), await browser.visit(site.url)];
+  for (const tab of tabs) assert.equal(await tryOpen(tab, 'tina'), 'opened');
   const openShop = (name) =>
     db.keyspace(name).then(async (each) => (await (window.shop = each).loaded(), shop.keys()));
   const customers = async (declaration) => {
-    const tables = await (await import('/package/sql/index.js')).openTables(db, declaration);
+    const tables = await window.openTables(db, declaration);
     const { rows } = tables.query('SELECT customer FROM orders');
     tables.close();
     return rows.flat();

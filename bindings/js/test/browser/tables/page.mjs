@@ -10,7 +10,7 @@ TableWriter.prototype.write = function (...row) {
   write.apply(this, row);
 };
 
-window.syncline = syncline;
+Object.assign(window, { syncline, openTables });
 
 /** Starts like an app: keeps the keyspaces of all cards in `shown`, by a live query. */
 window.showCards = async () => {
