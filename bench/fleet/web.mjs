@@ -91,11 +91,17 @@ async function measure(system, count) {
   const bytesBefore = bytes();
   if (count <= 100) await setTimeout(IDLE_SECONDS * 1000);
   const idle = ((bytes() - bytesBefore) * 60) / IDLE_SECONDS / count;
+  const { send } = WebSocket.prototype;
+  let sent = 0;
+  WebSocket.prototype.send = function (...parts) {
+    ++sent;
+    send.apply(this, parts);
+  };
   const timeBefore = process.cpuUsage();
   const hubTime = await hub.timeFor(() => editAll(writers, heard));
   const own = process.cpuUsage(timeBefore);
   await hub.stop();
-  return { idle, hub: hubTime / EDITS, devices: (own.user + own.system) / 1000 / EDITS };
+  return { idle, hub: hubTime / EDITS, devices: (own.user + own.system) / 1000 / EDITS, sent: sent / EDITS };
 }
 
 async function compare() {
@@ -107,6 +113,7 @@ async function compare() {
     console.log(`${count} web devices, against Hocuspocus`);
     report("  the hub's ms for an edit", ours.hub, theirs.hub, isSmall ? Infinity : 1);
     report("  the five devices' ms for an edit", ours.devices, theirs.devices, isSmall ? 2 : Infinity);
+    console.log(`  the five devices send ${ours.sent.toFixed(2)} messages for an edit`);
     if (isSmall) report("  an idle device's bytes a minute", ours.idle, theirs.idle, 0.5);
   }
 }

@@ -26,18 +26,24 @@ Replica::Link* open_link(Replica& replica, SessionOptions options) {
   return replica.connect(std::move(options), [] {}).release();
 }
 
-// Returns whether the bytes are whole pushes. The summary of the peer's data may follow them.
-bool are_only_pushes(std::string_view bytes) {
-  bool has_push = false;
+// As `Arrival` in src/core/link.ts.
+enum class Arrival { other, pushes, ticks };
+
+// Ticks and the summaries of the peer's data may stand among pushes.
+Arrival arrival_of(std::string_view bytes) {
+  Arrival arrival = Arrival::ticks;
   while (bytes.size() >= FrameHeader::size_bytes) {
     const FrameHeader header = read_frame_header(bytes);
-    const bool is_push = header.type == static_cast<std::uint8_t>(MessageType::push);
-    if (!is_push && !(has_push && header.type == FeatureMessage::pace)) return false;
-    if (header.frame_bytes < FrameHeader::size_bytes || header.frame_bytes > bytes.size()) return false;
-    has_push = true;
+    if (header.frame_bytes < FrameHeader::size_bytes || header.frame_bytes > bytes.size()) break;
+    if (header.type == static_cast<std::uint8_t>(MessageType::push)) {
+      arrival = Arrival::pushes;
+    } else if (header.type != static_cast<std::uint8_t>(MessageType::tick) &&
+               header.type != FeatureMessage::pace) {
+      break;
+    }
     bytes.remove_prefix(header.frame_bytes);
   }
-  return has_push && bytes.empty();
+  return bytes.empty() ? arrival : Arrival::other;
 }
 
 }  // namespace
@@ -79,12 +85,12 @@ SYNCLINE_CALL(link_lend) int link_lend(Replica::Link* link) {
   return status(loan);
 }
 
-// Input: the peer's bytes. If they are wrong, link_error() tells why. Returns whether they were only pushes.
+// Input: the peer's bytes. If they are wrong, link_error() tells why. Returns their Arrival.
 SYNCLINE_CALL(link_receive) int link_receive(Replica::Link* link) {
   const std::string_view bytes = Input().bytes();
   const bool is_taken = link->receive(bytes).has_value();
   while (link->poll_event()) continue;  // They are for nodes, and would pile up.
-  return is_taken && are_only_pushes(bytes) ? 1 : 0;
+  return static_cast<int>(is_taken ? arrival_of(bytes) : Arrival::other);
 }
 
 // Does what is due. Returns how many frames there are. Answer: the frames.

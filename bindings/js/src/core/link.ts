@@ -2,6 +2,10 @@ import type { Core } from './core.js';
 import { type ErrorCode, SynclineError } from './errors.js';
 import type { ReplicaRef } from './replica.js';
 
+const ARRIVALS = ['other', 'pushes', 'ticks'] as const;
+/** What a peer's bytes had: only ticks and summaries, or pushes among those, or something else. */
+export type Arrival = (typeof ARRIVALS)[number];
+
 interface LinkCalls {
   link_close(link: number): void;
   link_lend(link: number): number;
@@ -47,17 +51,14 @@ export class Link {
     return this.#handle;
   }
 
-  /**
-   * Takes bytes of the peer, and runs watchers. Returns whether the bytes were only pushes, for which the peer awaits
-   * no answer. If they are wrong, the link ends; see `error`.
-   */
-  receive(bytes: Uint8Array, beforeWatchers?: () => void): boolean {
-    if (this.#handle === 0) return false;
+  /** Takes bytes of the peer, and runs watchers. If they are wrong, the link ends; see `error`. */
+  receive(bytes: Uint8Array, beforeWatchers?: () => void): Arrival {
+    if (this.#handle === 0) return 'other';
     this.core.input().bytes(bytes);
-    const areOnlyPushes = this.calls.link_receive(this.#handle) !== 0;
+    const arrival = ARRIVALS[this.calls.link_receive(this.#handle)] ?? 'other';
     beforeWatchers?.();
     this.core.deliver();
-    return areOnlyPushes;
+    return arrival;
   }
 
   /**

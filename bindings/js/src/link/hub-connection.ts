@@ -1,5 +1,5 @@
 // Keeps the keeper connected to its hub: one socket after the other, each with a link of its own.
-import { ROUND_BYTES } from '../core/link.js';
+import { type Arrival, ROUND_BYTES } from '../core/link.js';
 import type { Keeper, Link } from '../core/replication.js';
 import type { Outbox } from './gate.js';
 import { type Ending, type HubAccess, HubSocket } from './hub-socket.js';
@@ -33,8 +33,8 @@ export interface ConnectionHost {
   readonly wake: () => void;
   /** Runs after the hub's bytes, and before watchers could read a keyspace that these have evicted. */
   readonly followRoles: () => void;
-  /** Runs instead of `wake` after pushes, if the host can show them without a round. */
-  readonly handlePushes?: (bytes: number) => void;
+  /** Runs instead of `wake` after the hub's bytes, if the host can show pushes without a round. */
+  readonly handleArrival?: (arrival: Arrival, bytes: number) => void;
 }
 
 export class HubConnection {
@@ -147,10 +147,10 @@ export class HubConnection {
 
   #handleBytes(bytes: Uint8Array): void {
     this.#heardAt = performance.now();
-    const { wake, followRoles, handlePushes = wake } = this.#host;
+    const { wake, followRoles, handleArrival = wake } = this.#host;
     let next = wake;
     this.#try(() => {
-      if (this.#link?.receive(bytes, followRoles)) next = handlePushes.bind(undefined, bytes.length);
+      next = handleArrival.bind(undefined, this.#link?.receive(bytes, followRoles) ?? 'other', bytes.length);
       if (this.#state !== 'connected' && this.#isLetIn()) this.#show('connected', null);
     });
     next();

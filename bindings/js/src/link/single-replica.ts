@@ -1,5 +1,6 @@
 // A database whose application edits the keeper's replica directly: in Node, and in memory.
 import type { Command, Dot, GivenUp } from '../core/delivery.js';
+import type { Arrival } from '../core/link.js';
 import type { ReplicaRef } from '../core/replica.js';
 import type { Keeper } from '../core/replication.js';
 import type { KeeperFiles } from '../files/keeper-files.js';
@@ -91,7 +92,7 @@ export class SingleReplica implements Backend {
     this.#uplink = new Uplink(keeper, access, {
       wake: this.wake.bind(this),
       followRoles: this.#followRoles.bind(this),
-      handlePushes: this.#handlePushes.bind(this),
+      handleArrival: this.#handleArrival.bind(this),
     });
     workspace.setStorage(journal === NO_JOURNAL ? 'memory' : 'ok');
     workspace.board.setPersistent(journal !== NO_JOURNAL);
@@ -184,7 +185,12 @@ export class SingleReplica implements Backend {
     await done.promise.finally(() => this.#questions.delete(done));
   }
 
-  #handlePushes(bytes: number): void {
+  // A tick joins the pushes that wait, but begins no wait itself.
+  #handleArrival(arrival: Arrival, bytes: number): void {
+    if (arrival === 'other' || (arrival === 'ticks' && !this.#pushes)) {
+      this.wake();
+      return;
+    }
     this.#pushes ??= { bytes: 0, timer: setTimeout(this.wake.bind(this), PUSHES_WAIT_MS) };
     this.#pushes.bytes += bytes;
     if (this.#pushes.bytes > WAITING_BYTES_MAX || this.#awaitsChanges()) this.wake();
