@@ -277,7 +277,9 @@ export class Life {
   #checkAtOnce({ db, handles, gone, screen }) {
     const { keyspaces, deliveries, storage, error } = db.status;
     assert.notEqual(storage, 'failed', error?.message);
-    const delivered = deliveries.map(({ keyspace }) => keyspace);
+    // A denial may arrive before the removal, and lock the keyspace until then.
+    const isShown = (name) => !db.workspace.board.workIn(name)?.isLocked;
+    const delivered = deliveries.map(({ keyspace }) => keyspace).filter(isShown);
     assert.deepEqual(delivered, keyspaces, 'the deliveries are those of other keyspaces');
     for (const { name, moves } of this.#projects) {
       const ending = handles.get(name)?.binding.ending;
