@@ -77,6 +77,12 @@ class Tables internal constructor(
         return io { handle.use { Native.sl_query_explain(it, sql.utf8(), jsonOf(parameters), null).text() } }
     }
 
+    /** Names each table and column that has had no value, which is often a typo. */
+    suspend fun warnings(): List<String> {
+        awaitBuilt()
+        return replica.call("tables_warnings", tables)
+    }
+
     suspend fun awaitBuilt(): Unit = replica.await("tables_wait", tables, FOREVER)
 
     /** Completes the live queries, and frees the tables. Closing the database does that, too. */
