@@ -79,11 +79,11 @@ class RootNotes {
 
  private:
   void note(std::string_view leaf, std::span<const LiveDotView> live) {
+    LeafGroup group;
+    if (parse_group(leaf, group) == 0 || leaf != leaf_key(Place(group.key), Type::document, {})) return;
     document::Held held;
     // A value in pieces exists only if it has all of them.
-    if (document::winner_of(live, held) == nullptr || held.form == document::Form::pieces) return;
-    LeafGroup group;
-    if (parse_group(leaf, group) > 0 && leaf == leaf_key(Place(group.key), Type::document, {}))
+    if (document::winner_of(live, held) != nullptr && held.form != document::Form::pieces)
       documents_.insert(std::move(group.key));
   }
 

@@ -50,6 +50,16 @@ bool has_only_formats(std::string_view leaf) {
   return !sequence::object_of_page(leaf, sequence::LeafKind::spans).empty() && !document::is_line_note(leaf);
 }
 
+// Returns whether one write has replaced one that had the same bytes. That neither begins nor ends a
+// conflict.
+bool is_rewritten(const ChangedLeaf& leaf, Past& after) {
+  std::vector<std::string> was;
+  std::vector<std::string> is;
+  after.each(leaf.before, [&](const LiveDotView& dot) { was.emplace_back(dot.bytes); });
+  after.for_each_live(leaf.leaf, [&](const LiveDotView& dot) { is.emplace_back(dot.bytes); });
+  return was.size() == 1 && was == is;
+}
+
 }  // namespace
 
 // Conflicts cost a walk over the whole document. An ordinary edit has an event anyway, so it needs none.
@@ -64,6 +74,7 @@ void add_document_patch(Event& event, Place document, std::span<const ChangedLea
   PastSource old_state(before, former), new_state(after, indexes);
   event.patch = document::patch_between(document, {old_state, new_state, keys, is_one_change});
   if (!event.patch.empty() || std::ranges::all_of(keys, has_only_formats)) return;
+  if (std::ranges::all_of(leaves, [&](const ChangedLeaf& leaf) { return is_rewritten(leaf, after); })) return;
   const document::Reading was(old_state, document), is(new_state, document);
   event.only_conflicts = was.conflicts() != is.conflicts();
   if (event.only_conflicts) event.patch = is.exists() ? "[]" : document::patch_to_whole(new_state, document);

@@ -47,9 +47,8 @@ class Scene:
         parts, self._parts = self._parts, 0  # After a failure, the object is made anew.
         times = self._time(row, code, parts, 1)
         if "empties" not in row.flags:
-            # JavaScript follows a value from its third read on.
-            slow_calls = 3 if self._driver.interface == "js" else 1
-            times += self._time(row, code, parts + 1, slow_calls) if times[0] < 200_000 else []
+            # JavaScript follows a value from its third read on, and the engine keeps a sum by then.
+            times += self._time(row, code, parts + 1, 3) if times[0] < 200_000 else []
             times += self._time(row, code, parts + len(times), 8 - len(times)) if times[-1] < 1_000 else []
             self._parts = parts + len(times)
         return min(times[len(times) // 2:])
@@ -98,7 +97,8 @@ def rivals_of(figure: Figure, figures: list[Figure]) -> dict[str, float]:
 def objection(figure: Figure, figures: list[Figure]) -> str | None:
     if figure.interface in RIVALS:
         return None
-    is_whole = {"whole", "slow", "empties"} & set(figure.row.flags)
+    slow_here = f"slow={figure.interface}" if figure.is_watched else "slow"
+    is_whole = {"whole", "slow", "empties", slow_here} & set(figure.row.flags)
     if figure.large > figure.small * (WHOLE_GROWTH_MAX if is_whole else GROWTH_MAX) + NOTICEABLE_US:
         return "grows"
     for flag in figure.row.flags:
