@@ -9,6 +9,7 @@
 #include "store/replica.h"
 #include "sync/delivery/delivery_tracker.h"
 #include "sync/parts/known_grants.h"
+#include "sync/state/keyspace_state.h"
 
 namespace syncline::web {
 
