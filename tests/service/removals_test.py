@@ -118,6 +118,7 @@ class AfterAHandOver(Case):
 
     def test_the_data_of_a_lost_hub_can_be_given_up(self) -> None:
         self.new.stop()
+        eventually(lambda: not self.old.ask("GET", "/v1/status").body["peers"])
         self.old.cli("drop", "shop", "--really", "shop", "--last-copy")
         self.assertFalse(self.old.update(PAY, {"erase": "d"}, once="7")["repeated"])
 

@@ -48,7 +48,7 @@ public class JavaTest extends Case {
     String sql = "SELECT key FROM orders WHERE status = ?";
     List<JsonObject> rows = await(c -> tables.query(JsonObject.Companion.serializer(), sql, Arrays.asList("open"), c));
     assertEquals("[{\"key\":\"order/7\"}]", rows.toString());
-    List<String> warnings = await(tables::warnings);
+    List<String> warnings = await(c -> tables.warnings(c));
     assertEquals(Arrays.asList(), warnings);
     assertThrows(InvalidArgumentException.class, () -> await(c -> shop.json("order/7").put("{", c)));
   }
