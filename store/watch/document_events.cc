@@ -31,6 +31,14 @@ class PastSource final : public document::SourceOf<Past> {
 
 // Brings the indexes from the state before a change to the state after it. `leaves` are sorted.
 void follow(BurstIndexes& indexes, std::span<const ChangedLeaf> leaves, Past& before, Past& after) {
+  // A tied position comes and goes with its register, without a change of its page.
+  for (const ChangedLeaf& leaf : leaves) {
+    const auto element = indexes.empty() ? std::nullopt : sequence::element_of_register(leaf.leaf);
+    const auto index = element ? indexes.find(element->first) : indexes.end();
+    if (index != indexes.end() && index->second.depends_on(leaf.leaf) &&
+        leaf.before.empty() != after.value(leaf.leaf).empty())
+      indexes.erase(index);
+  }
   for (auto each = leaves.begin(); each != leaves.end();) {
     const auto index = indexes.find(sequence::object_of_page(each->leaf));
     if (index == indexes.end()) {

@@ -239,6 +239,28 @@ TEST_F(Conflicts, ABackupKeepsHiddenEditsAndAPurgeRemovesThem) {
   EXPECT_EQ(must(bob.keyspace("shop").to_json()), R"({"cards":["removed","cash"]})");
 }
 
+TEST_F(Conflicts, AWatcherHearsEachRemovalOfABurstAfterAPurge) {
+  Replica ada = open(path);
+  put_at(ada, "cards", R"(["a","old","c","d"])");
+  put_at(ada, "cards", R"("new")", "/1");
+  meet(ada, bob);
+  Wire wire(clock, ada, bob);
+  ASSERT_TRUE(wire.sync());
+  must(ada.purge());  // It gives "new" a position that Bob doesn't know.
+  await_watchers(ada.keyspace("shop"));
+  KeyList heard;
+  const Subscription watch = ada.keyspace("shop").watch("", [&](const EventBatch& batch) {
+    for (const Event& event : batch.events) heard.push_back(event.patch);
+  });
+  for (const char* pointer : {"/0", "/0", "/1"}) erase_at(bob, "cards", pointer);
+  ASSERT_TRUE(wire.sync());
+  await_watchers(ada.keyspace("shop"));
+  EXPECT_EQ(must(ada.keyspace("shop").doc("cards").json()), R"(["c"])");
+  EXPECT_THAT(heard, ElementsAre(R"([{"op":"remove","path":"/0"}])",
+                                 R"([{"op":"replace","path":"","value":["c","d"]}])",
+                                 R"([{"op":"remove","path":"/1"}])"));
+}
+
 TEST_F(Conflicts, APurgeLeavesNoKeyOfAnErasedRecordWhoseEditWasUndone) {
   Replica ada = open(path);
   put_at(ada, "SECRET", "{}");
