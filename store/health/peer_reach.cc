@@ -10,6 +10,14 @@
 #include "sync/session/session_internals.h"
 
 namespace syncline {
+namespace {
+
+// Such a link outlasts a partition for long, and so does what its peer has said.
+bool is_in_reserve(const Session& session) {
+  return SessionInternals::role_of_peer(session) == LinkPace::Peer::reserve;
+}
+
+}  // namespace
 
 std::map<std::string, Reach::Kind> PeerReach::linked_among(const std::set<std::string>& names) const {
   std::map<std::string, Reach::Kind> linked;
@@ -23,8 +31,7 @@ std::map<std::string, Reach::Kind> PeerReach::linked_among(const std::set<std::s
   }
   for (const auto& link : links_.all()) {
     if (!link->session || !link->session->established()) continue;
-    // A link in reserve outlasts a partition for long.
-    if (SessionInternals::role_of_peer(*link->session) == LinkPace::Peer::reserve) continue;
+    if (is_in_reserve(*link->session)) continue;
     if (std::string store = member_id_of(link->session->peer_node()); names.contains(store))
       linked.emplace(std::move(store), link->session->is_attached() ? Reach::Kind::device : Reach::Kind::hub);
   }
@@ -61,7 +68,9 @@ void PeerReach::tend(Millis now) {
       continue;
     }
     missed.push_back(name);
-    const auto reaches = [&](const auto& hub) { return hub.second->peer_reaches(missed.back()); };
+    const auto reaches = [&](const auto& hub) {
+      return !is_in_reserve(*hub.first->session) && hub.second->peer_reaches(missed.back());
+    };
     asked.reach.way = std::ranges::any_of(hubs, reaches) ? Reach::Way::through_hub : Reach::Way::none;
   }
   for (const auto& [link, hub] : hubs) {

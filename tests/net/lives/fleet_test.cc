@@ -140,6 +140,14 @@ TEST(FleetStories, ALastingHubThatANewInstanceKnowsOnlyFromAListStaysMissed) {
       "grow 14; followers 2 write; wait 3s; calm; wait 50s");
 }
 
+TEST(FleetStories, WhatAHubHasSaidOnALinkInReserveReachesNobody) {
+  expect_no_violation(
+      "set seed 900703317; set expiry on; set profile lasting-hubs; set delay 1ms; set records 8; start a "
+      "lasting; wait 100ms; bootstrap a; grow 16; settle; wait 4s; voters a; revoke a; log-in a; followers 1 "
+      "write; followers 2 tag; wait 2s; relays 99 stop; wait 3s; grow 16; followers 1 write; wait 3s; "
+      "followers 2 isolate; relays 3 isolate; followers 2 clock 1h; relays 3 clock 1h; wait 45s");
+}
+
 TEST(FleetStories, ADeviceAndItsReserveHubWaitForTheRounds) {
   expect_true_in_fleet(
       "start x device; start y device; start z device; settle; wait 5s; check-pushes; check-pushes; "
