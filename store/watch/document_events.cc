@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <deque>
+#include <map>
 #include <vector>
 
 #include "crdt/document/differences.h"
@@ -31,27 +32,18 @@ class PastSource final : public document::SourceOf<Past> {
 
 // Brings the indexes from the state before a change to the state after it. `leaves` are sorted.
 void follow(BurstIndexes& indexes, std::span<const ChangedLeaf> leaves, Past& before, Past& after) {
-  // A tied position comes and goes with its register, without a change of its page.
-  for (const ChangedLeaf& leaf : leaves) {
-    const auto element = indexes.empty() ? std::nullopt : sequence::element_of_register(leaf.leaf);
-    const auto index = element ? indexes.find(element->first) : indexes.end();
-    if (index != indexes.end() && index->second.depends_on(leaf.leaf) &&
-        leaf.before.empty() != after.value(leaf.leaf).empty())
-      indexes.erase(index);
+  if (indexes.empty()) return;
+  std::deque<std::string> values;
+  std::map<sequence::Index*, std::vector<sequence::PageChange>> changes;
+  for (const auto& [leaf, was] : leaves) {
+    const std::string_view paged = sequence::object_of_page(leaf);
+    const auto element = paged.empty() ? sequence::element_of_register(leaf) : std::nullopt;
+    const auto index = indexes.find(element ? element->first : paged);
+    if (index == indexes.end() || (element && !index->second.depends_on(leaf))) continue;
+    changes[&index->second].push_back(
+        {leaf, before.runs_of(was), after.runs_of(values.emplace_back(after.value(leaf)))});
   }
-  for (auto each = leaves.begin(); each != leaves.end();) {
-    const auto index = indexes.find(sequence::object_of_page(each->leaf));
-    if (index == indexes.end()) {
-      ++each;
-      continue;
-    }
-    std::deque<std::string> values;
-    std::vector<sequence::PageChange> pages;
-    for (; each != leaves.end() && sequence::object_of_page(each->leaf) == index->first; ++each)
-      pages.push_back({each->leaf, before.runs_of(each->before),
-                       after.runs_of(values.emplace_back(after.value(each->leaf)))});
-    index->second.follow(pages, after.page_scan());
-  }
+  for (const auto& [index, pages] : changes) index->follow(pages, after.page_scan());
 }
 
 bool has_only_formats(std::string_view leaf) {
