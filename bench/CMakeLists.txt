@@ -78,8 +78,8 @@ syncline_bench(fairness_bench SOURCES fairness_bench.cc record.h LINKS syncline:
 find_path(SYNCLINE_VALGRIND_INCLUDE valgrind/callgrind.h)
 if(SYNCLINE_VALGRIND_INCLUDE)
   syncline_bench(costs_bench
-    SOURCES costs/counting.h costs/large_map.cc costs/large_map.h costs/main.cc costs/subjects.cc
-      costs/subjects.h data.h links.h record.h
+    SOURCES costs/counting.h costs/large_map.cc costs/large_map.h costs/main.cc costs/small_edits.cc
+      costs/small_edits.h costs/subjects.cc costs/subjects.h data.h links.h record.h
     LINKS syncline::store syncline_dep::fmt)
 endif()
 

@@ -7,6 +7,7 @@
 #include <fstream>
 #include <functional>
 #include <string>
+#include <string_view>
 
 #include "bench/record.h"
 
@@ -30,6 +31,18 @@ inline double take_count() {
     require(!std::getline(dump, line).fail(), "Callgrind writes its totals");
   std::filesystem::remove(path);
   return std::stod(line.substr(line.find(' ')));
+}
+
+inline double instructions_of(const std::function<void()>& work) {
+  count(work);
+  return take_count();
+}
+
+// Prints a figure beside its limit.
+inline bool keeps_limit(std::string_view what, double figure, double limit) {
+  fmt::print("{:<57} {:>9.{}f}  at most {}{}\n", what, figure, figure < 1 ? 4 : 0, limit,
+             figure > limit ? ": missed" : "");
+  return figure <= limit;
 }
 
 }  // namespace syncline::bench

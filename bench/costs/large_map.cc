@@ -16,12 +16,6 @@ namespace {
 constexpr std::size_t fields_to_read = 30'000;
 constexpr std::size_t logged_changes = 400'000;  // The log keeps 98 % of them.
 
-bool keeps_limit(std::string_view what, double figure, double limit) {
-  fmt::print("{:<57} {:>9.{}f}  at most {}{}\n", what, figure, figure < 1 ? 4 : 0, limit,
-             figure > limit ? ": missed" : "");
-  return figure <= limit;
-}
-
 void set_field(Keyspace& keyspace, std::string_view field, std::string_view text) {
   require(keyspace.update([&](Update& tx) { tx.map("m").set(field, text); }).has_value(), "no update fails");
 }
@@ -32,11 +26,6 @@ std::vector<std::string> fill(Keyspace keyspace, std::size_t size) {
   const std::vector<std::string> texts = strings(size, value_bytes, 2);
   for (std::size_t i = 0; i < size; ++i) set_field(keyspace, fields[i], texts[i]);
   return fields;
-}
-
-double instructions_of(const std::function<void()>& work) {
-  count(work);
-  return take_count();
 }
 
 bool count_reads() {

@@ -2,6 +2,7 @@
 //
 //   costs_bench FOLDER [TYPE]
 //   costs_bench FOLDER --large-map    counts a few calls on one large map instead, and checks their limits
+//   costs_bench FOLDER --small-edits  does so for a counter's adds, gathered and to a peer
 //
 // Runs itself under Valgrind's Callgrind. Prints each count in six settings, and then the calls whose cost
 // grows without need: more than twofold, or twentyfold if the call concerns the whole object.
@@ -14,6 +15,7 @@
 
 #include "bench/costs/counting.h"
 #include "bench/costs/large_map.h"
+#include "bench/costs/small_edits.h"
 #include "bench/costs/subjects.h"
 #include "bench/links.h"
 #include "store/replica.h"
@@ -183,7 +185,7 @@ extern "C" [[gnu::visibility("default")]] int fdatasync(int file) { return fsync
 
 int main(int argc, char** argv) {
   using namespace syncline::bench;
-  require(argc == 2 || argc == 3, "the arguments are a folder, and perhaps a type or --large-map");
+  require(argc == 2 || argc == 3, "the arguments are a folder, and perhaps a type or an option");
   const auto folder = std::filesystem::absolute(argv[1]) / "costs_bench.tmp";
   if (RUNNING_ON_VALGRIND == 0) {
     std::filesystem::remove_all(folder);
@@ -196,5 +198,6 @@ int main(int argc, char** argv) {
   std::filesystem::current_path(folder);
   const std::string_view choice = argc == 3 ? argv[2] : "";
   if (choice == "--large-map") return count_large_map() ? 0 : 1;
+  if (choice == "--small-edits") return count_small_edits() ? 0 : 1;
   return count_all(choice);
 }
