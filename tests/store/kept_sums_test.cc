@@ -108,12 +108,13 @@ enum class Home { memory, store, file };
 // One watched replica, and the writers that it meets.
 class History {
  public:
-  History(Home home, std::uint64_t seed) : home_(home), random_(seed) {
+  History(Home home, std::uint64_t seed, std::chrono::milliseconds commit_window = {})
+      : home_(home), commit_window_(commit_window), random_(seed) {
     for (std::uint64_t i = 0; i < counter::kept_parts_min + 2; ++i)
       writers_.push_back(open_replica(clock_, 4 * i + 1, {.host_runs = true}));
     must(shop_.update([&](Update& tx) { tx.at<Uniques>("uniques").add(0); }));
     check();
-    meet_copy_that_wrote(clock_, hub_, hub_seed, "other");
+    if (commit_window == 0ms) meet_copy_that_wrote(clock_, hub_, hub_seed, "other");
     for (Replica& writer : writers_) {
       must(writer.keyspace("shop").update([&](Update& tx) { add_to_all(tx, random_); }));
       meet(writer);
@@ -137,6 +138,7 @@ class History {
       static_cast<void>(shop_.flush());
       store_->fail_next(0);
       clock_.advance(1min);
+      if (commit_window_ > 0ms) static_cast<void>(shop_.flush());  // Reports the updates that were undone.
     }
     if (random_.chance(2, 3)) check();
   }
@@ -155,20 +157,27 @@ class History {
   }
 
   int kept_sums = 0;
+  int kept_sums_in_window = 0;  // Were read while updates waited for their commit.
 
  private:
   static constexpr std::uint64_t hub_seed = 1'000;
 
   ReplicaOptions options() const {
     ReplicaOptions chosen{.host_runs = true};
+    chosen.commit_window = commit_window_;
     if (home_ == Home::file) chosen.path = folder_ / "shop.db", chosen.durability = Durability::relaxed;
     if (home_ == Home::store) chosen.store = store_;
     return chosen;
   }
   // A link ends when a commit has failed before it.
   void meet(Replica& writer) {
-    for (int links = 0; links < 3; ++links)
-      if (Wire(clock_, hub_, writer).sync()) return;
+    for (int links = 0; links < 3; ++links) {
+      Wire wire(clock_, hub_, writer);
+      for (auto passed = 0ms; passed < 30s && wire.drain(); passed += 10ms) {
+        if (wire.sync(10ms)) return;
+        if (commit_window_ > 0ms) hub_.run();  // Ends the window when it is due.
+      }
+    }
     ADD_FAILURE() << "they don't agree";
   }
   void write_here(bool aborts) {
@@ -177,6 +186,15 @@ class History {
       edit(tx, random_);
       expect_true_sums_of_keys(tx.leaves());
       if (aborts) tx.abort();
+    }));
+    if (commit_window_ == 0ms) return;
+    const bool is_waiting = !shop_.durable(shop_.version());
+    must(shop_.read([&](Reader& reader) {
+      const int kept = expect_true_sums_of_keys(reader);
+      if (is_waiting) kept_sums_in_window += kept;
+      Fresh<Reader> fresh{reader};
+      EXPECT_EQ(reader.counter("counter").total(),
+                counter_total(fresh, Type::pn_counter, Place("counter")).total);
     }));
   }
   void lose_and_repair_a_leaf(Replica& writer) {
@@ -204,6 +222,7 @@ class History {
   }
 
   const Home home_;
+  const std::chrono::milliseconds commit_window_;
   Random random_;
   const Folder folder_;
   TestClock clock_;
@@ -223,6 +242,18 @@ TEST(KeptSums, EqualFreshReadsAfterAbortsFailedCommitsRepairsAndPurges) {
       for (int step = 0; step < 60 && !HasFailure(); ++step) history.step();
       history.check();
       EXPECT_GT(history.kept_sums, 100);
+    }
+  }
+}
+
+TEST(KeptSums, EqualFreshReadsWhileUpdatesWaitInACommitWindow) {
+  for (const Home home : {Home::store, Home::file}) {
+    for (std::uint64_t seed = 1; seed <= 1 + scaled(10) && !HasFailure(); ++seed) {
+      SCOPED_TRACE(testing::Message() << "home " << static_cast<int>(home) << ", seed " << seed);
+      History history(home, seed, 50ms);
+      for (int step = 0; step < 60 && !HasFailure(); ++step) history.step();
+      history.check();
+      EXPECT_GT(history.kept_sums_in_window, 50);
     }
   }
 }
