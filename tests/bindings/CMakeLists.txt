@@ -6,6 +6,8 @@ syncline_test(bindings_test
   LINKS syncline::c nlohmann_json::nlohmann_json)
 syncline_test(c_callbacks_test SOURCES c_replica.h dial_callbacks_test.cc
   LINKS syncline::c nlohmann_json::nlohmann_json syncline_dep::expected syncline_dep::openssl)
+syncline_test(c_allocations_test SOURCES allocations_test.cc c_replica.h
+  LINKS syncline::c nlohmann_json::nlohmann_json)
 
 syncline_test(call_records_test SOURCES records_test.cc LINKS syncline_calls)
 

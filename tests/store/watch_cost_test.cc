@@ -148,5 +148,27 @@ TEST(WatchCost, AKeystrokeInADocumentReadsNoOtherPagesOfItsText) {
   EXPECT_EQ(reads_of_watched_edit(25'600, 1, "x"), reads_of_watched_edit(2'560, 1, "x"));
 }
 
+// Returns how many leaves it reads to write a member's present value again, beside so many other members.
+std::size_t reads_of_watched_rewrite(int members) {
+  const TestClock clock;
+  const auto store = std::make_shared<ReadCountingStore>();
+  Replica replica = open_replica(clock, 1, {.store = store});
+  Keyspace shop = replica.keyspace("shop");
+  const Version first = must(shop.update([&](Update& tx) {
+    tx.doc("board").put(R"({"likes":7,"marks":{}})");
+    for (int i = 0; i < members; ++i) tx.doc("board").at("/marks/m" + std::to_string(i)).set(i);
+  }));
+  int batches = 0;
+  const Subscription watch = shop.watch("board", [&](const EventBatch&) { ++batches; });
+  const std::size_t before = store->reads();
+  EXPECT_NE(must(shop.update([](Update& tx) { tx.doc("board").at("/likes").set(7); })), first);
+  EXPECT_EQ(batches, 0);
+  return store->reads() - before;
+}
+
+TEST(WatchCost, RewritingAValueReadsNoOtherMembersOfItsDocument) {
+  EXPECT_EQ(reads_of_watched_rewrite(1'000), reads_of_watched_rewrite(10));
+}
+
 }  // namespace
 }  // namespace syncline
