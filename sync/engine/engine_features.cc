@@ -156,9 +156,16 @@ std::uint64_t Engine::pending_changes(const KeyspaceState& keyspace) const {
   const RecentLog& log = keyspace.log();
   std::uint64_t changes = 0;
   for (const IndexedRange& range : impl_->keyspaces.of(keyspace).writers.pending_dots()) {
-    for (std::uint64_t counter = range.counter; counter <= range.last().counter; ++changes) {
-      const auto entry = log.find(range.actor, counter);
-      counter = entry ? entry->last() + 1 : range.last().counter + 1;
+    std::uint64_t next = log.end();  // A search is slow, and the next change usually has the next number.
+    for (std::uint64_t counter = range.counter; counter <= range.last().counter; ++next) {
+      ++changes;
+      LogEntry entry = next < log.end() ? log[next] : LogEntry();
+      if (entry.actor != range.actor || entry.first != counter) {
+        const auto found = log.find_number(range.actor, counter);
+        if (!found) break;
+        entry = log[next = *found];
+      }
+      counter = entry.last() + 1;
     }
   }
   return changes;

@@ -186,6 +186,26 @@ TEST_F(LinkTest, PendingShrinksAsPeersAcknowledgeAndStaysSoAfterTheLink) {
   EXPECT_EQ(adas.pending(), 1U);
 }
 
+TEST_F(LinkTest, PendingChangesAreCountedAmongThoseOfAPeer) {
+  must(adas.update([](auto& tx) { tx.reg("sent").set(1); }));
+  must(bobs.update([](auto& tx) { tx.counter("his").add(1); }));
+  Wire wire(clock, ada, bob);
+  ASSERT_TRUE(wire.sync());
+  for (std::uint64_t change = 1; change <= 200; ++change) {
+    must(adas.update([change](auto& tx) {
+      for (std::uint64_t row = 0; row <= change % 3; ++row) tx.counter(std::to_string(row)).add(1);
+    }));
+    if (change % 10 == 0 && change <= 100) {
+      must(bobs.update([](auto& tx) { tx.counter("his").add(1); }));
+      must(wire.a().receive(take_frames(wire.b())));
+    }
+    ASSERT_EQ(adas.pending_changes(), change);
+  }
+  EXPECT_EQ(must(adas.counter("his").total()), 11);
+  ASSERT_TRUE(wire.sync());
+  EXPECT_EQ(adas.pending_changes(), 0U);
+}
+
 TEST_F(LinkTest, SeveralKeyspacesTravelAndOthersStay) {
   Keyspace only_hers = ada.keyspace("diary");
   must(only_hers.update([](auto& tx) { tx.reg("day").set("fine"); }));
