@@ -13,7 +13,9 @@
 #include "bindings/step.h"
 #include "bindings/text_units.h"
 #include "crdt/document/json_scalars.h"
+#include "crdt/document/json_tree.h"
 #include "crdt/document/pointer.h"
+#include "crdt/document/rendering.h"
 #include "store/operations/declaring_writer.h"
 #include "store/operations/json.h"
 #include "store/operations/operation.h"
@@ -59,6 +61,19 @@ sl_code edit_document(sl_update* update, sl_text key, sl_text pointer,
                                                    operations::OtherTypes::ignore,
                                                    std::move(place)});
   });
+}
+
+std::size_t members_at(syncline::document::Source& source, sl_text key, sl_text pointer,
+                       std::size_t count_max) {
+  namespace document = syncline::document;
+  const syncline::Place place(name_view(key));
+  const auto steps = take(document::parse_pointer(view(pointer)));
+  const document::Reach reached = document::reach(source, place, steps);
+  if (!reached.spot.is_one_value())
+    return reached.rest.empty() ? document::count_members(source, reached.spot, count_max) : 0;
+  const std::string json = Reading(source, place, view(pointer)).json().value_or("");
+  if (!json.starts_with('{')) return 0;
+  return std::min(count_max, take(document::JsonTree::parse(json)).root().children().size());
 }
 
 // A place in a document during one step. Unlike an Operation, it doesn't copy the JSON.
@@ -154,6 +169,27 @@ sl_code sl_doc_peek(sl_update* update, sl_text key, sl_text pointer, sl_bytes* j
     sl_bytes& out = required(json, "json");
     const auto found = syncline::Update(transaction).doc(name_view(key)).at(checked_pointer(pointer)).json();
     if (!transaction.failed()) out = copy_out(found.value_or(""));
+  });
+}
+
+sl_code sl_doc_count(sl_keyspace* keyspace, sl_text key, sl_text pointer, size_t count_max, size_t* count) {
+  return call([&] {
+    size_t& out = required(count, "count");
+    std::size_t found = 0;
+    syncline::bindings::read_repeatable(keyspace, [&](syncline::Reader& reader) {
+      syncline::document::SourceOf source(reader);
+      found = members_at(source, key, pointer, count_max);
+    });
+    out = found;
+  });
+}
+
+sl_code sl_doc_peek_count(sl_update* update, sl_text key, sl_text pointer, size_t count_max, size_t* count) {
+  return step(update, [&](Transaction& transaction) {
+    size_t& out = required(count, "count");
+    syncline::document::SinkOf source(transaction);
+    const std::size_t found = members_at(source, key, pointer, count_max);
+    if (!transaction.failed()) out = found;
   });
 }
 

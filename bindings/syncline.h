@@ -213,6 +213,11 @@ sl_code sl_peek(sl_update* update, sl_text place, sl_text type, sl_text element,
 sl_code sl_doc_get(sl_keyspace* keyspace, sl_text key, sl_text pointer, sl_bytes* json);
 // Like sl_doc_get(), but sees the writes of this update.
 sl_code sl_doc_peek(sl_update* update, sl_text key, sl_text pointer, sl_bytes* json);
+// Counts the members of the object at a place, up to `count_max`, without reading their content. Any other
+// place has 0.
+sl_code sl_doc_count(sl_keyspace* keyspace, sl_text key, sl_text pointer, size_t count_max, size_t* count);
+// Like sl_doc_count(), but sees the writes of this update.
+sl_code sl_doc_peek_count(sl_update* update, sl_text key, sl_text pointer, size_t count_max, size_t* count);
 // Like sl_doc_get(), but also returns the identities of elements, as {"pointer":...,"arrays":{...}}. In a
 // pointer, an identity names its element wherever that moves. "pointer" names this place with identities.
 // "arrays" maps the pointer of each array, from this place on, to the identities of its elements. An array

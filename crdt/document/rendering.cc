@@ -266,6 +266,25 @@ std::string render_held(Source& source, std::string_view path, Snapshot::Leaves 
   return json;
 }
 
+std::size_t count_members(Source& source, const Spot& spot, std::size_t count_max) {
+  if (spot.form() != Form::object) return 0;
+  const std::string& path = spot.path();
+  std::size_t count = 0;
+  for (std::string from = path, member; count < count_max; from = prefix_end(member)) {
+    std::optional<std::string> name;
+    source.scan_from(path, from, [&](std::string_view leaf, std::span<const LiveDotView>) {
+      const auto step = PathStep::at(leaf, path.size());
+      if (!step) return true;
+      member = leaf.substr(0, step->end);
+      name = step->member_name();
+      return false;
+    });
+    if (member < from) break;
+    if (name && spot.member(source, *name).form() != Form::absent) ++count;
+  }
+  return count;
+}
+
 Survey survey(Source& source, const Spot& spot, std::string_view pointer, Survey::Scope scope) {
   const Snapshot snapshot(source, spot.path());
   std::string json;

@@ -1,6 +1,7 @@
 // Turns the leaves of a document into JSON.
 #pragma once
 
+#include <cstddef>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -22,6 +23,10 @@ SYNCLINE_EXPORT std::optional<std::string> render(Source& source, std::string_vi
 // Returns what a place would read if it held this, or an empty text. `below` has the leaves below it.
 std::string render_held(Source& source, std::string_view path, Snapshot::Leaves below, Held held,
                         const FormerEdits* former = nullptr);
+
+// Counts the members of an object, up to `count_max`. Returns 0 for any other place, and for an object that
+// is one value. Reads nothing below the members.
+SYNCLINE_EXPORT std::size_t count_members(Source& source, const Spot& spot, std::size_t count_max);
 
 // What JSON doesn't show, at the places that readers see.
 struct Survey {

@@ -67,6 +67,35 @@ TEST(CDocuments, AnIdentityFollowsItsElement) {
   EXPECT_EQ(order_in(shop), R"({"lines":[7]})");
 }
 
+TEST(CDocuments, OnlyTheMembersThatAnObjectShowsAreCounted) {
+  const CReplica ada, bob;
+  const auto count = [&](sl_text pointer, size_t count_max = SIZE_MAX) {
+    return output_of<size_t>(sl_doc_count, ada.keyspace, order, pointer, count_max);
+  };
+  EXPECT_EQ(count(none), 0U);
+  const sl_text json =
+      R"({"":null,"a\u0000":{},"gone":{"x":{"y":1}},"lines":[{"n":1e999,"m":{}},[1]],"s":"{"})"_t;
+  ASSERT_EQ(edit_order(ada, sl_doc_put, none, json), sl_ok);
+  EXPECT_EQ(std::vector({count(none), count(none, 2), count(none, 0)}), (std::vector<size_t>{5, 2, 0}));
+  EXPECT_EQ(std::vector({count("/lines/0"_t), count("/lines/0"_t, 1)}), (std::vector<size_t>{2, 1}));
+  for (const sl_text other :
+       {"/lines"_t, "/lines/1"_t, "/lines/0/m"_t, "/s"_t, "/"_t, "/none"_t, "/none/x"_t})
+    EXPECT_EQ(count(other), 0U) << other.data;
+
+  exchange_orders(ada, bob);
+  ASSERT_EQ(edit_order(bob, sl_doc_put, "/gone/x/z"_t, "2"_t), sl_ok);
+  ada.write([](sl_update* tx) {
+    sl_doc_erase(tx, order, "/gone/x"_t);
+    EXPECT_EQ(output_of<size_t>(sl_doc_peek_count, tx, order, "/gone"_t, SIZE_MAX), 0U);
+    EXPECT_EQ(output_of<size_t>(sl_doc_peek_count, tx, order, none, SIZE_MAX), 5U);
+  });
+  exchange_orders(ada, bob);
+  EXPECT_EQ(fetch(sl_doc_get, ada.keyspace, order, "/gone"_t), "{}");
+  EXPECT_EQ(count("/gone"_t), 0U) << "Bob's write is hidden";
+  size_t unused = 0;
+  EXPECT_EQ(sl_doc_count(ada.keyspace, order, "lines"_t, 1, &unused), sl_invalid_argument);
+}
+
 TEST(CDocuments, ElementsThatDifferInTheNamedMemberAreDifferent) {
   const CReplica ada, bob;
   ASSERT_EQ(edit_order(ada, sl_doc_put, none, R"([{"ean":1,"n":1}])"_t), sl_ok);

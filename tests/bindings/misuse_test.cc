@@ -32,7 +32,7 @@ TEST(CMisuse, EachFunctionRefusesNull) {
       sl_presence, sl_watch_presence, sl_node_wait, sl_node_log_in, sl_node_reload, sl_write_as,
       sl_link_status, sl_waiting_edits, sl_rejections, sl_dismiss_rejection, sl_judged, sl_watch_edits,
       sl_doc_save, sl_assign, sl_doc_edit, sl_doc_put_if_absent, sl_doc_declare, sl_erase_in_parts, sl_seal,
-      sl_peek_keys, sl_add_gathered);
+      sl_peek_keys, sl_add_gathered, sl_doc_count, sl_doc_peek_count);
   EXPECT_THAT(codes, ::testing::Each(sl_invalid_argument));
 }
 

@@ -217,6 +217,8 @@ std::array module_methods = {
     OFFER(sl_peek),
     OFFER(sl_doc_get),
     OFFER(sl_doc_peek),
+    OFFER(sl_doc_count),
+    OFFER(sl_doc_peek_count),
     OFFER(sl_doc_conflicts),
     OFFER(sl_doc_spans),
     OFFER(sl_doc_put),

@@ -1,5 +1,6 @@
 """JSON documents: Doc names a place in one."""
 
+import sys
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any
 
@@ -72,6 +73,11 @@ class Doc(Bound):
         """Returns the length of an array or a string, and 0 for anything else."""
         size = _native.sl_peek_size if self._is_update else _native.sl_size
         return size(self._target, document_place(self._key), "document", self._pointer)
+
+    def _members(self, count_max: int) -> int:
+        """Counts the members of an object, and returns 0 for anything else."""
+        count = _native.sl_doc_peek_count if self._is_update else _native.sl_doc_count
+        return count(self._target, self._key, self._pointer, count_max)
 
     def conflicts(self) -> list[dict[str, Any]]:
         """Returns the writes here and below that don't show, because of a concurrent write or erasure.
@@ -232,10 +238,10 @@ class Doc(Bound):
         return iter(self._view(()))
 
     def __len__(self) -> int:
-        return self._size() or len(self.get(()))
+        return self._size() or self._members(sys.maxsize) or len(self.get(()))
 
     def __bool__(self) -> bool:
-        return bool(self._size() or self.get())
+        return bool(self._members(1) or self._size() or self.get())
 
     def __repr__(self) -> str:
         return f"<syncline document at {self._key!r}, {self._pointer!r}>"

@@ -277,6 +277,29 @@ class Types(Case):
         self.assertEqual([each in order.at("/lines") for each in ("tea", "0")], [True, False])
         self.assertIn("twice", order.at("/note"))
 
+    def test_a_place_is_as_true_and_as_long_as_its_value(self):
+        parts = {"a": {}, "b": {"c": None}, "d": [], "e": [{"f": 0}, {}], "g": "", "h": "é", "i": 0, "j": 7}
+        self.shop["order"] = parts
+
+        def check(scope):
+            self.assertFalse(scope.doc("none") or scope.doc("order").at("/none"))
+            for pointer in "", "/b/c", "/e/0", "/e/1", *(f"/{name}" for name in parts):
+                place = scope.doc("order").at(pointer)
+                self.assertEqual(bool(place), bool(place.get()), pointer)
+                if isinstance(place.get(), (dict, list, str)):
+                    self.assertEqual(len(place), len(place.get()), pointer)
+
+        check(self.shop)
+        with self.shop.update() as tx:
+            tx.doc("order").at("/a/new").put(1)
+            tx.doc("order").at("/b/c").erase()
+            check(tx)
+
+    def test_an_object_is_tested_and_counted_without_a_read_of_its_content(self):
+        self.shop["order"] = {"lines": [1, 2, 3], "note": None}
+        with mock.patch.object(syncline._native, "sl_doc_get", side_effect=AssertionError):
+            self.assertEqual([bool(self.shop.doc("order")), len(self.shop.doc("order"))], [True, 2])
+
     def test_lists_have_positions_and_ids(self):
         tasks = self.shop.list("tasks")
         tasks.append("a")
