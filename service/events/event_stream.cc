@@ -97,9 +97,10 @@ std::optional<std::string> EventStream::event_of(const Journal::Entry& entry, st
   std::string members;
   std::string edits;
   for (const JournalEntry::Key& key : entry.keys_with(options_.prefix)) {
-    if (gets_edits && !key.edits.empty()) append_item(edits, key.edits);
     const bool has_elements = options_.takes_elements && !key.elements.empty();
-    if (gets_edits && has_elements) append_item(edits, key.elements);
+    // The children of a map come whole, and so they include the edits inside them.
+    const std::string& own_edits = has_elements ? key.elements : key.edits;
+    if (gets_edits && !own_edits.empty()) append_item(edits, own_edits);
     if (has_elements || (options_.takes_edits && key.is_edited_only)) continue;
     if (key.member.empty() || dots != entry.dots) return std::nullopt;
     append_item(members, key.member);

@@ -4,10 +4,12 @@
 
 #include <algorithm>
 #include <iterator>
+#include <set>
 #include <utility>
 
 #include "service/data/key_form.h"
 #include "store/operations/json.h"
+#include "store/reading/leaf_group.h"
 
 namespace syncline::service {
 namespace {
@@ -48,6 +50,14 @@ bool edits_say_all(const Event& event) {
          std::none_of(event.list.begin(), event.list.end(), inserts_object);
 }
 
+std::string edit_text(std::string_view key, Type type, Json inserted, Json erased) {
+  return json_text(for_javascript({{"key", member_name(key)},
+                                   {"path", Json::array()},
+                                   {"type", type_name(type)},
+                                   {"insert", std::move(inserted)},
+                                   {"erase", std::move(erased)}}));
+}
+
 // Returns the edit of a key's own set or map, or an empty text if the events tell of anything else.
 std::string edit_of_elements(std::span<const Event> events) {
   const Event& first = events.front();
@@ -65,11 +75,36 @@ std::string edit_of_elements(std::span<const Event> events) {
                                   : value_to_json(each.before.value_or(Value())));
     }
   }
-  return json_text(for_javascript({{"key", member_name(first.key)},
-                                   {"path", Json::array()},
-                                   {"type", type_name(first.type)},
-                                   {"insert", std::move(inserted)},
-                                   {"erase", std::move(erased)}}));
+  return edit_text(first.key, first.type, std::move(inserted), std::move(erased));
+}
+
+// Like edit_of_elements(), but for a map of objects. Each changed child comes whole, as the reader has it. So
+// the key must have no later change.
+std::string edit_of_children(Reader& reader, std::span<const Event> events) {
+  if (events.front().path.empty() && !is_map(events.front().type)) return {};
+  const Place map(events.front().key);
+  const std::vector<Type> own = types_at(reader, map);
+  if (own.size() != 1 || !is_map(own.front())) return {};
+  std::set<std::string_view> names;
+  for (const Event& each : events) {
+    if (each.path.empty() && each.type != own.front()) return {};
+    names.insert(each.path.empty() ? each.element : each.path.front());
+  }
+  Json inserted = Json::object();
+  Json erased = Json::array();
+  for (const std::string_view name : names) {
+    const std::string path = child_path(map, own.front(), name);
+    const std::vector<Type> types = types_at(reader, Place::at(path));
+    if (types.empty()) {
+      erased.push_back(member_name(name));
+    } else if (types.size() == 1 && is_known(types.front())) {
+      inserted[member_name(name)] =
+          object_to_json(reader, Place::at(path), types.front(), JsonTypes::where_needed);
+    } else {
+      return {};  // The key's value names such types.
+    }
+  }
+  return edit_text(events.front().key, own.front(), std::move(inserted), std::move(erased));
 }
 
 // Fills one entry, within its limit.
@@ -87,7 +122,7 @@ class EntryWriter {
   }
 
   // Adds what the batch says about its keys, which must be those of the entry.
-  void add_change(const EventBatch& batch) {
+  void add_change(Reader& reader, const EventBatch& batch) {
     entry_->change_dots = batch.version.size();
     if (batch.origin && batch.time)
       entry_->about =
@@ -101,6 +136,9 @@ class EntryWriter {
       if (events.front().lacks_details) needs_[i] = Need::nothing;  // Its reader came after the change.
       if (batch.origin && needs_[i] != Need::nothing && !add_edits(entry_->keys[i], events))
         needs_[i] = Need::nothing;
+      // With a greater need, the entry gets the key's whole value anyway.
+      if (needs_[i] == Need::all_edits && entry_->is_exact() && entry_->keys[i].elements.empty())
+        add_elements(entry_->keys[i], edit_of_children(reader, events));
     }
   }
 
@@ -137,12 +175,15 @@ class EntryWriter {
     entry_->bytes += edits.size();
     key.edits = std::move(edits);
     key.is_edited_only = std::all_of(events.begin(), events.end(), edits_say_all);
-    // Without room for them, readers get the value.
-    if (std::string elements = edit_of_elements(events); fits(2 * elements.size())) {
-      entry_->bytes += elements.size();
-      key.elements = std::move(elements);
-    }
+    add_elements(key, edit_of_elements(events));
     return true;
+  }
+
+  // Without room for them, readers get the value.
+  void add_elements(JournalEntry::Key& key, std::string elements) {
+    if (!fits(2 * elements.size())) return;
+    entry_->bytes += elements.size();
+    key.elements = std::move(elements);
   }
 
   std::shared_ptr<JournalEntry> entry_ = std::make_shared<JournalEntry>();
@@ -186,7 +227,7 @@ std::vector<std::shared_ptr<const JournalEntry>> entries_of(Reader& reader, cons
     }
   }
   EntryWriter entry(keys, listeners, shown.size());
-  entry.add_change(batch);
+  entry.add_change(reader, batch);
   entries.push_back(std::move(entry).finish(reader));
   return entries;
 }

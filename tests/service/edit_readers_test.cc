@@ -30,6 +30,13 @@ class EditReaders : public TwoReplicas {
     stream->start([] {});
     return stream;
   }
+  std::unique_ptr<EventStream> open_for_all_edits() {
+    auto stream = std::make_unique<EventStream>(
+        bob, journals.open("shop"),
+        EventStream::Options{.is_allowed = [] { return true; }, .takes_edits = true, .takes_elements = true});
+    stream->start([] {});
+    return stream;
+  }
   // Bob commits all changes together, so each batch finds the later ones applied.
   void deliver() {
     must(wire.b().receive(take_frames(wire.a())));
@@ -112,10 +119,8 @@ TEST_F(EditReaders, AReaderOfAllEditsGetsOnlyTheChangedElementsOfSetsAndMaps) {
     for (int i = 0; i < 2'000; ++i) tx.set("ids").insert(i);
     tx.map("prices").set("jam", 2);
   }));
-  EventStream all(bob, journals.open("shop"),
-                  {.is_allowed = [] { return true; }, .takes_edits = true, .takes_elements = true});
-  all.start([] {});
-  receive(all);
+  const auto all = open_for_all_edits();
+  receive(*all);
   const auto others = open("prices", true);
   receive(*others);
   const std::size_t before = journals.bytes();
@@ -124,13 +129,65 @@ TEST_F(EditReaders, AReaderOfAllEditsGetsOnlyTheChangedElementsOfSetsAndMaps) {
     tx.map("prices").set("$tea", 3), tx.map("prices").erase("jam");
   }));
   EXPECT_LT(journals.bytes() - before, 1'000U);
-  const Json event = receive(all).at(0);
+  const Json event = receive(*all).at(0);
   EXPECT_TRUE(event["keys"].empty());
   EXPECT_EQ(event["edited"], Json::parse(R"([
       {"key":"ids","path":[],"type":"or_set","insert":["new"],"erase":[7]},
       {"key":"prices","path":[],"type":"lww_map","insert":{"$$tea":3},"erase":["jam"]}])"));
   const Json whole = receive(*others).at(0);
   EXPECT_TRUE(whole["keys"].contains("prices") && !whole.contains("edited")) << whole;
+}
+
+TEST_F(EditReaders, AReaderOfAllEditsGetsOnlyTheChangedChildrenOfAMap) {
+  must(bobs.update([](Update& tx) {
+    for (int i = 0; i < 2'000; ++i) tx.at<OrMap>("users").at<PnCounter>(std::to_string(i)).add(1);
+    tx.at<OrMap>("users").at<Text>("$note").insert(0, "tea");
+  }));
+  const auto all = open_for_all_edits();
+  receive(*all);
+  const std::size_t before = journals.bytes();
+  must(bobs.update([](Update& tx) {
+    auto users = tx.at<OrMap>("users");
+    users.at<PnCounter>("7").add(2), users.erase("8"), users.at<Text>("$note").insert(3, "m");
+    users.at<OrMap>("ada").at<PnCounter>("visits").add(1);
+  }));
+  EXPECT_LT(journals.bytes() - before, 1'000U);
+  const Json event = receive(*all).at(0);
+  EXPECT_TRUE(event["keys"].empty());
+  EXPECT_EQ(event["edited"], Json::parse(R"([{"key":"users","path":[],"type":"or_map",
+      "insert":{"$$note":"team","7":3,"ada":{"visits":1}},"erase":["8"]}])"));
+}
+
+TEST_F(EditReaders, TheEditsOfAMapOfObjectsLeadToItsValue) {
+  Random random(1);
+  const auto edit = [&](Update& tx) {
+    const std::string name = std::to_string(random.below(6));
+    const std::size_t kind = random.below(40);
+    auto map = tx.at<OrMap>("map");
+    if (kind == 0) return void(tx.erase("map"));
+    if (kind < 14) return void(map.erase(name));
+    if (kind == 14) map.erase(name), map.at<PnCounter>(name).add(1);  // May meet a peer's other type.
+    if (kind > 14) map.erase(name), map.at<OrMap>(name).at<Text>(std::to_string(kind % 2)).insert(0, "x");
+  };
+  const auto all = open_for_all_edits();
+  Json held;
+  std::size_t edited = 0;
+  for (int step = 0; step < 600; ++step) {
+    must((random.chance(1, 2) ? adas : bobs).update(edit));
+    if (random.chance(1, 3)) deliver();
+    for (const Json& event : receive(*all)) {
+      if (event["keys"].contains("map")) held = event["keys"]["map"];
+      if (!event["keys"].empty()) continue;
+      for (const Json& each : event.value("edited", Json::array())) {
+        held["type"] = each.at("type");
+        held["value"].update(each.at("insert"));
+        for (const Json& name : each.at("erase")) held["value"].erase(name.get<std::string>());
+        ++edited;
+      }
+    }
+    must(bobs.read([&](Reader& reader) { ASSERT_EQ(held, key_form(reader, "map")) << "step " << step; }));
+  }
+  EXPECT_GT(edited, 200U);
 }
 
 TEST_F(EditReaders, AnInsertedObjectComesWithTheValue) {
