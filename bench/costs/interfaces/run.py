@@ -97,8 +97,7 @@ def rivals_of(figure: Figure, figures: list[Figure]) -> dict[str, float]:
 def objection(figure: Figure, figures: list[Figure]) -> str | None:
     if figure.interface in RIVALS:
         return None
-    slow_here = f"slow={figure.interface}" if figure.is_watched else "slow"
-    is_whole = {"whole", "slow", "empties", slow_here} & set(figure.row.flags)
+    is_whole = {"whole", "slow", "empties"} & set(figure.row.flags)
     if figure.large > figure.small * (WHOLE_GROWTH_MAX if is_whole else GROWTH_MAX) + NOTICEABLE_US:
         return "grows"
     for flag in figure.row.flags:
