@@ -22,6 +22,7 @@ class Metrics(Case):
     def test_the_metrics_in_the_docs_exist(self):
         named = set(re.findall(r"(syncline_\w+)", (ROOT / "docs/operate/operations.md").read_text()))
         named |= set(re.findall(r"`(syncline_\w+)", (ROOT / "docs/operate/file-storage.md").read_text()))
+        named |= set(re.findall(r"`(syncline_\w+)", (ROOT / "service/README.md").read_text()))
         offered = set(re.findall(r"# TYPE (\w+)", Daemon(self, "a").ask("GET", "/metrics").body))
         named -= {"syncline_bridge_up"}  # Only a daemon with bridges has it: see bridges_test.py.
         named -= {"syncline_grants_ready"}  # Only a daemon with grants has it.
