@@ -36,7 +36,7 @@ class Cache(ScratchCase):
     def check_out(self, folder, compiler):
         for name, text in SOURCES.items():
             self.write(f"{folder}/{name}", text)
-        for name in "compile", "huge_pages.cc", "SynclineLauncher.cmake":
+        for name in "compile", "SynclineLauncher.cmake":
             self.write(f"{folder}/cmake/{name}", (ROOT / "cmake" / name).read_text())
         options = ["-GNinja", f"-DCMAKE_CXX_COMPILER={compiler}", "-DCMAKE_CXX_COMPILER_WORKS=ON"]
         self.must("cmake", "-S", folder, "-B", f"{folder}/build/release", *options)
