@@ -7,8 +7,8 @@
 
 #include "bridges/openssl_at_exit.h"
 #include "bridges/trouble.h"
-#include "bridges/worker.h"
 #include "store/dependents/dependent.h"
+#include "store/system/job_thread.h"
 
 namespace syncline::bridges {
 
@@ -24,12 +24,12 @@ class SYNCLINE_EXPORT RunningBridge : public Dependent {
  protected:
   explicit RunningBridge(const SharedReplica& its_replica) : Dependent(its_replica, "the bridge") {}
 
-  Worker& worker() { return worker_; }
-  const Worker& worker() const { return worker_; }
+  os::JobThread& worker() { return worker_; }
+  const os::JobThread& worker() const { return worker_; }
   Trouble& trouble() { return trouble_; }
 
   Result<void> start() override {
-    return worker_.try_start([this, kept = shared_from_this()] { run(); });
+    return worker_.start("sl-bridge", [this, kept = shared_from_this()] { run(); });
   }
   void shut_down() override { worker_.stop(); }
 
@@ -38,7 +38,7 @@ class SYNCLINE_EXPORT RunningBridge : public Dependent {
   virtual void run() = 0;
 
   Trouble trouble_{*replica()};
-  Worker worker_;
+  os::JobThread worker_;
 };
 
 }  // namespace syncline::bridges

@@ -55,7 +55,6 @@ syncline_library(net UMBRELLA
     grants/lost_roles.h
     grants/newer_entries.cc
     grants/newer_entries.h
-    grants/job_thread.h
     grants/link_requests.h
     grants/paused_roles.cc
     grants/paused_roles.h

@@ -7,32 +7,17 @@ namespace syncline::querying {
 
 Result<void> Worker::start(std::shared_ptr<void> owner) {
   if (host_runs_) return {};
-  const auto keep_working = [this, kept = std::move(owner)] {
-    for (std::unique_lock lock(mutex_); !is_stopped_;) {
-      if (queue_.empty()) {
-        changed_.wait(lock);
-      } else if (const Moment due = queue_.begin()->first; due > now()) {
-        changed_.wait_until(lock, std::chrono::steady_clock::time_point(due));
+  return thread_.start("sl-tables", [this, kept = std::move(owner)] {
+    while (!thread_.stopping()) {
+      if (const Moment next = due(); next == never) {
+        thread_.wait();
+      } else if (next > now()) {
+        thread_.wait_until(os::JobThread::Clock::time_point(next));
       } else {
-        lock.unlock();
         run_due(now());
-        lock.lock();
       }
     }
-  };
-  auto thread = os::Thread::start("sl-tables", keep_working);
-  if (!thread) return tl::unexpected(thread.error());
-  thread_ = std::move(*thread);
-  return {};
-}
-
-void Worker::stop() {
-  {
-    const std::lock_guard lock(mutex_);
-    is_stopped_ = true;
-  }
-  changed_.notify_all();
-  thread_.wait();
+  });
 }
 
 Moment Worker::now() const {
@@ -46,7 +31,7 @@ void Worker::schedule(Job& job, std::optional<Moment> due) {
   if (time == never || (job.slot_ && (*job.slot_)->first <= time)) return;
   if (job.slot_) queue_.erase(*job.slot_);
   job.slot_ = queue_.emplace(time, &job);
-  if (job.slot_ == queue_.begin() && !is_running_) changed_.notify_one();
+  if (job.slot_ == queue_.begin() && !is_running_) thread_.wake();
 }
 
 void Worker::cancel(Job& job) {
@@ -57,7 +42,7 @@ void Worker::cancel(Job& job) {
 
 Moment Worker::due() const {
   const std::lock_guard lock(mutex_);
-  return queue_.empty() || is_stopped_ ? never : queue_.begin()->first;
+  return queue_.empty() || thread_.stopping() ? never : queue_.begin()->first;
 }
 
 void Worker::run() {
@@ -69,7 +54,7 @@ void Worker::run_due(Moment time) {
   if (std::exchange(is_running_, true)) return;
   last_run_ = time;
   for (auto left = std::distance(queue_.begin(), queue_.upper_bound(time)); left > 0; --left) {
-    if (is_stopped_ || queue_.empty() || queue_.begin()->first > time) break;
+    if (thread_.stopping() || queue_.empty() || queue_.begin()->first > time) break;
     Job& first = *queue_.begin()->second;
     queue_.erase(queue_.begin());
     first.slot_.reset();

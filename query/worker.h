@@ -4,13 +4,12 @@
 #pragma once
 
 #include <chrono>
-#include <condition_variable>
 #include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
 
-#include "store/system/thread.h"
+#include "store/system/job_thread.h"
 #include "store/watch/companion.h"
 
 namespace syncline::querying {
@@ -40,7 +39,7 @@ class Worker {
   // the worker. Fails with `limit` if the system has no further thread.
   Result<void> start(std::shared_ptr<void> owner);
   // Runs no further job. Waits for the thread, unless this is the thread.
-  void stop();
+  void stop() { thread_.stop(); }
 
   // Takes the replica's lock if the application drives the replica.
   Moment now() const;
@@ -59,14 +58,12 @@ class Worker {
 
   const CompanionHost& host_;
   const bool host_runs_;
-  os::Thread thread_;
+  os::JobThread thread_;
 
   mutable std::mutex mutex_;  // Guards everything below. Never take the replica's lock under it.
-  std::condition_variable changed_;
   std::multimap<Moment, Job*> queue_;
   Moment last_run_{0};  // No job becomes due before this time, so none overtakes one that is overdue.
   bool is_running_ = false;
-  bool is_stopped_ = false;
 };
 
 }  // namespace syncline::querying

@@ -547,6 +547,7 @@ syncline_library(store UMBRELLA
     system/folder_changes.h
     system/forks.cc
     system/forks.h
+    system/job_thread.h
     system/machine.h
     system/owned_name.h
     system/publishing.cc

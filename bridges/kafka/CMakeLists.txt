@@ -37,7 +37,6 @@ syncline_library(kafka UMBRELLA
     ../running_bridge.h
     ../shared_value.h
     ../trouble.h
-    ../worker.h
   LINKS
     syncline::store
   PRIVATE_LINKS

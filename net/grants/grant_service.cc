@@ -8,7 +8,6 @@
 #include "net/grants/deleted_copies.h"
 #include "net/grants/grant_generations.h"
 #include "net/grants/grant_request_handler.h"
-#include "net/grants/job_thread.h"
 #include "net/grants/link_requests.h"
 #include "net/grants/lost_roles.h"
 #include "net/grants/newer_entries.h"
@@ -16,6 +15,7 @@
 #include "net/names/users.h"
 #include "store/async/shared_replica.h"
 #include "store/health/health_admin.h"
+#include "store/system/job_thread.h"
 
 namespace syncline {
 namespace granting {
@@ -76,13 +76,15 @@ class RunningGrants final : public GrantService, public std::enable_shared_from_
   Result<void> begin() {
     began_empty_ = HealthAdmin(*replica_).held_data() == HeldData::none;
     watch_keyspace();
-    watches_.push_back(Grants(*replica_).watch([this] { answering_.ring(); }));
+    watches_.push_back(Grants(*replica_).watch([this] { answering_.wake(); }));
     freshness_.review();
     follow_footing();
     copies_.drop();  // Before any peer gets them.
     const auto kept = shared_from_this();
-    if (auto started = chores_.start([this, kept] { return do_chores(); }); !started) return started;
-    return answering_.start([this, kept] { return requests_.answer_next() ? Pause(0) : long_pause; });
+    if (auto started = chores_.repeat("sl-grants", [this, kept] { return do_chores(); }); !started)
+      return started;
+    return answering_.repeat("sl-grants",
+                             [this, kept] { return requests_.answer_next() ? Pause(0) : long_pause; });
   }
 
   void stop() override {
@@ -101,7 +103,7 @@ class RunningGrants final : public GrantService, public std::enable_shared_from_
     host_.serve(std::make_shared<StoredGrants>(setting, newer_), weak_from_this());
     host_.wake_links();
     copies_.suspect_all();
-    chores_.ring();
+    chores_.wake();
   }
 
   void add_roles(Proof& proof) override {
@@ -249,7 +251,7 @@ class RunningGrants final : public GrantService, public std::enable_shared_from_
       freshness_.note_dropped();
       renew_all();
       follow_footing();
-      chores_.ring();
+      chores_.wake();
     }));
   }
 
@@ -294,7 +296,7 @@ class RunningGrants final : public GrantService, public std::enable_shared_from_
     const bool deletes_user = request.kind == GrantRequest::Kind::delete_user;
     if (!deletes_user && request.kind != GrantRequest::Kind::delete_keyspace) return;
     deletes_user ? copies_.suspect_all() : follow_deletion(request.keyspace);
-    if (!copies_.drop()) chores_.ring();
+    if (!copies_.drop()) chores_.wake();
   }
 
   void follow(const EventBatch& batch) {
@@ -310,7 +312,7 @@ class RunningGrants final : public GrantService, public std::enable_shared_from_
       if (deletes_user) copies_.suspect_all();
       deletes = deletes || event.key.starts_with(deleted_keyspaces) || deletes_user;
     }
-    if (deletes) chores_.ring();
+    if (deletes) chores_.wake();
   }
 
   void follow_deletion(const std::string& keyspace) {
@@ -371,8 +373,8 @@ class RunningGrants final : public GrantService, public std::enable_shared_from_
   std::atomic<std::uint64_t> changes_{0};
   std::atomic<std::uint64_t> refusals_{0};
   std::atomic<bool> is_stopped_{false};
-  JobThread chores_;
-  JobThread answering_;
+  os::JobThread chores_;
+  os::JobThread answering_;
   std::vector<Subscription> watches_;
 };
 

@@ -29,8 +29,8 @@ Result<void> RolelessGrants::begin() {
   using Pause = std::chrono::milliseconds;
   constexpr Pause between_looks{2'000};  // No event announces the grants of another hub.
   ReplicaGrants(Grants(*replica_)).serve(std::make_shared<NoStoredGrants>(), weak_from_this());
-  calls_ = Grants(*replica_).watch([this] { answering_.ring(); });
-  return answering_.start([this, between_looks, kept = shared_from_this()] {
+  calls_ = Grants(*replica_).watch([this] { answering_.wake(); });
+  return answering_.repeat("sl-grants", [this, between_looks, kept = shared_from_this()] {
     review();
     if (is_retired_) return Pause(std::chrono::hours(1));
     return requests_.answer_next() ? Pause(0) : between_looks;

@@ -14,9 +14,9 @@
 #include <string_view>
 
 #include "net/grants/grant_service.h"
-#include "net/grants/job_thread.h"
 #include "net/grants/link_requests.h"
 #include "store/async/shared_replica.h"
+#include "store/system/job_thread.h"
 
 namespace syncline::granting {
 
@@ -48,7 +48,7 @@ class RolelessGrants final : public GrantAnswerer, public std::enable_shared_fro
   std::mutex starting_;  // Guards `start_`, which is empty after stop().
   Starter start_;
   LinkRequests requests_;
-  JobThread answering_;
+  os::JobThread answering_;
   Subscription calls_;
 };
 

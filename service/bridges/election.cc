@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <set>
 
+#include "service/data/refusal.h"
+
 namespace syncline::service {
 namespace {
 
@@ -44,12 +46,10 @@ Election::Election(Replica& replica, const Node& node, const ElectionSettings& s
       tag_(roll_tag(settings.keyspace)) {}
 
 void Election::start() {
-  worker_.start([this] {
-    while (!worker_.stopping()) {
-      look();
-      worker_.wait(election_period);
-    }
-  });
+  or_refuse(worker_.repeat("sl-bridge", [this] {
+    look();
+    return election_period;
+  }));
 }
 
 void Election::set_duty(const std::string& job_key, Duty duty) {

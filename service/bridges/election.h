@@ -6,11 +6,11 @@
 #include <string>
 
 #include "bridges/shared_value.h"
-#include "bridges/worker.h"
 #include "net/node.h"
 #include "service/bridges/kept_order.h"
 #include "service/bridges/keyspace_point.h"
 #include "service/bridges/roll.h"
+#include "store/system/job_thread.h"
 
 namespace syncline::service {
 
@@ -75,7 +75,7 @@ class Election {
 
   bridges::SharedValue<std::map<std::string, Duty>> duties_;
   bridges::SharedValue<View> view_;
-  bridges::Worker worker_;
+  os::JobThread worker_;
 };
 
 }  // namespace syncline::service

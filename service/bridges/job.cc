@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "service/data/refusal.h"
+
 namespace syncline::service {
 namespace {
 
@@ -26,7 +28,7 @@ Job::Job(Replica& replica, Election& election, const BridgeSettings& bridge)
   // A hub that stands by needs the data too, even if it holds only some keyspaces.
   for (const std::string& name : bridge_.keyspaces()) replica_.keyspace(name);
   election_.set_duty(key_, Duty::standby);
-  worker_.start([this] { run(); });
+  or_refuse(worker_.start("sl-bridge", [this] { run(); }));
 }
 
 void Job::reload() {

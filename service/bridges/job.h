@@ -66,7 +66,7 @@ class Job {
 
   std::atomic<bool> must_reload_ = false;
   bridges::SharedValue<Shown> shown_;
-  bridges::Worker worker_;
+  os::JobThread worker_;
 };
 
 }  // namespace syncline::service

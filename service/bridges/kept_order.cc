@@ -4,6 +4,8 @@
 
 #include <utility>
 
+#include "service/data/refusal.h"
+
 namespace syncline::service {
 namespace {
 
@@ -65,7 +67,7 @@ KeptOrder::KeptOrder(Replica& replica, const BridgeSettings& bridge)
   report_.change([&](BridgeReport& report) {
     report = {.bridge = &bridge_, .is_here = true, .counts = {{"failures", 0}}};
   });
-  worker_.start([this] { run(); });
+  or_refuse(worker_.start("sl-bridge", [this] { run(); }));
 }
 
 Result<void> KeptOrder::found(std::chrono::milliseconds timeout) {

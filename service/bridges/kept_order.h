@@ -4,9 +4,9 @@
 #include <memory>
 
 #include "bridges/shared_value.h"
-#include "bridges/worker.h"
 #include "service/bridges/connector.h"
 #include "service/bridges/report.h"
+#include "store/system/job_thread.h"
 
 namespace syncline::service {
 
@@ -36,7 +36,7 @@ class KeptOrder {
   const std::shared_ptr<Relay> relay_;
   std::chrono::steady_clock::time_point trimmed_at_;
   bridges::SharedValue<BridgeReport> report_;
-  bridges::Worker worker_;
+  os::JobThread worker_;
 };
 
 }  // namespace syncline::service

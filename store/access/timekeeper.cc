@@ -27,44 +27,19 @@ milliseconds Timekeeper::chore_time() const { return host_runs_ ? now().monotoni
 
 Result<void> Timekeeper::start() {
   const std::lock_guard guard(mutex_);
-  if (!work_ || stopped_) return {};
-  auto thread = os::Thread::start("sl-chores", work_);
-  if (!thread) return tl::unexpected(thread.error());
-  thread_ = std::move(*thread);
-  work_ = nullptr;
-  return {};
+  if (!work_ || thread_.stopping()) return {};
+  return thread_.start("sl-chores", work_).map([this] { work_ = nullptr; });
 }
 
 bool Timekeeper::wait(ReplicaMutex::Lock& lock, absl::FunctionRef<milliseconds()> next) {
-  while (!stopped_) {
+  while (!thread_.stopping()) {
     const milliseconds due = wakes_at_ = next();
     if (due <= chore_time()) return true;
     lock.unlock();
-    sleep_until(due);
+    due == never ? thread_.wait() : thread_.wait_until(os::JobThread::Clock::time_point(due));
     lock.lock();
   }
   return false;
-}
-
-void Timekeeper::sleep_until(milliseconds due) {
-  std::unique_lock guard(mutex_);
-  const auto is_called = [this] { return std::exchange(must_reconsider_, false) || stopped_; };
-  if (due == never) return changed_.wait(guard, is_called);
-  changed_.wait_until(guard, std::chrono::steady_clock::time_point(due), is_called);
-}
-
-void Timekeeper::reconsider() {
-  {
-    const std::lock_guard guard(mutex_);
-    must_reconsider_ = true;
-  }
-  changed_.notify_one();
-}
-
-void Timekeeper::stop() {
-  const std::lock_guard guard(mutex_);
-  stopped_ = true;
-  changed_.notify_one();
 }
 
 }  // namespace syncline

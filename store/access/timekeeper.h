@@ -7,14 +7,13 @@
 #pragma once
 
 #include <chrono>
-#include <condition_variable>
 #include <functional>
 #include <mutex>
 #include <utility>
 
 #include "absl/functional/function_ref.h"
 #include "store/access/replica_mutex.h"
-#include "store/system/thread.h"
+#include "store/system/job_thread.h"
 #include "sync/time.h"
 
 namespace syncline {
@@ -42,29 +41,24 @@ class Timekeeper {
   // the lock, and releases the lock to wait. Returns false after stop().
   bool wait(ReplicaMutex::Lock& lock, absl::FunctionRef<std::chrono::milliseconds()> next);
   // A chore may be due earlier than before. Needs no lock.
-  void reconsider();
+  void reconsider() { thread_.wake(); }
   // There is a new chore, due at this time. Doesn't wake the thread if it wakes earlier anyway.
   void reconsider(std::chrono::milliseconds due) {
     if (due < wakes_at_) reconsider();
   }
   // Makes wait() return false. Call it under the lock.
-  void stop();
+  void stop() { thread_.request_stop(); }
   // Waits for the thread's end. On the thread itself, lets it end later. Call it without the lock.
-  void join() { thread_.join(); }
+  void join() { thread_.stop(); }
 
  private:
-  void sleep_until(std::chrono::milliseconds due);
-
   std::function<Time()> clock_;  // Empty for the system's clocks.
   bool host_runs_;
   std::chrono::milliseconds wakes_at_ = never;  // When the waiting thread looks for chores again.
 
-  std::mutex mutex_;            // Guards the fields below.
+  std::mutex mutex_;            // Guards `work_`.
   std::function<void()> work_;  // Until the thread starts.
-  bool stopped_ = false;
-  bool must_reconsider_ = false;
-  std::condition_variable changed_;
-  os::Thread thread_;
+  os::JobThread thread_;
 };
 
 }  // namespace syncline

@@ -45,24 +45,17 @@ Result<void> Sweeper::start() {
     host_.attach({shared_from_this(), this}, {});
     return {};
   }
-  return start_thread(thread_, "sl-expiry", [this] {
-    for (; !stops_; run()) {
-      const std::chrono::milliseconds pause = due() - host_.now();
-      std::unique_lock lock(mutex_);
-      stopped_.wait_for(lock, pause, [this] { return stops_.load(); });
-    }
+  return thread_.repeat("sl-expiry", [this, kept = shared_from_this()] {
+    run();
+    return due() - host_.now();
   });
 }
 
 void Sweeper::shut_down() {
-  {
-    const std::lock_guard lock(mutex_);
-    stops_ = true;
-  }
-  stopped_.notify_all();
+  thread_.request_stop();
   host_.detach(*this);
   host_.change_screens([this](const KeyScreens* present) { return ExpiryScreens::without(present, rules_); });
-  thread_.wait();
+  thread_.stop();
   if (const auto round = round_mutex_.take()) keyspaces_.reset();
 }
 
@@ -74,7 +67,7 @@ Result<std::uint64_t> Sweeper::sweep(bool may_rest) {
   if (const auto outside = host_.check_outside(); !outside) return tl::unexpected(outside.error());
   const auto lock = round_mutex_.take();
   if (!lock) return failure(Errc::invalid_argument, "a watcher of a sweep can't begin another");
-  if (stops_) return tl::unexpected(stopped_error());
+  if (thread_.stopping()) return tl::unexpected(stopped_error());
   host_.note_time();
   const std::string self = replica()->member_id();
   const HealthAdmin health(*replica());
@@ -91,7 +84,7 @@ Result<std::uint64_t> Sweeper::sweep(bool may_rest) {
   return sweep_all({.replica = *replica(),
                     .host = host_,
                     .rules = rules_,
-                    .stops = stops_,
+                    .stops = thread_.stop_flag(),
                     .self = self,
                     .members = replica()->members(),
                     .may_rest = may_rest,
@@ -128,7 +121,7 @@ Result<std::uint64_t> Sweeper::sweep_all(const SweepRound& round) {
   std::vector<std::string> outnumbered;
   Result<std::uint64_t> erased = 0;
   for (auto& [name, each] : keyspaces_->all()) {
-    if (stops_) break;
+    if (thread_.stopping()) break;
     const std::uint64_t before = each.report().erased;
     each.run(round);
     const ExpiryReport& report = reports.emplace_back(each.report());
@@ -151,7 +144,7 @@ Result<std::uint64_t> Sweeper::sweep_all(const SweepRound& round) {
 
 // Each cause gets one finding, however many keyspaces have it.
 void Sweeper::diagnose(Diagnosis& diagnosis) const {
-  std::vector<ExpiryReport> all = stops_ ? std::vector<ExpiryReport>() : reports();
+  std::vector<ExpiryReport> all = thread_.stopping() ? std::vector<ExpiryReport>() : reports();
   std::erase_if(all, [&](const ExpiryReport& each) { return !diagnosis.shows(each.keyspace); });
   const auto warn = [&](Finding::Code code, const ExpiryReport& report, const std::string& why,
                         const char* remedy) -> Finding& {

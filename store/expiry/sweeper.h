@@ -5,7 +5,6 @@
 
 #include <atomic>
 #include <chrono>
-#include <condition_variable>
 #include <cstdint>
 #include <memory>
 #include <mutex>
@@ -18,6 +17,7 @@
 #include "store/expiry/keyspace_sweeps.h"
 #include "store/expiry/lone_clock.h"
 #include "store/health/health_admin.h"
+#include "store/system/job_thread.h"
 #include "store/system/thread_waits.h"
 
 namespace syncline::expiring {
@@ -48,8 +48,7 @@ class Sweeper : public Dependent, public Companion, public FindingSource {
 
   const CompanionHost host_;
   const ExpiryRules rules_;
-  os::Thread thread_;
-  std::atomic<bool> stops_ = false;
+  os::JobThread thread_;
   std::atomic<std::int64_t> due_ms_ = 0;
 
   os::CallMutex round_mutex_;
@@ -60,7 +59,6 @@ class Sweeper : public Dependent, public Companion, public FindingSource {
   LoneClock lone_clock_;
 
   mutable std::mutex mutex_;  // Guards everything below. Never take the replica's lock under it.
-  std::condition_variable stopped_;
   std::vector<ExpiryReport> reports_;
   std::vector<std::string> calling_;      // The keyspaces that have long waited for roll calls, sorted.
   std::vector<std::string> outnumbered_;  // Those of them that have long lacked a majority.

@@ -13,7 +13,7 @@
 
 #include "bridges/postgres/database/alarm.h"
 #include "bridges/postgres/postgres.h"
-#include "bridges/worker.h"
+#include "bridges/retries.h"
 
 namespace syncline::postgres {
 
