@@ -14,6 +14,7 @@
 #include <string_view>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "store/keyspace.h"
 
 namespace syncline::bridges {
@@ -59,11 +60,7 @@ class Binding {
 
   // Returns 16 digits that stand for a name. Devices may read the records, so these have no names.
   static std::string tag(std::string_view name) {
-    std::string digits(16, '0');
-    std::uint64_t hash = XXH3_64bits(name.data(), name.size());
-    for (auto digit = digits.rbegin(); digit != digits.rend(); ++digit, hash >>= 4)
-      *digit = "0123456789abcdef"[hash & 15];
-    return digits;
+    return absl::StrCat(absl::Hex(XXH3_64bits(name.data(), name.size()), absl::kZeroPad16));
   }
 
   // Fails with `wrong_cluster` unless `confirm`, the bridge's option, has the word for this change.

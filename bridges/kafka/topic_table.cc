@@ -10,6 +10,7 @@
 #include <tuple>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "bridges/kafka/consumer.h"
 #include "store/key_json.h"
 
@@ -53,14 +54,8 @@ class StateHash {
   }
   // Returns 32 hexadecimal digits.
   std::string digits() const {
-    XXH128_canonical_t bytes;
-    XXH128_canonicalFromHash(&bytes, XXH3_128bits_digest(state_));
-    std::string digits;
-    for (const unsigned char byte : bytes.digest) {
-      digits += "0123456789abcdef"[byte >> 4];
-      digits += "0123456789abcdef"[byte & 15];
-    }
-    return digits;
+    const XXH128_hash_t hash = XXH3_128bits_digest(state_);
+    return absl::StrCat(absl::Hex(hash.high64, absl::kZeroPad16), absl::Hex(hash.low64, absl::kZeroPad16));
   }
 
  private:

@@ -8,6 +8,8 @@
 #include <cstddef>
 #include <optional>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
 #include "net/text/saved_text.h"
 #include "net/text/words.h"
 
@@ -18,24 +20,15 @@ constexpr std::size_t digits_of_secret = 64;
 constexpr std::size_t label_digits = 16;
 
 std::optional<std::string> bytes_of(std::string_view digits) {
-  constexpr std::string_view known = "0123456789abcdef";
-  std::string bytes;
-  for (std::size_t i = 0; i < digits.size(); i += 2) {
-    const auto high = known.find(lower_digit(digits[i]));
-    const auto low = known.find(lower_digit(digits[i + 1]));
-    if (high == std::string_view::npos || low == std::string_view::npos) return std::nullopt;
-    bytes.push_back(static_cast<char>(high << 4 | low));
-  }
-  return bytes;
+  if (!std::ranges::all_of(digits, absl::ascii_isxdigit)) return std::nullopt;
+  return absl::HexStringToBytes(std::string(digits));
 }
 
 std::string label_of(const std::string& key) {
   const std::string text = "syncline secret " + key;
   std::array<unsigned char, SHA256_DIGEST_LENGTH> hash{};
   SHA256(reinterpret_cast<const unsigned char*>(text.data()), text.size(), hash.data());
-  std::string label;
-  for (std::size_t i = 0; i < label_digits / 2; ++i) label += fmt::format("{:02x}", hash[i]);
-  return label;
+  return absl::BytesToHexString(std::string(hash.begin(), hash.begin() + label_digits / 2));
 }
 
 }  // namespace

@@ -1,6 +1,8 @@
 // Makes text that users or peers chose safe for terminals and logs.
 #pragma once
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -32,15 +34,10 @@ constexpr char32_t code_point_of(std::string_view character) {
   return point;
 }
 
-inline std::string hex_escape(std::string escape, char32_t number, int digits) {
-  while (digits-- > 0) escape += "0123456789abcdef"[number >> (4 * digits) & 0xfU];
-  return escape;
-}
-
 inline std::string control_escape(char32_t point) {
   if (point == '\t') return "\\t";
   if (point == '\n') return "\\n";
-  return point == '\r' ? "\\r" : hex_escape("\\u", point, 4);
+  return point == '\r' ? "\\r" : fmt::format("\\u{:04x}", std::uint32_t{point});
 }
 
 }  // namespace detail
@@ -68,8 +65,8 @@ inline std::string printable(std::string_view text, const PrintableOptions& opti
     } else if (!options.mark.empty()) {
       safe += options.mark;
     } else {
-      safe += size == 0 ? detail::hex_escape("\\x", first, 2)
-                        : detail::control_escape(detail::code_point_of(next));
+      safe +=
+          size == 0 ? fmt::format("\\x{:02x}", first) : detail::control_escape(detail::code_point_of(next));
     }
   }
 }

@@ -2,11 +2,13 @@
 #pragma once
 
 #include <algorithm>
-#include <charconv>
 #include <chrono>
-#include <cstddef>
-#include <cstdint>
+#include <ctime>
+#include <iomanip>
+#include <locale>
 #include <optional>
+#include <sstream>
+#include <string>
 #include <string_view>
 
 namespace syncline {
@@ -16,19 +18,15 @@ inline constexpr std::chrono::seconds retry_after_max = std::chrono::minutes(10)
 
 // Reads a date like "Sun, 06 Nov 1994 08:49:37 GMT".
 inline std::optional<std::chrono::sys_seconds> parse_http_date(std::string_view text) {
-  if (text.size() != 29 || !text.ends_with(" GMT")) return std::nullopt;
-  bool has_numbers = true;
-  const auto number = [&](std::size_t at, std::size_t digits) {
-    std::uint16_t value = 0;
-    if (std::from_chars(&text[at], &text[at + digits], value).ptr != &text[at + digits]) has_numbers = false;
-    return int{value};
-  };
-  const std::size_t month = std::string_view("JanFebMarAprMayJunJulAugSepOctNovDec").find(text.substr(8, 3));
-  if (month == std::string_view::npos) return std::nullopt;
-  const auto day = std::chrono::year(number(12, 4)) / static_cast<int>(month / 3 + 1) / number(5, 2);
-  const std::chrono::seconds of_day((number(17, 2) * 60 + number(20, 2)) * 60 + number(23, 2));
-  if (!has_numbers || !day.ok()) return std::nullopt;
-  return std::chrono::sys_days(day) + of_day;
+  std::istringstream stream{std::string(text)};
+  stream.imbue(std::locale::classic());
+  std::tm parts{};
+  if (!text.ends_with(" GMT") || !(stream >> std::get_time(&parts, "%a, %d %b %Y %H:%M:%S GMT")))
+    return std::nullopt;
+  const auto day = std::chrono::year(parts.tm_year + 1900) / (parts.tm_mon + 1) / parts.tm_mday;
+  if (!day.ok()) return std::nullopt;
+  return std::chrono::sys_days(day) +
+         std::chrono::seconds((parts.tm_hour * 60 + parts.tm_min) * 60 + parts.tm_sec);
 }
 
 // Returns the pause that `value` asks for, or 0 if it is neither a number of seconds nor a date after `now`.

@@ -1,5 +1,6 @@
 #include "service/cli/daemon_log.h"
 
+#include <fmt/chrono.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -45,10 +46,7 @@ std::string present_time_text() {
   const auto now = std::chrono::floor<milliseconds>(std::chrono::system_clock::now());
   const auto second = std::chrono::floor<std::chrono::seconds>(now);
   const std::time_t seconds = std::chrono::system_clock::to_time_t(second);
-  std::tm parts{};
-  std::array<char, 40> text{};
-  if (::gmtime_r(&seconds, &parts) != nullptr) std::strftime(text.data(), text.size(), "%FT%T", &parts);
-  return fmt::format("{}.{:03}Z", text.data(), (now - second).count());
+  return fmt::format("{:%FT%T}.{:03}Z", fmt::gmtime(seconds), (now - second).count());
 }
 
 }  // namespace

@@ -1,7 +1,7 @@
 #include "service/http/message.h"
 
 #include <absl/strings/match.h>
-#include <fmt/core.h>
+#include <fmt/chrono.h>
 
 #include <algorithm>
 #include <charconv>
@@ -72,15 +72,7 @@ bool Request::set_target(std::string_view target) {
 }
 
 std::string http_date(std::chrono::sys_seconds time) {
-  constexpr std::string_view weekdays = "SunMonTueWedThuFriSat";
-  constexpr std::string_view months = "JanFebMarAprMayJunJulAugSepOctNovDec";
-  const auto day = std::chrono::floor<std::chrono::days>(time);
-  const std::chrono::year_month_day date(day);
-  const auto seconds = (time - day).count();
-  return fmt::format(
-      "{}, {:02} {} {} {:02}:{:02}:{:02} GMT", weekdays.substr(3 * std::chrono::weekday(day).c_encoding(), 3),
-      static_cast<unsigned>(date.day()), months.substr(3 * (static_cast<unsigned>(date.month()) - 1), 3),
-      static_cast<int>(date.year()), seconds / 3600, seconds / 60 % 60, seconds % 60);
+  return fmt::format("{:%a, %d %b %Y %T} GMT", fmt::gmtime(std::chrono::system_clock::to_time_t(time)));
 }
 
 }  // namespace syncline::service

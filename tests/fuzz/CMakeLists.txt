@@ -59,7 +59,7 @@ syncline_fuzz(edits SOURCES edits_fuzz.cc LINKS syncline::sync)
 syncline_fuzz(health SOURCES health_fuzz.cc suspension_fuzz.cc LINKS syncline::sync)
 syncline_fuzz(bridge SOURCES bridge_fuzz.cc LINKS syncline::store syncline_dep::xxhash)
 # These two sources need no libpq.
-syncline_fuzz(postgres LINKS syncline::crdt SOURCES postgres_fuzz.cc
+syncline_fuzz(postgres LINKS syncline::crdt syncline_dep::fmt SOURCES postgres_fuzz.cc
   "${PROJECT_SOURCE_DIR}/bridges/postgres/database/row_keys.cc" "${PROJECT_SOURCE_DIR}/bridges/postgres/database/pgoutput.cc")
 syncline_fuzz(saved SOURCES saved_fuzz.cc LINKS syncline::net)
 if(TARGET syncline_service)

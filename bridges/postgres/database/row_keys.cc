@@ -1,5 +1,7 @@
 #include "bridges/postgres/database/row_keys.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <array>
 #include <charconv>
@@ -17,13 +19,11 @@ constexpr std::array<const char*, 11> key_type_names = {
     "int2", "int4", "int8", "uuid", "text", "bpchar", "date", "time", "timestamp", "timestamptz", "numeric"};
 
 void append_escaped_part(std::string& out, std::string_view text) {
-  constexpr std::string_view digits = "0123456789ABCDEF";
   for (const char c : text) {
     if (escaped_characters.find(c) == std::string_view::npos) {
       out += c;
     } else {
-      const auto code = static_cast<unsigned char>(c);
-      out += {'%', digits[code / 16U], digits[code % 16U]};
+      out += fmt::format("%{:02X}", static_cast<unsigned char>(c));
     }
   }
 }
