@@ -208,8 +208,6 @@ syncline_library(net UMBRELLA
     web/fetch_schedule.h
     web/fetched_keys.cc
     web/fetched_keys.h
-    web/http_answer.cc
-    web/http_answer.h
     web/retry_after.h
     web/web_socket.cc
     web/web_socket.h

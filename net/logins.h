@@ -23,6 +23,7 @@ struct JwtProvider {
   // 32 letters, digits, '-' and '_'. One provider may have no name, and its ids are the `sub` alone.
   std::string name{};
   // A file or a URL with the public keys. A URL begins with https://, or with http:// on this machine.
+  // It needs libcurl at run time.
   std::string keys{};
   std::string issuer{};                       // Must equal the claim `iss`.
   std::vector<std::string> issuer_aliases{};  // Other values of `iss`, for the very same users.

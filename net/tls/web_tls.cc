@@ -24,9 +24,8 @@ bool names_host(X509* certificate, const std::string& host) {
 
 }  // namespace
 
-WebTls::WebTls(const TlsContext& context, const Address& server, std::string title, ChainCheck check)
+WebTls::WebTls(const TlsContext& context, const Address& server, ChainCheck check)
     : ssl_(SSL_new(context.handle())),
-      title_(std::move(title)),
       check_(std::move(check)),
       trust_(check_ ? Trust::unasked : Trust::by_authorities),
       host_(server.host.substr(0, server.host.find('%'))) {
@@ -47,7 +46,7 @@ WebTls::WebTls(const TlsContext& context, const Address& server, std::string tit
 WebTls::~WebTls() { SSL_free(ssl_); }
 
 Result<void> WebTls::receive(std::string_view bytes, std::string& plain) {
-  if (trust_ == Trust::refused) return failure(Errc::closed, "the app has refused " + title_);
+  if (trust_ == Trust::refused) return failure(Errc::closed, "the app has refused the hub");
   std::size_t size = 0;
   if (!bytes.empty())
     SYNCLINE_ASSERT(BIO_write_ex(SSL_get_rbio(ssl_), bytes.data(), bytes.size(), &size) == 1);
@@ -70,17 +69,17 @@ Result<void> WebTls::receive(std::string_view bytes, std::string& plain) {
   }
   const std::string text = take_openssl_reason();
   const long verdict = trust_ == Trust::by_authorities ? SSL_get_verify_result(ssl_) : X509_V_OK;
-  if (verdict == X509_V_OK) return failure(Errc::network, "TLS with " + title_ + " failed: " + text);
+  if (verdict == X509_V_OK) return failure(Errc::network, "TLS with the hub failed: " + text);
   fault_ = fault_of_certificate(verdict);
   return failure(Errc::network,
-                 title_ + "'s certificate isn't valid: " + X509_verify_cert_error_string(verdict));
+                 std::string("the hub's certificate isn't valid: ") + X509_verify_cert_error_string(verdict));
 }
 
 Result<void> WebTls::ask_about_chain() {
   X509* const own = SSL_get0_peer_certificate(ssl_);
   if (own == nullptr || !names_host(own, host_)) {
     fault_ = LinkFault::wrong_host;
-    return failure(Errc::network, title_ + "'s certificate doesn't name " + host_ +
+    return failure(Errc::network, "the hub's certificate doesn't name " + host_ +
                                       ": dial a name that it has, or give the hub another certificate");
   }
   const Bio text(BIO_new(BIO_s_mem()));
@@ -88,7 +87,7 @@ Result<void> WebTls::ask_about_chain() {
   const auto* const chain = SSL_get_peer_cert_chain(ssl_);  // On a client, it begins with `own`.
   for (int i = 0; i < sk_X509_num(chain); ++i)
     if (PEM_write_bio_X509(text.get(), sk_X509_value(chain, i)) != 1)
-      return failure(Errc::network, title_ + "'s certificate can't be read: " + take_openssl_reason());
+      return failure(Errc::network, "the hub's certificate can't be read: " + take_openssl_reason());
   char* pem = nullptr;
   const long size = BIO_ctrl(text.get(), BIO_CTRL_INFO, 0, static_cast<void*>(&pem));
   const Result<void> answer = check_(host_, {pem, static_cast<std::size_t>(size)});

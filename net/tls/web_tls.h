@@ -21,10 +21,9 @@ class WebTls {
   // Like NodeOptions::check_hub.
   using ChainCheck = std::function<Result<void>(std::string_view host, std::string_view chain_pem)>;
 
-  // `context` must come from TlsContext::read_for_urls(). Errors call the server by `title`. Unless `check`
-  // is empty, it replaces the context's authorities.
-  WebTls(const TlsContext& context, const Address& server, std::string title = "the hub",
-         ChainCheck check = {});
+  // `context` must come from TlsContext::read_for_urls(). Unless `check` is empty, it replaces the context's
+  // authorities.
+  WebTls(const TlsContext& context, const Address& server, ChainCheck check = {});
   ~WebTls();
   WebTls(const WebTls&) = delete;
   WebTls& operator=(const WebTls&) = delete;
@@ -51,7 +50,6 @@ class WebTls {
   Result<void> ask_about_chain();
 
   ssl_st* const ssl_;
-  const std::string title_;
   const ChainCheck check_;
   Trust trust_;
   LinkFault fault_ = LinkFault::none;

@@ -1,10 +1,12 @@
-// Gets one small file from a web server.
+// Gets one small file from a web server, with the system's libcurl.
+//
+// The library loads libcurl when it first needs it. So devices, the packages for other languages and the
+// ports neither link nor bundle libcurl, with its two dozen dependencies.
 #pragma once
 
 #include <atomic>
 #include <chrono>
 #include <cstddef>
-#include <memory>
 #include <optional>
 #include <string>
 
@@ -12,20 +14,21 @@
 
 namespace syncline {
 
-class TlsContext;
-
 struct DownloadRequest {
   WebUrl url;
   std::chrono::milliseconds timeout{0};  // For all steps after the lookup together.
   std::size_t bytes_max = 0;
-  std::shared_ptr<const TlsContext> tls{};  // From TlsContext::read_for_urls(). Null for http://.
+  std::string authority_pem{};  // Empty for the system's authorities.
   std::optional<HttpProxy> proxy{};
   std::chrono::milliseconds resolve_timeout{0};
-  std::size_t turn = 0;  // Skips so many addresses at first, to get past a server that hangs.
 };
 
+// Returns whether this machine has libcurl.
+bool can_download();
+
 // Waits for the body, and returns it. Follows no redirect, and sends nothing off this machine without TLS.
-// Fails soon after `is_cancelled` becomes true. The calling thread must block SIGPIPE.
+// Notices `is_cancelled` and the timeouts within a second. Needs can_download(), and a thread that blocks
+// SIGPIPE.
 Result<std::string> download(const DownloadRequest& request, const std::atomic<bool>& is_cancelled);
 
 }  // namespace syncline

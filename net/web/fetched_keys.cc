@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "net/crypto/pem_text.h"
 #include "net/system/system.h"
 #include "net/text/printable.h"
 #include "net/text/saved_text.h"
@@ -27,15 +28,21 @@ Result<std::unique_ptr<KeySource>> FetchedKeys::open_url(const JwtProvider& prov
                           .timeout = fetching.timeout,
                           .bytes_max = KeySet::bytes_max,
                           .resolve_timeout = fetching.resolve_timeout};
-  if (url->server.is_encrypted) {
-    auto tls = TlsContext::read_for_urls({.authority = provider.authority}, {});
-    if (!tls) return tl::unexpected(std::move(tls.error()));
-    request.tls = std::move(*tls);
+  if (!can_download())
+    return failure(Errc::invalid_argument,
+                   "a URL of keys for JWTs needs libcurl: install it, or name a file with the keys");
+  if (url->server.is_encrypted && !provider.authority.empty()) {
+    // Refuses a wrong file now, and not at each download.
+    auto pem = TlsContext::read_for_urls({.authority = provider.authority}, {}).and_then([&](const auto&) {
+      return read_pem("authority", provider.authority);
+    });
+    if (!pem) return tl::unexpected(std::move(pem.error()));
+    request.authority_pem = std::move(*pem);
   }
   if (!fetching.proxy.empty()) {
     auto proxy = parse_proxy(fetching.proxy);
     if (!proxy) return tl::unexpected(std::move(proxy.error()));
-    if (request.tls) request.proxy = std::move(*proxy);
+    if (url->server.is_encrypted) request.proxy = std::move(*proxy);
   }
   return std::unique_ptr<KeySource>(std::make_unique<FetchedKeys>(provider, fetching, std::move(request)));
 }
@@ -100,7 +107,6 @@ bool FetchedKeys::fetch() {
   const auto text = download(request_, stops_);
   auto set = usable_keys_in(text);
   if (!set) {
-    ++request_.turn;
     fail(printable(set.error().detail));
     return false;
   }

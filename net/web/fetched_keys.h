@@ -35,7 +35,7 @@ class FetchedKeys final : public KeySource {
   // Saves a key set for the next start. Returns a complaint, or an empty text.
   std::string keep(const std::string& text) const;
 
-  DownloadRequest request_;      // Only the thread uses it.
+  const DownloadRequest request_;
   const std::string kept_file_;  // Empty if there is no folder.
   std::atomic<bool> stops_{false};
   std::mutex scheduling_;  // Guards `schedule_` and `has_tried_`.

@@ -55,7 +55,7 @@ void WebTunnel::ask_proxy(const HttpProxy& proxy) { output_ = proxy.request_for(
 void WebTunnel::reach_hub() {
   if (!url_.is_encrypted) return ask_for_upgrade();
   state_ = State::shaking;
-  tls_ = std::make_unique<WebTls>(*context_, url_.address, "the hub", check_);
+  tls_ = std::make_unique<WebTls>(*context_, url_.address, check_);
   std::string nothing;
   static_cast<void>(tls_->receive({}, nothing));  // If it can't begin, the link times out.
 }

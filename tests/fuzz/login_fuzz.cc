@@ -9,7 +9,6 @@
 #include "net/login/claims.h"
 #include "net/login/jwt.h"
 #include "net/login/login_records.h"
-#include "net/web/http_answer.h"
 #include "net/web/web_tunnel.h"
 #include "tests/fuzz/target.h"
 #include "tests/net/token_issuer.h"
@@ -134,17 +133,6 @@ std::string some_login_records(sim::Rng& rng) {
   return login + LoginRecords::frames_head(size) + std::string(size, 'f') + login;
 }
 
-bool read_download(std::string_view input) {
-  return reads_alike([&](std::size_t step) {
-    HttpAnswer answer(64);
-    for (std::size_t at = 0; at < input.size(); at += step)
-      if (!answer.receive(input.substr(at, step))) return "!"s;
-    answer.handle_closed();
-    EXPECT_LE(answer.body().size(), 64U);
-    return answer.body() + (answer.is_whole() ? "." : "!");
-  });
-}
-
 // The input is what a proxy and then the hub send. '@' stands for the header that answers the key.
 bool read_tunnel(std::string_view input) {
   static const auto context = *TlsContext::read_for_urls({.user = "ada"}, "test");
@@ -168,16 +156,7 @@ bool read_tunnel(std::string_view input) {
   });
 }
 
-bool read_from_web(std::string_view input) {
-  const bool is_download = read_download(input);
-  return read_tunnel(input) || is_download;
-}
-
 std::string some_web_answer(sim::Rng& rng) {
-  constexpr std::array<const char*, 2> bodies = {
-      "Content-Encoding: identity\r\nContent-Length: 2\r\n\r\n{}",
-      "Transfer-Encoding: chunked\r\n\r\n1;a\r\n{\r\n1\r\n}\r\n0\r\n\r\n"};
-  if (rng.one_in(2)) return "HTTP/1.1 103 Hints\r\n\r\nHTTP/1.1 200 OK\r\n"s + rng.pick(bodies);
   std::string bytes =
       "HTTP/1.1 200 OK\r\n\r\nHTTP/1.1 103 Hints\r\nDate: Sun, 06 Nov 1994 08:49:37 GMT\r\nRetry-After: "
       "5\r\n\r\n"
@@ -212,7 +191,7 @@ const AddTargets login_targets(
     {{.name = "jwt", .run = read_jwt, .seed = some_jwt},
      {.name = "key_set", .run = read_key_set, .seed = some_key_set},
      {.name = "login_records", .run = read_login_records, .seed = some_login_records},
-     {.name = "web_tunnel", .run = read_from_web, .seed = some_web_answer},
+     {.name = "web_tunnel", .run = read_tunnel, .seed = some_web_answer},
      {.name = "url", .run = read_url, .seed = some_url}});
 
 }  // namespace

@@ -20,7 +20,6 @@
 #include "net/policy.h"
 #include "net/tls/web_tls.h"
 #include "net/web/fetch_schedule.h"
-#include "net/web/http_answer.h"
 #include "tests/net/certificates.h"
 #include "tests/net/fixture.h"
 #include "tests/net/token_issuer.h"
@@ -353,24 +352,6 @@ TEST(RefusedLogins, GetOneLineAMinuteForEachReason) {
   EXPECT_TRUE(refused.take_due(milliseconds(59'999)).empty());
   EXPECT_EQ(refused.take_due(milliseconds(60'000)).at(0).count, 49U);
   EXPECT_TRUE(refused.take_due(milliseconds(999'000)).empty());
-}
-
-TEST(HttpAnswer, TakesEachFramingUpToItsLimit) {
-  const auto read = [](const std::string& rest) {
-    HttpAnswer answer(4);
-    const auto taken = answer.receive("HTTP/1.1 103 Hints\r\nLink: x\r\n\r\nHTTP/1.1 200\r\n" + rest);
-    answer.handle_closed();
-    return !taken ? taken.error().detail : answer.is_whole() ? answer.body() : "cut";
-  };
-  const std::string chunked = "Transfer-Encoding: Chunked\r\n\r\n1;a=b\r\nK\r\n";
-  EXPECT_EQ(read("content-length: 4\r\n\r\nKeys"), "Keys");
-  EXPECT_EQ(read(chunked + "3\r\neys\r\n0\r\n\r\n"), "Keys");
-  EXPECT_EQ(read("\r\nKeys"), "Keys");
-  EXPECT_EQ(read(chunked), "cut");
-  for (const auto& large :
-       std::vector<std::string>{"Content-Length: 5\r\n\r\n", chunked + "4\r\n", "\r\nKeys!"})
-    EXPECT_THAT(read(large), HasSubstr("more than 4 bytes"));
-  EXPECT_THAT(read(std::string(HttpAnswer::framing_bytes_max, 'x')), HasSubstr("64 KiB"));
 }
 
 TEST(WebUrls, AreEncryptedOrOnThisMachine) {

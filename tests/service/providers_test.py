@@ -3,6 +3,7 @@
 import hashlib
 import http.server
 import json
+import os
 import re
 import ssl
 import subprocess
@@ -10,6 +11,7 @@ import threading
 import unittest
 import uuid
 from pathlib import Path
+from unittest import mock
 
 from harness import ROOT, Daemon, eventually, needs, syncline
 from login_test import CERTIFICATE, ISSUER, JWT, LoginCase, Page, Proxy
@@ -27,6 +29,7 @@ class KeyServer(http.server.ThreadingHTTPServer):
             status, value = self.server.answer
             body = json.dumps(value).encode()
             self.send_response_only(status)
+            self.send_header("Location", "/elsewhere")
             self.send_header("Transfer-Encoding", "chunked")
             self.end_headers()
             self.wfile.write(b"%x\r\n%s\r\n0\r\n\r\n" % (len(body), body))
@@ -253,6 +256,7 @@ class FetchedKeys(LoginCase):
             hub.cli("reload")
             self.assertEqual(write(hub, token), 200)
         hub.stop()
+        self.assertNotIn("/elsewhere", server.paths)
         self.assertEqual(write(self.hub("--jwt-keys", server.url + "/other"), token), 401)
 
     def test_keys_that_cannot_be_kept_still_serve_and_are_fetched_regularly(self) -> None:
@@ -276,6 +280,21 @@ class FetchedKeys(LoginCase):
         for hub in (Daemon(self, "direct", *options), Daemon(self, "proxied", *options, *through)):
             eventually(lambda: write(hub, token) == 200)
         self.assertGreater(len(proxy.carried), 500)
+
+    def test_the_environment_names_authorities_but_no_proxy(self) -> None:
+        self.make_certificate()
+        server, token = KeyServer(self, self.key(), "https"), self.token()
+        proxy = Proxy(self, server.server_port)
+        through = f"http://ada:p%40ss@127.0.0.1:{proxy.server_address[1]}"
+        options = "--jwt-keys", server.url, "--behind-proxy", *JWT[2:]
+        Path("other").mkdir()
+        subprocess.run(["syncline-keys", "authority", "other"], cwd="other", check=True, capture_output=True)
+        with mock.patch.dict(os.environ, SSL_CERT_FILE="authority.pem", https_proxy=through, no_proxy=""):
+            hub = Daemon(self, "trusting", *options)
+            Daemon(self, "hub", *options, "--jwt-authority", "other/authority.pem")
+        eventually(lambda: write(hub, token) == 200)
+        eventually(lambda: "the server's certificate isn't valid" in doctor())
+        self.assertFalse(proxy.carried)
 
 
 unittest.main()
