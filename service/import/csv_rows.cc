@@ -57,11 +57,8 @@ CsvRow CsvRows::take_row() {
     if (state != State::quoted && (*c == '\r' || *c == '\n')) return row;
     row.last_line = line_;
     const bool separates = state != State::quoted && *c == separator_;
-    if (*c == '\0' || bytes == row_bytes_max || (separates && row.cells.size() == cells_max)) {
-      row.flaw =
-          *c == '\0'
-              ? "this row has a zero byte, or doesn't fit the encoding: remove the byte, or check --encoding"
-              : "a row may have 16 MiB and 16,384 cells: look for a quote that never closes";
+    if (bytes == row_bytes_max || (separates && row.cells.size() == cells_max)) {
+      row.flaw = "a row may have 16 MiB and 16,384 cells: look for a quote that never closes";
       has_ended_ = true;
       return row;
     }

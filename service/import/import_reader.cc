@@ -83,7 +83,6 @@ bool ImportReader::is_table() {
 }
 
 void ImportReader::open_table() {
-  text_.check_utf8(CsvRows::row_bytes_max);
   const bool is_called_csv =
       options_.format == ImportFormat::csv || ending_of_file(options_.file_name) == ".csv";
   CsvLayout layout = find_csv_layout(text_, options_.csv, is_called_csv, notes_);

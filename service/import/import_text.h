@@ -3,10 +3,10 @@
 
 #include <cstddef>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
-#include "net/text/saved_text.h"
 #include "service/import/messages.h"
 
 namespace syncline::service {
@@ -25,26 +25,26 @@ class ImportBytes {
 // All calls may throw a Refusal.
 class ImportText {
  public:
-  // Without `encoding`, takes UTF-8, UTF-16 and UTF-32. Refuses workbooks and archives by their names.
-  // `bytes` must outlive the text.
+  // The file's byte order mark names the encoding, or else `encoding` does, or else it is UTF-8. Refuses
+  // workbooks and archives by their names. `bytes` must outlive the text.
   ImportText(ImportBytes& bytes, const std::string& encoding);
 
-  // Like the calls of ImportBytes. What doesn't fit the encoding becomes a zero, or stays invalid UTF-8.
+  // Like the calls of ImportBytes. read() returns all text before a zero, or before bytes that don't fit the
+  // encoding. Its next call throws.
   std::string_view read();
   void rewind(bool is_last = false);
-  // Refuses text that isn't Unicode, unless its encoding was named: the bytes don't tell which one it is.
-  // Reads up to a line that is too long.
-  void check_utf8(std::size_t line_bytes_max);
 
  private:
-  void convert_from(const std::string& encoding);
-  std::string converted(std::string_view bytes);
+  void convert(std::string_view bytes);
 
   ImportBytes& bytes_;
-  SavedStream unicode_;
-  std::shared_ptr<void> converter_;  // An iconv_t, which replaces `unicode_`.
+  std::string encoding_;
+  std::shared_ptr<void> converter_;  // An iconv_t.
   std::string unconverted_;          // The first bytes of a character.
   std::string part_;
+  std::optional<std::string> flaw_;  // What is wrong with the bytes behind `part_`.
+  std::size_t line_ = 1;             // At the end of `part_`.
+  char last_ = '\0';
   bool has_ended_ = false;
 };
 

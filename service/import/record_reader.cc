@@ -132,7 +132,7 @@ bool RecordReader::has_bytes(std::size_t count) {
     const std::string_view bytes = source_();
     has_ended_ = bytes.empty();
     text_.erase(0, std::exchange(at_, 0));
-    text_ += has_ended_ ? decoder_.finish() : decoder_.add(bytes);
+    text_ += bytes;
   }
   return text_.size() - at_ >= count;
 }
@@ -289,8 +289,7 @@ bool RecordReader::find_record() {
     const char closing = has_members ? '}' : ']';
     const std::optional<char> token = peek_token();
     if (state_ == State::closed) {
-      if (token && *token != '\0')
-        refuse("more JSON follows the export. For JSON Lines, name the key with --key-member");
+      if (token) refuse("more JSON follows the export. For JSON Lines, name the key with --key-member");
       return false;
     }
     if (state_ == State::outside) {
@@ -333,7 +332,6 @@ std::string RecordReader::take_value(bool is_member, bool keeps_text) {
     const char c = text_[at_];
     const bool separates = c == ',' || c == ']' || c == '}' || (!is_member && is_json_space(c));
     if (scanner.is_outside() && separates && !record.empty()) break;
-    if (c == '\0') refuse("this isn't text, or its encoding changes here: save the whole file as UTF-8");
     if (record.size() >= limits_.record_bytes_max)
       throw Refusal(Errc::too_large, fmt::format("line {}: a record may have {} bytes: split it", first_line,
                                                  limits_.record_bytes_max));

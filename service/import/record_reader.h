@@ -1,7 +1,7 @@
 // Cuts a stream of JSON into records, without holding more than one of them.
 //
 // The stream is an array of records, or records one after the other as in JSON Lines. An export counts, too:
-// each of its members is a record. It may be UTF-8 or UTF-16, with a byte order mark and any line ends.
+// each of its members is a record. It is UTF-8, and may have a byte order mark and any line ends.
 #pragma once
 
 #include <cstddef>
@@ -13,7 +13,6 @@
 #include <vector>
 
 #include "crdt/document/json_tree.h"
-#include "net/text/saved_text.h"
 
 namespace syncline::service {
 
@@ -80,8 +79,7 @@ class RecordReader {
   Limits limits_;
   std::optional<std::vector<std::string>> wrapper_;
   std::vector<bool> entered_arrays_;  // For each step of `wrapper_`: whether it has named an element.
-  SavedStream decoder_;
-  std::string text_;  // Decoded. The reader has taken what is before `at_`.
+  std::string text_;                  // The reader has taken what is before `at_`.
   std::size_t at_ = 0;
   bool has_ended_ = false;
   State state_ = State::outside;

@@ -74,8 +74,7 @@ std::string some_import(sim::Rng& rng) {
       "[\r\n  {\"id\": 1, \"tags\": [[], {}]},\r\n  {\"id\": 2, \"x\": null},\r\n  7, \"]\"\r\n]\r\n",
       "{\n\"cart/42\":{\"type\":\"or_set\",\"value\":[\"apples\"]},\n\"n\":{\"value\":1}\n}\n"};
   const std::string text = rng.pick(texts);
-  const auto form = rng.below(4);
-  return form == 0 ? text : form == 1 ? "\xef\xbb\xbf" + text : test::as_utf16(text, form == 2);
+  return rng.one_in(2) ? text : "\xef\xbb\xbf" + text;
 }
 
 class BytesInParts final : public service::ImportBytes {
@@ -129,7 +128,7 @@ service::ImportOptions import_options_from(char bits) {
   if ((bits & 16) != 0)
     options.csv = {.decimal_mark = ',', .nulls = {"NA"}, .has_quotes = false, .pads_rows = true};
   if ((bits & 32) != 0) options.csv.header_line = 2;
-  if ((bits & 64) != 0) options.encoding = "UTF-8";
+  if ((bits & 64) != 0) options.encoding = "windows-1252";
   return options;
 }
 
@@ -175,7 +174,7 @@ std::string some_import_file(sim::Rng& rng) {
       R"({"id":{"$oid":"5f"}} {"id":{"$binary":{"base64":"AA=="}}} {"id":{"a":1,"b":2}})"};
   const std::string text = rng.pick(texts);
   std::string input(1, static_cast<char>(rng.below(3)));
-  return input.append(rng.one_in(4) ? test::as_utf16(text, rng.one_in(2)) : text);
+  return input.append(rng.one_in(4) ? "\xff\xfe" + test::as_utf16(text, false) : text);
 }
 
 bool read_tags(std::string_view text) {

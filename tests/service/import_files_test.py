@@ -51,7 +51,7 @@ class Tables(Files):
         for content in [
             *(plain.replace(",", each) for each in [",", ";", "\t", "|", ", "]),
             *(plain.replace("\n", each) for each in ["\r\n", "\r", "\r\r\n", ",\n", "\n,,\n \n"]),
-            *(german.encode(each) for each in ["utf-8-sig", "utf-16", "utf-16-be", "utf-32"]),
+            *(f"\ufeff{german}".encode(each) for each in ["utf-8", "utf-16-le", "utf-16-be", "utf-32-le"]),
             *(title + german for title in titles),
             plain.replace("1234.5", '"1,234.5"').strip(),
             plain.replace("\n2", '\n\ufeff"id",name,price\n2') + "\x1a",
@@ -100,6 +100,18 @@ class Tables(Files):
             self.assertEqual(self.read(content, "--encoding", encoding)["1"]["a"], word * 20_000)
         self.assertStops("id,a\n1,é\n".encode() + "2,é\n".encode("cp1252"), "line 3: .*isn't UTF-8")
         self.assertStops(b"id,a\n1,\x93", "line 2: .*--encoding", "--encoding=cp932")
+        self.assertStops('{"id":1}\n{"id":2,"a":"Dvořák"}'.encode("cp1250"), "line 2: .*--encoding")
+
+    def test_utf_16_without_a_mark_needs_the_option(self):
+        for text in "id,a\n1,Zoë", '{"id":1,"a":"Zoë"}':
+            for encoding in "utf-16le", "utf-16be":
+                self.assertStops(text.encode(encoding), "line 1: .*--encoding.*utf-16le")
+                self.assertEqual(self.read(text.encode(encoding), "--encoding", encoding)["1"]["a"], "Zoë")
+
+    def test_a_byte_order_mark_overrules_the_option(self):
+        for encoding in "utf-8-sig", "utf-16":
+            read = self.read("id,a\n1,Zoë".encode(encoding), "--encoding=windows-1252")
+            self.assertEqual(read, {"1": {"id": 1, "a": "Zoë"}})
 
     def test_each_doubt_names_an_option_that_settles_it(self):
         for text, message, option, record in [

@@ -261,9 +261,10 @@ class Records(ImportCase):
 
     def test_arrays_and_lines_in_all_encodings_become_documents(self):
         files = ["[\n" + ",\n".join(self.RECORDS) + "\n]\n", "\n\n".join(self.RECORDS)]
-        files += ["\ufeff" + text.replace("\n", "\r\n") for text in files]
+        marked = ["\ufeff" + text.replace("\n", "\r\n") for text in files]
         encodings = "utf-8", "utf-16-le", "utf-16-be"
-        for number, content in enumerate(text.encode(encoding) for text in files for encoding in encodings):
+        files += [text.encode(encoding) for text in marked for encoding in encodings]
+        for number, content in enumerate(files):
             done = self.run_import(content, "--key-member", "id", "--key-prefix", f"{number}/")
             self.assertEqual((done.stdout, done.stderr), ("Imported 2 records.\n", ""), content)
             for key, record in zip(("7", "$a"), self.RECORDS):
