@@ -37,7 +37,7 @@ class SYNCLINE_EXPORT Policy {
   // Returns the values of a claim in a user's token.
   using Claims = std::function<std::vector<std::string>(std::string_view claim)>;
 
-  // Takes UTF-8 and UTF-16, with any line ends. Fails with `invalid_argument`, which names the line. Also
+  // Takes UTF-8, or UTF-16 with a byte order mark. Fails with `invalid_argument`, which names the line. Also
   // refuses each line that can give more than was meant, such as a revocation with quotes.
   static Result<Policy> parse(std::string_view text);
   // Returns a sentence about each line that probably grants nothing, such as one with quotes. Each begins

@@ -60,8 +60,9 @@ const char* remedy_for(const S3Client::Reply& reply) {
 Result<std::vector<std::string>> read_s3_credentials(const std::string& file) {
   auto text = read_saved("the file with the bucket's credentials", file);
   if (!text) return tl::unexpected(text.error());
-  std::vector<std::string> lines =
-      absl::StrSplit(decode_saved(*text).value_or(""), '\n', absl::SkipWhitespace());
+  text = decode_saved(*text);
+  if (!text) return failure(Errc::invalid_argument, file + ", " + text.error().detail);
+  std::vector<std::string> lines = absl::StrSplit(*text, '\n', absl::SkipWhitespace());
   bool is_good = lines.size() == 2 || lines.size() == 3;
   for (std::string& line : lines) {
     absl::StripAsciiWhitespace(&line);

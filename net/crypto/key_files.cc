@@ -14,7 +14,7 @@
 namespace syncline {
 namespace {
 
-constexpr std::string_view damaged_block = "its text is damaged: copy the file again";
+constexpr std::string_view damaged_block = "its text is damaged or cut off: copy the file again";
 
 int refuse_password(char* /*buffer*/, int /*size*/, int /*writes*/, void* /*data*/) { return -1; }
 

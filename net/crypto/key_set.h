@@ -36,9 +36,9 @@ class SYNCLINE_EXPORT KeySet {
     std::shared_ptr<evp_pkey_st> handle;
   };
 
-  // Takes a set, a single key, or an object with certificates by their ids, in UTF-8 or UTF-16. Skips keys
-  // that can't check signatures here, with a warning. Fails with `invalid_argument` if the text is no key
-  // set, or has a private key.
+  // Takes a set, a single key, or an object with certificates by their ids, from a saved file. Skips
+  // keys that can't check signatures here, with a warning. Fails with `invalid_argument` if the text is no
+  // key set, or has a private key.
   static Result<KeySet> parse(std::string_view text);
 
   // Returns the fingerprint of the key that signed `data`. Tries the keys that fit the algorithm and the id.

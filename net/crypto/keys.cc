@@ -187,9 +187,9 @@ Result<KeyPair> make_certificate(const KeyPair& authority, std::string_view name
                                  std::chrono::seconds lifetime, CertificateUse use,
                                  const std::vector<std::string>& former) {
   if (auto good = check_names(name, former); !good) return tl::unexpected(std::move(good.error()));
-  const auto issuer_pem = tidy_pem(authority.certificate);
+  const auto issuer_pem = decode_pem(authority.certificate);
   if (!issuer_pem) return unusable("the authority can't be used: " + issuer_pem.error().detail);
-  const auto signer_pem = tidy_pem(authority.key);
+  const auto signer_pem = decode_pem(authority.key);
   if (!signer_pem) return unusable("the authority's key can't be used: " + signer_pem.error().detail);
   ERR_clear_error();
   const Certificate issuer(PEM_read_bio_X509(reader(*issuer_pem).get(), nullptr, no_password, nullptr));
@@ -226,7 +226,7 @@ Result<std::vector<KeyContent>> inspect_keys(std::string_view text) {
   using Kind = KeyContent::Kind;
   const auto decoded = decode_saved(text);
   if (decoded && decoded->find("-----BEGIN") == std::string::npos) return inspect_text(*decoded);
-  const auto blocks = tidy_pem(text);
+  const auto blocks = decode_pem(text);
   if (!blocks) return tl::unexpected(blocks.error());
   std::vector<KeyContent> contents;
   ERR_clear_error();

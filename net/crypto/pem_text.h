@@ -1,4 +1,4 @@
-// Brings PEM into the one form that OpenSSL reads reliably.
+// Reads the text of PEM files, and leaves its blocks to OpenSSL.
 #pragma once
 
 #include <string>
@@ -9,12 +9,11 @@
 
 namespace syncline {
 
-// Returns the blocks of a PEM file, without the text around them. Takes each encoding that decode_saved()
-// takes, and blocks that are indented, have empty lines, or lost their line breaks. Fails with
-// `invalid_argument` if there is no block, or if the end of one is missing. The error doesn't show the text.
-SYNCLINE_EXPORT Result<std::string> tidy_pem(std::string_view bytes);
+// Like decode_saved(), but also fails with `invalid_argument` if the text has no block, or a block that
+// OpenSSL would overlook. The error doesn't show the text.
+SYNCLINE_EXPORT Result<std::string> decode_pem(std::string_view bytes);
 
-// Like tidy_pem(), but reads a file. The error names the file as `role`, such as "authority".
+// Like decode_pem(), but reads a file. The error names the file as `role`, such as "authority".
 SYNCLINE_EXPORT Result<std::string> read_pem(std::string_view role, const std::string& file);
 
 // Returns the error for a PEM file that was read, but is wrong.

@@ -25,10 +25,9 @@ bool has_quotes(std::string_view word) {
                      [&](std::string_view mark) { return word.starts_with(mark) || word.ends_with(mark); });
 }
 
-// Returns what is suspicious about the characters of a name or a keyspace.
+// Returns what is suspicious about the characters of a name or a keyspace, which is UTF-8.
 std::optional<std::string_view> doubt_about_word(std::string_view word) {
   for (std::string_view rest = word; !rest.empty(); rest.remove_prefix(character_size(rest))) {
-    if (character_size(rest) == 0) return "isn't UTF-8: save the file as UTF-8";
     if (blank_size(rest) > 0 || static_cast<unsigned char>(rest.front()) < ' ')
       return "contains an invisible character: type it again";
   }

@@ -28,6 +28,7 @@
 #include <filesystem>
 #include <memory>
 #include <sstream>
+#include <stdexcept>
 
 #include "store/system/authority_bundle.h"
 
@@ -94,6 +95,16 @@ int fill_random(void* bytes, std::size_t size) {
 #else
   return uv_random(nullptr, nullptr, bytes, size, 0, nullptr);
 #endif
+}
+
+// Not all ports have iconv, and paths have the only converter that standard C++ hasn't deprecated.
+std::optional<std::string> utf8_of(const std::u16string& text) {
+  try {
+    const std::u8string converted = std::filesystem::path(text).u8string();
+    return std::string(converted.begin(), converted.end());
+  } catch (const std::runtime_error&) {
+    return std::nullopt;
+  }
 }
 
 bool has_variable(const char* name) { return std::getenv(name) != nullptr; }

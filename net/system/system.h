@@ -13,6 +13,7 @@
 
 #include <chrono>
 #include <cstddef>
+#include <optional>
 #include <string>
 #include <system_error>
 #include <tl/expected.hpp>
@@ -25,6 +26,9 @@ tl::expected<std::string, std::error_code> read_until_end(const std::string& pat
 
 // Gives a file these bytes, all or none, and waits for the disk. Fails with the system's reason.
 tl::expected<void, std::string> replace_file(const std::string& path, std::string bytes);
+
+// Converts UTF-16. Returns nothing if it has half a pair of surrogates.
+std::optional<std::string> utf8_of(const std::u16string& text);
 
 // Returns the time on the wall clock, for callers that have no replica.
 std::chrono::system_clock::time_point time_of_day();

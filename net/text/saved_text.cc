@@ -5,17 +5,16 @@
 #include <algorithm>
 #include <array>
 #include <cstdint>
+#include <optional>
 #include <system_error>
 #include <utility>
 
+#include "absl/strings/str_replace.h"
 #include "crdt/sequence/utf8.h"
 #include "net/system/system.h"
 
 namespace syncline {
 namespace {
-
-enum class Encoding { utf8, utf16_little, utf16_big };
-enum class Separators { end_lines, stay };  // What U+2028 and U+2029 do.
 
 constexpr std::string_view utf8_mark = "\xef\xbb\xbf";
 
@@ -34,81 +33,16 @@ constexpr std::array<std::pair<char32_t, char32_t>, 12> blank_ranges = {{{0x09, 
                                                                          {0x3000, 0x3000},
                                                                          {0xfeff, 0xfeff}}};
 
-// All these files begin with ASCII, so UTF-16 has a zero in its first bytes.
-Encoding encoding_of(std::string_view bytes) {
-  if (bytes.starts_with("\xff\xfe")) return Encoding::utf16_little;
-  if (bytes.starts_with("\xfe\xff")) return Encoding::utf16_big;
-  if (bytes.substr(0, 8).find('\0') == std::string_view::npos) return Encoding::utf8;
-  std::array<std::size_t, 2> zeros{};
-  for (std::size_t at = 0; at < bytes.size(); ++at)
-    if (bytes[at] == '\0') ++zeros[at % 2];
-  return zeros[0] > zeros[1] ? Encoding::utf16_big : Encoding::utf16_little;
-}
-
-void append_code_point(std::string& text, char32_t point) {
-  constexpr std::array<char32_t, 4> leads = {0x00, 0xc0, 0xe0, 0xf0};
-  const std::size_t more = point < 0x80 ? 0 : point < 0x800 ? 1 : point < 0x10000 ? 2 : 3;
-  text += static_cast<char>(leads[more] | point >> (6 * more));
-  for (std::size_t left = more; left > 0; --left)
-    text += static_cast<char>(0x80 | (point >> (6 * (left - 1)) & 0x3f));
-}
-
-// Writes a zero for what isn't UTF-16, so that the caller finds its line.
-std::string from_utf16(std::string_view bytes, Encoding encoding, bool is_end = true) {
-  const std::size_t high = encoding == Encoding::utf16_big ? 0 : 1;
-  const auto unit = [&](std::size_t at) -> char32_t {
-    if (at + 1 >= bytes.size()) return 0;
-    return char32_t{static_cast<std::uint8_t>(bytes[at + high])} << 8 |
-           static_cast<std::uint8_t>(bytes[at + 1 - high]);
-  };
-  std::string text;
-  for (std::size_t at = 0; at < bytes.size(); at += 2) {
-    // Some tools end each file with the single byte of a newline.
-    if (bytes.substr(at) == "\n" && (text.empty() || static_cast<std::uint8_t>(text.back()) < 0x80)) break;
-    char32_t point = unit(at);
-    if (point >> 10 == 0x36 && unit(at + 2) >> 10 == 0x37) {
-      at += 2;
-      point = 0x10000 + ((point & 0x3ff) << 10 | (unit(at) & 0x3ff));
-    }
-    const bool is_half = point >> 11 == 0x1b;
-    // The two bytes of " \n" or "e\n" would pass for one character, and hide the lines of appended UTF-8.
-    const bool hides_newline = is_end && point >= 0x100 && at + 2 == bytes.size() && bytes.back() == '\n';
-    append_code_point(text, is_half || hides_newline ? 0 : point);
-  }
-  return text;
-}
-
-// Returns the size of the line break with which the text begins, or 0.
-std::size_t line_break_size(std::string_view text) {
-  // A file that was converted twice has "\r\r\n".
-  for (const std::string_view each : {"\n", "\r\n", "\r\r\n", "\r", "\u2028", "\u2029"})
-    if (text.starts_with(each)) return each.size();
-  return 0;
-}
-
-Result<std::string> decode_lines(std::string_view bytes, Separators separators) {
-  const Encoding encoding = encoding_of(bytes);
-  const std::string converted = encoding == Encoding::utf8 ? std::string() : from_utf16(bytes, encoding);
-  std::string_view rest = encoding == Encoding::utf8 ? bytes : converted;
-  while (rest.starts_with(utf8_mark)) rest.remove_prefix(utf8_mark.size());
-  while (rest.ends_with('\x1a')) rest.remove_suffix(1);  // The `copy` of Windows appends Ctrl-Z.
-  std::string text;
-  text.reserve(rest.size());
-  while (!rest.empty()) {
-    if (rest.front() == '\0') {
-      return failure(
-          Errc::invalid_argument,
-          fmt::format("line {}: this isn't text, or its encoding changes here: save the whole file "
-                      "as UTF-8",
-                      1 + std::count(text.begin(), text.end(), '\n')));
-    }
-    const bool stays = (rest.front() >= ' ' && rest.front() <= '~') ||
-                       (separators == Separators::stay && rest.front() != '\r');
-    const std::size_t size = stays ? 0 : line_break_size(rest);
-    text += size > 0 ? '\n' : rest.front();
-    rest.remove_prefix(std::max<std::size_t>(size, 1));
-  }
-  return text;
+// Takes a file that begins with the mark of UTF-16.
+std::optional<std::string> from_utf16(std::string_view bytes) {
+  const std::size_t high = bytes.front() == '\xfe' ? 0 : 1;
+  std::u16string units;
+  for (std::size_t at = 0; at + 1 < bytes.size(); at += 2)
+    units += static_cast<char16_t>(static_cast<std::uint8_t>(bytes[at + high]) << 8 |
+                                   static_cast<std::uint8_t>(bytes[at + 1 - high]));
+  // The two bytes of " \n" or "e\n" would pass for one character, and hide the lines of appended UTF-8.
+  const bool hides_newline = bytes.back() == '\n' && units.back() != u'\n';
+  return bytes.size() % 2 != 0 || hides_newline ? std::nullopt : os::utf8_of(units);
 }
 
 }  // namespace
@@ -125,33 +59,34 @@ Result<std::string> read_saved(std::string_view what, const std::string& file) {
 }
 
 Result<std::string> decode_saved(std::string_view bytes) {
-  return decode_lines(bytes, Separators::end_lines);
+  return decode_saved_json(bytes).map([](const std::string& text) {
+    return absl::StrReplaceAll(text, {{"\u2028", "\n"}, {"\u2029", "\n"}});
+  });
 }
 
 Result<std::string> decode_saved_json(std::string_view bytes) {
-  return decode_lines(bytes, Separators::stay);
-}
-
-std::string SavedStream::add(std::string_view bytes) {
-  head_ += bytes.substr(0, head_bytes - head_.size());
-  held_ += bytes;
-  if (head_.size() < head_bytes) return {};
-  const Encoding encoding = encoding_of(head_);
-  if (encoding == Encoding::utf8) return std::exchange(held_, {});
-  // Holds back what may be the end of the file, and never cuts a pair of surrogates.
-  std::size_t cut = (held_.size() - 4) / 2 * 2;
-  if (cut > 0 &&
-      static_cast<std::uint8_t>(held_[cut - (encoding == Encoding::utf16_big ? 2 : 1)]) >> 2 == 0x36)
-    cut -= 2;
-  std::string text = from_utf16(std::string_view(held_).substr(0, cut), encoding, false);
-  held_.erase(0, cut);
+  std::optional<std::string> converted;
+  if (bytes.starts_with("\xff\xfe") || bytes.starts_with("\xfe\xff")) {
+    converted = from_utf16(bytes);
+    if (!converted)
+      return failure(
+          Errc::invalid_argument,
+          "line 1: its mark says UTF-16, but not all of the file is: save the whole file as UTF-8");
+    bytes = *converted;
+  }
+  while (bytes.starts_with(utf8_mark)) bytes.remove_prefix(utf8_mark.size());
+  while (bytes.ends_with('\x1a')) bytes.remove_suffix(1);  // The `copy` of Windows appends Ctrl-Z.
+  // A file that was converted twice has "\r\r\n".
+  std::string text =
+      absl::StrReplaceAll({bytes.data(), bytes.size()}, {{"\r\r\n", "\n"}, {"\r\n", "\n"}, {"\r", "\n"}});
+  std::size_t line = 1;
+  for (std::string_view rest = text; !rest.empty(); rest.remove_prefix(character_size(rest))) {
+    if (rest.front() == '\0' || character_size(rest) == 0)
+      return failure(Errc::invalid_argument,
+                     fmt::format("line {}: this isn't UTF-8: save the whole file as UTF-8", line));
+    if (rest.front() == '\n') ++line;
+  }
   return text;
-}
-
-std::string SavedStream::finish() {
-  const Encoding encoding = encoding_of(head_);
-  const std::string rest = std::exchange(held_, {});
-  return encoding == Encoding::utf8 ? rest : from_utf16(rest, encoding);
 }
 
 std::size_t character_size(std::string_view text) {
@@ -162,7 +97,7 @@ std::size_t character_size(std::string_view text) {
 
 std::size_t blank_size(std::string_view text) {
   const std::size_t size = character_size(text);
-  if (size == 0) return text.starts_with('\xa0') ? 1 : 0;  // The non-breaking space of Latin-1.
+  if (size == 0) return 0;
   char32_t point = static_cast<std::uint8_t>(text.front()) & (size == 1 ? 0x7fU : 0x7fU >> size);
   for (const char byte : text.substr(1, size - 1))
     point = point << 6 | (static_cast<std::uint8_t>(byte) & 0x3fU);

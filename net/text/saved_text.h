@@ -1,5 +1,4 @@
-// Reads the files that operators write and copy: policies, tokens, secrets and PEM. Editors and shells save
-// them in many forms, and all forms must mean the same.
+// Reads the files that operators write and copy: policies, tokens, secrets and PEM.
 #pragma once
 
 #include <cstddef>
@@ -17,28 +16,11 @@ inline constexpr std::size_t saved_bytes_max = std::size_t{64} << 20;
 // what the file is for, such as "the policy".
 SYNCLINE_EXPORT Result<std::string> read_saved(std::string_view what, const std::string& file);
 
-// Returns the text as UTF-8 without a byte order mark, with "\n" at the ends of lines. Takes UTF-8 and UTF-16
-// of both byte orders, with or without a mark. Other bytes stay as they are, because the name of a keyspace
-// may have any. Fails with `invalid_argument`, which names the line, if the text has no single encoding.
+// Returns the text as UTF-8 without a byte order mark, with "\n" at the ends of lines. Takes UTF-8, and
+// UTF-16 that begins with its mark. Fails with `invalid_argument` for all other bytes, and for a zero.
 SYNCLINE_EXPORT Result<std::string> decode_saved(std::string_view bytes);
 // Like decode_saved(), but keeps the separators U+2028 and U+2029, which a string of JSON may contain.
 SYNCLINE_EXPORT Result<std::string> decode_saved_json(std::string_view bytes);
-
-// Converts a file to UTF-8 a part at a time. Takes the encodings of decode_saved(), but keeps byte order
-// marks and the ends of lines. What isn't UTF-16 in such a file becomes a zero.
-class SYNCLINE_EXPORT SavedStream {
- public:
-  // Returns the text of the next bytes. Holds back the last few.
-  std::string add(std::string_view bytes);
-  // Returns the rest, at the end of the file.
-  std::string finish();
-
- private:
-  static constexpr std::size_t head_bytes = 16;
-
-  std::string head_;  // The first bytes, which show the encoding.
-  std::string held_;
-};
 
 // Returns the size of the first character if it shows as a gap or not at all, and otherwise 0.
 SYNCLINE_EXPORT std::size_t blank_size(std::string_view text);

@@ -21,15 +21,6 @@ tl::unexpected<Error> wrong_byte(std::string_view text, std::size_t at, std::str
   return wrong_line(1 + static_cast<std::size_t>(std::count(before.begin(), before.end(), '\n')), why);
 }
 
-// toml++ decodes ahead of where it parses, so it would name an earlier line.
-Result<void> check_toml_encoding(std::string_view text) {
-  for (std::size_t at = 0, size = 0; at < text.size(); at += size) {
-    size = character_size(text.substr(at));
-    if (size == 0) return wrong_byte(text, at, "this isn't UTF-8: save the file as UTF-8");
-  }
-  return {};
-}
-
 // Returns the place behind the string that begins at `at`.
 std::size_t behind_toml_string(std::string_view text, std::size_t at) {
   const char quote = text[at];
@@ -119,7 +110,6 @@ std::string toml_error_text(std::string_view description) {
 Result<ConfigValue> parse_toml(std::string_view bytes) {
   const Result<std::string> text = decode_saved_json(bytes);
   if (!text) return tl::unexpected(text.error());
-  if (const auto good = check_toml_encoding(*text); !good) return tl::unexpected(good.error());
   if (const auto good = check_toml_outline(*text); !good) return tl::unexpected(good.error());
   try {
     return plain_value_of(toml::parse(*text + "\n"));

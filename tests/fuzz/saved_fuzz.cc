@@ -38,8 +38,8 @@ void check_policy(std::string_view bytes) {
 
 bool read_saved_bytes(std::string_view bytes) {
   check_policy(bytes);
-  if (const auto pem = tidy_pem(bytes)) {
-    EXPECT_TRUE(pem->starts_with("-----BEGIN ") && pem->ends_with("-----\n"));
+  if (const auto pem = decode_pem(bytes)) {
+    EXPECT_TRUE(("\n" + *pem).find("\n-----BEGIN ") != std::string::npos);
   }
   const auto text = decode_saved(bytes);
   if (!text) return false;
@@ -47,7 +47,9 @@ bool read_saved_bytes(std::string_view bytes) {
   // Lines of ASCII must come back from UTF-16 as they were.
   if (std::all_of(text->begin(), text->end(), [](char c) { return c == '\n' || (c >= ' ' && c <= '~'); })) {
     for (const bool is_big_endian : {false, true})
-      EXPECT_EQ(decode_saved(test::as_utf16(*text, is_big_endian)).value_or("refused"), *text);
+      EXPECT_EQ(decode_saved((is_big_endian ? "\xfe\xff" : "\xff\xfe") + test::as_utf16(*text, is_big_endian))
+                    .value_or("refused"),
+                *text);
   }
   return true;
 }

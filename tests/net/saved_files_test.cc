@@ -42,17 +42,27 @@ TEST(SavedPolicy, KeepsItsFirstAndLastRevocationInEachForm_R_SEC_3) {
 
 TEST(SavedPolicy, HasTheSameKeyspacesInUtf16) {
   const std::string name("\xfc\0\x3d\xd8\x00\xde", 6);  // One letter of two bytes, and one of four.
-  const auto policy = Policy::parse(test::as_utf16("ada ", false) + name + test::as_utf16(" read", false));
+  const auto policy =
+      Policy::parse("\xff\xfe" + test::as_utf16("ada ", false) + name + test::as_utf16(" read", false));
   ASSERT_TRUE(policy);
   EXPECT_EQ(policy->check("ada", false, "\u00fc\U0001f600").access, Access::read);
 }
 
 TEST(SavedPolicy, KeepsKeyspacesWithUnusualCharacters) {
-  for (const std::string keyspace : {"a\u3000b", "a\u00a0b", "voil\u00e0", "caf\xe9", "a\u200db"}) {
+  for (const std::string keyspace : {"a\u3000b", "a\u00a0b", "voil\u00e0", "a\u200db"}) {
     const auto policy = Policy::parse("ada " + keyspace + " read\n");
     ASSERT_TRUE(policy) << keyspace;
     EXPECT_EQ(policy->check("ada", false, keyspace).access, Access::read) << keyspace;
   }
+}
+
+TEST(SavedPolicy, IsRefusedIfOnlyAGuessCouldTellItsEncoding) {
+  const std::string half_a_pair("\xff\xfe#\0\x3d\xd8", 6);
+  for (const std::string& text :
+       {std::string("ada Dvo\xf8\xe1k read\n"), test::as_utf16("ada * read\n", false),
+        test::as_utf16("ada * read\n", true), half_a_pair})
+    EXPECT_THAT(warnings_about(text),
+                ElementsAre(AllOf(StartsWith("refused: "), HasSubstr("file as UTF-8"))));
 }
 
 TEST(SavedPolicy, IsRefusedIfLinesInAnotherEncodingWereAppended_R_SEC_3) {
@@ -60,9 +70,9 @@ TEST(SavedPolicy, IsRefusedIfLinesInAnotherEncodingWereAppended_R_SEC_3) {
   for (const std::string last : {"\nada * none\n", "\nabel * none\n"}) {
     const auto wide = Policy::parse(first + test::as_utf16(last, false));
     ASSERT_FALSE(wide);
-    EXPECT_THAT(wide.error().detail, StartsWith("line 3: this isn't text, or its encoding changes"));
-    EXPECT_FALSE(Policy::parse(test::as_utf16(first + "\n", false).append(last)));
-    EXPECT_FALSE(Policy::parse(test::as_utf16(first, false) + last));
+    EXPECT_THAT(wide.error().detail, StartsWith("line 3: this isn't UTF-8"));
+    EXPECT_FALSE(Policy::parse("\xff\xfe" + test::as_utf16(first + "\n", false).append(last)));
+    EXPECT_FALSE(Policy::parse("\xff\xfe" + test::as_utf16(first, false) + last));
   }
 }
 
@@ -77,7 +87,6 @@ TEST(PolicyMistakes, AreRefusedIfTheyCanGiveMoreThanWasMeant) {
       {"phone/ * none", "ends with a slash"},
       {"user:eve|user:bob * none", "looks like a list"},
       {"j\u00fcrgen * none", "matches no node"},
-      {"ada caf\xe9 none", "isn't UTF-8"},
       {"ada sh\u200bop none", "invisible character"},
       {"user:* notes/{user}* write", "longer id"},
       {"user:* notes/{org}-{user} read", "longer values"},
@@ -189,8 +198,9 @@ class SavedFiles : public ::testing::Test, protected test::CertificateFiles {
 TEST_F(SavedFiles, PemWorksInEachForm) {
   const auto forms_of = [](const std::string& pem) {
     auto forms = test::saved_forms(pem);
-    forms["one line"] = test::replaced(pem, '\n', " ");
-    forms["escaped newlines"] = test::replaced(pem, '\n', "\\n");
+    for (const char* const damaged : {"blanks", "empty lines", "non-breaking spaces", "spaces without width"})
+      forms.erase(damaged);
+    forms["a block in a comment"] = "# -----BEGIN CERTIFICATE-----\n" + pem;
     forms["text around"] = "Subject: it's ours\n" + pem + "The end\n";
     return forms;
   };
@@ -222,15 +232,21 @@ TEST_F(SavedFiles, ThatAreWrongAreNamedWithTheCause) {
       {&Security::authority, pair.certificate, "it is the certificate of a node"},
       {&Security::authority, authority.key, "it contains a private key, but no certificate"},
       {&Security::authority, authority.certificate + damaged, "damaged"},
+      {&Security::authority, authority.certificate + " " + foreign.certificate, "a line of its own"},
+      {&Security::authority, test::replaced(foreign.certificate, '\n', " ") + "\n" + authority.certificate,
+       "a line of its own"},
+      {&Security::authority, authority.certificate + test::replaced(foreign.certificate, '\n', "\n\n"),
+       "damaged"},
+      {&Security::key, test::replaced(pair.key, '\n', "\\n"), "a line of its own"},
       {&Security::certificate, pair.key, "it contains a private key, but no certificate"},
-      {&Security::certificate, pair.certificate.substr(0, 200), "lacks its line -----END"},
+      {&Security::certificate, pair.certificate.substr(0, 200), "cut off"},
       {&Security::certificate, authority.certificate + pair.certificate, "must be the first"},
       {&Security::certificate, std::string("\x30\x82\x01\x00", 4), "it is binary"},
       {&Security::key, pair.certificate, "it contains a certificate, but no private key"},
       {&Security::key, authority.key, "it doesn't belong to the certificate " + good.certificate},
       {&Security::key, *make_secret(), "it isn't PEM"},
       {&Security::tokens, pair.key, "line 1: it must begin with a hash"},
-      {&Security::policy, std::string("a b read\n\0", 10), "line 2: this isn't text"}};
+      {&Security::policy, std::string("a b read\n\0", 10), "line 2: this isn't UTF-8"}};
   for (const Case& each : cases) {
     Security security = good;
     security.*each.role = file("wrong", each.text);

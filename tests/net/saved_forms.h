@@ -32,12 +32,9 @@ inline std::map<std::string, std::string> saved_forms(const std::string& text) {
           {"Ctrl-Z", crlf + "\x1a"},
           {"UTF-16 LE", "\xff\xfe" + as_utf16(crlf, false)},
           {"UTF-16 BE", "\xfe\xff" + as_utf16(crlf, true)},
-          {"UTF-16 LE without a mark", as_utf16(text, false)},
-          {"UTF-16 BE without a mark", as_utf16(text, true)},
           {"blanks", "  " + replaced(text, '\n', " \t\n\t ")},
           {"empty lines", "\n \n" + replaced(text, '\n', "\n\n")},
           {"non-breaking spaces", replaced(replaced(text, ' ', "\u00a0"), '\n', "\u00a0\n")},
-          {"non-breaking spaces of Latin-1", replaced(replaced(text, ' ', "\xa0"), '\n', "\xa0\n")},
           {"spaces without width", "\u200b" + replaced(text, ' ', "\u200b \u200b")},
           {"no last newline", text.substr(0, text.find_last_not_of('\n') + 1)}};
 }

@@ -233,13 +233,14 @@ class Configuration(Served):
     def test_the_file_means_the_same_however_it_was_saved(self):
         text = '# Caf\u00e9\n\nsecret = "caf\u00e9 \u0436.secret"\n'
         keys("secret", "caf\u00e9 \u0436.secret")
-        for encoding in "utf-8", "utf-8-sig", "utf-16", "utf-16-le", "utf-16-be":
+        for encoding in "utf-8", "utf-8-sig", "utf-16":
             for end in "\n", "\r\n", "\r":
                 self.assertEqual(check(text.replace("\n", end).encode(encoding)).stderr, "")
                 self.assertIn(
                     "line 4: there", check((text + "x = 1").replace("\n", end).encode(encoding)).stderr
                 )
         self.assertIn("line 2: this isn't UTF-8", check(b"\n" + text.encode("latin-1", "replace")).stderr)
+        self.assertIn("save the whole file as UTF-8", check(text.encode("utf-16-le")).stderr)
 
     def test_a_file_that_is_missing_or_too_large_is_refused(self):
         self.assertEqual(check("#" * 2**20).returncode, 0)

@@ -398,7 +398,7 @@ class CommandLine(Queries):
         live.send_signal(signal.SIGINT)
 
     def test_a_declaration_may_be_saved_in_any_usual_way(self):
-        for encoding in ("utf-8-sig", "utf-16", "utf-16-be"):
+        for encoding in ("utf-8-sig", "utf-16"):
             Path("my-sales.json").write_text(json.dumps(SALES, indent=1), encoding, newline="\r\n")
             self.start("--tables", "my-sales.json")
             self.assertIn("(1 row)", self.daemon.cli("query", "my-sales", "--name", "all"))

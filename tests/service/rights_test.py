@@ -221,7 +221,7 @@ class AgreedKeyspaces(Secured):
 
 class Files(Secured):
     def test_the_daemon_and_its_commands_take_files_from_windows(self):
-        for encoding in ("utf-8-sig", "utf-16", "utf-16-be"):
+        for encoding in ("utf-8-sig", "utf-16"):
             with self.subTest(encoding):
                 Path("policy.txt").write_text("till menu none\n" + POLICY)
                 for name in ("authority.pem", "localhost.pem", "localhost.key", "tokens.txt", "policy.txt"):
