@@ -102,8 +102,8 @@ void CallTable::record(std::string_view name, std::string_view about, std::initi
 }
 
 void CallTable::choice(std::string_view name, std::string_view about, Values values,
-                       std::initializer_list<std::string_view> names) {
-  const bool is_new = choices_.emplace(name, Choice{about, values, names}).second;
+                       std::vector<std::string_view> names) {
+  const bool is_new = choices_.emplace(name, Choice{about, values, std::move(names)}).second;
   SYNCLINE_ASSERT(is_new);
 }
 

@@ -69,7 +69,7 @@ class CallTable {
 
   void record(std::string_view name, std::string_view about, std::initializer_list<Field> fields);
   void choice(std::string_view name, std::string_view about, Values values,
-              std::initializer_list<std::string_view> names);
+              std::vector<std::string_view> names);
 
   // Adds a call that waits for no peer. `run` returns nothing, or what answer_of() takes.
   template <class Run>

@@ -1,6 +1,10 @@
 // Whether a replica is ready and healthy; see docs/operate/health.md. features/node.h has the wait for peers.
 #pragma once
 
+#include <string_view>
+#include <utility>
+#include <vector>
+
 #include "calls/table.h"
 #include "store/replica.h"
 
@@ -9,72 +13,10 @@ namespace syncline::calls {
 inline void add_health_calls(CallTable& table) {
   table.choice("FindingLevel", "How a finding bears on health. A replica with only notices is healthy.",
                Values::fixed, {"notice", "warning", "error"});
-  table.choice("FindingCode", "The kind of a finding.", Values::growing,
-               {"disk_full",
-                "disk_failed",
-                "disk_hangs",
-                "disk_low",
-                "store_removed",
-                "store_overwritten",
-                "commits_lost",
-                "pages_damaged",
-                "values_damaged",
-                "scrub_failed",
-                "restored",
-                "past_fault",
-                "joining",
-                "seed_missing",
-                "hub_away",
-                "hub_indirect",
-                "hubs_vanished",
-                "cut_off",
-                "stranger_refused",
-                "store_cloned",
-                "peer_stalled",
-                "peer_differs",
-                "changes_lost",
-                "work_refused",
-                "work_undelivered",
-                "sync_hindered",
-                "pass_failed",
-                "data_stale",
-                "keyspace_unheld",
-                "keyspaces_declined",
-                "voters_missing",
-                "voters_silent",
-                "voters_undecided",
-                "vote_lost",
-                "votes_stranded",
-                "founded_twice",
-                "grants_undecidable",
-                "grants_few_voters",
-                "grants_missing",
-                "grants_behind",
-                "grants_outdated",
-                "role_ignored",
-                "eviction_stuck",
-                "deletion_held",
-                "deletion_failed",
-                "files_no_room",
-                "files_storage_failed",
-                "files_held_up",
-                "files_damaged",
-                "files_lost",
-                "files_awaited",
-                "clock_wrong",
-                "peer_clock_wrong",
-                "member_unknown",
-                "member_away",
-                "members_missing",
-                "credentials_expire",
-                "writers_many",
-                "expiry_needs_members",
-                "expiry_failed",
-                "expiry_late",
-                "cluster_begun",
-                "ids_growing",
-                "ids_near_quota",
-                "rights_stranded"});
+  std::vector<std::string_view> codes;
+  for (int code = 0; code <= static_cast<int>(Finding::Code::rights_stranded); ++code)
+    codes.push_back(to_string(static_cast<Finding::Code>(code)));
+  table.choice("FindingCode", "The kind of a finding.", Values::growing, std::move(codes));
   table.record(
       "Finding", "Something that is wrong with a replica, or worth knowing.",
       {{"code", "FindingCode"},
