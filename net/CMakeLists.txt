@@ -55,7 +55,6 @@ syncline_library(net UMBRELLA
     grants/lost_roles.h
     grants/newer_entries.cc
     grants/newer_entries.h
-    grants/job_thread.h
     grants/link_requests.h
     grants/paused_roles.cc
     grants/paused_roles.h
@@ -209,8 +208,6 @@ syncline_library(net UMBRELLA
     web/fetch_schedule.h
     web/fetched_keys.cc
     web/fetched_keys.h
-    web/http_answer.cc
-    web/http_answer.h
     web/retry_after.h
     web/web_socket.cc
     web/web_socket.h
