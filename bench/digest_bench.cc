@@ -18,6 +18,7 @@
 #include "sync/engine.h"
 #include "sync/session.h"
 #include "sync/state/keyspace_state.h"
+#include "sync/tuning.h"
 
 namespace syncline::bench {
 namespace {
@@ -31,7 +32,7 @@ struct Side {
   // Equal seeds give equal actors. So both sides can write the same items without a sync.
   explicit Side(std::uint8_t node_byte) {
     EngineOptions options;
-    options.entropy = {1, 2, 3, 4};
+    tune(options).entropy = {1, 2, 3, 4};
     options.log_bytes_max = options.log_unsent_bytes_max = 1 << 20;
     engine = std::make_unique<Engine>(options);
     shop = *engine->open_keyspace("shop");
@@ -59,7 +60,7 @@ struct Side {
 struct Conversation {
   Conversation(Side& a, Side& b) : sides{&a, &b} {
     for (std::size_t i = 0; i < 2; ++i) {
-      SessionOptions options;
+      SessionSetup options;
       options.node = sides[i]->node;
       sessions[i] = std::make_unique<Session>(*sides[i]->engine, options, sides[i]->now);
     }

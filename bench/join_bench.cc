@@ -28,6 +28,8 @@
 #include "bench/record.h"
 #include "net/keys.h"
 #include "net/node.h"
+#include "net/peers/tuning.h"
+#include "store/open/peer_link.h"
 #include "store/replica.h"
 
 namespace syncline::bench {
@@ -140,7 +142,7 @@ void measure(Replica& source, const char* variant, bool compress, std::size_t en
   const Keyspace there = source.keyspace(keyspace_name);
   const Keyspace here = fresh->keyspace(keyspace_name);
   NodeOptions giver{.cluster = "bench", .listen = "127.0.0.1:0", .security = security};
-  giver.session.compress = compress;
+  tune(giver).session.compress = compress;
   auto a = Node::start(source, giver);
   require(a.has_value(), "no node");
   const double before = allocated_bytes();
@@ -170,7 +172,7 @@ void write_frames(Replica& full, const char* path) {
   auto fresh = Replica::open();
   require(fresh.has_value(), "no replica");
   fresh->keyspace(keyspace_name);
-  auto from = full.connect({.cluster = "bench", .compress = false}, nullptr);
+  auto from = PeerLink::open(full, {.cluster = "bench", .compress = false}, nullptr);
   auto to = fresh->connect({.cluster = "bench"}, nullptr);
   std::ofstream file(path, std::ios::binary);
   for (bool moved = true; moved;) {

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "bench/record.h"
+#include "store/open/peer_link.h"
 #include "store/store.h"
 
 namespace syncline::bench {
@@ -73,7 +74,9 @@ inline bool pass_frame(Replica::Link& from, Replica::Link& to, Traffic& traffic)
 class LinkPair {
  public:
   LinkPair(Replica& a, Replica& b, ManualClock& clock)
-      : clock_(clock), a_(a.connect(SessionOptions{}, [] {})), b_(b.connect(SessionOptions{}, [] {})) {}
+      : clock_(clock),
+        a_(PeerLink::open(a, SessionSetup{}, [] {})),
+        b_(PeerLink::open(b, SessionSetup{}, [] {})) {}
 
   Replica::Link& a() { return *a_; }
   Replica::Link& b() { return *b_; }
@@ -89,8 +92,8 @@ class LinkPair {
   // Makes both sides compare now, and exchanges frames until they are in sync. Advances the clock when a
   // side waits before it asks for missing changes.
   void sync() {
-    a_->tick_now();
-    b_->tick_now();
+    PeerLink::of(*a_).tick_now();
+    PeerLink::of(*b_).tick_now();
     exchange();
     for (int rounds = 0; !a_->in_sync() || !b_->in_sync(); ++rounds) {
       require(rounds < 100, "a sync ends");

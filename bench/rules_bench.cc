@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "store/open/peer_link.h"
 #include "store/store.h"
 #include "sync/rules/rules_file.h"
 
@@ -69,7 +70,7 @@ Replica open_device(bool has_rules, const std::string& path) {
   if (has_rules) access.write_terms() = WriteTerms(RulesFile::parse(app).value(), "ada");
   const auto up = device.connect({.attached = true}, nullptr);
   const auto down = hub.connect({}, nullptr);
-  down->limit_peer(access);
+  with_session(*down, &Session::limit_peer, access);
   for (int turn = 0; turn < 10; ++turn) {
     while (const auto frame = up->send()) SYNCLINE_ASSERT(down->receive(*frame).has_value());
     while (const auto frame = down->send()) SYNCLINE_ASSERT(up->receive(*frame).has_value());

@@ -6,6 +6,8 @@
 
 #include "bench/record.h"
 #include "store/health/health_admin.h"
+#include "store/open/peer_link.h"
+#include "sync/tuning.h"
 
 namespace syncline::bench {
 
@@ -44,7 +46,7 @@ VirtualCluster::~VirtualCluster() {
 void VirtualCluster::start(std::uint32_t number) {
   Node& node = nodes_[number];
   ReplicaOptions replica;
-  for (std::uint64_t& word : replica.engine.entropy) word = rng_.next();
+  for (std::uint64_t& word : tune(replica.engine).entropy) word = rng_.next();
   for (std::uint8_t& byte : node.id) byte = static_cast<std::uint8_t>(rng_.next());
   replica.host_runs = true;
   replica.clock = [this] {
@@ -82,7 +84,7 @@ void VirtualCluster::open(std::uint32_t link) {
   if (ends_[2 * link].link || !is_alive(a) || !is_alive(b) || is_apart(a, b)) return;
   for (std::uint32_t each = 2 * link; each <= 2 * link + 1; ++each) {
     End& end = ends_[each];
-    SessionOptions session;
+    SessionSetup session;
     session.cluster = "virtual";
     session.relay = false;
     session.acks_ride = true;
@@ -92,12 +94,13 @@ void VirtualCluster::open(std::uint32_t link) {
     session.push_interval = options_.push_interval;
     session.idle_interval = options_.idle_interval;
     end.arrives = schedule_.now();
-    end.link = nodes_[end.node].replica->connect(std::move(session), [this, each] {
+    end.link = PeerLink::open(*nodes_[end.node].replica, std::move(session), [this, each] {
       if (!std::exchange(ends_[each].woken, true)) woken_.push_back(each);
     });
   }
   if (options_.limits_devices && !is_hub(a))
-    ends_[2 * link + 1].link->limit_peer({{{"*", Access::write}}, name_of_device(a)});
+    with_session(*ends_[2 * link + 1].link, &Session::limit_peer,
+                 {{{"*", Access::write}}, name_of_device(a)});
   send(2 * link);
   send(2 * link + 1);
 }
@@ -119,13 +122,14 @@ void VirtualCluster::review_hubs(std::uint32_t link) {
   std::uint32_t reserve = active + 2;
   if (ends_[active].is_reserve) std::swap(active, reserve);
   const auto arrivals = [this](std::uint32_t end) {
-    return ends_[end].link ? ends_[end].link->take_arrivals() : Arrivals();
+    return ends_[end].link ? with_session(*ends_[end].link, &Session::take_arrivals) : Arrivals();
   };
   if (choice.handle_tick(arrivals(active), arrivals(reserve), milliseconds(now() / sim::millisecond))) {
     for (const std::uint32_t each : {active, reserve}) {
       End& end = ends_[each];
       end.is_reserve = !end.is_reserve;
-      if (end.link) end.link->choose_feed(end.is_reserve ? Feed::Kind::none : Feed::Kind::all);
+      if (end.link)
+        with_session(*end.link, &Session::choose_feed, end.is_reserve ? Feed::Kind::none : Feed::Kind::all);
       send(each);
     }
   }
@@ -176,9 +180,9 @@ void VirtualCluster::deliver(std::uint32_t from) {
 
 void VirtualCluster::take_events(std::uint32_t number) {
   End& end = ends_[number];
-  while (const auto event = end.link->poll_event())
+  while (const auto event = with_session(*end.link, &Session::poll_event))
     if (std::holds_alternative<PeerGreeted>(*event) && !is_hub(end.node))
-      end.link->choose_feed(end.is_reserve ? Feed::Kind::none : Feed::Kind::all);
+      with_session(*end.link, &Session::choose_feed, end.is_reserve ? Feed::Kind::none : Feed::Kind::all);
 }
 
 void VirtualCluster::arm(std::uint32_t number) {
@@ -242,7 +246,7 @@ std::uint32_t VirtualCluster::fall_back(std::uint32_t link) {
   // A device's two links have neighbouring numbers.
   const std::uint32_t other = ends_[2 * link - 2].node == device.node ? link - 1 : link + 1;
   End& left = ends_[2 * other];
-  if (left.link && left.is_reserve) left.link->choose_feed(Feed::Kind::all);
+  if (left.link && left.is_reserve) with_session(*left.link, &Session::choose_feed, Feed::Kind::all);
   left.is_reserve = false;
   device.is_reserve = true;
   return other;

@@ -5,7 +5,7 @@
 #include "bindings/call.h"
 #include "bindings/handles.h"
 #include "store/attachments.h"
-#include "store/keyspaces/keyspace_admin.h"
+#include "store/core/keyspaces/keyspace_admin.h"
 
 using namespace syncline;
 using namespace syncline::bindings;

@@ -7,7 +7,7 @@
 #include <mutex>
 #include <set>
 
-#include "store/access/interruption.h"
+#include "store/core/access/interruption.h"
 
 namespace syncline::bindings {
 namespace {

@@ -9,7 +9,7 @@
 #include "bindings/handles.h"
 #include "bindings/json.h"
 #include "bindings/message_queue.h"
-#include "store/async/shared_replica.h"
+#include "store/core/async/shared_replica.h"
 
 using namespace syncline;
 using namespace syncline::bindings;

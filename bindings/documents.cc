@@ -16,10 +16,10 @@
 #include "crdt/document/json_tree.h"
 #include "crdt/document/pointer.h"
 #include "crdt/document/rendering.h"
-#include "store/operations/declaring_writer.h"
-#include "store/operations/json.h"
-#include "store/operations/operation.h"
-#include "store/reading/leaf_group.h"
+#include "store/core/operations/declaring_writer.h"
+#include "store/core/operations/json.h"
+#include "store/core/operations/operation.h"
+#include "store/disk/leaf_group.h"
 
 namespace operations = syncline::operations;
 using syncline::Transaction;

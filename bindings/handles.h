@@ -9,8 +9,8 @@
 #include "bindings/log_watchers.h"
 #include "bindings/parts.h"
 #include "calls/open_calls.h"
+#include "store/core/operations/positions.h"
 #include "store/lease.h"
-#include "store/operations/positions.h"
 #include "store/replica.h"
 
 struct sl_replica {

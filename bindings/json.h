@@ -9,7 +9,7 @@
 #include <string_view>
 
 #include "bindings/call.h"
-#include "store/json/json.h"
+#include "store/core/json/json.h"
 
 namespace syncline::bindings {
 

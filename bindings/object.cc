@@ -6,7 +6,7 @@
 #include "bindings/json.h"
 #include "calls/place.h"
 #include "crdt/reading.h"
-#include "store/operations/json.h"
+#include "store/core/operations/json.h"
 
 namespace syncline::bindings {
 namespace {

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "bindings/syncline.h"
-#include "store/operations/operation.h"
+#include "store/core/operations/operation.h"
 
 namespace syncline::bindings {
 

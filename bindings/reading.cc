@@ -12,9 +12,9 @@
 #include "bindings/text_units.h"
 #include "crdt/document/layout.h"
 #include "crdt/document/pointer.h"
-#include "store/keyspaces/keyspace_admin.h"
-#include "store/operations/json.h"
-#include "store/reading/leaf_group.h"
+#include "store/core/keyspaces/keyspace_admin.h"
+#include "store/core/operations/json.h"
+#include "store/disk/leaf_group.h"
 
 using namespace syncline;
 using namespace syncline::bindings;

@@ -5,8 +5,8 @@
 #include "bindings/options.h"
 #include "net/names/users.h"
 #include "query/tables.h"
-#include "store/async/shared_replica.h"
-#include "store/keyspaces/keyspace_admin.h"
+#include "store/core/async/shared_replica.h"
+#include "store/core/keyspaces/keyspace_admin.h"
 
 using namespace syncline;
 using namespace syncline::bindings;

@@ -1,5 +1,5 @@
 // The C functions for the rights of bounded counters.
-#include "store/operations/rights.h"
+#include "store/core/operations/rights.h"
 
 #include "bindings/call.h"
 #include "bindings/handles.h"

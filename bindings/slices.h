@@ -6,7 +6,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "crdt/error.h"
-#include "store/access/interruption.h"
+#include "store/core/access/interruption.h"
 
 namespace syncline {
 

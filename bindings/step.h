@@ -9,7 +9,7 @@
 #include "absl/functional/function_ref.h"
 #include "bindings/syncline.h"
 #include "crdt/document/calls.h"
-#include "store/operations/positions.h"
+#include "store/core/operations/positions.h"
 #include "sync/transaction.h"
 
 namespace syncline::bindings {

@@ -9,6 +9,7 @@
 #include "net/crypto/identity.h"
 #include "net/logins.h"
 #include "net/node.h"
+#include "store/open/peer_link.h"
 
 using namespace syncline;
 using namespace syncline::bindings;
@@ -228,8 +229,8 @@ sl_code sl_link_status(sl_link* link, sl_bytes* json) {
   return call([&] {
     sl_bytes& out = required(json, "json");
     const Replica::Link& known = *required(link, "link").link;
-    out = copy_out(dump({{"established", known.established()},
+    out = copy_out(dump({{"established", with_session(known, &Session::established)},
                          {"in_sync", known.in_sync()},
-                         {"lacks_changes", known.lag().changes}}));
+                         {"lacks_changes", with_session(known, &Session::lag).changes}}));
   });
 }

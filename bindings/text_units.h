@@ -8,8 +8,8 @@
 
 #include "bindings/call.h"
 #include "crdt/text.h"
-#include "store/operations/operation.h"
-#include "store/operations/positions.h"
+#include "store/core/operations/operation.h"
+#include "store/core/operations/positions.h"
 
 namespace syncline::bindings {
 

@@ -16,7 +16,7 @@
 #include "crdt/document/pointer.h"
 #include "crdt/reading.h"
 #include "crdt/text_history.h"
-#include "store/operations/json.h"
+#include "store/core/operations/json.h"
 
 using namespace syncline;
 using namespace syncline::bindings;

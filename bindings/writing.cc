@@ -6,8 +6,8 @@
 #include "bindings/step.h"
 #include "bindings/text_units.h"
 #include "crdt/key_logic.h"
+#include "store/core/keyspaces/open_update.h"
 #include "store/gathered_counter.h"
-#include "store/keyspaces/open_update.h"
 
 using namespace syncline;
 using namespace syncline::bindings;

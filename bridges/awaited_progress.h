@@ -9,8 +9,8 @@
 #include <utility>
 
 #include "bridges/shared_value.h"
-#include "store/dependents/dependent.h"
-#include "store/dependents/progress_waits.h"
+#include "store/core/dependents/dependent.h"
+#include "store/core/dependents/progress_waits.h"
 
 namespace syncline::bridges {
 

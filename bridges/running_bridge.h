@@ -7,7 +7,7 @@
 
 #include "bridges/openssl_at_exit.h"
 #include "bridges/trouble.h"
-#include "store/dependents/dependent.h"
+#include "store/core/dependents/dependent.h"
 #include "store/system/job_thread.h"
 
 namespace syncline::bridges {

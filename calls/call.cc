@@ -6,9 +6,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "store/async/shared_replica.h"
+#include "store/core/async/shared_replica.h"
+#include "store/core/keyspaces/keyspace_admin.h"
 #include "store/grants/replica_grants.h"
-#include "store/keyspaces/keyspace_admin.h"
 
 namespace syncline::calls {
 namespace {

@@ -11,9 +11,9 @@
 #include <string_view>
 
 #include "calls/signature.h"
+#include "store/core/json/json.h"
+#include "store/core/operations/positions.h"
 #include "store/grants/grant_request.h"
-#include "store/json/json.h"
-#include "store/operations/positions.h"
 #include "store/replica.h"
 
 namespace syncline {

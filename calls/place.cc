@@ -3,7 +3,7 @@
 #include <utility>
 #include <vector>
 
-#include "store/operations/json.h"
+#include "store/core/operations/json.h"
 
 namespace syncline::calls {
 

@@ -1,8 +1,8 @@
 // Reads the JSON form of a place, such as ["user/7","address"].
 #pragma once
 
-#include "store/json/json.h"
-#include "store/operations/path.h"
+#include "store/core/json/json.h"
+#include "store/core/operations/path.h"
 
 namespace syncline::calls {
 

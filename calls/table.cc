@@ -11,7 +11,7 @@
 #include "calls/features/health.h"
 #include "calls/features/node.h"
 #include "calls/features/queries.h"
-#include "store/async/shared_replica.h"
+#include "store/core/async/shared_replica.h"
 
 namespace syncline::calls {
 namespace {

@@ -5,8 +5,6 @@ syncline_library(crdt UMBRELLA
     adapters/boost_json.h
     adapters/fmt.h
     adapters/nlohmann_json.h
-    asking.h
-    assigning.h
     bounded_counter.h
     bounded_logic.h
     bytes.h
@@ -20,20 +18,15 @@ syncline_library(crdt UMBRELLA
     distribution.h
     document.h
     document/calls.h
-    document/differences.h
-    document/garbage.h
-    document/json_scalars.h
     document/json_tree.h
     document/leaves.h
     document/parts.h
-    document/pointer.h
     dot.h
     error.h
     export.h
     flag.h
     flag_logic.h
     g_set.h
-    hidden_leaves.h
     histogram.h
     histogram_logic.h
     hlc.h
@@ -47,7 +40,6 @@ syncline_library(crdt UMBRELLA
     lone_row.h
     lww.h
     lww_logic.h
-    moved_totals.h
     mv_logic.h
     misuse.h
     mv_register.h
@@ -59,23 +51,16 @@ syncline_library(crdt UMBRELLA
     run.h
     rw_set.h
     scratch_bytes.h
-    sequence/anchor_line.h
     sequence/base_copies.h
     sequence/bunches.h
     sequence/difference.h
     sequence/editor.h
     sequence/elements.h
     sequence/format_history.h
-    sequence/garbage.h
-    sequence/graphemes.h
     sequence/index.h
-    sequence/index_cache.h
     sequence/item_tree.h
     sequence/list_logic.h
     sequence/mark_index.h
-    sequence/mark_tree.h
-    sequence/matching.h
-    sequence/moved_sequences.h
     sequence/order.h
     sequence/pages.h
     sequence/parts.h
@@ -101,6 +86,8 @@ syncline_library(crdt UMBRELLA
   SOURCES
     actor_dots.cc
     alone_format.h
+    asking.h
+    assigning.h
     bounded_counter.cc
     bounded_logic.cc
     causal_context.cc
@@ -117,6 +104,7 @@ syncline_library(crdt UMBRELLA
     document/creating.cc
     document/creating.h
     document/differences.cc
+    document/differences.h
     document/editor.cc
     document/editor.h
     document/element_matching.cc
@@ -126,9 +114,11 @@ syncline_library(crdt UMBRELLA
     document/fresh_list.cc
     document/fresh_list.h
     document/garbage.cc
+    document/garbage.h
     document/hidden_writes.cc
     document/hidden_writes.h
     document/json_scalars.cc
+    document/json_scalars.h
     document/json_tree.cc
     document/layout.cc
     document/layout.h
@@ -140,6 +130,7 @@ syncline_library(crdt UMBRELLA
     document/pieces.cc
     document/pieces.h
     document/pointer.cc
+    document/pointer.h
     document/positions.cc
     document/positions.h
     document/purging.cc
@@ -166,6 +157,7 @@ syncline_library(crdt UMBRELLA
     error.cc
     group_bytes.h
     hidden_leaves.cc
+    hidden_leaves.h
     histogram.cc
     key_logic.cc
     leaf_buckets.h
@@ -177,9 +169,11 @@ syncline_library(crdt UMBRELLA
     list.cc
     lone_row.cc
     moved_totals.cc
+    moved_totals.h
     mv_logic.cc
     operation.cc
     sequence/anchor_line.cc
+    sequence/anchor_line.h
     sequence/base_copies.cc
     sequence/bunches.cc
     sequence/difference.cc
@@ -187,15 +181,21 @@ syncline_library(crdt UMBRELLA
     sequence/elements.cc
     sequence/format_history.cc
     sequence/garbage.cc
+    sequence/garbage.h
     sequence/graphemes.cc
+    sequence/graphemes.h
     sequence/index.cc
+    sequence/index_cache.h
     sequence/item_tree.cc
     sequence/lines.cc
     sequence/lines.h
     sequence/mark_index.cc
     sequence/mark_tree.cc
+    sequence/mark_tree.h
     sequence/matching.cc
+    sequence/matching.h
     sequence/moved_sequences.cc
+    sequence/moved_sequences.h
     sequence/order.cc
     sequence/order_builder.cc
     sequence/pages.cc

@@ -4,7 +4,7 @@
 #include <string_view>
 #include <utility>
 
-#include "bounded_logic.h"
+#include "crdt/bounded_logic.h"
 
 namespace syncline {
 

@@ -6,9 +6,9 @@
 #include <utility>
 #include <vector>
 
-#include "operation.h"
-#include "reading.h"
-#include "sequence/text_logic.h"
+#include "crdt/operation.h"
+#include "crdt/reading.h"
+#include "crdt/sequence/text_logic.h"
 
 namespace syncline {
 

@@ -10,7 +10,7 @@
 #include <string>
 #include <string_view>
 
-#include "document/leaves.h"
+#include "crdt/document/leaves.h"
 
 namespace syncline {
 

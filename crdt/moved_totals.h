@@ -18,12 +18,12 @@
 #include <utility>
 #include <vector>
 
-#include "bounded_logic.h"
-#include "counter_logic.h"
-#include "export.h"
-#include "histogram_logic.h"
-#include "leaf_key.h"
-#include "row.h"
+#include "crdt/bounded_logic.h"
+#include "crdt/counter_logic.h"
+#include "crdt/export.h"
+#include "crdt/histogram_logic.h"
+#include "crdt/leaf_key.h"
+#include "crdt/row.h"
 
 namespace syncline {
 

@@ -173,6 +173,7 @@ syncline_library(net UMBRELLA
     peers/topology.h
     peers/topology_fleet.cc
     peers/topology_seeds.cc
+    peers/tuning.h
     system/accounts.cc
     system/accounts.h
     system/parent_socket.cc

@@ -51,6 +51,8 @@ struct uv_loop_s;
 
 namespace syncline {
 
+struct NodeTuning;
+
 // What the node knows about one peer.
 struct PeerState {
   enum class State {
@@ -201,13 +203,7 @@ struct NodeOptions {
   std::chrono::milliseconds handshake_timeout{5'000};
   std::chrono::milliseconds backoff_min{100};     // The pause after a first failure. It doubles...
   std::chrono::milliseconds backoff_max{15'000};  // ...up to this.
-  // After so many failures in a row, the node forgets an address at which it met no node. It keeps the other
-  // addresses in the replica.
-  std::size_t failures_max = 100;
 
-  // Creates frames for a peer only while fewer bytes than this wait for it. At least 4 KiB. With more than
-  // 256 links, each gets its share of 256 such queues, but at least a sixteenth of one.
-  std::size_t write_queue_bytes_max = 1024 * 1024;
   std::size_t devices_max = 20'000;  // Limits the connected devices.
   // If all devices with one name send more than this and a policy limits them, the node reads more slowly.
   std::size_t device_bytes_per_second = 1024 * 1024;
@@ -218,11 +214,8 @@ struct NodeOptions {
   std::size_t peers_max = 256;
   // Incoming links before their handshake is complete. One host gets half of them.
   std::size_t handshakes_max = 128;
-  std::size_t dials_max = 32;  // Dialled at the same time.
-  std::uint64_t seed = 0;      // For random pauses. 0 takes one from the system.
 
-  // The node sets the fields cluster, node, address, keyspaces, tick_interval, push_interval, relay, attached
-  // and has_hubs itself.
+  // The node sets `cluster`, `keyspaces`, `tick_interval` and `attached` itself.
   SessionOptions session{};
   // Called when a peer has connected, and when a connected peer was lost. Runs on ReplicaOptions::executor,
   // or else on the node's thread, where all links wait for it.
@@ -300,6 +293,7 @@ struct NodeOptions {
   // Leave it off where running processes are cloned or rolled back. A clone could give an id twice, which
   // loses data.
   bool reuse_ids = false;
+  std::shared_ptr<const NodeTuning> tuning{};  // Only the library and its tests can make one.
 };
 
 struct LeaveOptions {
@@ -354,7 +348,7 @@ class SYNCLINE_EXPORT Node {
   // `closed` if it had stopped before. Inside an update, it fails with `invalid_argument`, and stops nothing.
   //
   // The node's thread can't wait, and takes what the hubs said last. On the caller's loop, call this when
-  // wait_until_synced_async() or Replica::last_copies_async() has ended.
+  // wait_until_synced_async() or Replica::last_copies() in Replica::in_background() has ended.
   Result<void> stop_within(std::chrono::milliseconds timeout);
   // Like stop_within(), but says goodbye for good if other hubs keep all that this replica has; see
   // Replica::last_copies(). A hub waits for each linked hub that answers. Also fails with `denied` if work is
@@ -458,8 +452,8 @@ class SYNCLINE_EXPORT Node {
   Result<void> wait_until_synced_with(std::chrono::milliseconds timeout, SyncOptions options);
   // Like wait_until_synced(), but returns at once and gives the result to `done`. Works on every thread.
   PendingCall wait_until_synced_async(std::chrono::milliseconds timeout, Completion<void> done);
-  PendingCall wait_until_synced_with_async(std::chrono::milliseconds timeout, SyncOptions options,
-                                           Completion<void> done);
+  PendingCall wait_until_synced_async(std::chrono::milliseconds timeout, SyncOptions options,
+                                      Completion<void> done);
   // Compares with all peers now instead of at the next tick.
   void sync_now();
   // Tells a device that its links may be dead, because the network has changed. It probes them, and dials its

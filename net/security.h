@@ -9,7 +9,7 @@
 
 #include "../crdt/error.h"
 #include "../sync/access_rules.h"
-#include "../wire/message.h"
+#include "../wire/values.h"
 
 namespace syncline {
 

@@ -10,9 +10,9 @@
 #include "crdt/document/json_scalars.h"
 #include "crdt/document/pointer.h"
 #include "crdt/reading.h"
-#include "store/json/object_json.h"
+#include "store/core/json/object_json.h"
+#include "store/disk/leaf_group.h"
 #include "store/key_json.h"
-#include "store/reading/leaf_group.h"
 
 namespace syncline::querying {
 namespace {

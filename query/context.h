@@ -9,8 +9,8 @@
 #include "query/tables.h"
 #include "query/warnings.h"
 #include "query/worker.h"
-#include "store/async/shared_replica.h"
-#include "store/watch/companion.h"
+#include "store/core/async/shared_replica.h"
+#include "store/core/watch/companion.h"
 
 namespace syncline::querying {
 

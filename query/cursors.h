@@ -10,7 +10,7 @@
 
 #include "query/connection.h"
 #include "query/row_survey.h"
-#include "store/watch/stale_keys.h"
+#include "store/core/watch/stale_keys.h"
 
 namespace syncline::querying {
 

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "query/schema.h"
-#include "store/access/interruption.h"
+#include "store/core/access/interruption.h"
 #include "store/system/machine.h"
 
 namespace syncline::querying {

@@ -15,7 +15,7 @@
 #include "query/pace.h"
 #include "query/table_copy.h"
 #include "query/turns.h"
-#include "store/dependents/progress_waits.h"
+#include "store/core/dependents/progress_waits.h"
 
 namespace syncline::querying {
 

@@ -6,7 +6,7 @@
 
 #include "query/failing_row.h"
 #include "query/schema.h"
-#include "store/access/guarded.h"
+#include "store/core/access/guarded.h"
 
 namespace syncline::querying {
 namespace {

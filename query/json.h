@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "query/tables.h"
-#include "store/json/json.h"
+#include "store/core/json/json.h"
 
 namespace syncline::query_json {
 

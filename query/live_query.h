@@ -14,7 +14,7 @@
 #include "query/context.h"
 #include "query/guard.h"
 #include "query/rows.h"
-#include "store/dependents/callback_gate.h"
+#include "store/core/dependents/callback_gate.h"
 
 namespace syncline::querying {
 

@@ -9,7 +9,7 @@
 #include "crdt/document/layout.h"
 #include "crdt/reading.h"
 #include "query/cells.h"
-#include "store/reading/listed_leaves.h"
+#include "store/disk/listed_leaves.h"
 #include "sync/names/names.h"
 
 namespace syncline::querying {

@@ -14,7 +14,7 @@
 
 #include "crdt/value.h"
 #include "query/declaration.h"
-#include "store/watch/stale_keys.h"
+#include "store/core/watch/stale_keys.h"
 
 namespace syncline::querying {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <set>
 
-#include "store/json/object_json.h"
+#include "store/core/json/object_json.h"
 
 namespace syncline::querying {
 namespace {

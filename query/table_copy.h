@@ -14,7 +14,7 @@
 #include "query/context.h"
 #include "query/guard.h"
 #include "query/row_reader.h"
-#include "store/watch/stale_keys.h"
+#include "store/core/watch/stale_keys.h"
 
 namespace syncline::querying {
 

@@ -7,7 +7,7 @@
 #include "query/database.h"
 #include "query/narrow_databases.h"
 #include "query/schema.h"
-#include "store/dependents/dependent.h"
+#include "store/core/dependents/dependent.h"
 #include "store/system/forks.h"
 
 namespace syncline {

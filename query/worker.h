@@ -9,8 +9,8 @@
 #include <mutex>
 #include <optional>
 
+#include "store/core/watch/companion.h"
 #include "store/system/job_thread.h"
-#include "store/watch/companion.h"
 
 namespace syncline::querying {
 

@@ -18,6 +18,7 @@
 #include "service/daemon/daemon.h"
 #include "service/daemon/restore_steps.h"
 #include "service/router/router.h"
+#include "store/health/health_admin.h"
 
 namespace syncline::service {
 namespace {
@@ -96,7 +97,8 @@ Result<std::unique_ptr<Service>> Service::start(Replica& replica, ServiceOptions
     return tl::unexpected(added.error());
   const auto server_options = server_options_of(options);
   if (!server_options) return tl::unexpected(server_options.error());
-  if (const auto safe = check_peers(options, replica.addresses()); !safe) return tl::unexpected(safe.error());
+  if (const auto safe = check_peers(options, HealthAdmin(replica).addresses()); !safe)
+    return tl::unexpected(safe.error());
   for (BridgeSettings& bridge : options.bridges.bridges) bridge.postgres.cluster = options.node.cluster;
   if (!options.folder.empty()) remove_backup_file(options.folder);
   auto impl = std::make_unique<Impl>(replica, std::move(options));

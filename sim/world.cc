@@ -8,6 +8,8 @@
 #include "sim/clock.h"
 #include "sim/disk.h"
 #include "sim/snapshots.h"
+#include "store/open/peer_link.h"
+#include "sync/tuning.h"
 
 namespace syncline::sim {
 namespace {
@@ -97,11 +99,11 @@ World::Impl::Impl(WorldOptions given)
 // ---- for the network ----
 
 std::unique_ptr<End> World::Impl::connect(std::uint32_t host, std::uint32_t) {
-  SessionOptions session = options.session;
+  SessionSetup session = setup_of(options.session);
   session.cluster = "sim";
   session.node = nodes[host].id;
   session.address = "replica-" + std::to_string(host);
-  return std::make_unique<LinkEnd>(nodes[host].replica->connect(std::move(session), [] {}));
+  return std::make_unique<LinkEnd>(PeerLink::open(*nodes[host].replica, std::move(session), [] {}));
 }
 
 void World::Impl::settle(std::uint32_t host) {
@@ -132,7 +134,7 @@ void World::Impl::start(std::uint32_t r, bool proven) {
   Node& node = nodes[r];
   ReplicaOptions replica;
   replica.engine = options.engine;
-  for (std::uint64_t& word : replica.engine.entropy) word = rng.next();
+  for (std::uint64_t& word : tune(replica.engine).entropy) word = rng.next();
   for (std::uint8_t& byte : node.id) byte = static_cast<std::uint8_t>(rng.next());
   replica.clock = [this, r] { return nodes[r].clock.read(schedule.now()); };
   node.disk->set_proven(proven);

@@ -33,8 +33,8 @@ struct WorldOptions {
   std::optional<Faults> faults{};  // Without a value, the seed decides. Faults() for none.
   Micros beat = 20 * millisecond;  // Average time between two acts.
   LinkOptions link{};
-  EngineOptions engine{};    // The world sets its entropy.
-  SessionOptions session{};  // The world sets cluster, node and address.
+  EngineOptions engine{};
+  SessionOptions session{};  // The world sets `cluster`.
 };
 
 class SYNCLINE_EXPORT World {

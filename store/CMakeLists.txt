@@ -18,14 +18,11 @@ syncline_library(store UMBRELLA
     file_storage.h
     finding.h
     gathered_counter.h
-    journal.h
     key_json.h
     key_range.h
     keyspace.h
     lease.h
     member.h
-    operations/operation.h
-    operations/path.h
     order.h
     pending.h
     polled.h
@@ -38,51 +35,46 @@ syncline_library(store UMBRELLA
     update.h
     voting.h
   SOURCES
-    access/after_lock.cc
-    access/after_lock.h
-    access/app_gate.h
-    access/fair_lock.cc
-    access/fair_lock.h
-    access/guarded.h
-    access/guarded_parts.cc
-    access/guarded_parts.h
-    access/interruption.h
-    access/read_access.h
-    access/read_pacers.cc
-    access/read_pacers.h
-    access/replica_gate.cc
-    access/replica_gate.h
-    access/replica_log.cc
-    access/replica_log.h
-    access/replica_mutex.h
-    access/shared_readers.cc
-    access/shared_readers.h
-    access/timekeeper.cc
-    access/timekeeper.h
-    access/turn_credit.h
-    access/write_inside.h
+    agreed/agree_calls.cc
     agreed/agreeing.cc
     agreed/agreeing.h
+    agreed/leases/async_contest.cc
+    agreed/leases/async_contest.h
+    agreed/leases/boot_clock.h
+    agreed/leases/contest.cc
+    agreed/leases/contest.h
+    agreed/leases/elected_job.cc
+    agreed/leases/expired_leases.cc
+    agreed/leases/expired_leases.h
+    agreed/leases/holder.cc
+    agreed/leases/holder.h
+    agreed/leases/lease_table.cc
+    agreed/leases/lease_table.h
+    agreed/leases/lease_terms.h
+    agreed/leases/seen_leases.h
     agreed/memory_order.cc
+    agreed/native/async_voter_calls.cc
+    agreed/native/lease_calls.cc
+    agreed/native/voter_admin_calls.cc
+    agreed/order_changes.cc
+    agreed/order_changes.h
     agreed/ordering.cc
     agreed/ordering.h
+    agreed/recovery_calls.cc
     agreed/replaced_order.h
     agreed/successions.cc
     agreed/successions.h
     agreed/voter_admin.h
     agreed/voter_facts.cc
     agreed/voter_facts.h
-    async/async_work.cc
-    async/async_work.h
-    async/gathered_adds.cc
-    async/gathered_adds.h
-    async/gathered_sum.h
-    async/promise.h
-    async/shared_replica.h
+    agreed/voting_calls.cc
     attachments/attachment_json.cc
     attachments/file_connector.cc
     attachments/file_connector.h
     attachments/file_host.h
+    attachments/file_host_calls.cc
+    attachments/native/attach_calls.cc
+    attachments/native/attachment_calls.cc
     attachments/native/file_backup.cc
     attachments/native/file_backup.h
     attachments/native/file_folder.cc
@@ -100,108 +92,198 @@ syncline_library(store UMBRELLA
     attachments/reference_search.cc
     attachments/reference_search.h
     attachments/restore_pause.h
-    callbacks/callback_queue.cc
-    callbacks/callback_queue.h
-    callbacks/watch_queue.cc
-    callbacks/watch_queue.h
-    calls/access_calls.cc
-    calls/admin_calls.cc
-    calls/agree_calls.cc
-    calls/ask_calls.cc
-    calls/chore_calls.cc
-    calls/cluster_calls.cc
-    calls/companion_calls.cc
-    calls/conflict_calls.cc
-    calls/delivery_calls.cc
-    calls/drop_calls.cc
-    calls/edit_calls.cc
-    calls/erasing_calls.cc
-    calls/file_host_calls.cc
-    calls/grant_device_calls.cc
-    calls/guarded_drop_calls.cc
-    calls/hand_over_calls.cc
-    calls/keyspace_calls.cc
-    calls/link_calls.cc
-    calls/member_calls.cc
-    calls/native/async_update_calls.cc
-    calls/native/async_voter_calls.cc
-    calls/native/attach_calls.cc
-    calls/native/attach_list_calls.cc
-    calls/native/attachment_calls.cc
-    calls/native/backup_calls.cc
-    calls/native/blocking_calls.cc
-    calls/native/damage_calls.cc
-    calls/native/departure_calls.cc
-    calls/native/format_calls.cc
-    calls/native/gathered_calls.cc
-    calls/native/grant_hub_calls.cc
-    calls/native/grant_request_calls.cc
-    calls/native/health_calls.cc
-    calls/native/hold_calls.cc
-    calls/native/id_calls.cc
-    calls/native/lease_calls.cc
-    calls/native/memory_calls.cc
-    calls/native/promise_calls.cc
-    calls/native/rights_calls.cc
-    calls/native/ready_calls.cc
-    calls/native/shared_replica_calls.cc
-    calls/native/voter_admin_calls.cc
-    calls/offer_calls.cc
-    calls/open_update_calls.cc
-    calls/presence_calls.cc
-    calls/purge_calls.cc
-    calls/recovery_calls.cc
-    calls/replica_calls.cc
-    calls/replica_state.cc
-    calls/replica_state.h
-    calls/rules_calls.cc
-    calls/seed_calls.cc
-    calls/summary_calls.cc
-    calls/voting_calls.cc
-    calls/wait_calls.cc
-    calls/watch_calls.cc
-    chores/chores.cc
-    chores/chores.h
-    chores/collecting.cc
-    chores/conflict_index.cc
-    chores/conflict_index.h
-    chores/hidden_sweep.cc
-    chores/hidden_sweep.h
-    chores/purging.cc
-    chores/record_backup.cc
-    chores/record_backup.h
-    chores/tidying.h
-    commit/agreements.h
-    commit/aside_heads.h
-    commit/aside_list.cc
-    commit/aside_list.h
-    commit/commit_listener.h
-    commit/commit_queue.cc
-    commit/commit_queue.h
-    commit/commit_schedule.cc
-    commit/commit_schedule.h
-    commit/commit_window.h
-    commit/committer.cc
-    commit/committer.h
-    commit/disk_flight.h
-    commit/disk_wait.h
-    commit/disputed_keyspaces.h
-    commit/link_commits.cc
-    commit/log_budget.cc
-    commit/log_budget.h
-    commit/log_loading.cc
-    commit/need.h
-    commit/record_writer.cc
-    commit/record_writer.h
-    commit/refusals.cc
-    commit/reservations.h
-    commit/scrubbed_file.cc
-    commit/scrubbed_file.h
-    commit/told_store.cc
-    commit/told_store.h
-    commit/update_tokens.cc
-    commit/update_tokens.h
+    core/access/after_lock.cc
+    core/access/after_lock.h
+    core/access/app_gate.h
+    core/access/guarded.h
+    core/access/guarded_parts.cc
+    core/access/guarded_parts.h
+    core/access/interruption.h
+    core/access/read_access.h
+    core/access/read_pacers.cc
+    core/access/read_pacers.h
+    core/access/replica_gate.cc
+    core/access/replica_gate.h
+    core/access/replica_log.cc
+    core/access/replica_log.h
+    core/access/replica_mutex.h
+    core/access/timekeeper.cc
+    core/access/timekeeper.h
+    core/access/write_inside.h
+    core/async/async_work.cc
+    core/async/async_work.h
+    core/async/gathered_adds.cc
+    core/async/gathered_adds.h
+    core/async/gathered_sum.h
+    core/async/promise.h
+    core/async/shared_replica.h
+    core/callbacks/callback_queue.cc
+    core/callbacks/callback_queue.h
+    core/callbacks/watch_queue.cc
+    core/callbacks/watch_queue.h
+    core/calls/admin_calls.cc
+    core/calls/ask_calls.cc
+    core/calls/companion_calls.cc
+    core/calls/conflict_calls.cc
+    core/calls/keyspace_calls.cc
+    core/calls/native/async_update_calls.cc
+    core/calls/native/gathered_calls.cc
+    core/calls/native/promise_calls.cc
+    core/calls/native/shared_replica_calls.cc
+    core/calls/offer_calls.cc
+    core/calls/open_update_calls.cc
+    core/calls/presence_calls.cc
+    core/calls/seed_calls.cc
+    core/calls/wait_calls.cc
+    core/calls/watch_calls.cc
+    core/chores/chores.cc
+    core/chores/chores.h
+    core/chores/collecting.cc
+    core/chores/conflict_index.cc
+    core/chores/conflict_index.h
+    core/chores/hidden_sweep.cc
+    core/chores/hidden_sweep.h
+    core/chores/purging.cc
+    core/chores/tidying.h
+    core/commit/agreements.h
+    core/commit/aside_heads.h
+    core/commit/aside_list.cc
+    core/commit/aside_list.h
+    core/commit/cached_leaves.h
+    core/commit/commit_listener.h
+    core/commit/commit_queue.cc
+    core/commit/commit_queue.h
+    core/commit/commit_schedule.cc
+    core/commit/commit_schedule.h
+    core/commit/commit_window.h
+    core/commit/committer.cc
+    core/commit/committer.h
+    core/commit/disk_flight.h
+    core/commit/disk_wait.h
+    core/commit/disputed_keyspaces.h
+    core/commit/link_commits.cc
+    core/commit/log_budget.cc
+    core/commit/log_budget.h
+    core/commit/log_loading.cc
+    core/commit/need.h
+    core/commit/record_writer.cc
+    core/commit/record_writer.h
+    core/commit/refusals.cc
+    core/commit/reservations.h
+    core/commit/scrubbed_file.cc
+    core/commit/scrubbed_file.h
+    core/commit/told_store.cc
+    core/commit/told_store.h
+    core/commit/update_tokens.cc
+    core/commit/update_tokens.h
+    core/dependents/callback_gate.h
+    core/dependents/dependent.cc
+    core/dependents/dependent.h
+    core/dependents/network_event.cc
+    core/dependents/network_event.h
+    core/dependents/progress_waits.h
+    core/json/json.cc
+    core/json/json.h
+    core/json/json_numbers.cc
+    core/json/json_outline.cc
+    core/json/json_text.cc
+    core/json/json_values.cc
+    core/json/json_writer.cc
+    core/json/keyspace_json.h
+    core/json/object_json.h
+    core/json/untyped_json.cc
+    core/keyspaces/first_change.cc
+    core/keyspaces/first_change.h
+    core/keyspaces/former_data.cc
+    core/keyspaces/former_data.h
+    core/keyspaces/key_cursor.cc
+    core/keyspaces/keyspace_admin.h
+    core/keyspaces/open_update.h
+    core/keyspaces/polled_call.h
+    core/keyspaces/rights_giver.cc
+    core/keyspaces/rights_giver.h
+    core/keyspaces/rights_heirs.cc
+    core/keyspaces/rights_heirs.h
+    core/keyspaces/rights_holdings.h
+    core/keyspaces/rights_requests.cc
+    core/keyspaces/rights_requests.h
+    core/keyspaces/turn.cc
+    core/keyspaces/turn.h
+    core/keyspaces/update.cc
+    core/keyspaces/update_batch.h
+    core/keyspaces/updater.cc
+    core/keyspaces/updater.h
+    core/links/hub_demand.h
+    core/links/hub_doubts.cc
+    core/links/hub_doubts.h
+    core/links/links.cc
+    core/links/links.h
+    core/links/named_links.h
+    core/links/pasted_keyspace.h
+    core/links/questions.h
+    core/links/waker.cc
+    core/links/waker.h
+    core/operations/declaring_writer.cc
+    core/operations/declaring_writer.h
+    core/operations/document_actions.cc
+    core/operations/document_actions.h
+    core/operations/json.cc
+    core/operations/json.h
+    core/operations/operation.cc
+    core/operations/operation.h
+    core/operations/path.cc
+    core/operations/path.h
+    core/operations/positions.h
+    core/operations/rights.cc
+    core/operations/rights.h
+    core/operations/sealing.cc
+    core/operations/sealing.h
+    core/reading/flat_documents.cc
+    core/reading/flat_documents.h
+    core/reading/key_screens.h
+    core/reading/members.cc
+    core/reading/members.h
+    core/reading/past.h
+    core/replica_state.h
+    core/slots/collecting_schedule.h
+    core/slots/collecting_walk.cc
+    core/slots/collecting_walk.h
+    core/slots/hidden_edit_ages.h
+    core/slots/keyspace_slot.cc
+    core/slots/keyspace_slot.h
+    core/slots/slot_table.cc
+    core/slots/slot_table.h
+    core/watch/close_watch.h
+    core/watch/companion.h
+    core/watch/companions.cc
+    core/watch/companions.h
+    core/watch/delivery_watch.cc
+    core/watch/delivery_watch.h
+    core/watch/document_events.cc
+    core/watch/document_events.h
+    core/watch/grant_watch.h
+    core/watch/key_deadlines.h
+    core/watch/notifier.cc
+    core/watch/notifier.h
+    core/watch/open_waits.cc
+    core/watch/open_waits.h
+    core/watch/presence_watch.cc
+    core/watch/presence_watch.h
+    core/watch/sequence_events.cc
+    core/watch/sequence_events.h
+    core/watch/stale_keys.h
+    core/watch/stale_set.cc
+    core/watch/stale_set.h
+    core/watch/typed_changes.cc
+    core/watch/typed_changes.h
+    core/watch/wait.cc
+    core/watch/wait.h
+    delivery/delivery_admin.h
+    delivery/delivery_calls.cc
     delivery/delivery_json.cc
+    delivery/drop_calls.cc
+    delivery/evictions.cc
+    delivery/evictions.h
     delivery/finished_restores.cc
     delivery/finished_restores.h
     delivery/only_here.cc
@@ -214,18 +296,154 @@ syncline_library(store UMBRELLA
     delivery/work_mover.h
     delivery/work_returns.cc
     delivery/work_returns.h
-    dependents/callback_gate.h
-    dependents/dependent.cc
-    dependents/dependent.h
-    dependents/network_event.cc
-    dependents/network_event.h
-    dependents/progress_waits.h
+    disk/file/backup_reader.cc
+    disk/file/backup_reader.h
+    disk/file/cell_reader.h
+    disk/file/checked_files.cc
+    disk/file/checked_files.h
+    disk/file/compacting.cc
+    disk/file/compacting.h
+    disk/file/compressor.cc
+    disk/file/compressor.h
+    disk/file/continuation.cc
+    disk/file/continuation.h
+    disk/file/converting.cc
+    disk/file/damage/copy_check.cc
+    disk/file/damage/copy_check.h
+    disk/file/damage/first_page.cc
+    disk/file/damage/first_page.h
+    disk/file/damage/frame_sum.h
+    disk/file/damage/leaf_holes.cc
+    disk/file/damage/leaf_holes.h
+    disk/file/damage/log_check.cc
+    disk/file/damage/log_check.h
+    disk/file/damage/log_frames.h
+    disk/file/damage/log_guard.cc
+    disk/file/damage/log_guard.h
+    disk/file/damage/log_mark.h
+    disk/file/damage/mixed_store.cc
+    disk/file/damage/overwrite_check.cc
+    disk/file/damage/overwrite_check.h
+    disk/file/damage/page_sum.cc
+    disk/file/damage/page_sum.h
+    disk/file/damage/quarantined_rows.cc
+    disk/file/damage/quarantined_rows.h
+    disk/file/damage/rescued_heads.cc
+    disk/file/damage/rescued_heads.h
+    disk/file/damage/salvage.cc
+    disk/file/damage/salvage.h
+    disk/file/damage/store_damage.cc
+    disk/file/damage/table_walk.cc
+    disk/file/damage/table_walk.h
+    disk/file/deferred_io.cc
+    disk/file/deferred_io.h
+    disk/file/denied_files.cc
+    disk/file/denied_files.h
+    disk/file/disk_reserve.cc
+    disk/file/disk_reserve.h
+    disk/file/draft.cc
+    disk/file/draft.h
+    disk/file/file_room.h
+    disk/file/foreign_merge.cc
+    disk/file/foreign_merge.h
+    disk/file/former_holders.cc
+    disk/file/former_holders.h
+    disk/file/gathered_writes.h
+    disk/file/head_sum.h
+    disk/file/known_writes.h
+    disk/file/leaves/block.cc
+    disk/file/leaves/block.h
+    disk/file/leaves/block_cache.h
+    disk/file/leaves/block_rows.cc
+    disk/file/leaves/block_rows.h
+    disk/file/leaves/block_writer.cc
+    disk/file/leaves/block_writer.h
+    disk/file/leaves/bundle.cc
+    disk/file/leaves/bundle.h
+    disk/file/leaves/bundle_writer.cc
+    disk/file/leaves/bundle_writer.h
+    disk/file/leaves/former_leaves.h
+    disk/file/leaves/leaf_cache.cc
+    disk/file/leaves/leaf_cache.h
+    disk/file/leaves/leaf_damage.cc
+    disk/file/leaves/leaf_damage.h
+    disk/file/leaves/leaf_page.cc
+    disk/file/leaves/leaf_page.h
+    disk/file/leaves/leaf_rows.cc
+    disk/file/leaves/leaf_rows.h
+    disk/file/leaves/quarantine.cc
+    disk/file/leaves/quarantine.h
+    disk/file/leaves/repacking.cc
+    disk/file/leaves/repacking.h
+    disk/file/leaves/scanned_ranges.cc
+    disk/file/leaves/scanned_ranges.h
+    disk/file/leaves/stored_leaves.cc
+    disk/file/leaves/stored_leaves.h
+    disk/file/leaves/value_coder.h
+    disk/file/making_room.cc
+    disk/file/merged_blocks.cc
+    disk/file/merged_blocks.h
+    disk/file/origin_check.cc
+    disk/file/origin_check.h
+    disk/file/page_scrub.cc
+    disk/file/page_scrub.h
+    disk/file/proven_state.h
+    disk/file/record_sums.cc
+    disk/file/record_sums.h
+    disk/file/restore_mark.cc
+    disk/file/restore_mark.h
+    disk/file/row_numbers.cc
+    disk/file/row_numbers.h
+    disk/file/side_files.cc
+    disk/file/side_files.h
+    disk/file/sqlite.cc
+    disk/file/sqlite.h
+    disk/file/sqlite_backup.cc
+    disk/file/sqlite_backup.h
+    disk/file/sqlite_database.cc
+    disk/file/sqlite_database.h
+    disk/file/sqlite_load.cc
+    disk/file/sqlite_load.h
+    disk/file/sqlite_schema.h
+    disk/file/sqlite_staging.cc
+    disk/file/sqlite_staging.h
+    disk/file/sqlite_statements.cc
+    disk/file/sqlite_statements.h
+    disk/file/sqlite_store.cc
+    disk/file/sqlite_store.h
+    disk/file/sqlite_write.cc
+    disk/file/sqlite_write.h
+    disk/file/upkeep.cc
+    disk/file/upkeep.h
+    disk/file/vote_seal.cc
+    disk/file/vote_seal.h
+    disk/file/vote_witness.cc
+    disk/file/vote_witness.h
+    disk/file/wiping.cc
+    disk/file/wiping.h
+    disk/journal/journal.cc
+    disk/journal/journal.h
+    disk/journal/journal_store.cc
+    disk/journal/journal_store.h
+    disk/journal/packed_leaves.cc
+    disk/journal/packed_leaves.h
+    disk/journal/record_bytes.cc
+    disk/journal/record_bytes.h
+    disk/journal/record_sum.cc
+    disk/journal/record_sum.h
+    disk/known_cluster.cc
+    disk/known_cluster.h
+    disk/leaf_group.cc
+    disk/leaf_group.h
+    disk/listed_leaves.h
     dropping/copy_proof.cc
     dropping/copy_proof.h
+    dropping/drop_admin.h
     dropping/drops.cc
     dropping/drops.h
-    dropping/order_changes.cc
-    dropping/order_changes.h
+    dropping/guarded_drop_calls.cc
+    dropping/hand_over_calls.cc
+    edits/edit_calls.cc
     edits/edit_reading.cc
     edits/edit_reading.h
     edits/edit_record.h
@@ -247,137 +465,17 @@ syncline_library(store UMBRELLA
     expiry/lone_clock.h
     expiry/sweeper.cc
     expiry/sweeper.h
-    file/backup_reader.cc
-    file/backup_reader.h
-    file/cached_leaves.h
-    file/cell_reader.h
-    file/checked_files.cc
-    file/checked_files.h
-    file/compacting.cc
-    file/compacting.h
-    file/compressor.cc
-    file/compressor.h
-    file/continuation.cc
-    file/continuation.h
-    file/converting.cc
-    file/damage/copy_check.cc
-    file/damage/copy_check.h
-    file/damage/first_page.cc
-    file/damage/first_page.h
-    file/damage/frame_sum.h
-    file/damage/leaf_holes.cc
-    file/damage/leaf_holes.h
-    file/damage/log_check.cc
-    file/damage/log_check.h
-    file/damage/log_frames.h
-    file/damage/log_guard.cc
-    file/damage/log_guard.h
-    file/damage/log_mark.h
-    file/damage/mixed_store.cc
-    file/damage/overwrite_check.cc
-    file/damage/overwrite_check.h
-    file/damage/page_sum.cc
-    file/damage/page_sum.h
-    file/damage/quarantined_rows.cc
-    file/damage/quarantined_rows.h
-    file/damage/rescued_heads.cc
-    file/damage/rescued_heads.h
-    file/damage/salvage.cc
-    file/damage/salvage.h
-    file/damage/store_damage.cc
-    file/damage/table_walk.cc
-    file/damage/table_walk.h
-    file/deferred_io.cc
-    file/deferred_io.h
-    file/denied_files.cc
-    file/denied_files.h
-    file/disk_reserve.cc
-    file/disk_reserve.h
-    file/draft.cc
-    file/draft.h
-    file/file_room.h
-    file/foreign_merge.cc
-    file/foreign_merge.h
-    file/former_holders.cc
-    file/former_holders.h
-    file/gathered_writes.h
-    file/head_sum.h
-    file/known_writes.h
-    file/leaves/block.cc
-    file/leaves/block.h
-    file/leaves/block_cache.h
-    file/leaves/block_rows.cc
-    file/leaves/block_rows.h
-    file/leaves/block_writer.cc
-    file/leaves/block_writer.h
-    file/leaves/bundle.cc
-    file/leaves/bundle.h
-    file/leaves/bundle_writer.cc
-    file/leaves/bundle_writer.h
-    file/leaves/former_leaves.h
-    file/leaves/leaf_cache.cc
-    file/leaves/leaf_cache.h
-    file/leaves/leaf_damage.cc
-    file/leaves/leaf_damage.h
-    file/leaves/leaf_page.cc
-    file/leaves/leaf_page.h
-    file/leaves/leaf_rows.cc
-    file/leaves/leaf_rows.h
-    file/leaves/quarantine.cc
-    file/leaves/quarantine.h
-    file/leaves/repacking.cc
-    file/leaves/repacking.h
-    file/leaves/scanned_ranges.cc
-    file/leaves/scanned_ranges.h
-    file/leaves/stored_leaves.cc
-    file/leaves/stored_leaves.h
-    file/leaves/value_coder.h
-    file/making_room.cc
-    file/merged_blocks.cc
-    file/merged_blocks.h
-    file/origin_check.cc
-    file/origin_check.h
-    file/page_scrub.cc
-    file/page_scrub.h
-    file/proven_state.h
-    file/record_sums.cc
-    file/record_sums.h
-    file/restore_mark.cc
-    file/restore_mark.h
-    file/row_numbers.cc
-    file/row_numbers.h
-    file/side_files.cc
-    file/side_files.h
-    file/sqlite.cc
-    file/sqlite.h
-    file/sqlite_backup.cc
-    file/sqlite_backup.h
-    file/sqlite_database.cc
-    file/sqlite_database.h
-    file/sqlite_load.cc
-    file/sqlite_load.h
-    file/sqlite_schema.h
-    file/sqlite_staging.cc
-    file/sqlite_staging.h
-    file/sqlite_statements.cc
-    file/sqlite_statements.h
-    file/sqlite_store.cc
-    file/sqlite_store.h
-    file/sqlite_write.cc
-    file/sqlite_write.h
-    file/upkeep.cc
-    file/upkeep.h
-    file/vote_seal.cc
-    file/vote_seal.h
-    file/vote_witness.cc
-    file/vote_witness.h
-    file/wiping.cc
-    file/wiping.h
-    grants/evictions.cc
-    grants/evictions.h
+    grants/access_calls.cc
+    grants/erasing_calls.cc
+    grants/grant_device_calls.cc
     grants/grant_request.cc
     grants/grant_request.h
+    grants/native/grant_hub_calls.cc
+    grants/native/grant_request_calls.cc
     grants/replica_grants.h
+    grants/rules_admin.h
+    grants/rules_calls.cc
+    health/cluster_calls.cc
     health/currency.cc
     health/currency.h
     health/data_age.h
@@ -391,16 +489,22 @@ syncline_library(store UMBRELLA
     health/full_round.cc
     health/full_round.h
     health/health_admin.h
-    health/id_census.cc
-    health/id_census.h
     health/hub_offers.cc
     health/hub_offers.h
+    health/id_census.cc
+    health/id_census.h
     health/joining.cc
     health/joining.h
     health/joining_state.h
     health/lasting_copies.cc
     health/lasting_copies.h
     health/member_findings.cc
+    health/native/attach_list_calls.cc
+    health/native/departure_calls.cc
+    health/native/health_calls.cc
+    health/native/id_calls.cc
+    health/native/ready_calls.cc
+    health/native/rights_calls.cc
     health/origin_words.cc
     health/peer_findings.cc
     health/peer_names.h
@@ -417,6 +521,7 @@ syncline_library(store UMBRELLA
     health/shared_doubts.cc
     health/shared_doubts.h
     health/store_findings.cc
+    health/summary_calls.cc
     health/summary_judge.cc
     health/summary_judge.h
     health/surroundings.h
@@ -429,118 +534,29 @@ syncline_library(store UMBRELLA
     health/wide_frontiers.cc
     health/wide_frontiers.h
     health/words.h
-    journal/journal.cc
-    journal/journal_store.cc
-    journal/journal_store.h
-    journal/packed_leaves.cc
-    journal/packed_leaves.h
-    journal/pasted_keyspace.h
-    journal/record_bytes.cc
-    journal/record_bytes.h
-    journal/record_sum.cc
-    journal/record_sum.h
-    json/json.cc
-    json/json.h
-    json/json_numbers.cc
-    json/json_outline.cc
-    json/json_text.cc
-    json/json_values.cc
-    json/json_writer.cc
-    json/keyspace_json.h
-    json/object_json.h
-    json/untyped_json.cc
-    keyspaces/first_change.cc
-    keyspaces/first_change.h
-    keyspaces/former_data.cc
-    keyspaces/former_data.h
-    keyspaces/key_cursor.cc
-    keyspaces/keyspace_admin.h
-    keyspaces/open_update.h
-    keyspaces/polled_call.h
-    keyspaces/rights_giver.cc
-    keyspaces/rights_giver.h
-    keyspaces/rights_heirs.cc
-    keyspaces/rights_heirs.h
-    keyspaces/rights_holdings.h
-    keyspaces/rights_requests.cc
-    keyspaces/rights_requests.h
-    keyspaces/turn.cc
-    keyspaces/turn.h
-    keyspaces/update.cc
-    keyspaces/update_batch.h
-    keyspaces/updater.cc
-    keyspaces/updater.h
-    leases/async_contest.cc
-    leases/async_contest.h
-    leases/boot_clock.h
-    leases/contest.cc
-    leases/contest.h
-    leases/elected_job.cc
-    leases/expired_leases.cc
-    leases/expired_leases.h
-    leases/holder.cc
-    leases/holder.h
-    leases/lease_table.cc
-    leases/lease_table.h
-    links/hub_demand.h
-    links/hub_doubts.cc
-    links/hub_doubts.h
-    links/known_cluster.h
-    links/links.cc
-    links/links.h
-    links/named_links.h
-    links/questions.h
-    links/waker.cc
-    links/waker.h
-    operations/declaring_writer.cc
-    operations/declaring_writer.h
-    operations/sealing.cc
-    operations/sealing.h
-    operations/document_actions.cc
-    operations/document_actions.h
-    operations/json.cc
-    operations/json.h
-    operations/operation.cc
-    operations/path.cc
-    operations/positions.h
-    operations/rights.cc
-    operations/rights.h
-    quorum/catching_up.cc
-    quorum/confirming.cc
-    quorum/deletion_holds.cc
-    quorum/deletion_holds.h
-    quorum/device_waits.h
-    quorum/hub_count.cc
-    quorum/hub_count.h
-    quorum/hub_round.cc
-    quorum/hub_round.h
-    quorum/majority_round.h
-    quorum/member_watch.h
-    quorum/quorums.cc
-    quorum/quorums.h
-    quorum/recovery.cc
-    quorum/recovery.h
-    reading/flat_documents.cc
-    reading/flat_documents.h
-    reading/key_screens.h
-    reading/leaf_group.cc
-    reading/leaf_group.h
-    reading/listed_leaves.h
-    reading/members.cc
-    reading/members.h
-    reading/past.h
-    rules/rules_admin.h
-    slots/collecting_schedule.h
-    slots/collecting_walk.cc
-    slots/collecting_walk.h
-    slots/hidden_edit_ages.h
-    slots/keyspace_slot.cc
-    slots/keyspace_slot.h
-    slots/lease_terms.h
-    slots/seen_leases.h
-    slots/slot_table.cc
-    slots/slot_table.h
+    members/catching_up.cc
+    members/confirming.cc
+    members/deletion_holds.cc
+    members/deletion_holds.h
+    members/device_waits.h
+    members/hub_count.cc
+    members/hub_count.h
+    members/hub_round.cc
+    members/hub_round.h
+    members/majority_round.h
+    members/member_calls.cc
+    members/member_watch.h
+    members/quorums.cc
+    members/quorums.h
+    members/recovery.cc
+    members/recovery.h
+    open/link_calls.cc
+    open/peer_link.h
+    open/replica_calls.cc
+    open/replica_state.cc
     system/authority_bundle.h
+    system/fair_lock.cc
+    system/fair_lock.h
     system/file_lock.cc
     system/file_lock.h
     system/files.h
@@ -552,37 +568,25 @@ syncline_library(store UMBRELLA
     system/owned_name.h
     system/publishing.cc
     system/publishing.h
+    system/shared_readers.cc
+    system/shared_readers.h
     system/spin.h
     system/thread.cc
     system/thread.h
     system/thread_waits.cc
     system/thread_waits.h
+    system/turn_credit.h
     system/write_back.h
-    watch/close_watch.h
-    watch/companion.h
-    watch/companions.cc
-    watch/companions.h
-    watch/delivery_watch.cc
-    watch/delivery_watch.h
-    watch/document_events.cc
-    watch/document_events.h
-    watch/grant_watch.h
-    watch/key_deadlines.h
-    watch/notifier.cc
-    watch/notifier.h
-    watch/open_waits.cc
-    watch/open_waits.h
-    watch/presence_watch.cc
-    watch/presence_watch.h
-    watch/sequence_events.cc
-    watch/sequence_events.h
-    watch/stale_keys.h
-    watch/stale_set.cc
-    watch/stale_set.h
-    watch/typed_changes.cc
-    watch/typed_changes.h
-    watch/wait.cc
-    watch/wait.h
+    upkeep/chore_calls.cc
+    upkeep/native/backup_calls.cc
+    upkeep/native/damage_calls.cc
+    upkeep/native/format_calls.cc
+    upkeep/native/hold_calls.cc
+    upkeep/native/memory_calls.cc
+    upkeep/native/record_backup.cc
+    upkeep/native/record_backup.h
+    upkeep/purge_calls.cc
+    upkeep/upkeep_admin.h
     system/files${for_system}.cc
     system/machine${for_system}.cc
   LINKS
@@ -597,12 +601,8 @@ syncline_library(store UMBRELLA
 syncline_compile_alone(syncline_store "/(block|bundle|flat_documents|keyspace_calls|notifier)[.]")
 # No ordinary read, write or sync spends its time in these.
 syncline_compile_cold(syncline_store
-  "links/hub_doubts"
-  "(agreed|attachments|delivery|dependents|dropping|edits|grants|health|leases|quorum|slots)/"
-  "calls/(admin|agree|ask|chore|cluster|delivery|drop|edit|erasing|file_host|grant|guarded_drop|hand_over)_"
-  "calls/(member|offer|purge|rules|seed|summary|voting)_"
-  "calls/native/(async_voter|attach|attachment|backup|damage|departure|format|grant|health|hold|id|lease|memory|voter_admin)_"
-  "chores/(purging|record_backup)"
+  "(agreed|attachments|delivery|dependents|dropping|edits|grants|health|members|slots|upkeep)/"
+  "core/(calls/(admin|ask|offer|seed)_|chores/purging|links/hub_doubts)" "disk/known_cluster"
   "file/(backup_reader|converting|denied_files|disk_reserve|draft|making_room|origin_check|restore_mark|sqlite_backup|vote_|wiping)"
   "file/damage/(copy_check|first_page|leaf_holes|mixed_store|quarantined_rows|rescued_heads)"
   "file/damage/(salvage|store_damage|table_walk)")

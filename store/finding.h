@@ -10,7 +10,7 @@
 #include "../crdt/error.h"
 #include "../crdt/export.h"
 #include "../sync/delivery.h"
-#include "../wire/file_message.h"
+#include "../wire/values.h"
 
 namespace syncline {
 

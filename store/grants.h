@@ -106,23 +106,6 @@ class SYNCLINE_EXPORT Grants {
   // Returns what delete_user() would do. That fails with `aborted` while `needs_owner` has a keyspace.
   Result<UserDeletion> preview_delete_user(std::string_view user) const;
 
-  // ---- like the calls above, with a completion; see store/pending.h. They take turns on one thread. ----
-  PendingCall set_async(std::string_view keyspace, std::string_view user, std::string_view role,
-                        Completion<void> done) const;
-  PendingCall remove_async(std::string_view keyspace, std::string_view user, Completion<void> done) const;
-  PendingCall invite_async(std::string_view keyspace, std::string_view role, std::chrono::milliseconds ttl,
-                           Completion<Invitation> done) const;
-  PendingCall accept_async(std::string_view code, Completion<Grant> done) const;
-  PendingCall invitations_async(std::string_view keyspace,
-                                Completion<std::vector<OpenInvitation>> done) const;
-  PendingCall revoke_async(std::string_view keyspace, std::string_view invitation,
-                           Completion<void> done) const;
-  PendingCall of_async(std::string_view keyspace, Completion<std::vector<Grantee>> done) const;
-  PendingCall writers_async(std::string_view keyspace, Completion<std::vector<Grantee>> done) const;
-  PendingCall delete_keyspace_async(std::string_view keyspace, Completion<void> done) const;
-  PendingCall delete_user_async(std::string_view user, Completion<UserDeletion> done) const;
-  PendingCall preview_delete_user_async(std::string_view user, Completion<UserDeletion> done) const;
-
  private:
   friend class ReplicaGrants;
 

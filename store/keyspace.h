@@ -23,6 +23,7 @@
 #include "../crdt/leaf_key.h"
 #include "../crdt/value.h"
 #include "../crdt/version.h"
+#include "../sync/record.h"
 #include "attachments.h"
 #include "delivery.h"
 #include "edits.h"
@@ -508,6 +509,8 @@ class SYNCLINE_EXPORT Keyspace {
   bool try_without_lock(absl::FunctionRef<void(Reader&)> look_at) const;
   Result<Subscription> resume(std::string_view prefix, const Version& since,
                               std::function<void(const EventBatch&)> notify, bool takes_snapshot);
+  // Like changes_since(), but also returns the keys of edit records.
+  Result<std::vector<std::string>> all_changes_since(const Version& version) const;
   Result<Version> write(const std::string_view* token, absl::FunctionRef<void(Update&)> write);
 
   detail::ReplicaHandle state_;

@@ -13,7 +13,7 @@
 #include "../crdt/crdt.h"
 #include "../crdt/error.h"
 #include "../crdt/leaf_access.h"
-#include "../sync/engine.h"
+#include "../sync/keyspace_reading.h"
 #include "key_range.h"
 
 namespace syncline {
@@ -68,7 +68,8 @@ class Reader {
   template <class T>
   using View = typename T::template View<ReadHome<Reader>>;
 
-  Reader(const Engine& engine, const KeyspaceState& keyspace) : engine_(engine), keyspace_(keyspace) {}
+  Reader(const KeyspaceReading& engine, const KeyspaceState& keyspace)
+      : engine_(engine), keyspace_(keyspace) {}
   Reader(const Reader&) = delete;
   Reader& operator=(const Reader&) = delete;
 
@@ -154,7 +155,7 @@ class Reader {
     return path == rendered_path_ ? std::string_view(rendered_json_) : std::string_view();
   }
 
-  // Like Engine::kept_sum() and keep_sum().
+  // Like KeyspaceReading::kept_sum() and keep_sum().
   std::optional<counter::Sum> kept_sum(std::string_view object) const {
     if (!may_search()) return counter::Sum();
     if (hides(object)) return std::nullopt;
@@ -188,18 +189,16 @@ class Reader {
     std::optional<std::string> next;
     const bool is_nested = std::exchange(is_scanning_, true);
     const bool is_paced = !is_nested && pacer_ != nullptr;
-    auto scanned = engine_.scan_prefix(keyspace_, prefix, from,
-                                       [&](std::string_view leaf, std::string_view value) -> bool {
-                                         if (!equal_bytes(leaf.substr(0, prefix.size()), prefix))
-                                           return false;
-                                         if ((screen_ != nullptr && !screen_->shows(leaf)) ||
-                                             (is_paced && !count_leaf())) {
-                                           next = leaf;
-                                           return false;
-                                         }
-                                         engine_.read_live(keyspace_, value, live_);
-                                         return visit(leaf, std::span<const LiveDotView>(live_));
-                                       });
+    auto scanned = engine_.scan_prefix(
+        keyspace_, prefix, from, [&](std::string_view leaf, std::string_view value) -> bool {
+          if (!equal_bytes(leaf.substr(0, prefix.size()), prefix)) return false;
+          if ((screen_ != nullptr && !screen_->shows(leaf)) || (is_paced && !count_leaf())) {
+            next = leaf;
+            return false;
+          }
+          engine_.read_live(keyspace_, value, live_);
+          return visit(leaf, std::span<const LiveDotView>(live_));
+        });
     is_scanning_ = is_nested;
     if (!scanned) fail(std::move(scanned.error())), next.reset();
     return next;
@@ -243,7 +242,7 @@ class Reader {
     if (!error_) error_ = std::move(error);
   }
 
-  const Engine& engine_;
+  const KeyspaceReading& engine_;
   const KeyspaceState& keyspace_;
   std::vector<LiveDotView> live_;
   detail::ReadPacer* pacer_ = nullptr;

@@ -22,8 +22,9 @@
 
 #include "../crdt/error.h"
 #include "../crdt/export.h"
-#include "../sync/engine.h"
-#include "../sync/session.h"
+#include "../sync/access_rules.h"
+#include "../sync/options.h"
+#include "../sync/reports.h"
 #include "../sync/time.h"
 #include "delivery.h"
 #include "event.h"
@@ -40,6 +41,7 @@
 namespace syncline {
 
 class Order;
+class PeerLink;
 
 enum class LogLevel { debug, info, warning, error };
 
@@ -112,7 +114,7 @@ struct ReplicaOptions {
   // rights. To keep some, or to choose the peers, set a function. It runs under the lock.
   // If it throws or calls the replica, nothing is given.
   std::function<std::int64_t(const RightsAsked&)> give_rights{};
-  EngineOptions engine{};         // If `entropy` is all zero, the system provides it.
+  EngineOptions engine{};
   std::function<Time()> clock{};  // Empty means the system's clocks. Called under the lock.
   // If set, the replica starts no thread. Instead, the application calls Replica::run() when
   // Replica::deadline() has come, and both follow `clock`. This is for programs without threads and for
@@ -153,6 +155,10 @@ class SYNCLINE_EXPORT Replica {
  public:
   // How many notices are kept for notices(). Older ones are only in the log.
   static constexpr std::size_t notices_max = 1'024;
+
+  // For in_background().
+  template <class T>
+  using BlockingCall = std::function<Result<T>(Replica& replica, std::chrono::milliseconds left)>;
 
   // Opens a replica. Fails with `storage` if the file can't be opened or if another process uses it; the
   // message names that process. Also fails with `damaged`, `disk_full`, `unsupported` for a file of a newer
@@ -198,8 +204,7 @@ class SYNCLINE_EXPORT Replica {
   //
   // A hub fails with `no_peer` unless a linked hub has said that it keeps all changes and attached files. A
   // replica counts as a hub while its node runs, and while its store knows the address of another hub.
-  Result<void> drop_keyspace(std::string_view name);
-  Result<void> drop_keyspace_with(std::string_view name, DropOptions options);
+  Result<void> drop_keyspace(std::string_view name, DropOptions options = {});
   // Returns what this device has in a keyspace and its active hub lacks, as a JSON object. It has the whole
   // value of each key that differs so, or null if the key was removed here. Removals are found only as far as
   // the recent log reaches back.
@@ -215,8 +220,7 @@ class SYNCLINE_EXPORT Replica {
   // Links go on as after drop_keyspace(). Handles on the keyspace stay valid. Fails like only_here(), and
   // with `damaged` if the hub's data differs at equal versions, because this copy may be the only good one.
   // Nothing changes then. Also fails like drop_keyspace().
-  Result<std::string> start_over(std::string_view name);
-  Result<std::string> start_over_with(std::string_view name, StartOverOptions options);
+  Result<std::string> start_over(std::string_view name, StartOverOptions options = {});
   // Returns what would be lost with this replica. If that is nothing, other hubs keep all its changes, also
   // those of other writers, and its attached files. See docs/operate/deletion.md.
   //
@@ -290,8 +294,8 @@ class SYNCLINE_EXPORT Replica {
   Result<void> wait_until_synced(std::chrono::milliseconds timeout);
   Result<void> wait_until_synced_with(std::chrono::milliseconds timeout, SyncOptions options);
   PendingCall wait_until_synced_async(std::chrono::milliseconds timeout, Completion<void> done);
-  PendingCall wait_until_synced_with_async(std::chrono::milliseconds timeout, SyncOptions options,
-                                           Completion<void> done);
+  PendingCall wait_until_synced_async(std::chrono::milliseconds timeout, SyncOptions options,
+                                      Completion<void> done);
   // Succeeds if this replica has its cluster's data, and takes writes. Fails with `no_peer` while a new
   // replica awaits its first sync, with `storage` if the disk hangs, with `damaged` if the store is a copy
   // that has failed its check (docs/operate/backup.md), and otherwise like check_writable().
@@ -409,16 +413,26 @@ class SYNCLINE_EXPORT Replica {
   // ---- calls with a completion, for event loops; see store/pending.h ----
   PendingCall catch_up_async(std::string_view name, std::chrono::milliseconds timeout,
                              Completion<std::optional<Keyspace>> done);
-  // These take turns on one thread.
-  PendingCall last_copies_async(std::chrono::milliseconds timeout, Completion<std::vector<LastCopy>> done);
-  PendingCall hand_over_async(std::string_view prefix, std::chrono::milliseconds timeout,
-                              Completion<std::size_t> done);
-  PendingCall set_voters_async(std::string_view keyspace, const std::vector<ActorId>& voters,
-                               std::chrono::milliseconds timeout, Completion<void> done);
-  PendingCall found_async(std::string_view keyspace, const std::shared_ptr<Order>& order,
-                          std::chrono::milliseconds timeout, Completion<void> done);
-  PendingCall trim_order_async(std::string_view keyspace, std::chrono::milliseconds timeout,
-                               Completion<std::uint64_t> done);
+  // Makes a call that has no form with a completion, such as last_copies() or one of Grants:
+  //
+  //   const auto ask = [](Replica& db, auto left) { return Grants(db, left).of("shop"); };
+  //   replica.in_background<std::vector<Grantee>>(10s, ask, done);
+  //
+  // `call` gets the time that is left, and should capture by value. These calls take turns on one thread, so
+  // a slow one holds up the others. If `call` throws, `done` gets `aborted`. With ReplicaOptions::host_runs,
+  // fails with `unsupported`.
+  template <class T>
+  PendingCall in_background(std::chrono::milliseconds timeout, BlockingCall<T> call, Completion<T> done) {
+    const auto result = std::make_shared<std::optional<Result<T>>>();
+    return begin_blocking(
+        timeout,
+        [result, call = std::move(call)](Replica& replica, std::chrono::milliseconds left) {
+          result->emplace(call(replica, left));
+        },
+        [result, done = std::move(done)](Result<void> ran) {
+          done(ran ? std::move(**result) : Result<T>(tl::unexpected(std::move(ran.error()))));
+        });
+  }
 
   // ---- for an application that drives the replica; see ReplicaOptions::host_runs ----
   // Does the work that is due: commits gathered updates, checks the next pages of the file, and calls
@@ -475,8 +489,7 @@ class SYNCLINE_EXPORT Replica {
   Result<void> backup(const std::string& path);
   Result<void> backup_with(const std::string& path, const BackupOptions& options);
   // Like backup(), but first checks the whole store, and returns what is damaged in the copy.
-  Result<DamagedData> checked_backup(const std::string& path);
-  Result<DamagedData> checked_backup_with(const std::string& path, const BackupOptions& options);
+  Result<DamagedData> checked_backup(const std::string& path, const BackupOptions& options = {});
   // Removes erased and overwritten values from the store: drops the recent logs and unfinished passes, and
   // rewrites the file. Peers keep their own copies; docs/operate/removing.md lists what else remains.
   // Afterwards, older versions may be `version_too_old`, and links may have to connect again. The tables of
@@ -500,55 +513,23 @@ class SYNCLINE_EXPORT Replica {
   Result<void> bind_cluster(std::string_view cluster);
 
   // ---- for transports ----
-  // How many addresses are kept. Beyond that, the oldest are dropped.
-  static constexpr std::size_t addresses_max = 1'024;
-  // Returns the addresses of the cluster's nodes, as keep_addresses() stored them. A transport starts with
-  // these after a restart. Copies and backups of a file have them, too.
-  std::vector<NodeAddress> addresses() const;
-  // Adds the addresses in `found` to the list, replacing equal ones, and removes those in `gone`. If the
-  // replica has a file, waits until the list is on disk. Fails with `invalid_argument` if an address or a
-  // store is empty, has spaces or has more than 300 bytes; also with `disk_full` or `storage`. On error, the
-  // list stays as it was.
-  Result<void> keep_addresses(const std::vector<NodeAddress>& found,
-                              const std::vector<std::string>& gone = {});
-  // Notes that a hub has turned this device away before a link began, and that trying again won't help. All
-  // keyspaces then show Obstacle::no_access until a hub lets the device in. Has no effect while one does.
-  void note_denied();
-  // While this is set, keyspaces without another obstacle show Obstacle::needs_login.
-  void set_needs_login(bool needs_login);
-  // Returns what became of the own change with this dot. Only a device with
-  // EngineOptions::stores_pending follows the changes that were moved or set aside.
-  ChangeFate fate_of(std::string_view keyspace, const Dot& dot) const;
-  // Sets aside what a front hadn't saved when it had to start over. `values` is its only_here(). Fails like
-  // start_over().
-  Result<void> keep_unsaved(std::string_view keyspace, std::string values);
-  // Notes that this replica is a hub; see Engine::declare_hub(). Call it before write_as().
+  // Notes that this replica is a hub. Otherwise, a replica with a name counts as a device, which may have to
+  // push each of its changes. Call it before write_as().
   void declare_hub();
-  // Writes under actors with this prefix from now on; see Engine::write_as(). Call it before connect().
+  // Writes under actors with this prefix from now on, because hubs with a policy accept no others.
+  // Hubs also accept `former`. Moves changes that no peer has to such an actor. Call it before connect().
   // The file of a device keeps the prefix, for what the next run writes before this call.
   Result<void> write_as(const ActorPrefix& prefix, std::vector<ActorPrefix> former = {});
   // Sets the name that edit records give as their writer: the name from which the prefix of write_as() comes.
   // The store keeps it. Has no effect without ReplicaOptions::judged. A Node calls it by itself.
   Result<void> name_writer(std::string_view name);
-  // Makes this replica a front in a keyspace: opens it, and writes under the actor that the keeper has lent
-  // (Link::lend()). Call it for each loan, before the link to the keeper gets any later bytes. That link
-  // needs SessionOptions::attached and an empty `node`. Updates fail with `no_peer` until the actor's earlier
-  // changes have arrived; Keyspace::wait_for() with the loan's version waits for them.
-  //
-  // Returns true if the keyspace started over, because the keeper has retired its actor or lent it to another
-  // front in between. Then the changes that the keeper hadn't stored are lost, and the rest arrives again.
-  // Handles stay valid, and Keyspace::watch_drop() reports it. Fails with `invalid_argument` if this replica
-  // has a store, or has other data in the keyspace; otherwise like keyspace().
-  Result<bool> borrow(std::string_view keyspace, const Loan& loan);
-  // Creates a link to a peer: a Session with the replica's lock around it. The caller moves the bytes; see
-  // Link.
+  // Creates a link to a peer. The caller moves the bytes; see Link.
   //
   // Calls `wake`, on any thread and without the lock, when send() may have a new frame or deadline() became
   // earlier. Doesn't call it again until send() has returned nothing, and never on two threads at once. If
-  // `node` is empty in the options, it becomes this replica's own. If the store belongs to another cluster,
-  // the link can't be used; see Link::error().
+  // the store belongs to another cluster, the link can't be used; see Link::error().
   class Link;
-  std::unique_ptr<Link> connect(SessionOptions options, std::function<void()> wake);
+  std::unique_ptr<Link> connect(const SessionOptions& options, std::function<void()> wake);
 
   // Returns the time on this replica's clocks.
   Time now() const;
@@ -558,17 +539,12 @@ class SYNCLINE_EXPORT Replica {
            const std::vector<std::pair<std::string, std::string>>& fields = {}) const;
 
  private:
-  friend class CompanionHost;
-  friend class Grants;
-  friend class FileHost;
-  friend class HealthAdmin;
-  friend class KeyspaceAdmin;
-  friend class RulesAdmin;
-  friend class PastedKeyspace;
-  friend class SharedReplica;
-  friend class VoterAdmin;
+  friend class detail::ReplicaHandle;
   explicit Replica(const detail::ReplicaHandle& state);
   void close() noexcept;
+  PendingCall begin_blocking(std::chrono::milliseconds timeout,
+                             std::function<void(Replica&, std::chrono::milliseconds)> call,
+                             Completion<void> done);
   detail::ReplicaHandle state_;
 };
 
@@ -591,10 +567,6 @@ class SYNCLINE_EXPORT Replica::Link {
   // Takes bytes from the stream: any number of frames, or parts of one. On error, send() may still return
   // frames that tell the peer the reason. Send them, then close the connection.
   Result<void> receive(std::string_view bytes);
-  // Like receive(), for a transport that serves many links on one thread. Doesn't wait for the commit of
-  // another thread, unless 4 MiB are waiting. Returns true if it left the commit to run(): call that when the
-  // other links have got their bytes, so that they all share one commit.
-  Result<bool> hand_in(std::string_view bytes);
   // Returns the next frame for the peer, or nothing. Call it only while the transport has room. Frames are
   // created when you ask for them, so no queue builds up here.
   std::optional<std::string> send();
@@ -611,76 +583,24 @@ class SYNCLINE_EXPORT Replica::Link {
   // store failed, a keyspace was dropped, or the replica was closed. Check it after each `wake`, too.
   std::optional<Error> error() const;
 
-  std::optional<SessionEvent> poll_event();
-  // Like Session::limit_peer(). Call it before receive().
-  void limit_peer(AccessRules rules);
-  // Like Session::name_peer(). Call it before receive().
+  // Notes the name that the peer has proved, which its presence gets (Keyspace::set_presence()). Call it
+  // before receive(). A peer whose name has more than 512 bytes shows no presence.
   void name_peer(std::string name);
-  // Like Session's functions. Take the questions after each receive(), and before send().
-  std::vector<std::string> take_questions();
-  Result<void> set_access(std::string_view keyspace, Access access);
-  // Like Session::adopt(). Call send() afterwards.
-  void adopt(std::string_view keyspace);
-  // Returns the keyspaces that the peer has listed, without those that are known to be equal.
-  std::vector<std::string> unequal_keyspaces() const;
-  // Lends an actor to the front of this inner link (SessionOptions::front), and serves the keyspace to it.
-  // Creates the keyspace if it is new. Call it on each new link, for each keyspace of the front. Then give
-  // the loan to the front's Replica::borrow(), and call send().
-  //
-  // A slot keeps its actor, so the fronts need only as many actors as are open at once. A Journal also keeps
-  // it across restarts. Always commits. Fails like Session::lend() and Keyspace::update().
-  Result<Loan> lend(std::string_view keyspace);
-  // Like Session::choose_feed(). Call send() afterwards.
-  void choose_feed(Feed::Kind kind);
-  // Like Session::take_arrivals(), Session::is_refused() and Session::peer_vouches().
-  Arrivals take_arrivals();
-  bool is_refused() const;
-  bool peer_vouches() const;
-  // Returns how many bytes have arrived since the last call as pieces of files that this replica asked for.
-  std::size_t take_file_bytes();
-  // Like Session::owes_grant_answer().
-  bool owes_grant_answer() const;
-  // Like Session::change_roles(). Wakes the link.
-  void change_roles(AccessRules rules);
-  // Like Session::refuses().
-  std::optional<Obstacle> refuses(std::string_view keyspace) const;
-  // Sends the peer addresses at which other nodes can be dialled.
-  void send_addresses(std::vector<std::string> addresses);
-  // Like Session's functions.
-  void send_group(std::vector<std::string> addresses, const std::vector<std::string>& prefixes);
-  std::uint64_t lists_revision() const;
-  HeldPrefixes peer_prefixes() const;
-  // Returns for each of these keyspaces whether the peer has listed it.
-  std::vector<bool> peer_lists(std::span<const std::string> keyspaces) const;
-  // Like Session::send_presence() and Session::leave(). Call send() afterwards.
-  void send_presence(const Presence& presence);
-  void leave();
-  // Compares data now instead of at the next tick. Call send() afterwards.
-  void tick_now();
-  // Like Session::probe(), and calls `wake` if the probe is new. Returns Session::confirmed_probe().
-  std::uint64_t probe(std::uint64_t number);
-  // Like Session::begin_probe(), and calls `wake`. Returns 0 after an error.
-  std::uint64_t begin_probe();
-  // Says whether a silent peer is dead. Look at it after send().
-  Pace pace() const;
-  // Like Session's functions. After an error, they return false or an empty version.
-  bool established() const;
   // Returns whether all keyspaces that both replicas have were found equal. Keyspaces that only the peer has
   // don't count, unless `hold` matches them; see Replica::offered().
   bool in_sync() const;
-  Version peer_version(std::string_view keyspace) const;
-  bool peer_has(std::string_view keyspace, const Version& version) const;
-  PeerLag lag() const;
-  std::optional<PeerCopy> peer_copy(std::string_view keyspace) const;
-  // Returns the session's metrics, also after its end.
+  // Returns the metrics of this link, also after its end.
   SessionMetrics metrics() const;
 
  private:
-  friend class HealthAdmin;
-  friend class Replica;
-  struct Impl;
-  explicit Link(std::unique_ptr<Impl> impl);
-  std::unique_ptr<Impl> impl_;
+  friend class PeerLink;
+  explicit Link(std::unique_ptr<PeerLink> impl);
+  std::unique_ptr<PeerLink> impl_;
 };
+
+namespace detail {
+inline const ReplicaHandle& ReplicaHandle::of(const Replica& replica) { return replica.state_; }
+inline Replica ReplicaHandle::replica() const { return Replica(*this); }
+}  // namespace detail
 
 }  // namespace syncline

@@ -6,6 +6,7 @@
 
 namespace syncline {
 
+class Replica;
 struct ReplicaState;
 
 namespace detail {
@@ -22,6 +23,10 @@ class ReplicaHandle {
   ReplicaHandle(const ReplicaHandle&) = default;
   ReplicaHandle& operator=(const ReplicaHandle&) = default;
   ~ReplicaHandle() = default;
+
+  // store/replica.h defines these two. Unless the user is the library, the Replica closes the state.
+  static const ReplicaHandle& of(const Replica& replica);
+  Replica replica() const;
 
   auto* operator->() const { return state_.get(); }
   auto* get() const { return state_.get(); }

@@ -9,7 +9,6 @@
 #include "finding.h"
 #include "gathered_counter.h"
 #include "grants.h"
-#include "journal.h"
 #include "key_json.h"
 #include "keyspace.h"
 #include "lease.h"

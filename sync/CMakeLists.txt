@@ -2,35 +2,21 @@
 syncline_library(sync
   HEADERS
     attachment.h
-    attachments/file_peer.h
     edits/edit_record.h
-    engine.h
-    events.h
+    keyspace_reading.h
     leaf_source.h
-    loan.h
-    member_list.h
     member_share.h
+    options.h
     pass_progress.h
     delivery.h
     grant.h
-    grants/peer_roles.h
     pass_staging.h
-    peer_gap.h
-    prefix_map.h
     record.h
+    reports.h
     rules/claim_binding.h
     rules/name_pattern.h
-    rules/rules_file.h
     rules/write_terms.h
-    watched_leaves.h
     access_rules.h
-    count_talk.h
-    doubts.h
-    daily_quota.h
-    seed.h
-    session.h
-    session_metrics.h
-    state/leaf_table.h
     time.h
     transaction.h
   SOURCES
@@ -59,9 +45,10 @@ syncline_library(sync
     attachments/file_exchange.h
     attachments/file_job.h
     attachments/file_keeping.cc
-    attachments/file_marks.cc
     attachments/file_line.h
+    attachments/file_marks.cc
     attachments/file_pace.h
+    attachments/file_peer.h
     attachments/file_pull.h
     attachments/file_settling.cc
     attachments/file_status.cc
@@ -96,20 +83,24 @@ syncline_library(sync
     border/transfer_guard.h
     border/uplink.cc
     border/uplink.h
+    count_talk.h
+    daily_quota.h
     delivery/change_count.h
     delivery/delivery.cc
     delivery/delivery_tracker.cc
     delivery/delivery_tracker.h
     delivery/turned_away.h
+    doubts.h
     edits/edit_record.cc
+    engine.h
     engine/engine.cc
     engine/engine_commit.cc
     engine/engine_features.cc
     engine/engine_history.cc
     engine/engine_impl.h
-    engine/engine_internals.h
     engine/engine_records.cc
     engine/engine_restore.cc
+    events.h
     gossip/border.h
     gossip/chunk_reader.h
     gossip/chunk_runs.cc
@@ -119,6 +110,7 @@ syncline_library(sync
     gossip/keyspace_gossip.cc
     gossip/keyspace_gossip.h
     gossip/linked_keyspace.h
+    gossip/listener.h
     gossip/own_work_gate.cc
     gossip/own_work_gate.h
     gossip/pass_clearing.cc
@@ -143,7 +135,19 @@ syncline_library(sync
     grants/grant_bytes.h
     grants/keyspace_locks.cc
     grants/keyspace_locks.h
+    grants/peer_roles.h
     grants/told_facts.h
+    intake/admission.cc
+    intake/admission.h
+    intake/ending_marks.cc
+    intake/ending_marks.h
+    intake/intake.cc
+    intake/intake.h
+    intake/large_passes.cc
+    intake/removed_keys.cc
+    intake/removed_keys.h
+    intake/replacing_lost.cc
+    intake/replacing_lost.h
     keyspace/keyspace_table.h
     keyspace/log_cutting.cc
     keyspace/log_cutting.h
@@ -187,6 +191,9 @@ syncline_library(sync
     link/strangers.cc
     link/strangers.h
     link/version_questions.h
+    link_pace.h
+    loan.h
+    member_list.h
     names/derived_id.h
     names/doubts.cc
     names/expiry_marks.h
@@ -225,40 +232,6 @@ syncline_library(sync
     own/sent_rounds.h
     own/writers.cc
     own/writers.h
-    parts/admission.cc
-    parts/admission.h
-    parts/audiences.cc
-    parts/audiences.h
-    parts/ending_marks.cc
-    parts/ending_marks.h
-    parts/engine_parts.h
-    parts/engine_reports.cc
-    parts/engine_reports.h
-    parts/event_queue.cc
-    parts/event_queue.h
-    parts/intake.cc
-    parts/intake.h
-    parts/judged_keyspaces.cc
-    parts/judged_keyspaces.h
-    parts/known_grants.cc
-    parts/known_grants.h
-    parts/known_rules.cc
-    parts/known_rules.h
-    parts/large_passes.cc
-    parts/replacing_lost.cc
-    parts/replacing_lost.h
-    parts/lending.cc
-    parts/listed_members.cc
-    parts/listed_members.h
-    parts/open_sessions.h
-    parts/own_actors.cc
-    parts/own_actors.h
-    parts/refused_changes.cc
-    parts/refused_changes.h
-    parts/removed_keys.cc
-    parts/removed_keys.h
-    parts/spare_ids.cc
-    parts/spare_ids.h
     pass/actor_ids.h
     pass/digest_pass.cc
     pass/dot_bits.h
@@ -298,6 +271,8 @@ syncline_library(sync
     pass/stamps_ahead.cc
     pass/stamps_ahead.h
     pass/suspension.h
+    peer_gap.h
+    prefix_map.h
     refused/aside_work.cc
     refused/aside_work.h
     refused/change_trail.cc
@@ -314,6 +289,29 @@ syncline_library(sync
     refused/triage.h
     refused/waiting_changes.cc
     refused/waiting_changes.h
+    replica/audiences.cc
+    replica/audiences.h
+    replica/engine_parts.h
+    replica/engine_reports.cc
+    replica/engine_reports.h
+    replica/event_queue.cc
+    replica/event_queue.h
+    replica/judged_keyspaces.cc
+    replica/judged_keyspaces.h
+    replica/known_grants.cc
+    replica/known_grants.h
+    replica/known_rules.cc
+    replica/known_rules.h
+    replica/lending.cc
+    replica/listed_members.cc
+    replica/listed_members.h
+    replica/open_sessions.h
+    replica/own_actors.cc
+    replica/own_actors.h
+    replica/refused_changes.cc
+    replica/refused_changes.h
+    replica/spare_ids.cc
+    replica/spare_ids.h
     rules/access_rules.cc
     rules/decimal.cc
     rules/decimal.h
@@ -326,6 +324,7 @@ syncline_library(sync
     rules/own_change.cc
     rules/own_change.h
     rules/rules_file.cc
+    rules/rules_file.h
     rules/schema.cc
     rules/schema.h
     rules/sealed_record.cc
@@ -333,20 +332,21 @@ syncline_library(sync
     rules/write_check.cc
     rules/write_check.h
     rules/write_terms.cc
+    seed.h
+    session.h
     session/beacon_exchange.cc
     session/beacon_exchange.h
+    session/copy_check.cc
+    session/copy_check.h
     session/features.cc
     session/file_messages.cc
     session/gaps.cc
-    session/copy_check.cc
-    session/copy_check.h
     session/grant_exchange.cc
     session/grant_exchange.h
     session/health_exchange.cc
     session/health_exchange.h
     session/id_exchange.cc
     session/id_exchange.h
-    session/role_changes.cc
     session/keyspace_announcer.cc
     session/keyspace_announcer.h
     session/keyspace_lists.h
@@ -367,10 +367,10 @@ syncline_library(sync
     session/relaying.cc
     session/requests.cc
     session/rereads.cc
+    session/role_changes.cc
     session/sending.cc
     session/session.cc
     session/session_impl.h
-    session/session_internals.h
     session/shared_keyspaces.cc
     session/shared_keyspaces.h
     session/tick_timer.h
@@ -419,6 +419,7 @@ syncline_library(sync
     state/leaf_store.cc
     state/leaf_store.h
     state/leaf_table.cc
+    state/leaf_table.h
     state/leaf_table_balance.cc
     state/leaf_value.cc
     state/leaf_value.h
@@ -449,11 +450,11 @@ syncline_library(sync
     state/replayed_leaves.h
     state/safe_changes.cc
     state/safe_changes.h
+    state/sha256.cc
+    state/sha256.h
     state/shared_read_mark.cc
     state/shared_read_mark.h
     state/short_queue.h
-    state/sha256.cc
-    state/sha256.h
     state/sketch.cc
     state/sketch.h
     state/staging_area.cc
@@ -481,6 +482,8 @@ syncline_library(sync
     transaction/update_screen.h
     transaction/work_of_others.cc
     transaction/work_of_others.h
+    tuning.h
+    watched_leaves.h
   LINKS
     syncline::wire
     syncline_dep::absl
@@ -498,7 +501,7 @@ syncline_compile_cold(syncline_sync
   "(agreed|beacons|edits|refused)/" "attachments/(file_|references)" "delivery/delivery[.]"
   "link/(health_message|relay_message|rules_exchange|stall_probe)"
   "own/(delivery_facts|drop_notes|lent_actors|offered_changes|offline_prints|own_work)"
-  "link/id_message" "parts/spare_ids" "session/id_exchange"
-  "border/rival_orders" "parts/ending_marks" "pass/los(s_marks|t_bounds)" "rules/rules_file"
+  "link/id_message" "replica/spare_ids" "session/id_exchange"
+  "border/rival_orders" "intake/ending_marks" "pass/los(s_marks|t_bounds)" "rules/rules_file"
   "session/(beacon|grant|health|refusal)_exchange"
   "session/(copy_check|file_messages|relaying|requests|rereads|role_changes)")

@@ -25,7 +25,7 @@
 
 #include "../crdt/dot.h"
 #include "../crdt/export.h"
-#include "../wire/message.h"
+#include "../wire/values.h"
 #include "rules/claim_binding.h"
 #include "rules/write_terms.h"
 

@@ -15,9 +15,9 @@
 #include <string>
 #include <vector>
 
-#include "../crdt/error.h"
-#include "../crdt/export.h"
-#include "../wire/message.h"
+#include "crdt/error.h"
+#include "crdt/export.h"
+#include "wire/message.h"
 
 namespace syncline {
 

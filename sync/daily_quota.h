@@ -8,17 +8,14 @@
 #include <optional>
 #include <utility>
 
+#include "sync/options.h"
+
 namespace syncline {
 
 class DailyQuota {
  public:
-  struct Limits {
-    std::size_t at_first = 1'024;
-    std::size_t a_day = 10;
-  };
-
   // Returns whether a name that has `count` of them may begin one more. `now` is monotonic time.
-  bool allows(std::size_t count, const Limits& limits, std::chrono::milliseconds now) {
+  bool allows(std::size_t count, const DailyLimits& limits, std::chrono::milliseconds now) {
     if (count < limits.at_first) return true;
     if (!day_ || now - *day_ >= std::chrono::hours(24)) {
       day_ = now;

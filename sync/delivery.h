@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "../crdt/export.h"
-#include "../wire/message.h"
+#include "../wire/values.h"
 #include "pass_progress.h"
 
 namespace syncline {

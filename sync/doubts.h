@@ -2,7 +2,7 @@
 //
 // A fresh read relies on this: of two majorities, the common member still has what it confirmed. A store that
 // was put back from a copy breaks that, and so does one that dropped a keyspace. Such a store marks its
-// answers until it has caught up (store/quorum/recovery.h).
+// answers until it has caught up (store/members/recovery.h).
 //
 // everything -> named -> none. A store begins with `everything`, because it doesn't know which keyspaces it
 // had. Any state can go back to an earlier one.
@@ -13,7 +13,7 @@
 #include <string>
 #include <string_view>
 
-#include "../crdt/export.h"
+#include "crdt/export.h"
 
 namespace syncline {
 

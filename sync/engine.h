@@ -10,7 +10,7 @@
 // nothing leaves the process before it is on disk (I4). An engine without a LeafSource keeps everything in
 // memory. Then every change counts as persisted at once, and there are no records.
 //
-// Not thread-safe: the engine belongs to one Replica, whose lock guards it.
+// Internal to the library. Not thread-safe: the engine belongs to one Replica, whose lock guards it.
 #pragma once
 
 #include <absl/functional/function_ref.h>
@@ -26,23 +26,26 @@
 #include <variant>
 #include <vector>
 
-#include "../crdt/error.h"
-#include "../crdt/export.h"
-#include "../crdt/row.h"
-#include "../crdt/version.h"
-#include "access_rules.h"
-#include "daily_quota.h"
-#include "delivery.h"
-#include "doubts.h"
-#include "events.h"
-#include "leaf_source.h"
-#include "loan.h"
-#include "member_list.h"
-#include "member_share.h"
-#include "pass_progress.h"
-#include "record.h"
-#include "time.h"
-#include "transaction.h"
+#include "crdt/error.h"
+#include "crdt/export.h"
+#include "crdt/row.h"
+#include "crdt/version.h"
+#include "sync/access_rules.h"
+#include "sync/daily_quota.h"
+#include "sync/delivery.h"
+#include "sync/doubts.h"
+#include "sync/events.h"
+#include "sync/keyspace_reading.h"
+#include "sync/leaf_source.h"
+#include "sync/loan.h"
+#include "sync/member_list.h"
+#include "sync/member_share.h"
+#include "sync/pass_progress.h"
+#include "sync/record.h"
+#include "sync/reports.h"
+#include "sync/time.h"
+#include "sync/transaction.h"
+#include "sync/tuning.h"
 
 namespace syncline {
 
@@ -53,6 +56,7 @@ class KnownRules;
 class Audiences;
 class Beacons;
 class DeliveryTracker;
+class FollowedSum;
 class JudgedKeyspaces;
 class KnownGrants;
 class HeldKeyspaces;
@@ -63,6 +67,7 @@ class SpareIds;
 class ToldFacts;
 class WatchedLeaves;
 class Seed;
+class RemovedKeys;
 enum class Origin : std::uint8_t;
 
 // The system keyspace with the list of members. A replica opens it as soon as a peer lists it.
@@ -80,110 +85,7 @@ inline bool is_local_keyspace(std::string_view name) {
   return name == aside_keyspace || name == dropped_keyspace || name == told_keyspace;
 }
 
-struct EngineOptions {
-  // Seeds the ids that this engine draws. Pass fresh random bits at every start.
-  std::array<std::uint64_t, 4> entropy{};
-  std::size_t value_bytes_max = 64 * 1024;          // Size of one payload.
-  std::size_t key_bytes_max = 16 * 1024;            // Size of one escaped leaf key.
-  std::size_t change_bytes_max = 16 * 1024 * 1024;  // Keys and payloads of one change.
-  std::size_t change_rows_max = 1'000'000;          // Rows of one change.
-  std::size_t path_depth_max = 32;                  // Levels of nested maps. More than 32 never work.
-  std::size_t log_bytes_max = 64 * 1024 * 1024;     // Size of the recent log of one keyspace.
-  std::size_t log_stable_bytes = 1024 * 1024;       // The log keeps this much of what all members have.
-  // The log may exceed `log_bytes_max` up to this size, to keep own changes that no peer has. Older ones may
-  // disappear if another store writes under the same actor (docs/concepts/guarantees.md). Where hubs let this
-  // replica only write, further updates fail until a hub has these changes.
-  std::size_t log_unsent_bytes_max = 64 * 1024 * 1024;
-  std::size_t early_bytes_max = 4 * 1024 * 1024;        // Changes of one keyspace that wait for earlier ones.
-  std::size_t staged_bytes_max = std::size_t{1} << 30;  // The memory of one keyspace's incoming pass.
-  std::size_t keyspaces_max = 1'048'576;  // WireLimits::keyspaces_max: a link can't refer to more.
-  std::size_t events_max = 65'536;        // Notices that wait for poll_event(). Further ones are dropped.
-  std::chrono::milliseconds drift_max = std::chrono::minutes(10);
-  // The pause between two epochs of acknowledgements in each keyspace. It lasts at least 60 ms for each
-  // member.
-  std::chrono::milliseconds epoch_rest = std::chrono::seconds(1);
-  // How many keyspaces all peers of one name may create here, and under how many actors they may write in
-  // each keyspace. Only counts peers with AccessRules. Beyond it, the changes of further actors wait.
-  DailyQuota::Limits begun_by_name{};
-  // If the store can stage passes, as a file can, a pass that is larger than this waits on disk and is merged
-  // in slices. With 0, it is a sixteenth of ReplicaOptions::memory_bytes, or 16 MiB without a replica. At
-  // most half of `staged_bytes_max` counts.
-  std::size_t pass_memory_bytes = 0;
-  // This device has only one hub, so its log needn't keep own changes for a second one. It then stays near
-  // `log_bytes_max`. But if that hub loses changes, the device may be unable to bring them again.
-  bool has_one_hub = false;
-  // Stores that peers have acknowledged all own changes, so that pending() is also right after a restart.
-  // This costs a commit each time. A Journal keeps it, and a file doesn't.
-  bool stores_pending = false;
-  // A device's log keeps this much of what its hubs have, and 256 bytes more for each leaf of the keyspace.
-  // Has no effect if `log_bytes_max` is above its default.
-  std::size_t log_delivered_bytes = 1024 * 1024;
-  // The indexes of the last 256 texts and lists stay in memory, and this much of those that were used before.
-  // With 0, it is an eighth of ReplicaOptions::memory_bytes, or nothing without a replica.
-  std::size_t index_memory_bytes = 0;
-};
-
-// A problem or an event that the operator should know about. `detail` is for people.
-struct Notice {
-  enum class Kind {
-    divergence_detected,  // Equal versions have unequal states, so data was damaged. A repair begins.
-    repair_kept,          // A repair kept dots that one side lacked.
-    dot_reused,           // Two different changes or leaves have the same dot.
-    amnesia,              // Another store used our actor. We use a fresh one, and move unsent changes to it.
-    clock_drift,          // A timestamp is over `drift_max` ahead. The change applies; our clock ignores it.
-    store_copied,         // A peer runs a copy of this store. Both continue under different actors.
-    commit_failed,        // The store failed. Everything since the last commit was undone.
-    early_dropped,        // A change that can't be applied yet was dropped. A later pass brings it.
-    leaf_lost,            // A stored leaf can't be read. It waits for a peer's copy.
-    leaf_mended,          // Lost leaves are whole again. The next record writes them.
-    access_changed,       // Hubs let this replica do more or less than before; see Keyspace::access().
-    delivery_lost,   // Too many changes waited for a hub that refused them. The oldest can't be sent now.
-    name_limited,    // Peers of one name began too many actors or keyspaces (EngineOptions::begun_by_name).
-    change_refused,  // A hub doesn't accept a change that no hub has. It waits here, with all later ones.
-    founded_twice,   // A peer follows another order of an agreed keyspace; see Replica::rejoin().
-    evicted,         // The keyspace was deleted or the user was removed, so this replica dropped its copy.
-    started_over,    // The user may only read now, or a copy moved the waiting work. It was set aside.
-    work_moved,      // Allowed changes have passed a forbidden one. The others were set aside.
-    work_arrived,    // Changes that were set aside have come back from a hub.
-    work_returned,   // The rules were corrected, so the device has restored an item that they had set aside.
-    change_forbidden,  // On a hub: the rules forbid a change of a device. `detail` names the device and the
-                       // rule.
-  };
-  Kind kind;
-  std::string keyspace;
-  std::string detail;
-};
-
 using EngineEvent = std::variant<LeavesChanged, Notice, Asked, KeyspacesOffered>;
-
-// Counts since the start, except for `changes_waiting`.
-struct EngineMetrics {
-  std::uint64_t changes_local = 0;
-  std::uint64_t changes_remote = 0;     // Changes from peers that were applied.
-  std::uint64_t changes_duplicate = 0;  // Changes that arrived although they were known.
-  std::uint64_t changes_waiting = 0;    // Changes that wait for earlier ones now.
-  std::uint64_t early_dropped = 0;
-  std::uint64_t passes_merged = 0;
-  std::uint64_t digest_passes = 0;  // Merged passes that found differences by digests.
-  std::uint64_t digest_misses = 0;  // Digest passes that missed a difference and were repeated.
-  std::uint64_t leaves_scrubbed = 0;
-  std::uint64_t divergence_detected = 0;
-  std::uint64_t repair_kept = 0;
-  std::uint64_t dots_reused = 0;
-  std::uint64_t changes_moved = 0;  // Unsent changes that moved to a fresh actor.
-  std::uint64_t clock_drift = 0;
-  std::uint64_t commits_failed = 0;
-  std::uint64_t leaves_lost = 0;
-  std::uint64_t leaves_mended = 0;
-  std::uint64_t offers_declined = 0;    // Keyspaces that hold() covers but that had no room.
-  std::uint64_t keyspaces_delayed = 0;  // Keyspaces that weren't created, because of `begun_by_name`.
-  std::uint64_t actors_delayed = 0;     // Changes that weren't accepted yet for this reason. Each try counts.
-  std::uint64_t log_cut = 0;            // Log entries dropped to keep the size limit.
-  std::uint64_t log_cut_stable = 0;     // Log entries dropped because all members have them.
-  std::uint64_t acknowledgements = 0;   // How often we learned something new about what members have.
-  std::uint64_t changes_forbidden = 0;  // How often write rules stopped a peer's work. Each link counts.
-  std::uint64_t updates_forbidden = 0;  // Commits here that write rules refused.
-};
 
 // The result of one call of Engine::scrub().
 struct ScrubProgress {
@@ -192,7 +94,7 @@ struct ScrubProgress {
   bool sound = true;       // False if the leaves don't match their digest.
 };
 
-class SYNCLINE_EXPORT Engine {
+class SYNCLINE_EXPORT Engine : public KeyspaceReading {
  public:
   // Creates an empty engine that keeps all leaves in memory.
   explicit Engine(EngineOptions options);
@@ -244,35 +146,13 @@ class SYNCLINE_EXPORT Engine {
   // Fails like commit(), and as `invalid_argument` if the seed was made for another keyspace.
   Result<Version> seed(KeyspaceState& keyspace, const Seed& seed);
 
-  // Returns the value of a leaf, with changes that aren't on disk yet. The view is valid until the next call.
-  Result<std::optional<std::string_view>> find(const KeyspaceState& keyspace, std::string_view leaf) const;
-  // Visits the leaves with keys >= `from`, in order, until `visit` returns false.
+  // Like scan_prefix(), for all leaves.
   Result<void> scan(const KeyspaceState& keyspace, std::string_view from,
                     absl::FunctionRef<bool(std::string_view leaf, std::string_view value)> visit) const;
-  // Like scan(), for a `visit` that stops at the first leaf without `prefix`. Later leaves may be lost.
-  Result<void> scan_prefix(
-      const KeyspaceState& keyspace, std::string_view prefix, std::string_view from,
-      absl::FunctionRef<bool(std::string_view leaf, std::string_view value)> visit) const;
-  // Like LeafSource::step_back().
-  std::string step_back(const KeyspaceState& keyspace, std::string_view end, std::size_t count) const;
-  // Calls fn(LiveDotView) for each live dot in `value`, which is a stored leaf of this keyspace.
-  void for_each_live(const KeyspaceState& keyspace, std::string_view value,
-                     absl::FunctionRef<void(const LiveDotView&)> fn) const;
-  // Like for_each_live(), but replaces the content of `live`.
-  void read_live(const KeyspaceState& keyspace, std::string_view value, std::vector<LiveDotView>& live) const;
 
   // Like for_each_live(), but gives sorted runs.
   void runs_of(const KeyspaceState& keyspace, std::string_view value, std::vector<DotRun>& runs) const;
-  // Returns the index of the text or list with this leaf_prefix(). It is valid until the next index() or
-  // change.
-  Result<const sequence::Index*> index(const KeyspaceState& keyspace, std::string_view object) const;
 
-  // Returns the kept sum of the counter with this leaf_prefix(), or nothing. See counter::sum_of_parts().
-  // For the path of a key, the total is a checksum of all its dots.
-  std::optional<counter::Sum> kept_sum(const KeyspaceState& keyspace, std::string_view object) const;
-  void keep_sum(const KeyspaceState& keyspace, std::string_view object) const;
-  // Returns whether kept_sum() would have to change what is kept.
-  bool is_sum_behind(const KeyspaceState& keyspace, std::string_view object) const;
   // Runs `other_reads`, after which the last result of index() is still valid.
   void keep_index_during(absl::FunctionRef<void()> other_reads);
 
@@ -289,13 +169,10 @@ class SYNCLINE_EXPORT Engine {
   // Returns whether all changes of the keyspace are on disk.
   bool is_persisted(const KeyspaceState& keyspace) const;
 
-  // version() and digests() include changes that aren't on disk yet. The persisted ones don't.
-  Version version(const KeyspaceState& keyspace) const;
+  // Like version(), digests() includes changes that aren't on disk yet. The persisted ones don't.
   Version persisted_version(const KeyspaceState& keyspace) const;
   DigestPair digests(const KeyspaceState& keyspace) const;
   DigestPair persisted_digests(const KeyspaceState& keyspace) const;
-  // Returns the actor under which this replica writes. Returns nothing before the first write.
-  std::optional<ActorId> own_actor(const KeyspaceState& keyspace) const;
   // Draws the ids of new actors with this prefix, because hubs accept no others from this replica
   // (sync/access_rules.h). Moves changes that no peer has to such an actor. All sessions become invalid if
   // there were any. `former` are prefixes of former names, which hubs accept from this replica, too. Fails as
@@ -324,7 +201,7 @@ class SYNCLINE_EXPORT Engine {
   // ever inherits this actor.
   ActorId reserve_actor(KeyspaceState& keyspace);
   // Returns whether a front can go on with its data under this loan. If not, drop the keyspace and open it
-  // again. `store` is the first half of SessionOptions::node. Fails as `invalid_argument` if the engine has a
+  // again. `store` is the first half of SessionSetup::node. Fails as `invalid_argument` if the engine has a
   // store, or if the keyspace has data and has never borrowed.
   Result<bool> can_continue(const KeyspaceState& keyspace, const Loan& loan, std::uint64_t store) const;
   // Writes under the loan's actor from now on. Call it only if can_continue() returned true. Commits fail as
@@ -351,10 +228,6 @@ class SYNCLINE_EXPORT Engine {
   Result<std::vector<std::string>> changed_since(const KeyspaceState& keyspace, const Version& since) const;
   // Fails as `version_too_old` if `since` has changes that this store has made and lost.
   Result<void> check_none_lost(const KeyspaceState& keyspace, const Version& since) const;
-  // Returns how often leaves changed in a way that versions and the log don't show; see Keyspace::repairs().
-  std::uint64_t repairs(const KeyspaceState& keyspace) const;
-  // Returns Head::restore_number.
-  std::uint64_t restore_number() const;
   // Notes that an empty keyspace replaces one that had so many repairs. The replacement counts as one more.
   void note_replaced(KeyspaceState& keyspace, std::uint64_t repairs);
   // Computes the digests from all leaves. This is slow; it is meant for tests and checks.
@@ -510,8 +383,6 @@ class SYNCLINE_EXPORT Engine {
   rules::KnownRules& rules_desk();
   // Returns which keyspaces are judged, and the name in their edit records. For store/.
   JudgedKeyspaces& edit_desk();
-  // Returns whether commit() adds an edit record to the changes of this keyspace.
-  bool records_edits(std::string_view keyspace) const;
 
   // Returns what replicas show each other while they are connected. For store/.
   Beacons& beacons();
@@ -550,9 +421,30 @@ class SYNCLINE_EXPORT Engine {
   const EngineMetrics& metrics() const;
   const EngineOptions& options() const;
 
+  // Returns the wall time of the newest change that this replica has made or received, or 0.
+  std::chrono::milliseconds changed_at();
+  // Returns on how many writers the next change of a keyspace depends, by the state on disk.
+  static std::size_t frontier_size(const KeyspaceState& keyspace);
+  // Like kept_sum(), but returns the whole sum until the next call, or null.
+  const FollowedSum* followed_sum(const KeyspaceState& keyspace, std::string_view prefix) const;
+  // Fails as commit() would, but writes nothing. End the transaction afterwards. A transaction
+  // without writes needs no access.
+  Result<void> rehearse(KeyspaceState& keyspace, Transaction& open);
+  // See Intake::removed_keys().
+  std::vector<RemovedKeys>& removed_keys();
+  // Makes the links list a keyspace, if it is open, although it has no changes. Wake them afterwards.
+  void note_use(std::string_view keyspace);
+  // Repairs all lost leaves of a keyspace with what its store still has of them, if that fits the digest.
+  // Returns whether it did. Fails like a scan.
+  Result<bool> take_remains(KeyspaceState& keyspace, std::map<std::string, std::string, std::less<>> remains);
+  // Like restore_logs(), for the next part of each log. The parts count only after join_logs(). After
+  // an error, only restore_logs() can try again.
+  Result<void> gather_logs(std::vector<KeyspaceLog> logs);
+  Result<void> join_logs();
+
  private:
   friend class Council;
-  friend class EngineInternals;
+  friend class KeyspaceReading;
   friend class PastedKeyspace;
   friend class Seed;
   friend struct EngineParts;

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "../crdt/dot.h"
+#include "crdt/dot.h"
 
 namespace syncline {
 
@@ -30,7 +30,7 @@ struct LeavesChanged {
       leaves;  // Each leaf once, in the order of writing. Empty if only the version grew.
   // If own changes moved to a fresh actor, the version first went back to these counters...
   std::vector<Dot> lowered;
-  std::vector<Dot> raised;  // ...and then it grew to these.
+  std::vector<Dot> raised;    // ...and then it grew to these.
   bool is_too_large = false;  // It touched more leaves than any watcher needs, so `leaves` is empty.
 };
 
@@ -38,9 +38,9 @@ struct LeavesChanged {
 // type decides whether to make it. The peer doesn't wait for an answer.
 struct Asked {
   std::string keyspace;
-  ActorId asker;        // The actor for which the peer asks.
-  std::string leaf;     // The object's leaf key with an empty element.
-  std::string request;  // In a format of the data type.
+  ActorId asker;                        // The actor for which the peer asks.
+  std::string leaf;                     // The object's leaf key with an empty element.
+  std::string request;                  // In a format of the data type.
   std::array<std::uint8_t, 16> node{};  // Session::peer_node() of the link that brought the request.
 };
 

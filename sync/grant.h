@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string>
 
-#include "../wire/message.h"
+#include "../wire/values.h"
 
 namespace syncline {
 

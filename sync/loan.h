@@ -8,10 +8,10 @@
 #include <string>
 #include <string_view>
 
-#include "../crdt/dot.h"
-#include "../crdt/error.h"
-#include "../crdt/export.h"
-#include "../crdt/version.h"
+#include "crdt/dot.h"
+#include "crdt/error.h"
+#include "crdt/export.h"
+#include "crdt/version.h"
 
 namespace syncline {
 

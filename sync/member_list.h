@@ -6,8 +6,8 @@
 #include <optional>
 #include <vector>
 
-#include "../crdt/dot.h"
-#include "../crdt/export.h"
+#include "crdt/dot.h"
+#include "crdt/export.h"
 
 namespace syncline {
 

@@ -1,7 +1,7 @@
 // The keyspaces for which a member counts.
 //
 // Every device can read the list of members, also one that may not learn the names of other keyspaces. So a
-// share has only hashes of names and prefixes. store/file/format.md describes its bytes.
+// share has only hashes of names and prefixes. store/disk/file/format.md describes its bytes.
 #pragma once
 
 #include <cstddef>

@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "../crdt/dot.h"
-#include "../crdt/version.h"
+#include "crdt/dot.h"
+#include "crdt/version.h"
 
 namespace syncline {
 

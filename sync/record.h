@@ -10,7 +10,7 @@
 
 #include "../crdt/dot.h"
 #include "../crdt/export.h"
-#include "../wire/message.h"
+#include "../wire/values.h"
 
 namespace syncline {
 

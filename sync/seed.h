@@ -14,11 +14,11 @@
 #include <string_view>
 #include <vector>
 
-#include "../crdt/dot.h"
-#include "../crdt/error.h"
-#include "../crdt/export.h"
-#include "../crdt/version.h"
-#include "../wire/message.h"
+#include "crdt/dot.h"
+#include "crdt/error.h"
+#include "crdt/export.h"
+#include "crdt/version.h"
+#include "wire/message.h"
 
 namespace syncline {
 

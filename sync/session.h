@@ -7,7 +7,8 @@
 // The transport must deliver all frames in order, or drop the connection. A new session then continues where
 // the last one stopped.
 //
-// wire/README.md describes the messages. Not thread-safe: use a session and its Engine under one lock.
+// wire/README.md describes the messages. Internal to the library. Not thread-safe: use a session and its
+// Engine under one lock.
 #pragma once
 
 #include <array>
@@ -15,86 +16,31 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <variant>
 #include <vector>
 
-#include "../crdt/error.h"
-#include "../crdt/export.h"
-#include "../crdt/version.h"
-#include "../wire/codec.h"
-#include "access_rules.h"
-#include "attachments/file_peer.h"
-#include "count_talk.h"
-#include "engine.h"
-#include "peer_gap.h"
-#include "session_metrics.h"
-#include "time.h"
+#include "crdt/error.h"
+#include "crdt/export.h"
+#include "crdt/version.h"
+#include "sync/access_rules.h"
+#include "sync/attachments/file_peer.h"
+#include "sync/count_talk.h"
+#include "sync/engine.h"
+#include "sync/link_pace.h"
+#include "sync/peer_gap.h"
+#include "sync/reports.h"
+#include "sync/time.h"
+#include "sync/tuning.h"
+#include "wire/codec.h"
 
 namespace syncline {
 
 class HealthExchange;
-
-struct SessionOptions {
-  std::string cluster = "default";  // Peers of another cluster are refused.
-  // Identifies this run of this replica. Copies of a store share the first 8 bytes; the others are random.
-  std::array<std::uint8_t, 16> node{};
-  // Where the peer can dial this replica. Empty if it can't.
-  std::string address{};
-  // Names of the keyspaces to sync with this peer. Empty means all, also those that are opened later.
-  std::vector<std::string> keyspaces{};
-  std::chrono::milliseconds tick_interval{1'000};  // Time between two ticks.
-  std::chrono::milliseconds ack_delay{20};         // Acknowledgements are collected for this long.
-  std::chrono::milliseconds pass_grace{200};       // How long to wait for pushes before asking for a pass.
-  std::chrono::milliseconds pass_timeout{5'000};   // How long a pass from the peer may make no progress.
-  std::size_t chunk_bytes = 128 * 1024;  // Target size of a pass's chunk. Keep it below the frame limit.
-  std::size_t push_bytes = 64 * 1024;    // Target size of a push.
-  // How many recent writers of a keyspace a status names, unless the peer asks for more. One hash covers all
-  // others.
-  std::size_t actors_named = 256;
-  // How many actors the peer may name whose changes this replica lacks, over all keyspaces. A peer that names
-  // more is refused with `limit`. Each takes about 50 bytes until the link ends or its changes arrive.
-  std::size_t strangers_max = 1 << 22;
-  // Also push changes that other replicas made, unless the peer chose another feed. Turn it off in a full
-  // mesh, where each replica pushes its own.
-  bool relay = true;
-  // This replica is a device, and the peer is one of its hubs: it passes on what this replica pushes.
-  bool attached = false;
-  // Other hubs serve these keyspaces, too, though perhaps none is linked yet. Then this replica, a hub, first
-  // waits up to a second for them before it shows a change to a peer that may not pass on others' changes.
-  bool has_hubs = false;
-  // Compress passes if that saves at least an eighth.
-  bool compress = true;
-  WireLimits limits{};
-  // Makes this an inner link: the peer is a front of this replica, and has this slot (sync/loan.h). The
-  // slot's former link ends. The link serves only the keyspaces of lend(), and takes only their changes.
-  std::optional<std::uint32_t> front{};
-  // The front gets loans and data, but keeps its changes for a later link. Set it while nothing can be saved.
-  bool front_only_reads = false;
-  // Send frames of at most 8 KiB. Set it if the peer's transport shows only whole frames, as a browser's
-  // WebSocket does. Otherwise a large frame on a slow link looks like silence.
-  bool small_frames = false;
-  // Announce that this end exchanges attached files. Replica::connect() sets it.
-  bool files = false;
-  // On a device: the time between two ticks while there is nothing to do, in whole seconds, up to 18 hours.
-  // The transports of both ends must follow Session::pace(). With 0, `tick_interval` always counts.
-  std::chrono::milliseconds idle_interval{0};
-  // On a device without `keyspaces`: the hub names all keyspaces that the device may read, for offered().
-  // Turn it off if these are many.
-  bool wants_offers = true;
-  // Announce that this end answers Session::ask_reread(). Replica::connect() sets it.
-  bool rereads = false;
-  // Compare the clock with that of each hub, and tell hubs which absent peers this end reaches, for
-  // Replica::findings(). A Node sets it.
-  bool tells_health = false;
-  // Between hubs: an acknowledgement waits up to 1.5 s for the next tick, unless a call waits for it.
-  // That halves the packets of a large mesh. A Node sets it, unless `ack_delay` was changed.
-  bool acks_ride = false;
-  // On a device: asks the hub to gather changes for this long; see NodeOptions::push_interval. Keep it within
-  // `tick_interval`.
-  std::chrono::milliseconds push_interval{0};
-};
+class IdExchange;
+class RelayLink;
 
 // What the silence of a peer means.
 enum class Pace : std::uint8_t {
@@ -131,26 +77,21 @@ struct PeerLeft {};
 struct PeerClosed {
   std::uint16_t code = 0;  // The peer's Errc. A later release may send one that this release lacks.
 };
-// Changes on this replica's disk that the peer isn't known to have.
-struct PeerLag {
-  // If the recent log no longer has a change, each of its leaves counts as one.
-  std::uint64_t changes = 0;
-  // When the oldest of these changes was made, by its writer's clock. Empty if the log no longer has it.
-  std::optional<std::chrono::milliseconds> since;
-};
 // Returns the changes of a keyspace that are on disk and that `version` lacks.
 SYNCLINE_EXPORT PeerLag lag_behind(const KeyspaceState& keyspace, const Version& version);
-// What this replica knows about a peer's copy of one keyspace.
-struct PeerCopy {
-  bool equal = false;                 // Equal at the last comparison, and unchanged here since.
-  std::optional<Version> version;     // What the peer has on disk. Empty before the first comparison.
-  std::optional<DigestPair> digests;  // Those of `version`. Empty if the peer hasn't sent them.
-};
 // What a peer has sent in some period.
 struct Arrivals {
   bool any = false;           // Bytes came, or the link is quiet.
   std::uint64_t changes = 0;  // Changes in pushes.
   bool stood_in = false;      // The peer is a reserve hub, and brought changes that the active hub didn't.
+};
+// What a peer's frames have brought.
+struct Arrived {
+  bool has_changes = false;           // The engine has applied changes of peers.
+  bool has_pass = false;              // It has merged a pass.
+  bool has_equal_tick = false;        // A tick has shown equal data.
+  bool has_only_equal_ticks = false;  // There was no other frame.
+  bool answers_probe = false;
 };
 // What a peer has found when it read its stored copy of a keyspace again.
 enum class Reread : std::uint8_t {
@@ -164,14 +105,14 @@ struct OwedReread {
   std::string keyspace;
   bool is_new = false;  // What was read before doesn't count.
 };
-// A Feed says which changes the peer wants, and a Presence which nodes it sees.
-using SessionEvent = std::variant<PeerGreeted, PeersLearned, KeyspaceCompared, PeerAdopted, Feed, Presence,
+// A Feed says which changes the peer wants, and a NodeList which nodes it sees.
+using SessionEvent = std::variant<PeerGreeted, PeersLearned, KeyspaceCompared, PeerAdopted, Feed, NodeList,
                                   PeerLeft, PeerClosed>;
 
 class SYNCLINE_EXPORT Session {
  public:
   // Starts a conversation for `engine`, which must outlive the session.
-  Session(Engine& engine, SessionOptions options, Time now);
+  Session(Engine& engine, SessionSetup options, Time now);
   ~Session();
   // After a move, only assign to the old session or destroy it.
   Session(Session&&) noexcept;
@@ -187,6 +128,12 @@ class SYNCLINE_EXPORT Session {
   // `pass_timeout`.
   void handle_arrival(Time now, std::size_t bytes);
 
+  // Returns what has arrived since the last handle_arrival() or handle_timeout() began. Call it before any
+  // other session works.
+  Arrived arrived() const;
+  // Returns how many frames the peer has sent. While that grows, the peer is alive.
+  std::uint64_t frames_heard() const;
+
   // Does what is due at `now`. Calling it early or late is harmless.
   void handle_timeout(Time now);
 
@@ -200,7 +147,7 @@ class SYNCLINE_EXPORT Session {
   // Returns the next event, or nothing.
   [[nodiscard]] std::optional<SessionEvent> poll_event();
 
-  // Returns the caller's mistake that has ended the session: a message didn't fit SessionOptions::limits, or
+  // Returns the caller's mistake that has ended the session: a message didn't fit SessionSetup::limits, or
   // limit_peer() or name_peer() came too late. handle_frame() fails with it, too.
   [[nodiscard]] std::optional<Error> mistake() const;
 
@@ -245,7 +192,7 @@ class SYNCLINE_EXPORT Session {
   // nothing. `prefixes` must be within held_prefixes_max and held_prefix_bytes_max.
   void send_group(std::vector<std::string> addresses, const std::vector<std::string>& prefixes);
   // Sends the peer which nodes are connected.
-  void send_presence(const Presence& presence);
+  void send_node_list(const NodeList& list);
   // Tells the peer that this node leaves the cluster for good, and ends the conversation. Send the frames
   // that poll_frame() still returns.
   void leave();
@@ -315,7 +262,7 @@ class SYNCLINE_EXPORT Session {
   std::uint8_t peer_joining() const;
   // Returns whether the peer lacks a keyspace that was only just listed here, and may be about to open it.
   bool may_soon_share(std::string_view keyspace) const;
-  // Returns null unless both ends may exchange what SessionOptions::tells_health names. Internal.
+  // Returns null unless both ends may exchange what SessionSetup::tells_health names. Internal.
   HealthExchange* health() const;
   // Returns the prefixes that the peer announced with its first list, if it is a hub.
   HeldPrefixes peer_prefixes() const;
@@ -352,7 +299,7 @@ class SYNCLINE_EXPORT Session {
   // Returns the peer's last proposal once.
   std::optional<EarlyVote> take_proposal();
 
-  // Returns nothing without SessionOptions::files, and until the peer's first list has arrived.
+  // Returns nothing without SessionSetup::files, and until the peer's first list has arrived.
   std::optional<FilePeer> file_peer() const;
   FileRight file_right(std::string_view keyspace) const;
   // Returns how often a keyspace has become shared on this link.
@@ -394,9 +341,64 @@ class SYNCLINE_EXPORT Session {
   std::optional<PeerCopy> peer_copy(std::string_view keyspace) const;
   const SessionMetrics& metrics() const;
 
+  // ---- what the link shares ----
+  // Returns whether this link may share a keyspace of this name, as far as this side decides.
+  bool syncs(const std::string& keyspace) const;
+  // Like syncs(), and the peer lists such a keyspace even if this replica lacks it.
+  bool hears_of(const std::string& keyspace) const;
+  // Returns whether both ends hold this keyspace, and neither lists it, because it is unused.
+  bool agree_on_nothing(std::string_view keyspace) const;
+  // Makes all links list a keyspace that this one leaves out as unused. Returns whether it did; wake them
+  // then.
+  bool note_use(std::string_view keyspace);
+  // Returns the peer's keyspaces that this replica should hold, but has no room for. O(offers).
+  std::set<std::string> declined() const;
+  // Returns whether declined() had any at the last tick, or has got one since.
+  bool has_declined() const;
+  // Returns false if the peer, a hub, has said that it can't tell the roles of this device's user yet.
+  bool knows_roles() const;
+  // Returns what the peer may do; see limit_peer().
+  const AccessRules& peer_rules() const;
+
+  // ---- the peer's copy ----
+  // Returns whether the peer says that it is a hub without a store. Only one with `tells_health` does.
+  bool is_to_memory() const;
+  // Returns whether the peer says that its drops count no hub that leaves. That needs `tells_health`.
+  bool peer_heeds_leaving() const;
+  // Returns whether the peer's copy is damaged, or was unlike this one when both last had the same version.
+  // Known damage here doesn't count.
+  bool peer_differs(std::string_view keyspace) const;
+  // Like peer_has(), but false while the peer's copy lacks changes that a merge has skipped.
+  bool peer_confirms(std::string_view keyspace, const Version& version) const;
+  // Returns once the keyspaces in which one side has rejected a pass, or equal versions had unequal data.
+  // Either side may be the damaged one, so call Engine::scrub() for them. Works also after the session's end.
+  std::vector<std::string> take_disputed();
+  // Forgets the answer `sound`, so that the next ask_reread() sends a question.
+  void forget_reread(std::string_view keyspace);
+
+  // ---- writers' ids ----
+  // Returns null unless this replica reuses writers' ids.
+  IdExchange* spare_ids() const;
+  // Returns whether the peer hasn't greeted yet, or is a hub that may still give an id.
+  bool may_bring_ids() const;
+
+  // ---- relays ----
+  // Makes this end take part in the choice of relays, if the peer is a hub. Call it before the peer greets.
+  void announce_relays();
+  // Returns null unless both ends take part. That is final once the peer's first list is here.
+  RelayLink* relay_link() const;
+  // Does nothing without a relay_link().
+  void send_relay_message(std::string_view body);
+  // The peer must be a hub, but needn't take part.
+  void set_pace(const LinkPace& pace);
+  LinkPace::Peer role_of_peer() const;
+  // Returns whether the peer asks members in this replica's place: as its active hub, or its active relay.
+  bool counts_for_us() const;
+  // Like ask(), for the request of a third replica.
+  bool pass_request(const Asked& asked);
+
  private:
   friend class LinkPoint;
-  friend class SessionInternals;
   friend struct SessionInspector;  // For tests. Looks at all keyspaces.
   struct Impl;
   std::unique_ptr<Impl> impl_;

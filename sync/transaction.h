@@ -44,8 +44,6 @@ struct FoundLeaf;
 struct OpenKeyspace;
 struct TransactionScratch;
 
-SYNCLINE_EXPORT std::string_view keyspace_name_of(const KeyspaceState& keyspace);
-
 // The limits of EngineOptions for one leaf.
 struct LeafLimits {
   std::size_t key_bytes_max = 0;

@@ -6,8 +6,8 @@
 #include <string>
 #include <string_view>
 
-#include "../crdt/leaf_key.h"
-#include "prefix_map.h"
+#include "crdt/leaf_key.h"
+#include "sync/prefix_map.h"
 
 namespace syncline {
 

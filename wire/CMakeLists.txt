@@ -1,14 +1,13 @@
 # Converts messages to bytes and back. Only this library uses Cap'n Proto, and no public header includes it.
 syncline_library(wire
   HEADERS
-    codec.h
-    file_message.h
-    message.h
+    values.h
   SOURCES
     beacon_body.cc
     body.cc
     body.h
     chunk_body.cc
+    codec.h
     column.h
     compressed.cc
     compressed.h
@@ -17,13 +16,15 @@ syncline_library(wire
     digest_body.cc
     encoder.cc
     file_message.cc
+    file_message.h
     frame.cc
     frame.h
     header_bytes.cc
     header_bytes.h
     kj_comparisons.h
+    message.h
+    node_list_body.cc
     per_thread.h
-    presence_body.cc
     prints_body.cc
     push_body.cc
   LINKS

@@ -190,12 +190,12 @@ Result<void> take_ask_prints(std::string_view body, AskPrints& ask, const WireLi
 void put_prints(std::string& out, const Prints& prints);
 Result<void> take_prints(std::string_view body, Prints& prints, const WireLimits& limits);
 
-void put_presence(std::string& out, const Presence& presence);
-Result<void> take_presence(std::string_view body, Presence& presence);
+void put_node_list(std::string& out, const NodeList& list);
+Result<void> take_node_list(std::string_view body, NodeList& list);
 // Returns nothing if the message has no tags.
-std::string presence_tags(const Presence& presence);
-// Call it after take_presence().
-Result<void> take_presence_tags(std::string_view bytes, Presence& presence);
+std::string node_list_tags(const NodeList& list);
+// Call it after take_node_list().
+Result<void> take_node_list_tags(std::string_view bytes, NodeList& list);
 
 void put_beacon(std::string& out, const Beacon& beacon);
 Result<void> take_beacon(std::string_view body, Beacon& beacon, const WireLimits& limits);

@@ -19,9 +19,9 @@
 #include <string_view>
 #include <vector>
 
-#include "../crdt/error.h"
-#include "../crdt/export.h"
-#include "message.h"
+#include "crdt/error.h"
+#include "crdt/export.h"
+#include "wire/message.h"
 
 namespace syncline {
 

@@ -200,11 +200,11 @@ struct Decoder::State {
         message = Feed{static_cast<Feed::Kind>(kind)};
         return {};
       }
-      case MessageType::presence: {
-        const auto root = reader.getRoot<schema::Presence>();
-        Presence& presence = message.emplace<Presence>();
-        if (auto taken = take_presence(view(root.getBody()), presence); !taken) return taken;
-        return take_presence_tags(view(root.getTags()), presence);
+      case MessageType::node_list: {
+        const auto root = reader.getRoot<schema::NodeList>();
+        NodeList& list = message.emplace<NodeList>();
+        if (auto taken = take_node_list(view(root.getBody()), list); !taken) return taken;
+        return take_node_list_tags(view(root.getTags()), list);
       }
       case MessageType::ask_count:
         return take_ask_count(view(reader.getRoot<schema::AskCount>().getBody()), message.emplace<AskCount>(),

@@ -372,11 +372,11 @@ struct Encoder::State {
     });
   }
 
-  std::vector<std::string> encode(const Presence& presence) {
-    put_presence(body, presence);
-    const std::string tags = presence_tags(presence);
+  std::vector<std::string> encode(const NodeList& list) {
+    put_node_list(body, list);
+    const std::string tags = node_list_tags(list);
     const std::size_t words = words_for(body.size()) + words_for(tags.size());
-    return build<schema::Presence>(MessageType::presence, words, [&](schema::Presence::Builder root) {
+    return build<schema::NodeList>(MessageType::node_list, words, [&](schema::NodeList::Builder root) {
       root.setBody(as_data(body));
       root.setTags(as_data(tags));
     });

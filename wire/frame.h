@@ -27,7 +27,7 @@ enum class MessageType : std::uint8_t {
   ask_prints = 16,
   prints = 17,
   feed = 18,
-  presence = 19,
+  node_list = 19,
   ask_count = 20,
   count = 21,
   proposal = 22,

@@ -21,34 +21,14 @@
 #include <variant>
 #include <vector>
 
-#include "../crdt/dot.h"
+#include "crdt/dot.h"
+#include "wire/values.h"
 
 // X11 has a macro of this name.
 #pragma push_macro("Status")
 #undef Status
 
 namespace syncline {
-
-// A 128-bit hash or a sum of hashes modulo 2^128. It detects accidents, not attacks.
-struct Digest {
-  std::uint64_t low = 0;
-  std::uint64_t high = 0;
-  friend auto operator<=>(const Digest&, const Digest&) = default;
-};
-
-// The digests of a keyspace: the sum over its version's entries, and the sum over its live dots.
-struct DigestPair {
-  Digest context;
-  Digest state;
-  friend auto operator<=>(const DigestPair&, const DigestPair&) = default;
-};
-
-// A dot whose actor is an index into the sender's dictionary.
-struct IndexedDot {
-  std::uint32_t actor = 0;
-  std::uint64_t counter = 0;
-  friend auto operator<=>(const IndexedDot&, const IndexedDot&) = default;
-};
 
 // Dots of one actor with consecutive counters.
 struct IndexedRange {
@@ -148,7 +128,7 @@ struct Hello {
   std::uint16_t protocol = 1;
   std::uint16_t reads = reads_required;
   std::string cluster;
-  std::array<std::uint8_t, 16> node{};  // Identifies this run of this replica; see SessionOptions.
+  std::array<std::uint8_t, 16> node{};  // Identifies this run of this replica; see SessionSetup.
   std::string address;                  // Where peers can dial the sender; empty if they can't.
   bool attached = false;                // The sender is a device, and the receiver is one of its hubs.
   bool has_waiting = false;             // The device has changes that no hub is known to have.
@@ -169,16 +149,7 @@ struct Feed {
   Kind kind = Kind::below;
 };
 
-// What a replica may do in a keyspace of its peer. Each access includes those before it.
-enum class Access : std::uint8_t {
-  none,   // The peer doesn't even name the keyspace.
-  read,   // Receives the data.
-  write,  // Also makes changes, under actors of its own name only.
-  carry,  // Also passes on what others wrote. Hubs do this.
-};
-
-// What a hub holds: all keyspaces whose names begin with one of these texts. Nothing if that isn't known.
-using HeldPrefixes = std::optional<std::vector<std::string>>;
+// The limits of HeldPrefixes.
 inline constexpr std::size_t held_prefixes_max = 1'024;
 inline constexpr std::size_t held_prefix_bytes_max = std::size_t{64} * 1024;  // Of all together.
 
@@ -380,8 +351,8 @@ struct Bye {
 };
 
 // Which nodes are connected to the cluster now, and to which hubs. Has only what changed since the sender's
-// last Presence. sync/border/README.md explains who sends it to whom.
-struct Presence {
+// last NodeList. sync/border/README.md explains who sends it to whom.
+struct NodeList {
   using Id = std::array<std::uint8_t, 16>;            // See Hello::node.
   static constexpr std::size_t nodes_max = 1'024;     // In each list.
   static constexpr std::size_t text_bytes_max = 320;  // For each name and address.
@@ -560,7 +531,7 @@ struct Beacon {
 };
 
 using Message = std::variant<Hello, Keyspaces, Tick, Status, Push, Want, Chunk, Refuse, Addresses, Bye, Cut,
-                             Ranges, Sketch, MoreSymbols, Ask, AskPrints, Prints, Feed, Presence, AskCount,
+                             Ranges, Sketch, MoreSymbols, Ask, AskPrints, Prints, Feed, NodeList, AskCount,
                              Counted, Proposal, Beacon>;
 
 // A message of an optional feature, whose own code reads the body. A peer ignores the types that it doesn't

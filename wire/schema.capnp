@@ -143,7 +143,7 @@ struct Prints {
   body @0 :Data;
 }
 
-struct Presence {
+struct NodeList {
   body @0 :Data;
   tags @1 :Data;
 }

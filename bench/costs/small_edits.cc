@@ -9,6 +9,7 @@
 
 #include "bench/costs/counting.h"
 #include "store/gathered_counter.h"
+#include "store/open/peer_link.h"
 #include "store/store.h"
 
 namespace syncline::bench {
@@ -26,8 +27,8 @@ class Peers {
   Keyspace& there() { return there_; }
 
   void link() {
-    links_[0] = writer_.connect({.relay = false}, [this] { has_frame_[0] = true; });
-    links_[1] = reader_.connect({.relay = false}, [this] { has_frame_[1] = true; });
+    links_[0] = PeerLink::open(writer_, {.relay = false}, [this] { has_frame_[0] = true; });
+    links_[1] = PeerLink::open(reader_, {.relay = false}, [this] { has_frame_[1] = true; });
     has_frame_ = {true, true};
     carry();
     require(links_[0]->in_sync() && links_[1]->in_sync(), "two empty replicas are in sync at once");

@@ -29,6 +29,7 @@
 #include <vector>
 
 #include "crdt/crdt.h"
+#include "store/open/peer_link.h"
 #include "store/store.h"
 
 namespace syncline::bench {
@@ -84,15 +85,15 @@ void add_line(std::string& out, std::string_view line) {
 // Carries the frames between two replicas. They are in sync when the constructor returns.
 class Connection {
  public:
-  Connection(Replica& a, Replica& b, const SessionOptions& options)
-      : a_(a.connect(options, [this] { woken_[0] = true; })),
-        b_(b.connect(options, [this] { woken_[1] = true; })) {
+  Connection(Replica& a, Replica& b, const SessionSetup& options)
+      : a_(PeerLink::open(a, options, [this] { woken_[0] = true; })),
+        b_(PeerLink::open(b, options, [this] { woken_[1] = true; })) {
     exchange();
     for (int round = 0; !a_->in_sync() || !b_->in_sync(); ++round) {
       if (round > 1'000) give_up("a sync doesn't end");
       if (round > 2) std::this_thread::sleep_for(10ms);
-      a_->tick_now();
-      b_->tick_now();
+      PeerLink::of(*a_).tick_now();
+      PeerLink::of(*b_).tick_now();
       run_timers();
       exchange();
     }
@@ -141,7 +142,7 @@ class InKeyspace {
   explicit InKeyspace(const std::string& path = {}) : replica_(must(Replica::open({.path = path}))) {}
 
   void link(InKeyspace& other) {
-    links_.push_back(std::make_shared<Connection>(replica_, other.replica_, SessionOptions{.relay = false}));
+    links_.push_back(std::make_shared<Connection>(replica_, other.replica_, SessionSetup{.relay = false}));
     other.links_.push_back(links_.back());
   }
   void cut() { links_.clear(); }

@@ -3,8 +3,8 @@
 
 #include "calls/place.h"
 #include "calls/table.h"
-#include "store/operations/json.h"
-#include "store/operations/rights.h"
+#include "store/core/operations/json.h"
+#include "store/core/operations/rights.h"
 
 namespace syncline::calls {
 

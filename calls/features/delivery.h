@@ -123,13 +123,13 @@ void add_delivery_calls(Table& table) {
                          {any_keyspace, {"force", Takes::flag, "false"}},
                          "object"},
                         [](const auto& call) {
-                          return call.replica().start_over_with(call.text("keyspace"), {call.flag("force")});
+                          return call.replica().start_over(call.text("keyspace"), {call.flag("force")});
                         });
   table.answer({"drop",
                 "Removes a keyspace here. Without `last_copy`, a hub fails unless another hub keeps it.",
                 {any_keyspace, {"last_copy", Takes::flag, "false"}}},
                [](const auto& call) {
-                 return call.replica().drop_keyspace_with(call.text("keyspace"), {call.flag("last_copy")});
+                 return call.replica().drop_keyspace(call.text("keyspace"), {call.flag("last_copy")});
                });
   table.wait(
       {"last_copies", "Asks the hubs, and returns what would be lost with this replica.", {}, "[LastCopy]"},

@@ -104,7 +104,7 @@ inline void add_node_calls(CallTable& table) {
         return call.node().wait_until_synced_with(call.timeout(), {call.flag("strict")});
       },
       [](const Call& call, const Done& done) {
-        return call.node().wait_until_synced_with_async(call.timeout(), {call.flag("strict")}, done);
+        return call.node().wait_until_synced_async(call.timeout(), {call.flag("strict")}, done);
       });
   table.wait(
       {"node_wait_ready",

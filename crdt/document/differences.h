@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "leaves.h"
+#include "crdt/document/leaves.h"
 
 namespace syncline::document {
 

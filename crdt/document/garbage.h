@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "leaves.h"
+#include "crdt/document/leaves.h"
 
 namespace syncline::document {
 

@@ -6,8 +6,8 @@
 #include <string>
 #include <string_view>
 
-#include "../export.h"
-#include "../value.h"
+#include "crdt/export.h"
+#include "crdt/value.h"
 
 namespace syncline::document {
 

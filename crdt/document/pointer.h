@@ -8,9 +8,9 @@
 #include <string_view>
 #include <vector>
 
-#include "../error.h"
-#include "../export.h"
-#include "json_tree.h"
+#include "crdt/document/json_tree.h"
+#include "crdt/error.h"
+#include "crdt/export.h"
 
 namespace syncline::document {
 

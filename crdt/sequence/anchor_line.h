@@ -10,7 +10,7 @@
 #include <string>
 #include <string_view>
 
-#include "order.h"
+#include "crdt/sequence/order.h"
 
 namespace syncline::sequence {
 

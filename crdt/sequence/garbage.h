@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "list_logic.h"
+#include "crdt/sequence/list_logic.h"
 
 namespace syncline::sequence {
 

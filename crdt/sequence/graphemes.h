@@ -7,7 +7,7 @@
 #include <cstddef>
 #include <string_view>
 
-#include "../export.h"
+#include "crdt/export.h"
 
 namespace syncline::sequence {
 

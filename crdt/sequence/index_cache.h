@@ -9,8 +9,8 @@
 #include <string>
 #include <utility>
 
-#include "../bytes.h"
-#include "index.h"
+#include "crdt/bytes.h"
+#include "crdt/sequence/index.h"
 
 namespace syncline::sequence {
 

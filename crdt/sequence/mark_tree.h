@@ -5,8 +5,8 @@
 #include <memory>
 #include <vector>
 
-#include "anchor_line.h"
-#include "spans.h"
+#include "crdt/sequence/anchor_line.h"
+#include "crdt/sequence/spans.h"
 
 namespace syncline::sequence {
 

@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "../leaf_key.h"
+#include "crdt/leaf_key.h"
 
 namespace syncline::sequence {
 

@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "../leaf_map.h"
+#include "crdt/leaf_map.h"
 
 namespace syncline::sequence {
 

@@ -27,9 +27,7 @@ PARTS = {
     "crdt/sequence/parts.h": "Side|Anchor|TextEdit|TextRange|Expand|TextSpan|TextFormat|ListItem|ListEdit",
     "sim/faults.h": "Fault|Faults",
     "sync/access_rules.h": "ActorPrefix",
-    "sync/engine.h": "EngineOptions|Notice|EngineMetrics",
-    "sync/session.h": "SessionOptions|PeerLag",
-    "wire/message.h": "Access|Digest|DigestPair",
+    "wire/values.h": "Access|Digest|DigestPair",
 }
 # These members are public only because other parts of the library call them.
 HIDDEN = {
@@ -37,10 +35,6 @@ HIDDEN = {
     "crdt/standalone.h": "state",
     "store/keyspace.h": "ask",
     "store/reader.h": "Reader hides for_each_live scan scan_from step_back index",
-    "store/replica.h": """addresses_max addresses keep_addresses note_denied set_needs_login fate_of
-        keep_unsaved borrow hand_in poll_event
-        lend choose_feed take_arrivals is_refused take_file_bytes owes_grant_answer refuses send_addresses
-        send_group lists_revision peer_prefixes peer_lists send_presence peer_copy""",
     "store/update.h": "Update leaves",
 }
 

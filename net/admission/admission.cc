@@ -9,6 +9,7 @@
 #include "net/grants/writer_names.h"
 #include "net/names/users.h"
 #include "store/health/health_admin.h"
+#include "store/open/peer_link.h"
 #include "sync/grants/peer_roles.h"
 
 namespace syncline {
@@ -128,7 +129,7 @@ void PeerAdmission::Visit::prove(Proof proof) {
   // one.
   if (proof.rules.of(members_keyspace) == Access::write)
     static_cast<void>(admission_.replica_->keyspace(members_keyspace));
-  link_.limit_peer(proof.rules);
+  with_session(link_, &Session::limit_peer, proof.rules);
   link_.name_peer(proof.name);
   peer_.proof = std::move(proof);
 }
@@ -140,11 +141,11 @@ std::optional<Denial> PeerAdmission::Visit::renew(std::string_view token) {
 
 bool PeerAdmission::Visit::answer_questions() {
   if (!asking_) return false;
-  const std::vector<std::string> keyspaces = link_.take_questions();
+  const std::vector<std::string> keyspaces = with_session(link_, &Session::take_questions);
   for (const std::string& keyspace : keyspaces) {
     asking_->answer(*peer_.proof, keyspace);
     // On error, the link's error() says the reason.
-    static_cast<void>(link_.set_access(keyspace, peer_.proof->rules.of(keyspace)));
+    static_cast<void>(PeerLink::of(link_).set_access(keyspace, peer_.proof->rules.of(keyspace)));
   }
   return !keyspaces.empty();
 }
@@ -202,13 +203,15 @@ void PeerAdmission::Visit::follow_roles() {
   proof.rules.set_roles(newer);
   if (asking_)
     for (const Grant& each : newer->entries()) asking_->answer(proof, each.keyspace);
-  link_.change_roles(proof.rules);
+  PeerLink::of(link_).change_roles(proof.rules);
 }
 
 // A user whose link must end still gets the answer to a request about grants.
 std::optional<Denial> PeerAdmission::Visit::after_answer(std::optional<Denial> denial) {
   constexpr Milliseconds patience{1'000};
-  if (!denial || denial->kind != Denial::Kind::access_changed || !link_.owes_grant_answer()) return denial;
+  if (!denial || denial->kind != Denial::Kind::access_changed ||
+      !with_session(link_, &Session::owes_grant_answer))
+    return denial;
   if (!answer_due_) answer_due_ = admission_.now() + patience;
   if (admission_.now() < *answer_due_) return std::nullopt;
   return denial;
@@ -233,11 +236,11 @@ std::optional<Denial> PeerAdmission::Visit::check_open() const {
 PeerAdmission::Milliseconds PeerAdmission::Visit::charge(std::size_t bytes) {
   if (!peer_.proof || !peer_.proof->rules.is_limited()) return {};
   // Files have their own quotas, and would throttle edits here. A 64th more covers framing and encryption.
-  const std::size_t pieces = link_.take_file_bytes();
+  const std::size_t pieces = PeerLink::of(link_).take_file_bytes();
   const std::size_t credit = file_credit_ + pieces + pieces / 64;
   file_credit_ = std::min(credit - std::min(credit, bytes), 2 * FileMessage::piece_bytes_max);
   bytes -= std::min(credit, bytes);
-  const std::uint64_t changes = peer_.is_device() ? link_.take_arrivals().changes : 0;
+  const std::uint64_t changes = peer_.is_device() ? with_session(link_, &Session::take_arrivals).changes : 0;
   const Milliseconds now = admission_.now();
   const std::lock_guard lock(admission_.mutex_);
   DeviceQuotas& quotas = admission_.quotas_[peer_.proof->name];
@@ -249,20 +252,21 @@ PeerAdmission::Milliseconds PeerAdmission::Visit::charge(std::size_t bytes) {
 
 void PeerAdmission::Visit::start_adoptions() {
   if (!peer_.admitted) return;
-  const bool has_new_lists = adopted_lists_ && adopted_lists_ != link_.lists_revision();
+  const bool has_new_lists =
+      adopted_lists_ && adopted_lists_ != with_session(link_, &Session::lists_revision);
   if (!has_new_lists && adoption_calls_ == admission_.adoption_calls_) return;
   const Milliseconds now = admission_.now();
   std::unique_lock lock(admission_.mutex_);
   adoption_calls_ = admission_.adoption_calls_;
   const bool has_pattern = admission_.adoptions_.has_pattern_for(peer_, now);
   lock.unlock();
-  adopted_lists_ = has_pattern ? std::optional(link_.lists_revision()) : std::nullopt;
+  adopted_lists_ = has_pattern ? std::optional(with_session(link_, &Session::lists_revision)) : std::nullopt;
   const std::vector<std::string> listed =
-      has_pattern ? link_.unequal_keyspaces() : std::vector<std::string>();
+      has_pattern ? PeerLink::of(link_).unequal_keyspaces() : std::vector<std::string>();
   lock.lock();
   const std::vector<std::string> keyspaces = admission_.adoptions_.keyspaces_of(peer_, now, listed);
   lock.unlock();
-  for (const std::string& keyspace : keyspaces) link_.adopt(keyspace);
+  for (const std::string& keyspace : keyspaces) PeerLink::of(link_).adopt(keyspace);
 }
 
 void PeerAdmission::Visit::handle_adopted(const PeerAdopted& adopted) {

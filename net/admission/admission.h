@@ -19,7 +19,8 @@
 #include "net/grants/grant_service.h"
 #include "net/peers/adoptions.h"
 #include "net/peers/quota.h"
-#include "store/async/shared_replica.h"
+#include "store/core/async/shared_replica.h"
+#include "sync/session.h"
 
 namespace syncline {
 

@@ -7,6 +7,7 @@
 #include <memory>
 
 #include "net/admission/admission.h"
+#include "sync/tuning.h"
 
 namespace syncline {
 
@@ -25,7 +26,7 @@ struct Entrance {
   std::shared_ptr<PeerAdmission> admission;
   std::shared_ptr<Board> board;
   std::shared_ptr<const Roster> roster;
-  SessionOptions session;  // For the link of a guest.
+  SessionSetup session;  // For the link of a guest.
   // Runs a function on the node's thread, unless the node stops first.
   std::function<void(std::function<void(Guests&)>)> post;
   bool is_device = false;  // The node itself is one.

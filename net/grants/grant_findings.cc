@@ -11,6 +11,7 @@
 
 #include "net/grants/grant_generations.h"
 #include "net/grants/grant_reader.h"
+#include "store/health/health_admin.h"
 
 namespace syncline {
 namespace {
@@ -18,7 +19,7 @@ namespace {
 // Counts the hubs that this one has met, and itself.
 std::size_t count_known_hubs(const Replica& replica) {
   std::set<std::string> stores = {replica.member_id()};
-  for (const NodeAddress& each : replica.addresses()) stores.insert(each.store);
+  for (const NodeAddress& each : HealthAdmin(replica).addresses()) stores.insert(each.store);
   return stores.size();
 }
 

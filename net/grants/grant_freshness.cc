@@ -5,6 +5,7 @@
 
 #include "fmt/core.h"
 #include "net/grants/paused_roles.h"
+#include "store/health/health_admin.h"
 #include "sync/names/names.h"
 
 namespace syncline::granting {
@@ -101,7 +102,7 @@ bool GrantFreshness::knows_other_hubs(Replica& replica) {
   // A backup has no identity, so its only member may have been this very hub.
   return ReplicaGrants(Grants(replica)).has_link_to_hub() ||
          replica.members().value_or(std::vector<Member>()).size() > 1 ||
-         std::ranges::any_of(replica.addresses(),
+         std::ranges::any_of(HealthAdmin(replica).addresses(),
                              [&](const NodeAddress& each) { return each.store != self; });
 }
 

@@ -5,7 +5,7 @@
 #include "fmt/core.h"
 #include "net/grants/paused_roles.h"
 #include "store/agreed/voter_admin.h"
-#include "store/keyspaces/keyspace_admin.h"
+#include "store/core/keyspaces/keyspace_admin.h"
 
 namespace syncline::granting {
 namespace {

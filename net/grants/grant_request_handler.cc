@@ -10,7 +10,8 @@
 #include "net/grants/writer_names.h"
 #include "net/names/users.h"
 #include "net/system/system.h"
-#include "store/keyspaces/keyspace_admin.h"
+#include "store/core/keyspaces/keyspace_admin.h"
+#include "store/upkeep/upkeep_admin.h"
 #include "sync/names/names.h"
 #include "sync/names/seed_id.h"
 
@@ -413,7 +414,7 @@ Result<GrantAnswer> GrantRequestHandler::preview(const std::string& user) const 
 
 // On a hub that has lost changes, a user's right to manage may be outdated.
 Result<GrantAnswer> GrantRequestHandler::delete_keyspace(const std::string& keyspace) {
-  if (!asker_.is_operator && !KeyspaceAdmin(office_.replica).check_may_delete())
+  if (!asker_.is_operator && !UpkeepAdmin(office_.replica).check_may_delete())
     return failure(Errc::aborted,
                    "the hub is recovering lost data, and deletes no keyspace: try again later");
   return agree([&](GrantChange& change) { change.delete_keyspace(keyspace); });
@@ -421,7 +422,7 @@ Result<GrantAnswer> GrantRequestHandler::delete_keyspace(const std::string& keys
 
 Result<GrantAnswer> GrantRequestHandler::delete_user(const std::string& user) {
   // A hub that has lost changes doesn't know all who share a keyspace, and their copies may be the last ones.
-  if (const auto allowed = KeyspaceAdmin(office_.replica).check_may_delete(); !allowed) {
+  if (const auto allowed = UpkeepAdmin(office_.replica).check_may_delete(); !allowed) {
     if (auto shut = agree([&](GrantChange& change) { change.only_shut_out(user); }); !shut) return shut;
     return failure(Errc::aborted, "the user is shut out, but no keyspace was deleted, because " +
                                       allowed.error().detail + ". Then repeat this request");

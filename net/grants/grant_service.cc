@@ -13,7 +13,7 @@
 #include "net/grants/newer_entries.h"
 #include "net/grants/paused_roles.h"
 #include "net/names/users.h"
-#include "store/async/shared_replica.h"
+#include "store/core/async/shared_replica.h"
 #include "store/health/health_admin.h"
 #include "store/system/job_thread.h"
 

@@ -8,6 +8,7 @@
 
 #include "net/grants/grant_service.h"
 #include "store/replica.h"
+#include "sync/engine.h"
 
 namespace syncline::granting {
 

@@ -7,7 +7,7 @@
 #include "net/grants/grant_freshness.h"
 #include "net/grants/grant_request_handler.h"
 #include "net/grants/writer_names.h"
-#include "store/keyspaces/keyspace_admin.h"
+#include "store/core/keyspaces/keyspace_admin.h"
 
 namespace syncline::granting {
 namespace {

@@ -15,7 +15,7 @@
 
 #include "net/grants/grant_service.h"
 #include "net/grants/link_requests.h"
-#include "store/async/shared_replica.h"
+#include "store/core/async/shared_replica.h"
 #include "store/system/job_thread.h"
 
 namespace syncline::granting {

@@ -5,12 +5,14 @@
 #include <string_view>
 #include <utility>
 
+#include "store/open/peer_link.h"
+
 namespace syncline {
 
 PeerState current(const PeerRow& row) {
   PeerState state = row.state;
   state.in_sync = row.link->in_sync();
-  state.lag = row.link->lag();
+  state.lag = with_session(*row.link, &Session::lag);
   state.traffic = row.link->metrics();
   state.last_synced = std::chrono::milliseconds(row.gauges->last_synced_ms);
   state.write_queue_bytes = row.gauges->write_queue_bytes;
@@ -77,7 +79,8 @@ std::vector<PeerRow> Board::rows(const std::vector<std::string>& keyspaces, std:
       --devices;
     }
     for (const std::string& keyspace : keyspaces)
-      if (auto copy = row->link->peer_copy(keyspace)) state.copies.emplace(keyspace, std::move(*copy));
+      if (auto copy = with_session(*row->link, &Session::peer_copy, keyspace))
+        state.copies.emplace(keyspace, std::move(*copy));
   }
   for (PeerState& state : others) all.push_back({std::move(state), nullptr, nullptr});
   return all;

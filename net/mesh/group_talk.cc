@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <string>
 
+#include "store/open/peer_link.h"
+
 namespace syncline {
 namespace {
 
@@ -35,8 +37,9 @@ void GroupTalk::handle_admitted(TcpLink& link) {
     (hub.prefixes ? groups[hub.prefixes->all()] : silent).insert(address);
   }
   for (const auto& [prefixes, hubs] : groups)
-    link.replication().send_group({hubs.begin(), hubs.end()}, prefixes);
-  if (!silent.empty()) link.replication().send_addresses({silent.begin(), silent.end()});
+    with_session(link.replication(), &Session::send_group, {hubs.begin(), hubs.end()}, prefixes);
+  if (!silent.empty())
+    with_session(link.replication(), &Session::send_addresses, {silent.begin(), silent.end()});
 }
 
 void GroupTalk::handle_ended(const LinkPeer& peer) {
@@ -52,11 +55,11 @@ void GroupTalk::learn(const PeersLearned& learned, Milliseconds now) {
 
 TcpLink* GroupTalk::take_listed(Milliseconds now) {
   const auto listed = std::find_if(unlisted_.begin(), unlisted_.end(), [this](std::uint64_t link) {
-    return links_.at(link).replication().lists_revision() != 0;
+    return with_session(links_.at(link).replication(), &Session::lists_revision) != 0;
   });
   if (listed == unlisted_.end()) return nullptr;
   TcpLink& link = links_.at(unlisted_.extract(listed).value());
-  link.note_listed(link.replication().peer_prefixes());
+  link.note_listed(with_session(link.replication(), &Session::peer_prefixes));
   topology_.handle_listed(link.peer(), now);
   if (auto* const entry = topology_.is_device() ? topology_.book().find(link.peer().dialled) : nullptr)
     entry->last_error.clear();  // Otherwise the hub would look broken after the device has left it.
@@ -72,7 +75,7 @@ void GroupTalk::introduce(const LinkPeer& hub) {
     const bool is_kin = peer.prefixes && peer.prefixes->is_narrow() && peer.prefixes->overlaps(*hub.prefixes);
     if (topology_.fleet().plan().has_relays() && !peer.is_device()) continue;
     if (&peer == &hub || !peer.admitted || !(peer.is_device() || is_kin || !peer.listed)) continue;
-    link->replication().send_group({hub.address}, hub.prefixes->all());
+    with_session(link->replication(), &Session::send_group, {hub.address}, hub.prefixes->all());
     link->send_frames();
   }
 }
@@ -81,7 +84,8 @@ void GroupTalk::introduce(const LinkPeer& hub) {
 
 std::uint64_t GroupTalk::revision() const {
   std::uint64_t sum = 0;
-  for (const auto& [link, _] : links_.peers().hubs()) sum += links_.at(link).replication().lists_revision();
+  for (const auto& [link, _] : links_.peers().hubs())
+    sum += with_session(links_.at(link).replication(), &Session::lists_revision);
   return sum;
 }
 
@@ -109,7 +113,8 @@ bool GroupTalk::survey(Milliseconds now) {
   HubNeeds::Wishes wished = is_simple ? HubNeeds::Wishes{KeyspacePrefixes({""}), {}} : wishes();
   HubNeeds::Listings listings;
   for (const auto& [link, hub] : hubs)
-    if (hub->listed) listings[link] = links_.at(link).replication().peer_lists(wished.keyspaces);
+    if (hub->listed)
+      listings[link] = PeerLink::of(links_.at(link).replication()).peer_lists(wished.keyspaces);
   rests_until_ = now + Milliseconds(wished.keyspaces.size() / keyspaces_per_millisecond);
   topology_.needs().survey(std::move(wished), listings, topology_.book(), links_.peers(), now);
   return true;
@@ -134,7 +139,7 @@ TcpLink* GroupTalk::find_refusing() const {
   const auto& hubs = links_.peers().hubs();
   std::set<std::uint64_t> refusing;
   for (const auto& [link, _] : hubs)
-    if (links_.at(link).replication().is_refused()) refusing.insert(link);
+    if (with_session(links_.at(link).replication(), &Session::is_refused)) refusing.insert(link);
   for (const std::uint64_t link : refusing) {
     const LinkPeer& reserve = *hubs.at(link);
     const auto accepts_instead = [&](const auto& other) {
@@ -152,7 +157,7 @@ GroupTalk::Review GroupTalk::review(Milliseconds now) {
   Review review;
   std::map<std::uint64_t, Arrivals> arrivals;
   for (const auto& [link, _] : links_.peers().hubs())
-    arrivals[link] = links_.at(link).replication().take_arrivals();
+    arrivals[link] = with_session(links_.at(link).replication(), &Session::take_arrivals);
   std::erase_if(choices_, [&](const auto& one) {
     return !arrivals.contains(one.first.first) || !arrivals.contains(one.first.second);
   });

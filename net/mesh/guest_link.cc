@@ -7,6 +7,7 @@
 
 #include "net/mesh/guests.h"
 #include "store/health/health_admin.h"
+#include "store/open/peer_link.h"
 
 namespace syncline {
 
@@ -42,9 +43,9 @@ GuestLink::~GuestLink() {
 }
 
 void GuestLink::open() {
-  SessionOptions session = entrance_.session;
-  session.has_hubs = !replica_.addresses().empty();
-  link_ = replica_.connect(std::move(session), [bell = bell_] { bell->ring(); });
+  SessionSetup session = entrance_.session;
+  session.has_hubs = !HealthAdmin(replica_).addresses().empty();
+  link_ = PeerLink::open(replica_, std::move(session), [bell = bell_] { bell->ring(); });
   visit_.emplace(*entrance_.admission, peer_, *link_);
 }
 
@@ -74,7 +75,7 @@ GuestLink::Milliseconds GuestLink::receive(std::string_view bytes) {
   while (!has_ended_ && !bytes.empty()) {
     const std::string_view step = peer_.admitted ? bytes : bytes.substr(0, greeting_step_bytes);
     bytes.remove_prefix(step.size());
-    const Result<bool> received = link_->hand_in(step);
+    const Result<bool> received = PeerLink::of(*link_).hand_in(step);
     if (received && *received && commit_ == Commit::none) commit_ = Commit::after_others;
     drain_events();
     if (!received) break;  // send() tells the peer the reason, and ends the link.
@@ -94,7 +95,7 @@ std::optional<std::string> GuestLink::send() {
   visit_->start_adoptions();
   if (std::exchange(commit_, Commit::none) == Commit::due || now() >= link_->deadline()) link_->run();
   std::optional<std::string> frames = take_frames();
-  pace_ = link_->pace();
+  pace_ = with_session(*link_, &Session::pace);
   if (frames) return frames;
   note_verdict(false);
   if (const auto error = link_->error()) {
@@ -153,15 +154,15 @@ void GuestLink::deny(Denial denial) {
 
 void GuestLink::drain_events() {
   while (!has_ended_) {
-    const std::optional<SessionEvent> event = link_->poll_event();
+    const std::optional<SessionEvent> event = with_session(*link_, &Session::poll_event);
     if (!event) return;
     const auto* const adopted = std::get_if<PeerAdopted>(&*event);
     if (const auto* const greeted = std::get_if<PeerGreeted>(&*event)) {
       if (!peer_.node) handle_greeting(*greeted);
-    } else if (const auto* const presence = std::get_if<Presence>(&*event)) {
-      if (presence->asks && peer_.may_see_nodes() && !nodes_due_) nodes_due_ = now();
-      if (peer_.admitted && peer_.may_see_nodes() && presence->tags.revision != 0)
-        entrance_.post([link = peer_.link, told = Presence{.tags = presence->tags}](Guests& guests) {
+    } else if (const auto* const list = std::get_if<NodeList>(&*event)) {
+      if (list->asks && peer_.may_see_nodes() && !nodes_due_) nodes_due_ = now();
+      if (peer_.admitted && peer_.may_see_nodes() && list->tags.revision != 0)
+        entrance_.post([link = peer_.link, told = NodeList{.tags = list->tags}](Guests& guests) {
           guests.handle_event(link, told);
         });
     } else if (peer_.admitted && (adopted != nullptr || std::holds_alternative<Feed>(*event) ||
@@ -189,15 +190,15 @@ void GuestLink::note_verdict(bool has_heard) {
 void GuestLink::tell_of_nodes() {
   if (!nodes_due_ || now() < *nodes_due_) return;
   nodes_due_ = now() + entrance_.session.tick_interval;
-  for (const Presence& each : entrance_.roster->news(Roster::Part::all, nodes_told_, now()))
-    link_->send_presence(each);
+  for (const NodeList& each : entrance_.roster->news(Roster::Part::all, nodes_told_, now()))
+    with_session(*link_, &Session::send_node_list, each);
   bell_->ring();
 }
 
 void GuestLink::tell_own_tags() {
   if (has_ended_ || !peer_.admitted || !peer_.may_see_nodes()) return;
-  if (const std::optional<Presence> tags = entrance_.roster->own_tags(tags_told_)) {
-    link_->send_presence(*tags);
+  if (const std::optional<NodeList> tags = entrance_.roster->own_tags(tags_told_)) {
+    with_session(*link_, &Session::send_node_list, *tags);
     bell_->ring();
   }
 }

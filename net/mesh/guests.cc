@@ -16,8 +16,8 @@ void Guests::handle_event(std::uint64_t link, const SessionEvent& event) {
   const LinkPeer& peer = admitted_.at(link).peer;
   if (const auto* const feed = std::get_if<Feed>(&event)) {
     roster_.handle_event(peer, *feed);
-  } else if (const auto* const presence = std::get_if<Presence>(&event)) {
-    roster_.handle_tags(peer, presence->tags);
+  } else if (const auto* const list = std::get_if<NodeList>(&event)) {
+    roster_.handle_tags(peer, list->tags);
   } else if (const auto* const left = std::get_if<PeerLeft>(&event)) {
     roster_.handle_event(peer, *left);
   } else if (const auto* const adopted = std::get_if<PeerAdopted>(&event)) {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "net/peers/check_options.h"
+#include "store/health/health_admin.h"
 
 namespace syncline {
 namespace {
@@ -70,7 +71,7 @@ bool HubList::read(const LinkPeers& links, std::chrono::milliseconds now) {
   const auto scanned =
       keyspace->map(hub_list_key).for_each({}, [&](std::string_view address, const Value& store) {
         if (store.text() != nullptr && parse_address(address)) found.emplace(address, *store.text());
-        return found.size() < Replica::addresses_max;
+        return found.size() < HealthAdmin::addresses_max;
       });
   if (!scanned) return false;
   AddressBook& book = topology_.book();

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "net/names/web_address.h"
+#include "store/open/peer_link.h"
 
 namespace syncline {
 namespace {
@@ -22,7 +23,8 @@ std::chrono::milliseconds look_interval_of(const NodeOptions& options) {
 }
 
 bool serves_device(TcpLink& hub) {
-  return hub.replication().peer_vouches() && !hub.replication().is_refused();
+  return with_session(hub.replication(), &Session::peer_vouches) &&
+         !with_session(hub.replication(), &Session::is_refused);
 }
 
 }  // namespace
@@ -85,7 +87,9 @@ HubSwitches::Step HubSwitches::plan(bool is_escape, Milliseconds now) {
 // A device with one link dials all addresses anyway, and GroupTalk replaces one of two hubs that refuse it.
 bool HubSwitches::plan_address(Milliseconds now) {
   const auto& hubs = links_.peers().hubs();
-  const auto vouches = [this](const auto& one) { return links_.at(one.first).replication().peer_vouches(); };
+  const auto vouches = [this](const auto& one) {
+    return with_session(links_.at(one.first).replication(), &Session::peer_vouches);
+  };
   if (hubs.size() < HubNeeds::hubs_wanted || (switch_.is_escape && std::ranges::any_of(hubs, vouches)))
     return false;
   const HubRanking& ranking = topology_.ranking();
@@ -185,9 +189,9 @@ void HubSwitches::begin_proof(const LinkPeer& candidate, Milliseconds now) {
   if (switch_.is_escape) return;
   const Replica::Link& old = links_.at(switch_.from).replication();
   const std::vector<std::string> names = replica_.keyspaces();
-  const std::vector<bool> listed = old.peer_lists(names);
+  const std::vector<bool> listed = PeerLink::of(old).peer_lists(names);
   for (std::size_t i = 0; i < names.size(); ++i)
-    if (listed[i]) switch_.goal.emplace(names[i], old.peer_version(names[i]));
+    if (listed[i]) switch_.goal.emplace(names[i], with_session(old, &Session::peer_version, names[i]));
 }
 
 // Under steady writes, a link is hardly ever in sync. So the goal is fixed.
@@ -196,9 +200,9 @@ bool HubSwitches::has_caught_up(TcpLink& candidate) const {
   std::vector<std::string> names;
   names.reserve(switch_.goal.size());
   for (const auto& [name, _] : switch_.goal) names.push_back(name);
-  const std::vector<bool> listed = link.peer_lists(names);
+  const std::vector<bool> listed = PeerLink::of(link).peer_lists(names);
   const auto has = [&](const auto& one) {
-    return one.second.empty() || link.peer_has(one.first, one.second);
+    return one.second.empty() || with_session(link, &Session::peer_has, one.first, one.second);
   };
   return std::find(listed.begin(), listed.end(), false) == listed.end() &&
          (link.in_sync() || std::ranges::all_of(switch_.goal, has));
@@ -209,8 +213,8 @@ HubSwitches::Step HubSwitches::judge(Milliseconds now) {
   const LinkPeer& hub = candidate.peer();
   const LinkPeer& old = links_.at(switch_.from).peer();
   // A hub that awaits its first sync must get that from another hub, and not from each device.
-  const bool is_unfit =
-      hub.listed && (!candidate.replication().peer_vouches() || hub.prefixes != old.prefixes);
+  const bool is_unfit = hub.listed && (!with_session(candidate.replication(), &Session::peer_vouches) ||
+                                       hub.prefixes != old.prefixes);
   if (is_unfit || now >= switch_.until) {
     if (is_on_trial(hub)) return {.leaves = &candidate};
     fail(now);

@@ -4,6 +4,7 @@
 #include <iterator>
 #include <utility>
 
+#include "store/open/peer_link.h"
 #include "sync/names/names.h"
 
 namespace syncline {
@@ -42,7 +43,7 @@ bool HubVisits::is_fellow_member(const std::optional<NodeId>& node) const {
 void HubVisits::judge(const LinkPeer& hub, const Names& keyspaces, Milliseconds now) {
   const auto shares_keyspaces = [&] {
     if (!is_of_other_group(hub.prefixes) || concerns_holder(keyspaces, *hub.prefixes)) return true;
-    const std::vector<bool> listed = links_.at(hub.link).replication().peer_lists(keyspaces);
+    const std::vector<bool> listed = PeerLink::of(links_.at(hub.link).replication()).peer_lists(keyspaces);
     return std::find(listed.begin(), listed.end(), true) != listed.end();
   };
   // A hub without an address can't be called back.
@@ -118,7 +119,7 @@ bool HubVisits::review(Milliseconds now) {
 bool HubVisits::must_survey() {
   std::uint64_t revision = 0;
   for (const auto& [link, _] : links_.peers().hubs())
-    revision += links_.at(link).replication().lists_revision();
+    revision += with_session(links_.at(link).replication(), &Session::lists_revision);
   return std::exchange(revision_, revision) != revision || ticks_to_skip_-- == 0;
 }
 

@@ -3,10 +3,12 @@
 #include <utility>
 #include <vector>
 
+#include "store/health/health_admin.h"
+
 namespace syncline {
 
 void KeptAddresses::load(AddressBook& book, std::chrono::milliseconds now) {
-  const std::vector<NodeAddress> kept = replica_.addresses();
+  const std::vector<NodeAddress> kept = HealthAdmin(replica_).addresses();
   book.restore(kept, now);
   // A backup or a copy has the view of another machine, where this machine's address was a peer's.
   const bool is_own = replica_.health().origin.verdict < StoreOrigin::Verdict::copy;
@@ -36,7 +38,7 @@ Result<void> KeptAddresses::save(const AddressBook& book) {
   if (found.empty() && gone.empty()) return {};
   // The next run dials the end of the list first.
   found.insert(found.begin(), present.begin(), present.end());
-  auto kept = replica_.keep_addresses(found, gone);
+  auto kept = HealthAdmin(replica_).keep_addresses(found, gone);
   if (kept) saved_ = std::move(now);
   const bool told = std::exchange(failed_, !kept);
   return told ? Result<void>() : kept;

@@ -3,13 +3,15 @@
 #include <algorithm>
 #include <utility>
 
+#include "net/peers/tuning.h"
+
 namespace syncline {
 namespace {
 
 using std::chrono::milliseconds;
 
-SessionOptions session_of(const NodeOptions& options, const Topology& topology) {
-  SessionOptions session = options.session;
+SessionSetup session_of(const NodeOptions& options, const Topology& topology) {
+  SessionSetup session = setup_of(options.session, tuning_of(options).session);
   session.cluster = options.cluster;
   session.node = topology.node();
   session.address = topology.address();
@@ -17,7 +19,7 @@ SessionOptions session_of(const NodeOptions& options, const Topology& topology) 
   session.relay = false;  // Peers choose their feeds.
   session.attached = topology.is_device();
   session.tells_health = true;
-  session.acks_ride = session.acks_ride || session.ack_delay == SessionOptions().ack_delay;
+  session.acks_ride = session.acks_ride || session.ack_delay == SessionSetup().ack_delay;
   session.idle_interval = std::max(session.idle_interval, options.idle_interval);
   session.push_interval = options.push_interval;
   return session;
@@ -43,23 +45,23 @@ TcpLinks::TcpLinks(TcpLink::Owner& owner, Replica& replica, const NodeOptions& o
               .admission = std::make_shared<PeerAdmission>(replica, options)},
       topology_(topology),
       session_(session_of(options, topology)),
-      random_(options.seed),
+      random_(tuning_of(options).seed),
       stalls_(check_interval_of(options), now()) {
   if (shared_.tls && shared_.tls->knows_names()) shared_.admission->credentials()->use(shared_.tls);
 }
 
-SessionOptions TcpLinks::guest_session() const {
-  SessionOptions session = session_;
+SessionSetup TcpLinks::guest_session() const {
+  SessionSetup session = session_;
   session.address.clear();  // A guest only needs the URL.
   session.tick_interval = shared_.options.tick_interval;
-  session.relay = shared_.options.session.relay;  // A browser chooses no feed.
+  session.relay = tuning_of(shared_.options).session.relay;  // A browser chooses no feed.
   session.attached = false;
   session.small_frames = true;
   return session;
 }
 
 TcpLink& TcpLinks::add(Connected connected, const std::string& dialled, const WebRoute& route) {
-  SessionOptions session = session_;
+  SessionSetup session = session_;
   // Changes each interval by up to a fifth, so that links and nodes don't tick at the same time.
   const milliseconds interval = shared_.options.tick_interval;
   const auto fifth = static_cast<std::uint64_t>(interval.count()) / 5;
@@ -68,7 +70,9 @@ TcpLink& TcpLinks::add(Connected connected, const std::string& dialled, const We
   const std::uint64_t number = shared_.admission->next_link();
   auto made = std::make_unique<TcpLink>(
       owner_, shared_, Socket(std::move(connected.handle)), std::move(session),
-      LinkPeer{.link = number, .dialled = dialled, .remote = connected.remote, .is_local = connected.is_local}, route);
+      LinkPeer{
+          .link = number, .dialled = dialled, .remote = connected.remote, .is_local = connected.is_local},
+      route);
   TcpLink& link = *open_.emplace(number, std::move(made)).first->second;
   peers_.add(link.peer());
   ++shared_.links;

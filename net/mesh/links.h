@@ -48,7 +48,7 @@ class TcpLinks {
   const LinkPeers& peers() const { return peers_; }
   const std::shared_ptr<PeerAdmission>& admission() const { return shared_.admission; }
   // Returns the options for the session of a GuestLink.
-  SessionOptions guest_session() const;
+  SessionSetup guest_session() const;
   // Returns the name that this node proves. Empty if it has none.
   std::string own_name() const { return shared_.tls ? shared_.tls->identity().name : std::string(); }
   // The secrets or certificates that encrypt new links. Null if links aren't encrypted.
@@ -77,7 +77,7 @@ class TcpLinks {
   TcpLink::Owner& owner_;
   TcpLink::Shared shared_;
   const Topology& topology_;
-  const SessionOptions session_;  // Of each link, except for the tick interval and other hubs.
+  const SessionSetup session_;  // Of each link, except for the tick interval and other hubs.
   std::mt19937_64 random_;
   StallClock stalls_;
   std::map<std::uint64_t, std::unique_ptr<TcpLink>> open_;  // By number.

@@ -5,6 +5,7 @@
 
 #include "net/peers/check_options.h"
 #include "store/health/departure.h"
+#include "store/open/peer_link.h"
 
 namespace syncline {
 namespace {
@@ -186,7 +187,7 @@ void Mesh::inherit_doubts() {
 void Mesh::sync_now() {
   for (TcpLink* link : links_.open()) {
     if (!link->peer().node) continue;
-    link->replication().tick_now();
+    PeerLink::of(link->replication()).tick_now();
     link->send_frames();
   }
 }
@@ -203,7 +204,7 @@ void Mesh::reconnect() {
   topology_.book().retry_all(now());
   for (TcpLink* link : links_.open()) {
     if (link->peer().admitted) {
-      probes_[link->peer().link] = link->replication().begin_probe();
+      probes_[link->peer().link] = PeerLink::of(link->replication()).begin_probe();
       dial(link->peer().dialled);
     } else {
       dismiss(*link, "the network has changed");
@@ -216,7 +217,7 @@ void Mesh::choose_survivor(TcpLink& newer) {
     const auto probe = probes_.find(older->peer().link);
     if (probe == probes_.end() || !older->peer().admitted || older->peer().dialled != newer.peer().dialled)
       continue;
-    if (older->replication().probe(probe->second) >= probe->second)
+    if (PeerLink::of(older->replication()).probe(probe->second) >= probe->second)
       return dismiss(newer, "a second link to the same peer");
     dismiss(*older, "a new link was faster, after sleep or a change of network");
   }

@@ -3,6 +3,7 @@
 
 #include "net/mesh/mesh.h"
 #include "net/peers/check_options.h"
+#include "store/open/peer_link.h"
 
 namespace syncline {
 
@@ -53,7 +54,7 @@ void Mesh::handle_greeted(TcpLink& link) {
 void Mesh::tell_devices(const std::string& hub) {
   for (TcpLink* link : links_.open()) {
     if (!link->peer().is_device() || !link->peer().admitted) continue;
-    link->replication().send_addresses({hub});
+    with_session(link->replication(), &Session::send_addresses, {hub});
     link->send_frames();
   }
 }
@@ -66,9 +67,9 @@ void Mesh::handle_event(TcpLink& link, const SessionEvent& event) {
   } else if (const auto* const feed = std::get_if<Feed>(&event)) {
     roster_talk_.handle_event(link.peer(), *feed);
     if (relays_) relays_->handle_feed(link.peer(), *feed);
-  } else if (const auto* const presence = std::get_if<Presence>(&event)) {
-    roster_talk_.handle_event(link, *presence);
-    if (!presence->left.empty()) changed_ = true;
+  } else if (const auto* const list = std::get_if<NodeList>(&event)) {
+    roster_talk_.handle_event(link, *list);
+    if (!list->left.empty()) changed_ = true;
   } else if (const auto* const adopted = std::get_if<PeerAdopted>(&event)) {
     link.visit().handle_adopted(*adopted);
     reporter_.handle_adopted(link.peer(), *adopted);

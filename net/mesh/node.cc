@@ -18,10 +18,11 @@
 #include "net/peers/check_options.h"
 #include "net/system/accounts.h"
 #include "store/agreed/voter_admin.h"
-#include "store/dependents/dependent.h"
+#include "store/core/dependents/dependent.h"
+#include "store/grants/rules_admin.h"
 #include "store/health/departure.h"
+#include "store/health/health_admin.h"
 #include "store/health/unsent_work.h"
-#include "store/rules/rules_admin.h"
 #include "sync/names/names.h"
 
 namespace syncline {
@@ -354,7 +355,8 @@ Result<void> Node::Impl::hand_over_briefly(Departure& departure) {
   if (is_forced || sent || sent.error().code == Errc::closed) return {};
   const bool is_fleeting = is_ephemeral || HealthAdmin(*replica()).is_in_memory();
   if (is_fleeting && (departure.has_hubs() || (is_device && !is_ephemeral))) return sent;
-  if (is_ephemeral && std::ranges::any_of(replica()->addresses(), &NodeAddress::reached)) return sent;
+  if (is_ephemeral && std::ranges::any_of(HealthAdmin(*replica()).addresses(), &NodeAddress::reached))
+    return sent;
   const bool has_waited_in_vain =
       sent.error().code == Errc::timeout && host.has_own_thread() && !host.is_loop_thread();
   if (is_ephemeral || (has_waited_in_vain && is_fleeting))
@@ -575,11 +577,11 @@ Result<void> Node::wait_until_synced_with(std::chrono::milliseconds timeout, Syn
 }
 
 PendingCall Node::wait_until_synced_async(std::chrono::milliseconds timeout, Completion<void> done) {
-  return wait_until_synced_with_async(timeout, {}, std::move(done));
+  return wait_until_synced_async(timeout, {}, std::move(done));
 }
 
-PendingCall Node::wait_until_synced_with_async(std::chrono::milliseconds timeout, SyncOptions options,
-                                               Completion<void> done) {
+PendingCall Node::wait_until_synced_async(std::chrono::milliseconds timeout, SyncOptions options,
+                                          Completion<void> done) {
   return Dependent::with(impl_, std::move(done), [=](const Impl& node, Completion<void> taken) {
     return HealthAdmin(*node.replica())
         .wait_async({node.entrance.session.node}, timeout, std::move(taken), node.work_to_await(options));

@@ -13,7 +13,7 @@
 #include "net/logins.h"
 #include "net/mesh/node_watchers.h"
 #include "net/node.h"
-#include "store/dependents/callback_gate.h"
+#include "store/core/dependents/callback_gate.h"
 
 namespace syncline {
 

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "net/node.h"
-#include "store/dependents/callback_gate.h"
+#include "store/core/dependents/callback_gate.h"
 
 namespace syncline {
 

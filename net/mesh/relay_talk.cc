@@ -4,7 +4,9 @@
 #include <utility>
 
 #include "net/peers/relay_switch.h"
+#include "net/peers/tuning.h"
 #include "store/expiry/deadlines.h"
+#include "store/open/peer_link.h"
 
 namespace syncline {
 namespace {
@@ -27,7 +29,7 @@ RelayTalk::RelayTalk(Replica& replica, const NodeOptions& options, Topology& top
       topology_(topology),
       links_(links),
       roster_(roster),
-      choice_(topology.node(), !options.ephemeral, options.seed) {}
+      choice_(topology.node(), !options.ephemeral, tuning_of(options).seed) {}
 
 // ---- events ----
 
@@ -48,7 +50,7 @@ void RelayTalk::handle_listed(TcpLink& link, Milliseconds now) {
     if (node != topology_.node() && node != peer.node && addresses.size() < options_.peers_max)
       addresses.push_back(address);
   }
-  link.replication().send_addresses(std::move(addresses));
+  with_session(link.replication(), &Session::send_addresses, std::move(addresses));
   link.send_frames();
 }
 

@@ -7,6 +7,8 @@
 
 #include "net/names/web_address.h"
 #include "net/system/system.h"
+#include "store/delivery/delivery_admin.h"
+#include "store/open/peer_link.h"
 
 namespace syncline {
 namespace {
@@ -52,7 +54,7 @@ void Reporter::handle_admitted(const LinkView& link) {
 // only the newest link of a run shows. Another run may be on a copy of the store.
 void Reporter::add_device(const LinkPeer& peer) {
   std::vector<DeviceLink>& links = devices_[device_key(peer)];
-  if (!links.empty()) links.back().row->link->begin_probe();
+  if (!links.empty()) PeerLink::of(*links.back().row->link).begin_probe();
   for (const DeviceLink& older : links)
     if (older.node == peer.node) news_.links[older.number] = nullptr;
   links.push_back({peer.link, *peer.node, news_.links[peer.link]});
@@ -161,12 +163,12 @@ void Reporter::post() {
 
 void Reporter::handle_token(std::string_view token) {
   login_.handle_token(token, LoginNeed::Moment(replica_.now().wall));
-  replica_.set_needs_login(needs_login_ = false);
+  DeliveryAdmin(replica_).set_needs_login(needs_login_ = false);
 }
 
 void Reporter::check_login() {
   const bool is_due = login_.is_due(LoginNeed::Moment(replica_.now().wall));
-  if (std::exchange(needs_login_, is_due) != is_due) replica_.set_needs_login(is_due);
+  if (std::exchange(needs_login_, is_due) != is_due) DeliveryAdmin(replica_).set_needs_login(is_due);
 }
 
 void Reporter::check_expiry(const Identity& identity) {

@@ -7,6 +7,8 @@
 #include <utility>
 #include <vector>
 
+#include "store/open/peer_link.h"
+
 namespace syncline {
 namespace {
 
@@ -21,7 +23,7 @@ std::string listed_name(std::string_view name) {
   std::string listed;
   for (const char c : name)
     listed += c > ' ' && c <= '~' ? std::string(1, c) : fmt::format("%{:02X}", static_cast<unsigned char>(c));
-  return listed.substr(0, Presence::text_bytes_max);
+  return listed.substr(0, NodeList::text_bytes_max);
 }
 
 }  // namespace
@@ -39,18 +41,18 @@ RosterTalk::RosterTalk(const Replica& replica, const NodeOptions& options, Topol
 
 void RosterTalk::list_self(const NodeId& hub) {
   const NodeId& self = topology_.node();
-  const Presence::Entry entry{
+  const NodeList::Entry entry{
       .node = self, .hub = hub, .name = listed_name(links_.own_name()), .address = topology_.address()};
   roster_->hear(self, {.present = {entry}}, now());
 }
 
-Presence::Entry RosterTalk::entry_of(const LinkPeer& peer) const {
+NodeList::Entry RosterTalk::entry_of(const LinkPeer& peer) const {
   const auto tags = peer_tags_.find(peer.link);
   return {.node = *peer.node,
           .hub = peer.is_device() ? topology_.node() : *peer.node,
           .name = peer.proof ? listed_name(peer.proof->name) : std::string(),
           .address = peer.address,
-          .tags = tags == peer_tags_.end() ? Presence::Tags() : tags->second};
+          .tags = tags == peer_tags_.end() ? NodeList::Tags() : tags->second};
 }
 
 void RosterTalk::handle_admitted(TcpLink& link) {
@@ -61,7 +63,8 @@ void RosterTalk::handle_admitted(TcpLink& link) {
   roster_->doubt(*peer.node, now());
   roster_->hear(*peer.node, {.present = {entry_of(peer)}}, now());
   if (topology_.is_device()) return;
-  if (!left_.empty()) link.replication().send_presence({.left = {left_.begin(), left_.end()}});
+  if (!left_.empty())
+    with_session(link.replication(), &Session::send_node_list, {.left = {left_.begin(), left_.end()}});
   tell(link, told_[peer.link]);
 }
 
@@ -69,7 +72,7 @@ void RosterTalk::handle_active_hub(TcpLink& hub) {
   if (std::exchange(active_, hub.peer().link) == hub.peer().link) return;
   list_self(*hub.peer().node);
   if (!options_.watch_nodes) return;
-  hub.replication().send_presence({.asks = true});
+  with_session(hub.replication(), &Session::send_node_list, {.asks = true});
   hub.send_frames();  // The list of the former hub counts only a little longer.
 }
 
@@ -83,42 +86,42 @@ void RosterTalk::handle_event(const LinkPeer& peer, const Feed& feed) {
 }
 
 // Devices only ask, and tell their tags. Hubs send their own devices to a hub, and all nodes to a device.
-void RosterTalk::handle_event(TcpLink& link, const Presence& presence) {
+void RosterTalk::handle_event(TcpLink& link, const NodeList& list) {
   const LinkPeer& peer = link.peer();
-  handle_tags(peer, presence.tags);
-  if (const auto told = told_.find(peer.link); presence.asks && told != told_.end()) {
+  handle_tags(peer, list.tags);
+  if (const auto told = told_.find(peer.link); list.asks && told != told_.end()) {
     told->second = told_in_vain;  // It gets the whole list again, at the next tick.
     return;
   }
   if (peer.is_device()) {
-    if (presence.asks && peer.may_see_nodes()) tell(link, told_[peer.link]);
+    if (list.asks && peer.may_see_nodes()) tell(link, told_[peer.link]);
     return;
   }
-  const auto is_its_device = [&](const Presence::Entry& each) {
+  const auto is_its_device = [&](const NodeList::Entry& each) {
     return each.hub == *peer.node && each.node != *peer.node;
   };
   if (ties_.contains(peer.link)) {
-    Presence corrected = presence;
+    NodeList corrected = list;
     // A hub that listens on all interfaces doesn't know its own address.
-    for (Presence::Entry& each : corrected.present)
+    for (NodeList::Entry& each : corrected.present)
       if (each.node == *peer.node) each.address = peer.address;
     roster_->hear(*peer.node, corrected, now());
-  } else if (topology_.is_device() || std::ranges::all_of(presence.present, is_its_device)) {
-    roster_->hear(*peer.node, presence, now());
+  } else if (topology_.is_device() || std::ranges::all_of(list.present, is_its_device)) {
+    roster_->hear(*peer.node, list, now());
   }
   if (!peer.may_list_hubs()) return;
-  for (const NodeId& node : presence.left)
+  for (const NodeId& node : list.left)
     if (topology_.fleet().is_on() && !links_.peers().lead_to(node) && !has_left(node))
       note_departure(node, false);
-  for (const NodeId& node : presence.left)
+  for (const NodeId& node : list.left)
     if (!links_.peers().lead_to(node)) forget(node);
 }
 
 // Anybody may be able to sign up as a user, and could then pose as an instance of a service.
-void RosterTalk::handle_tags(const LinkPeer& peer, const Presence::Tags& tags) {
+void RosterTalk::handle_tags(const LinkPeer& peer, const NodeList::Tags& tags) {
   if (tags.revision == 0 || !peer.may_see_nodes()) return;
   peer_tags_[peer.link] = tags;  // On a link in reserve, the peer is listed only later.
-  Presence::Entry entry = entry_of(peer);
+  NodeList::Entry entry = entry_of(peer);
   entry.tags = tags;
   roster_->hear_tags(peer.is_device() ? topology_.node() : *peer.node, entry);
 }
@@ -140,7 +143,7 @@ void RosterTalk::note_departure(const NodeId& node, bool is_first_hand) {
   roster_->remove(node);
   departures_.push_back({node, is_first_hand});
   ++departures_end_;
-  if (departures_.size() > Presence::nodes_max) departures_.pop_front();
+  if (departures_.size() > NodeList::nodes_max) departures_.pop_front();
 }
 
 // ---- a cluster with relays ----
@@ -153,9 +156,9 @@ bool RosterTalk::set_tie(TcpLink& link, LinkPace::Peer role) {
   if (before == role) return false;
   follow_ties(*peer.node);
   // This end has put the peer's list in doubt, but the peer may not have noticed the time in reserve.
-  if (before == reserve) link.replication().send_presence({.asks = true});
+  if (before == reserve) with_session(link.replication(), &Session::send_node_list, {.asks = true});
   told_[peer.link] = told_in_vain;
-  if (role == reserve) link.replication().send_presence({.restarts = true});
+  if (role == reserve) with_session(link.replication(), &Session::send_node_list, {.restarts = true});
   tell(link, told_[peer.link]);
   return true;
 }
@@ -183,10 +186,10 @@ bool RosterTalk::tell_departures(TcpLink& link, Tie& tie) {
   if (!is_follower && tie.role != LinkPace::Peer::fellow_relay) return false;
   const std::uint64_t missed = departures_end_ - std::exchange(tie.departures_told, departures_end_);
   const auto count = static_cast<std::ptrdiff_t>(std::min<std::uint64_t>(missed, departures_.size()));
-  Presence news;
+  NodeList news;
   for (auto each = departures_.end() - count; each != departures_.end(); ++each)
     if (is_follower || each->is_first_hand) news.left.push_back(each->node);
-  if (!news.left.empty()) link.replication().send_presence(news);
+  if (!news.left.empty()) with_session(link.replication(), &Session::send_node_list, news);
   return !news.left.empty();
 }
 
@@ -194,11 +197,11 @@ bool RosterTalk::tell_topology(Roster::Milliseconds loop_time) {
   if (!topology_.fleet().is_on()) return false;
   bool has_news = false;
   std::set<NodeId> gone;
-  for (const Presence& news : roster_->news(Roster::Part::all, topology_told_, now())) {
+  for (const NodeList& news : roster_->news(Roster::Part::all, topology_told_, now())) {
     if (news.restarts)
       for (const auto& [node, _] : topology_.fleet().listed()) gone.insert(node);
     gone.insert(news.gone.begin(), news.gone.end());
-    for (const Presence::Entry& each : news.present) {
+    for (const NodeList::Entry& each : news.present) {
       if (each.hub != each.node || has_left(each.node)) continue;
       gone.erase(each.node);
       has_news = topology_.handle_listed_hub(each.node, each.address, loop_time) || has_news;
@@ -232,7 +235,8 @@ void RosterTalk::handle_ended(const LinkPeer& peer, std::chrono::milliseconds si
   // A second link to a hub has put its list in doubt, but the hub may have closed that link unused.
   for (const LinkPeer* const other : links_.peers().of(*peer.node)) {
     if (!other->admitted || other->is_device()) continue;
-    if (!topology_.is_device()) return links_.at(other->link).replication().send_presence({.asks = true});
+    if (!topology_.is_device())
+      return with_session(links_.at(other->link).replication(), &Session::send_node_list, {.asks = true});
     if (options_.watch_nodes) active_.reset();  // So handle_active_hub() asks again.
     return;
   }
@@ -254,13 +258,13 @@ bool RosterTalk::tell_tags(TcpLink& link) {
   if (!link.peer().may_see_nodes()) return false;
   const auto before = tags_told_.find(link.peer().link);
   std::uint64_t told = before == tags_told_.end() ? 0 : before->second;
-  const std::optional<Presence> tags = roster_->own_tags(told);
+  const std::optional<NodeList> tags = roster_->own_tags(told);
   if (!tags) return false;
   if (before != tags_told_.end() && link.gauges()->write_queue_bytes > 0) {
     owes_tags_ = true;
     return false;
   }
-  link.replication().send_presence(*tags);
+  with_session(link.replication(), &Session::send_node_list, *tags);
   tags_told_[link.peer().link] = told;
   return true;
 }
@@ -286,7 +290,7 @@ bool RosterTalk::tell(TcpLink& link, Told& told) {
                             : role == fellow_relay                      ? Roster::Part::below
                                                                         : Roster::Part::own_devices;
   const auto news = roster_->news(part, told, now());
-  for (const Presence& each : news) link.replication().send_presence(each);
+  for (const NodeList& each : news) with_session(link.replication(), &Session::send_node_list, each);
   return has_departures || !news.empty();
 }
 

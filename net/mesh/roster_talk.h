@@ -40,9 +40,9 @@ class RosterTalk {
   void handle_active_hub(TcpLink& hub);
   // The peer has chosen a feed, sent its lists, or left the cluster for good.
   void handle_event(const LinkPeer& peer, const Feed& feed);
-  void handle_event(TcpLink& link, const Presence& presence);
+  void handle_event(TcpLink& link, const NodeList& list);
   void handle_event(const LinkPeer& peer, const PeerLeft& left);
-  void handle_tags(const LinkPeer& peer, const Presence::Tags& tags);
+  void handle_tags(const LinkPeer& peer, const NodeList::Tags& tags);
   // `silence` is how long the link was dead before it ended.
   void handle_ended(const LinkPeer& peer, std::chrono::milliseconds silence = {});
   // Like handle_ended(), if another link to the peer goes on.
@@ -78,7 +78,7 @@ class RosterTalk {
 
   Roster::Milliseconds now() const { return replica_.now().monotonic; }
   void list_self(const NodeId& hub);
-  Presence::Entry entry_of(const LinkPeer& peer) const;
+  NodeList::Entry entry_of(const LinkPeer& peer) const;
   // Returns whether there was something to tell. Then the link has frames to send.
   bool tell(TcpLink& link, Told& told);
   bool tell_tags(TcpLink& link);
@@ -98,7 +98,7 @@ class RosterTalk {
   std::deque<NodeId> left_;              // The last nodes that left for good. New hubs hear of them.
   // By the numbers of the links: the revision of this node's tags that a peer has, and the peer's tags.
   std::map<std::uint64_t, std::uint64_t> tags_told_;
-  std::map<std::uint64_t, Presence::Tags> peer_tags_;
+  std::map<std::uint64_t, NodeList::Tags> peer_tags_;
   bool owes_tags_ = false;  // A peer that doesn't read may lack this node's tags.
 
   std::map<std::uint64_t, Tie> ties_;  // By the numbers of the links.

@@ -6,8 +6,11 @@
 #include <utility>
 #include <variant>
 
+#include "net/peers/tuning.h"
 #include "store/health/health_admin.h"
-#include "sync/session/session_internals.h"
+#include "store/open/peer_link.h"
+#include "sync/link/relay_link.h"
+#include "sync/session.h"
 
 namespace syncline {
 namespace {
@@ -45,7 +48,7 @@ LinkFault fault_of_session(const Error& error, std::optional<PeerClosed> bye, co
 
 }  // namespace
 
-TcpLink::TcpLink(Owner& owner, Shared& shared, Socket socket, SessionOptions session, LinkPeer peer,
+TcpLink::TcpLink(Owner& owner, Shared& shared, Socket socket, SessionSetup session, LinkPeer peer,
                  const WebRoute& route)
     : owner_(owner),
       shared_(shared),
@@ -53,18 +56,18 @@ TcpLink::TcpLink(Owner& owner, Shared& shared, Socket socket, SessionOptions ses
       timer_(make_timer(shared.loop, this)),
       woken_(std::make_shared<std::atomic<bool>>(false)),
       gauges_(std::make_shared<LinkGauges>()),
-      link_(shared.replica.connect(std::move(session),
-                                   [woken = woken_, mailbox = shared.mailbox, number = peer.link] {
-                                     // Rings only once until the loop has run, however many writes there are.
-                                     if (!woken->exchange(true)) mailbox->wake(number);
-                                   })),
+      link_(PeerLink::open(shared.replica, std::move(session),
+                           [woken = woken_, mailbox = shared.mailbox, number = peer.link] {
+                             // Rings only once until the loop has run, however many writes there are.
+                             if (!woken->exchange(true)) mailbox->wake(number);
+                           })),
       peer_(std::move(peer)),
       visit_(*shared.admission, peer_, *link_),
       liveness_({.greeting = shared.options.handshake_timeout,
                  .silence = shared.options.dead_after,
                  .read_bytes_per_second = shared.options.read_bytes_per_second_min},
                 now()) {
-  if (shared.chooses_relays) HealthAdmin::with_session(*link_, SessionInternals::announce_relays);
+  if (shared.chooses_relays) with_session(*link_, &Session::announce_relays);
   if (is_url(peer_.dialled)) {
     const std::string& listed = shared.tls->identity().token;
     tunnel_ = std::make_unique<WebTunnel>(shared.tls, *parse_hub_url(peer_.dialled), route.proxy,
@@ -260,7 +263,7 @@ bool TcpLink::keeps_roles() {
 bool TcpLink::receive(std::string_view bytes) {
   if (!keeps_roles()) return false;
   reported_ = now();
-  const auto received = link_->hand_in(bytes);
+  const auto received = PeerLink::of(*link_).hand_in(bytes);
   // The loop first reads the other sockets, so that their changes share the commit.
   if (received && *received) {
     owes_commit_ = true;
@@ -303,12 +306,13 @@ void TcpLink::send_frames() {
   if (const auto error = link_->error()) return end(*error);
   if (finish_until_ && !full) {
     if (std::exchange(leaves_, false)) {
-      link_->leave();
+      with_session(*link_, &Session::leave);
       send_what_fits();
     }
     return end(Error{Errc::closed, "stopped"}, std::max(*finish_until_ - now(), Milliseconds(0)));
   }
-  if (std::exchange(pace_, link_->pace()) == Pace::quiet) shared_.to_check.insert(peer_.link);
+  if (std::exchange(pace_, with_session(*link_, &Session::pace)) == Pace::quiet)
+    shared_.to_check.insert(peer_.link);
   liveness_.set_quiet(is_quiet(), now());
   note_verdict();
   if (!ended()) arm_timer();
@@ -321,7 +325,7 @@ void TcpLink::note_verdict() {
 
 void TcpLink::drain_events() {
   while (!ended()) {
-    const auto event = link_->poll_event();
+    const auto event = with_session(*link_, &Session::poll_event);
     if (!event) return;
     if (const auto* greeted = std::get_if<PeerGreeted>(&*event)) {
       if (!peer_.node) handle_greeting(*greeted);
@@ -350,7 +354,8 @@ bool TcpLink::send_what_fits() {
   std::vector<std::string> frames;
   std::size_t bytes = 0;
   const std::size_t queued = socket_->queue_bytes();
-  const std::size_t queued_max = write_queue_share(shared_.options.write_queue_bytes_max, shared_.links);
+  const std::size_t queued_max =
+      write_queue_share(tuning_of(shared_.options).write_queue_bytes_max, shared_.links);
   bool full = true;
   while (bytes < turn_bytes && queued + bytes < queued_max) {
     auto frame = link_->send();
@@ -435,14 +440,14 @@ void TcpLink::run_session() {
 
 void TcpLink::take_role(PeerState::Role role) {
   peer_.role = role;
-  link_->choose_feed(role == PeerState::Role::reserve_hub ? Feed::Kind::none : Feed::Kind::all);
+  with_session(*link_, &Session::choose_feed,
+               role == PeerState::Role::reserve_hub ? Feed::Kind::none : Feed::Kind::all);
   send_frames();
 }
 
 bool TcpLink::serves_relays() const {
   bool serves = false;
-  HealthAdmin::with_session(
-      *link_, [&](Session& session) { serves = SessionInternals::relay_link(session) != nullptr; });
+  PeerLink::of(*link_).with_session([&](Session& session) { serves = session.relay_link() != nullptr; });
   return serves;
 }
 
@@ -453,9 +458,8 @@ void TcpLink::begin_notes() {
 
 void TcpLink::take_note() {
   std::string body;
-  HealthAdmin::with_session(*link_, [&](Session& session) {
-    if (RelayLink* const peer = SessionInternals::relay_link(session))
-      body = peer->take(RelayLink::Kind::note);
+  PeerLink::of(*link_).with_session([&](Session& session) {
+    if (RelayLink* const peer = session.relay_link()) body = peer->take(RelayLink::Kind::note);
   });
   if (body.empty()) return;
   auto note = RelayNote::parse(body);
@@ -463,8 +467,7 @@ void TcpLink::take_note() {
 }
 
 void TcpLink::send_note(const RelayNote& note) {
-  HealthAdmin::with_session(
-      *link_, [&](Session& session) { SessionInternals::send_relay_message(session, note.body()); });
+  PeerLink::of(*link_).with_session([&](Session& session) { session.send_relay_message(note.body()); });
 }
 
 bool TcpLink::set_pace(Feed::Kind feed, const LinkPace& pace) {
@@ -473,8 +476,8 @@ bool TcpLink::set_pace(Feed::Kind feed, const LinkPace& pace) {
   relay_pace_ = pace;
   const int patience = pace.peer == LinkPace::Peer::reserve ? reserve_factor : 1;
   liveness_.set_silence(patience * shared_.options.dead_after, now());
-  HealthAdmin::with_session(*link_, [&](Session& session) {
-    SessionInternals::set_pace(session, pace);
+  PeerLink::of(*link_).with_session([&](Session& session) {
+    session.set_pace(pace);
     session.choose_feed(feed);
   });
   return true;
@@ -498,7 +501,7 @@ void TcpLink::check(std::chrono::milliseconds stalled) {
       if (is_quiet() && queued == 0) shared_.to_check.erase(peer_.link);
       // On other links, the peer answers each tick.
       if (pace_ != Pace::steady || !liveness_.take_question(now())) return;
-      link_->begin_probe();
+      PeerLink::of(*link_).begin_probe();
       return send_frames();
     case Liveness::State::never_greeted:
       return end(too_late("no greeting within", liveness_.step_limit(), LinkFault::no_greeting));
@@ -512,7 +515,7 @@ void TcpLink::check(std::chrono::milliseconds stalled) {
 void TcpLink::finish(std::chrono::milliseconds until) {
   finish_until_ = until;
   // Releases what waits for the next round.
-  if (peer_.is_device() || relay_pace_.round.count() > 0) link_->tick_now();
+  if (peer_.is_device() || relay_pace_.round.count() > 0) PeerLink::of(*link_).tick_now();
   send_frames();
 }
 

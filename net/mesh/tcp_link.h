@@ -32,6 +32,8 @@
 #include "store/replica.h"
 #include "sync/link/relay_link.h"
 #include "sync/link/relay_message.h"
+#include "sync/session.h"
+#include "sync/tuning.h"
 
 namespace syncline {
 
@@ -75,7 +77,7 @@ class TcpLink final : private Socket::User {
 
   // `peer` says whom the socket reaches. `route` counts if that is a URL. `owner` and `shared` must outlive
   // the link.
-  TcpLink(Owner& owner, Shared& shared, Socket socket, SessionOptions session, LinkPeer peer,
+  TcpLink(Owner& owner, Shared& shared, Socket socket, SessionSetup session, LinkPeer peer,
           const WebRoute& route);
   ~TcpLink();
   TcpLink(const TcpLink&) = delete;

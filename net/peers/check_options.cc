@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "net/peers/roster.h"
+#include "net/peers/tuning.h"
 #include "net/system/system.h"
 #include "net/tls/tls_context.h"
 #include "sync/names/names.h"
@@ -12,7 +13,6 @@ namespace syncline {
 namespace {
 
 constexpr std::size_t cluster_bytes_max = 255;
-constexpr std::size_t write_queue_bytes_min = 4096;
 
 tl::unexpected<Error> bad(std::string why) { return failure(Errc::invalid_argument, std::move(why)); }
 
@@ -105,13 +105,9 @@ Result<NodeOptions> checked(NodeOptions options) {
     return bad("bootstrap_after must not be negative");
   if (auto tags = check_tags(options.tags); !tags) return tl::unexpected(std::move(tags.error()));
   if (options.backoff_max < options.backoff_min) return bad("backoff_max must be at least backoff_min");
-  if (options.write_queue_bytes_max < write_queue_bytes_min)
-    return bad("write_queue_bytes_max must be at least 4096");
   if (options.peers_max == 0 || options.devices_max == 0 || options.device_bytes_per_second == 0 ||
-      options.handshakes_max == 0 || options.dials_max == 0 || options.failures_max == 0) {
-    return bad(
-        "peers_max, devices_max, device_bytes_per_second, handshakes_max, dials_max and failures_max must "
-        "be above zero");
+      options.handshakes_max == 0) {
+    return bad("peers_max, devices_max, device_bytes_per_second and handshakes_max must be above zero");
   }
   if (options.device_changes_per_second == 0) return bad("device_changes_per_second must be above zero");
   if (auto addresses = check_addresses(options); !addresses)
@@ -131,7 +127,7 @@ Result<NodeOptions> checked(NodeOptions options) {
       !grants.empty() && (!is_agreed(grants) || grants == agreed_prefix || grants.size() > 255 ||
                           grants.find('*') != std::string::npos || grants.starts_with("agreed/syncline.")))
     return bad("grants must name an agreed keyspace of their own, such as agreed/grants, not " + grants);
-  if (options.seed == 0 && os::fill_random(&options.seed, sizeof options.seed) != 0) {
+  if (tuning_of(options).seed == 0 && os::fill_random(&tune(options).seed, sizeof(std::uint64_t)) != 0) {
     return failure(Errc::network, "the system has no random numbers");
   }
   return options;

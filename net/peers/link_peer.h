@@ -14,6 +14,7 @@
 #include "net/node.h"
 #include "net/peers/node_id.h"
 #include "net/system/system.h"
+#include "sync/engine.h"
 #include "sync/names/keyspace_prefixes.h"
 
 namespace syncline {

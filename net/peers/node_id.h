@@ -10,7 +10,7 @@
 namespace syncline {
 
 // Identifies one run of one node. The first half names the store and is equal in all its copies. The second
-// half is random. See SessionOptions::node.
+// half is random. See SessionSetup::node.
 using NodeId = std::array<std::uint8_t, 16>;
 
 // Returns a new id for a run on this store. `store` must come from Replica::member_id().

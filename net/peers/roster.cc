@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "net/text/printable.h"
+#include "wire/message.h"
 
 namespace syncline {
 namespace {
@@ -14,15 +15,15 @@ namespace {
 // A century. A peer may send any number, and times must not overflow.
 constexpr std::uint64_t age_ms_max = std::uint64_t{100} * 365 * 24 * 3'600 * 1'000;
 
-bool is_entry_of_hub(const Presence::Entry& entry) { return entry.hub == entry.node; }
+bool is_entry_of_hub(const NodeList::Entry& entry) { return entry.hub == entry.node; }
 
 // Returns whether the tags of both entries have one author. Both must have the same id.
-bool have_one_author(const Presence::Entry& a, const Presence::Entry& b) {
+bool have_one_author(const NodeList::Entry& a, const NodeList::Entry& b) {
   return is_entry_of_hub(a) == is_entry_of_hub(b) && (is_entry_of_hub(a) || a.name == b.name);
 }
 
 // Gives `entry` the tags of `other` if these are newer. Returns whether it did.
-bool take_newer_tags(Presence::Entry& entry, const Presence::Entry& other) {
+bool take_newer_tags(NodeList::Entry& entry, const NodeList::Entry& other) {
   const bool is_newer = other.tags.revision > entry.tags.revision && have_one_author(entry, other);
   if (is_newer) entry.tags = other.tags;
   return is_newer;
@@ -31,7 +32,7 @@ bool take_newer_tags(Presence::Entry& entry, const Presence::Entry& other) {
 }  // namespace
 
 Result<void> check_tags(const NodeTags& tags) {
-  using Tags = Presence::Tags;
+  using Tags = NodeList::Tags;
   std::uint64_t bytes = 0;
   for (const auto& [name, value] : tags) bytes += std::uint64_t{name.size()} + value.size();
   if (tags.size() > Tags::count_max || bytes > Tags::bytes_max)
@@ -61,10 +62,10 @@ void Roster::Changes::add(const NodeId& node) {
 
 // ---- what nodes say ----
 
-void Roster::hear(const NodeId& by, const Presence& news, Milliseconds now) {
+void Roster::hear(const NodeId& by, const NodeList& news, Milliseconds now) {
   const std::lock_guard lock(mutex_);
   if (news.restarts) doubt_others(by, now);
-  for (const Presence::Entry& entry : news.present) put(by, entry, now);
+  for (const NodeList::Entry& entry : news.present) put(by, entry, now);
   for (const NodeId& node : news.gone) {
     const auto row = rows_.find(node);
     if (row != rows_.end()) drop(*row, [&](const Listing& listing) { return listing.by == by; });
@@ -72,7 +73,7 @@ void Roster::hear(const NodeId& by, const Presence& news, Milliseconds now) {
   settle();
 }
 
-void Roster::put(const NodeId& by, const Presence::Entry& entry, Milliseconds now) {
+void Roster::put(const NodeId& by, const NodeList::Entry& entry, Milliseconds now) {
   auto row = rows_.find(entry.node);
   if (row == rows_.end()) {
     if (by != self_ && rows_.size() >= nodes_max) {
@@ -85,7 +86,7 @@ void Roster::put(const NodeId& by, const Presence::Entry& entry, Milliseconds no
   auto mine =
       std::find_if(listings.begin(), listings.end(), [&](const Listing& one) { return one.by == by; });
   if (mine == listings.end()) mine = listings.insert(mine, Listing{.by = by});
-  const Presence::Entry former = std::exchange(mine->entry, entry);
+  const NodeList::Entry former = std::exchange(mine->entry, entry);
   take_newer_tags(mine->entry, former);  // A new link brings the tags only after the greeting.
   mine->since = now - Milliseconds(std::min(entry.age_ms, age_ms_max));
   mine->doubted.reset();
@@ -94,7 +95,7 @@ void Roster::put(const NodeId& by, const Presence::Entry& entry, Milliseconds no
   if (is_below(by) && entry.node != self_) below_changes_.add(entry.node);
 }
 
-void Roster::hear_tags(const NodeId& by, const Presence::Entry& entry) {
+void Roster::hear_tags(const NodeId& by, const NodeList::Entry& entry) {
   const std::lock_guard lock(mutex_);
   const auto row = rows_.find(entry.node);
   if (row == rows_.end()) return;
@@ -152,11 +153,11 @@ void Roster::set_own_tags(const NodeTags& tags) {
   if (const auto row = rows_.find(self_); row != rows_.end()) settle(row);
 }
 
-std::optional<Presence> Roster::own_tags(std::uint64_t& told) const {
+std::optional<NodeList> Roster::own_tags(std::uint64_t& told) const {
   if (told == own_revision_) return std::nullopt;
   const std::lock_guard lock(mutex_);
   told = own_revision_;
-  return Presence{.tags = {told, own_tags_}};
+  return NodeList{.tags = {told, own_tags_}};
 }
 
 // ---- doubts ----
@@ -242,9 +243,9 @@ void Roster::settle(Rows::iterator row) {
     }
     return static_cast<void>(rows_.erase(row));
   }
-  const std::optional<Presence::Entry> before = std::exchange(state.shown, std::nullopt);
+  const std::optional<NodeList::Entry> before = std::exchange(state.shown, std::nullopt);
   show(state);
-  const Presence::Entry& shown = *state.shown;
+  const NodeList::Entry& shown = *state.shown;
   if (before && before->hub == shown.hub && before->tags == shown.tags) return;
   all_changes_.add(row->first);
   if (!before) return report(NodeEvent::Kind::appeared);
@@ -258,14 +259,14 @@ void Roster::show(Row& row) const {
   const Listing& best = *std::ranges::max_element(row.listings, {}, [](const Listing& one) {
     return std::tuple(is_entry_of_hub(one.entry), !one.doubted, one.since, one.by);
   });
-  Presence::Entry& shown = row.shown.emplace(best.entry);
+  NodeList::Entry& shown = row.shown.emplace(best.entry);
   row.since = best.since;
   for (const Listing& listing : row.listings) take_newer_tags(shown, listing.entry);
   if (shown.node == self_) shown.tags = {own_revision_, own_tags_};
 }
 
 NodeInfo Roster::info(const Row& row) {
-  const Presence::Entry& shown = *row.shown;
+  const NodeList::Entry& shown = *row.shown;
   return {.store = store_of(shown.node),
           .name = shown.name,
           .address = shown.address,
@@ -301,7 +302,7 @@ std::size_t Roster::sure_hubs() const {
 
 // ---- what peers get ----
 
-std::optional<Presence::Entry> Roster::entry(const Rows::value_type& row, Part part, Milliseconds now) const {
+std::optional<NodeList::Entry> Roster::entry(const Rows::value_type& row, Part part, Milliseconds now) const {
   const auto& [node, state] = row;
   const Listing* mine = nullptr;  // A device that has just moved may have two.
   for (const Listing& listing : state.listings) {
@@ -309,24 +310,24 @@ std::optional<Presence::Entry> Roster::entry(const Rows::value_type& row, Part p
     if (counts && (mine == nullptr || mine->since < listing.since)) mine = &listing;
   }
   if (part != Part::all && (node == self_ || mine == nullptr)) return std::nullopt;
-  Presence::Entry told = part == Part::all ? *state.shown : mine->entry;
+  NodeList::Entry told = part == Part::all ? *state.shown : mine->entry;
   told.age_ms = static_cast<std::uint64_t>((now - state.since).count());
   return told;
 }
 
-std::vector<Presence> Roster::news(Part part, std::optional<std::uint64_t>& told, Milliseconds now) const {
+std::vector<NodeList> Roster::news(Part part, std::optional<std::uint64_t>& told, Milliseconds now) const {
   const std::lock_guard lock(mutex_);
   const Changes& changes = part == Part::all     ? all_changes_
                            : part == Part::below ? below_changes_
                                                  : own_changes_;
-  std::vector<Presence> messages;
+  std::vector<NodeList> messages;
   const auto add = [&](const NodeId& node) {
     // A follower that has been a relay may have listed this node. Its peers must not hear that it is gone.
     if (part != Part::all && node == self_) return;
     const auto row = rows_.find(node);
     auto present = row == rows_.end() ? std::nullopt : entry(*row, part, now);
-    if (messages.empty() || messages.back().present.size() == Presence::nodes_max ||
-        messages.back().gone.size() == Presence::nodes_max)
+    if (messages.empty() || messages.back().present.size() == NodeList::nodes_max ||
+        messages.back().gone.size() == NodeList::nodes_max)
       messages.emplace_back();
     present ? messages.back().present.push_back(std::move(*present)) : messages.back().gone.push_back(node);
   };

@@ -1,7 +1,7 @@
 // Lists the nodes that are connected to the cluster now.
 //
 // Each hub lists its own devices, and nobody else changes that list. So no node can be declared dead by a
-// stranger. The lists come as Presence messages over the links between hubs. When a link ends, its list is in
+// stranger. The lists come as NodeList messages over the links between hubs. When a link ends, its list is in
 // doubt, but counts a little longer: the link may come back, and devices of a dead hub attach to another.
 //
 // In a cluster with relays, a relay also passes on what its followers say of themselves and their devices.
@@ -27,6 +27,7 @@
 
 #include "net/node.h"
 #include "net/peers/node_id.h"
+#include "wire/message.h"
 
 namespace syncline {
 
@@ -45,9 +46,9 @@ class Roster {
   Roster(const NodeId& self, Milliseconds grace) : self_(self), grace_(grace) {}
 
   // Takes what `by` says. This node's own list is the one of `self`.
-  void hear(const NodeId& by, const Presence& news, Milliseconds now);
+  void hear(const NodeId& by, const NodeList& news, Milliseconds now);
   // Takes only the tags of `entry`, if `by` lists that node and they are newer.
-  void hear_tags(const NodeId& by, const Presence::Entry& entry);
+  void hear_tags(const NodeId& by, const NodeList::Entry& entry);
   // Puts the whole list of `by` in doubt, because a link to this hub ended or began.
   void doubt(const NodeId& by, Milliseconds now);
   // Like doubt(), but leaves out the hub itself.
@@ -67,14 +68,14 @@ class Roster {
   // Replaces the tags of this node. They must have passed check_tags().
   void set_own_tags(const NodeTags& tags);
   // Returns the message with this node's tags, unless their revision is `told`. Moves `told` to now.
-  std::optional<Presence> own_tags(std::uint64_t& told) const;
+  std::optional<NodeList> own_tags(std::uint64_t& told) const;
 
   // What a peer gets: hubs get the devices of this node, and devices and followers get all nodes. Other
   // relays get those `below` this one: its devices, its followers, and their devices.
   enum class Part { own_devices, below, all };
   // Returns what changed since `told`, and moves it to now. Returns the whole list if `told` has no value or
   // is too old. O(changes), or O(nodes) for the whole list.
-  std::vector<Presence> news(Part part, std::optional<std::uint64_t>& told, Milliseconds now) const;
+  std::vector<NodeList> news(Part part, std::optional<std::uint64_t>& told, Milliseconds now) const;
   // Returns which nodes appeared, moved, changed their tags and left since the last call, except for this
   // one.
   std::vector<NodeEvent> take_events();
@@ -87,13 +88,13 @@ class Roster {
  private:
   struct Listing {
     NodeId by;  // Whose list it is.
-    Presence::Entry entry;
+    NodeList::Entry entry;
     Milliseconds since;
     std::optional<Milliseconds> doubted;
   };
   struct Row {
     std::vector<Listing> listings;
-    std::optional<Presence::Entry> shown;  // By nodes(). Nothing while the row is new.
+    std::optional<NodeList::Entry> shown;  // By nodes(). Nothing while the row is new.
     Milliseconds since{0};
   };
   // The nodes that changed last.
@@ -105,7 +106,7 @@ class Roster {
   using Rows = std::map<NodeId, Row>;
 
   // These three change lists. settle() must follow.
-  void put(const NodeId& by, const Presence::Entry& entry, Milliseconds now);
+  void put(const NodeId& by, const NodeList::Entry& entry, Milliseconds now);
   template <class Predicate>
   void drop(Rows::value_type& row, const Predicate& is_over);
   void doubt_others(const NodeId& by, Milliseconds now);
@@ -117,7 +118,7 @@ class Roster {
   void show(Row& row) const;
   static NodeInfo info(const Row& row);
   // Returns nothing if the node isn't in this part.
-  std::optional<Presence::Entry> entry(const Rows::value_type& row, Part part, Milliseconds now) const;
+  std::optional<NodeList::Entry> entry(const Rows::value_type& row, Part part, Milliseconds now) const;
 
   const NodeId self_;
   const Milliseconds grace_;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "net/peers/check_options.h"
+#include "net/peers/tuning.h"
 
 namespace syncline {
 namespace {
@@ -29,8 +30,8 @@ Topology::Topology(const NodeId& node, std::string address, const NodeOptions& o
       book_({.backoff_min = options.backoff_min,
              .backoff_max = options.backoff_max,
              .entries_max = options.peers_max,
-             .failures_max = options.failures_max,
-             .seed = options.seed,
+             .failures_max = tuning_of(options).failures_max,
+             .seed = tuning_of(options).seed,
              .keeps_ephemeral = options.attach.empty()}),
       slow_(options.handshake_timeout),
       balancers_({.first = options.backoff_min,
@@ -40,9 +41,9 @@ Topology::Topology(const NodeId& node, std::string address, const NodeOptions& o
       is_joining_(options.attach.empty()),
       refused_(options.backoff_max + 2 * options.handshake_timeout),
       hub_choice_(options.tick_interval, options.dead_after),
-      ranking_(options.seed),
+      ranking_(tuning_of(options).seed),
       needs_(options.tick_interval),
-      fleet_(options.backoff_max, options.seed) {}
+      fleet_(options.backoff_max, tuning_of(options).seed) {}
 
 bool Topology::knows_hubs() const {
   const auto& known = book_.entries();
@@ -149,7 +150,7 @@ Surroundings Topology::first_surroundings() const {
                       .bootstrap_after = is_device() ? std::nullopt : options_.bootstrap_after,
                       .is_instance = options_.ephemeral && options_.bootstrap_after,
                       .forget_after = options_.forget_after,
-                      .writers_max = options_.session.limits.actors_max};
+                      .writers_max = tuning_of(options_).session.limits.actors_max};
   for (const std::string& address : is_device() ? options_.attach : options_.join)
     if (std::string text = shortest_form(address).value_or(address); text != address_)
       around.unanswered.push_back(std::move(text));
@@ -171,7 +172,7 @@ Surroundings Topology::surroundings(const LinkPeers& links) const {
                       .met = met_.stores(view),
                       .is_cut_off = fleet_.plan().is_cut_off.value_or(is_cut_off(view)),
                       .forget_after = options_.forget_after,
-                      .writers_max = options_.session.limits.actors_max,
+                      .writers_max = tuning_of(options_).session.limits.actors_max,
                       .fleet_size = fleet_.plan().size,
                       .listed = met_.listed(),
                       .is_follower = fleet_.plan().is_follower,
@@ -271,7 +272,7 @@ Topology::Dials Topology::take_due(const LinkPeers& links, Milliseconds now) {
     if (holds_dial(address, entry)) ++running;
     if (holds_dial(address, entry) || links.is_greeting(address)) coming.push_back(&entry);
     if (!may_dial(address, entry, links)) continue;
-    if (slow_.size() >= options_.dials_max && !entry.joined && !numeric(entry.address)) continue;
+    if (slow_.size() >= tuning_of(options_).dials_max && !entry.joined && !numeric(entry.address)) continue;
     if (entry.due > now) {
       if (entry.last_error.empty() && entry.due <= now + options_.backoff_min) nearly_due.push_back(one);
       dials.next = dials.next ? std::min(*dials.next, entry.due) : entry.due;
@@ -280,7 +281,7 @@ Topology::Dials Topology::take_due(const LinkPeers& links, Milliseconds now) {
     }
   }
   // The others are dialled when an attempt or a link ends.
-  const std::size_t room = options_.dials_max - std::min(options_.dials_max, running);
+  const std::size_t room = tuning_of(options_).dials_max - std::min(tuning_of(options_).dials_max, running);
   // A device chooses by its ranking, and not by a few milliseconds.
   if (is_device() && !due.empty()) due.insert(due.end(), nearly_due.begin(), nearly_due.end());
   put_in_order(due, links, now);

@@ -7,6 +7,7 @@
 #include "net/names/web_address.h"
 #include "net/peers/check_options.h"
 #include "net/peers/topology.h"
+#include "net/peers/tuning.h"
 
 namespace syncline {
 
@@ -217,7 +218,8 @@ void Topology::put_in_order(HubNeeds::Candidates& due, const LinkPeers& links, M
   HubNeeds::Candidates allowed;
   for (auto* const one : due) {
     if (may_be_dead(one->second)) {
-      if (doubtful >= options_.dials_max - options_.dials_max / (one->second.is_seed() ? 8 : 4)) continue;
+      const std::size_t dials_max = tuning_of(options_).dials_max;
+      if (doubtful >= dials_max - dials_max / (one->second.is_seed() ? 8 : 4)) continue;
       ++doubtful;
     }
     allowed.push_back(one);

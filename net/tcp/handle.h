@@ -11,7 +11,7 @@
 #include <string_view>
 
 #include "crdt/error.h"
-#include "store/dependents/network_event.h"
+#include "store/core/dependents/network_event.h"
 
 namespace syncline {
 

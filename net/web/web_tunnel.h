@@ -1,5 +1,5 @@
 // Carries the frames of a device to a daemon over a WebSocket: through an HTTP proxy if there is one, inside
-// TLS, and after a login. It has no socket: the link passes bytes in and out. docs/users/login.md has the
+// TLS, and after a login. It has no socket: the link passes bytes in and out. net/login/format.md has the
 // messages.
 #pragma once
 

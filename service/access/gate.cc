@@ -10,6 +10,7 @@
 #include "net/names/address.h"
 #include "service/access/dev_login.h"
 #include "service/data/refusal.h"
+#include "sync/engine.h"
 #include "sync/grants/peer_roles.h"
 
 namespace syncline::service {

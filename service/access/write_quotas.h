@@ -42,7 +42,7 @@ class WriteQuotas {
   // Returns whether the name may add a seed to a keyspace that has `seeds` of them.
   bool allows_seed(const std::string& name, const std::string& keyspace, std::size_t seeds,
                    Milliseconds now) {
-    if (seeds < DailyQuota::Limits().at_first) return true;
+    if (seeds < DailyLimits().at_first) return true;
     const std::lock_guard lock(mutex_);
     return used_[name].seeds[keyspace].allows(seeds, {}, now);
   }

@@ -11,8 +11,8 @@
 #include "service/api/writes.h"
 #include "service/data/document_operations.h"
 #include "service/data/exact_json.h"
-#include "store/operations/json.h"
-#include "store/reading/leaf_group.h"
+#include "store/core/operations/json.h"
+#include "store/disk/leaf_group.h"
 
 namespace syncline::service {
 namespace {

@@ -7,8 +7,10 @@
 #include "net/crypto/identity.h"
 #include "service/api/call.h"
 #include "service/daemon/restore_steps.h"
+#include "store/core/keyspaces/keyspace_admin.h"
+#include "store/dropping/drop_admin.h"
 #include "store/health/health_admin.h"
-#include "store/keyspaces/keyspace_admin.h"
+#include "store/upkeep/upkeep_admin.h"
 #include "sync/transaction/erasing.h"
 
 namespace syncline::service {
@@ -25,7 +27,7 @@ bool belongs_to_other_group(Replica& replica, const std::string& name) {
          (KeyspaceAdmin(replica).is_on_hub(name) || (facts.around && facts.around->held_apart.covers(name)));
 }
 
-Json loss_to_json(const KeyspaceAdmin::Loss& loss) {
+Json loss_to_json(const UpkeepAdmin::Loss& loss) {
   Json json{{"unsound", loss.is_unsound},
             {"values", loss.leaves},
             {"values_lost", loss.leaves - std::min(loss.leaves, loss.readable)}};
@@ -77,7 +79,7 @@ Refusal stopped_halfway(const Error& error, const std::string& keyspace) {
 struct Dropping {
   Keyspace keyspace;
   Version version;
-  KeyspaceAdmin::Copies copies{};
+  DropAdmin::Copies copies{};
   bool is_only_voter = false;
   std::size_t files = 0;
 
@@ -89,7 +91,7 @@ struct Dropping {
 Dropping plan_drop(Replica& replica, const Keyspace& keyspace) {
   const std::string& name = keyspace.name();
   Dropping dropping{keyspace, keyspace.version()};
-  dropping.copies = KeyspaceAdmin(replica).copies(name, dropping.version);
+  dropping.copies = DropAdmin(replica).copies(name, dropping.version);
   for (const AttachmentStatus& file : replica.files().list(name)) dropping.files += file.is_readable ? 1 : 0;
   const std::vector<Voter> voters = replica.voting(name).voters;
   dropping.is_only_voter = std::any_of(voters.begin(), voters.end(),
@@ -138,7 +140,7 @@ void give_up(const Call& call, const std::string& name) {
   // The votes go first, so that the replica never votes without the data.
   if (is_agreed(name) && replica.find_keyspace(votes_about(name)))
     dropped = replica.drop_keyspace(votes_about(name));
-  if (dropped) dropped = replica.drop_keyspace_with(name, {.last_copy = true});
+  if (dropped) dropped = replica.drop_keyspace(name, {.last_copy = true});
   if (!dropped) throw stopped_halfway(dropped.error(), name);
   report_drop(call, name);
 }
@@ -166,7 +168,7 @@ milliseconds patience_to_drop(Replica& replica, const std::vector<std::string>& 
   constexpr std::uint64_t file_ms = 100, bytes_per_ms = 5'000, leaves_per_ms = 20;
   std::uint64_t total = names.size();
   for (const std::string& name : names) {
-    total += KeyspaceAdmin(replica).copies(name, {}).leaves / leaves_per_ms;
+    total += DropAdmin(replica).copies(name, {}).leaves / leaves_per_ms;
     for (const AttachmentStatus& each : replica.files().list(name))
       if (each.is_readable) total += file_ms + each.file.size / bytes_per_ms;
   }
@@ -175,7 +177,7 @@ milliseconds patience_to_drop(Replica& replica, const std::vector<std::string>& 
 
 void drop_spare_copies(const Call& call, const std::vector<std::string>& names) {
   const Result<void> dropped =
-      KeyspaceAdmin(call.daemon.replica).drop_copies(names, patience_to_drop(call.daemon.replica, names));
+      DropAdmin(call.daemon.replica).drop_copies(names, patience_to_drop(call.daemon.replica, names));
   if (!dropped) {
     const Error& error = dropped.error();
     if (error.code == Errc::aborted) throw Refusal(409, "changed", error.detail);
@@ -366,7 +368,7 @@ Response post_start_over(Call& call) {
         "only a device starts over, and this daemon is a hub: see syncline drop and syncline fetch");
   const StartOverOptions options{.force = is_flag_set(call, "force")};
   const std::string given_up =
-      or_refuse(is_real ? daemon.replica.start_over_with(name, options) : daemon.replica.only_here(name));
+      or_refuse(is_real ? daemon.replica.start_over(name, options) : daemon.replica.only_here(name));
   if (is_real) log_removal(call, "started a keyspace over", {{"keyspace", name}});
   return {.body = fmt::format("{{\"done\":{},\"given_up\":{}}}\n", is_real, given_up)};
 }
@@ -391,7 +393,7 @@ Response post_give_up(Call& call) {
   };
   Json answer{{"done", is_real}, {"keys", Json::array()}, {"unsound", false}};
   if (!is_known(health)) return json_response(answer);
-  const KeyspaceAdmin::Loss loss = or_refuse(KeyspaceAdmin(replica).measure_loss(name));
+  const UpkeepAdmin::Loss loss = or_refuse(UpkeepAdmin(replica).measure_loss(name));
   const FileHealth rest = replica.health();  // The store may have repaired itself.
   if (!is_known(rest)) return json_response(answer);
   Json& keys = answer["keys"];

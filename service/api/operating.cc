@@ -239,7 +239,7 @@ Response post_backup(Call& call) {
                   "without_files");
   const std::string& folder = call.daemon.options.folder;
   if (!is_flag_set(call, "force") && RestoreNote(folder).time_of(Restored::emptied) &&
-      call.daemon.replica.addresses().empty())
+      HealthAdmin(call.daemon.replica).addresses().empty())
     throw Refusal(
         409, name(Errc::aborted),
         "this daemon has lost its store, so the backup would lack that data: restore one, or accept "
@@ -248,7 +248,7 @@ Response post_backup(Call& call) {
   remove_backup_file(folder);
   const Subscription only_store = files.pause_deletion();
   Result<DamagedData> made =
-      call.daemon.replica.checked_backup_with(backup_file_in(folder), {.force = is_flag_set(call, "force")});
+      call.daemon.replica.checked_backup(backup_file_in(folder), {.force = is_flag_set(call, "force")});
   Response response{.type = "application/vnd.sqlite3",
                     .stream = std::make_shared<FileStream>(backup_file_in(folder))};
   remove_backup_file(folder);

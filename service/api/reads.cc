@@ -13,7 +13,7 @@
 #include "service/data/sequence_actions.h"
 #include "service/data/typed_path.h"
 #include "service/events/event_stream.h"
-#include "store/operations/json.h"
+#include "store/core/operations/json.h"
 
 namespace syncline::service {
 namespace {

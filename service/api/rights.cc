@@ -1,5 +1,5 @@
 // Handles the requests about the rights of bounded counters. Giving is an operation of an update.
-#include "store/operations/rights.h"
+#include "store/core/operations/rights.h"
 
 #include <cstdint>
 #include <utility>

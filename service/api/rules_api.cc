@@ -5,7 +5,7 @@
 
 #include "crdt/document/pointer.h"
 #include "service/api/call.h"
-#include "store/reading/leaf_group.h"
+#include "store/disk/leaf_group.h"
 #include "sync/rules/sealed_record.h"
 #include "sync/rules/write_check.h"
 

@@ -9,7 +9,7 @@
 namespace syncline::service {
 namespace {
 
-// Binary messages are frames. Text messages are logins and their answers; see docs/users/login.md. Instead of
+// Binary messages are frames. Text messages are logins and their answers; see net/login/format.md. Instead of
 // a login, the peer may send a listed token before its frames, as it does over TCP.
 class WebPeer final : public Stream {
  public:

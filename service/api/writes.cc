@@ -13,7 +13,7 @@
 #include "service/api/seeding.h"
 #include "service/data/document_puts.h"
 #include "service/data/exact_json.h"
-#include "store/keyspaces/keyspace_admin.h"
+#include "store/core/keyspaces/keyspace_admin.h"
 #include "sync/attachments/references.h"
 #include "sync/own/printed_token.h"
 

@@ -6,6 +6,7 @@
 #include <set>
 
 #include "service/data/refusal.h"
+#include "store/health/health_admin.h"
 
 namespace syncline::service {
 namespace {
@@ -63,7 +64,7 @@ void Election::set_duty(const std::string& job_key, Duty duty) {
 // The stored addresses count too, because the node may not have listed them yet.
 bool Election::is_alone(const Hubs& hubs) const {
   if (joins_ || order_ != nullptr || !settings_.is_managed()) return false;
-  const std::vector<NodeAddress> known = replica_.addresses();
+  const std::vector<NodeAddress> known = HealthAdmin(replica_).addresses();
   return hubs.connected.empty() && hubs.away.empty() &&
          std::all_of(known.begin(), known.end(),
                      [&](const NodeAddress& each) { return each.store == self_; });

@@ -11,7 +11,7 @@
 #include <cstring>
 
 #include "service/cli/output.h"
-#include "store/leases/boot_clock.h"
+#include "store/agreed/leases/boot_clock.h"
 
 namespace syncline::service {
 namespace {

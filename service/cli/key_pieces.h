@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "store/json/json.h"
+#include "store/core/json/json.h"
 
 namespace syncline::service {
 

@@ -11,7 +11,7 @@
 #include "service/cli/attachments/backup_files.h"
 #include "service/cli/new_file.h"
 #include "service/cli/output.h"
-#include "store/file/backup_reader.h"
+#include "store/disk/file/backup_reader.h"
 
 namespace syncline::service {
 namespace {

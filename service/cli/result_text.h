@@ -5,7 +5,7 @@
 
 #include <string>
 
-#include "store/json/json.h"
+#include "store/core/json/json.h"
 
 namespace syncline::service {
 

@@ -23,8 +23,8 @@
 #include "service/cli/output.h"
 #include "service/cli/serve_options.h"
 #include "service/daemon/restore_note.h"
-#include "store/file/damage/copy_check.h"
-#include "store/file/restore_mark.h"
+#include "store/disk/file/damage/copy_check.h"
+#include "store/disk/file/restore_mark.h"
 
 namespace syncline::service {
 namespace {

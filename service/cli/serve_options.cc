@@ -19,7 +19,7 @@
 #include "service/cli/test_timers.h"
 #include "service/data/duration.h"
 #include "service/http/server.h"
-#include "sync/parts/judged_keyspaces.h"
+#include "sync/replica/judged_keyspaces.h"
 
 namespace syncline::service {
 namespace {

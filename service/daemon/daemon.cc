@@ -7,7 +7,7 @@
 #include "net/admission/entrance.h"
 #include "net/peers/check_options.h"
 #include "service/daemon/restore_steps.h"
-#include "store/access/interruption.h"
+#include "store/core/access/interruption.h"
 #include "store/health/departure.h"
 #include "sync/delivery/delivery_tracker.h"
 

@@ -19,7 +19,7 @@
 #include "service/status/findings.h"
 #include "service/status/marks.h"
 #include "service/status/trends.h"
-#include "store/async/shared_replica.h"
+#include "store/core/async/shared_replica.h"
 #include "store/expiry.h"
 #include "sync/names/names.h"
 

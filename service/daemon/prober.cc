@@ -8,7 +8,7 @@
 #include "net/grants/grant_service.h"
 #include "service/daemon/daemon.h"
 #include "service/daemon/restore_steps.h"
-#include "store/keyspaces/keyspace_admin.h"
+#include "store/core/keyspaces/keyspace_admin.h"
 
 namespace syncline::service {
 

@@ -11,8 +11,9 @@
 #include "net/peers/node_id.h"
 #include "service/data/key_form.h"
 #include "service/data/refusal.h"
+#include "store/core/keyspaces/keyspace_admin.h"
 #include "store/health/health_admin.h"
-#include "store/keyspaces/keyspace_admin.h"
+#include "store/upkeep/upkeep_admin.h"
 
 namespace syncline::service {
 namespace {
@@ -174,7 +175,7 @@ void review_deletions(Daemon& daemon) {
     reason = "this hub has lost commits: let its peers connect, and run syncline give-up --commits";
   }
   // On error, the check of the store says why, and the next call tells the other hubs.
-  static_cast<void>(KeyspaceAdmin(daemon.replica).hold_deletions(std::move(reason)));
+  static_cast<void>(UpkeepAdmin(daemon.replica).hold_deletions(std::move(reason)));
 }
 
 void recall_restore(Daemon& daemon) {
@@ -269,7 +270,7 @@ void finish_restore(Daemon& daemon) {
       throw Refusal(Errc::storage, "the note of the restore can't be removed: check the data folder");
   review_deletions(daemon);
   HealthAdmin(daemon.replica).forget_unlinked_stalls();
-  or_refuse(KeyspaceAdmin(daemon.replica).end_holds_of_absent());
+  or_refuse(UpkeepAdmin(daemon.replica).end_holds_of_absent());
   daemon.replica.log(LogLevel::info, "the restore is finished");
 }
 

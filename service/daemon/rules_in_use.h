@@ -7,8 +7,8 @@
 
 #include "service/options/service_options.h"
 #include "service/status/findings.h"
-#include "store/json/json.h"
-#include "store/rules/rules_admin.h"
+#include "store/core/json/json.h"
+#include "store/grants/rules_admin.h"
 
 namespace syncline::service {
 

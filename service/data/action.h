@@ -6,7 +6,7 @@
 
 #include "service/data/key_form.h"
 #include "service/data/refusal.h"
-#include "store/operations/operation.h"
+#include "store/core/operations/operation.h"
 
 namespace syncline::service {
 

@@ -12,8 +12,8 @@
 #include "crdt/document/layout.h"
 #include "service/data/exact_json.h"
 #include "service/data/typed_path.h"
-#include "store/operations/json.h"
-#include "store/reading/leaf_group.h"
+#include "store/core/operations/json.h"
+#include "store/disk/leaf_group.h"
 
 namespace syncline::service {
 namespace {

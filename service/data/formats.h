@@ -11,7 +11,7 @@
 #include <string>
 #include <string_view>
 
-#include "store/json/json.h"
+#include "store/core/json/json.h"
 
 namespace syncline::service {
 

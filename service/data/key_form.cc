@@ -12,7 +12,7 @@
 #include "service/data/formats.h"
 #include "service/data/plain_documents.h"
 #include "service/data/refusal.h"
-#include "store/reading/leaf_group.h"
+#include "store/disk/leaf_group.h"
 #include "sync/state/followed_sum.h"
 
 namespace syncline::service {

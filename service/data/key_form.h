@@ -8,8 +8,8 @@
 #include <string>
 #include <string_view>
 
+#include "store/core/json/json.h"
 #include "store/expiry.h"
-#include "store/json/json.h"
 
 namespace syncline::service {
 

@@ -10,9 +10,9 @@
 #include "service/data/refusal.h"
 #include "service/data/restoring.h"
 #include "service/data/sequence_actions.h"
-#include "store/operations/rights.h"
-#include "store/operations/sealing.h"
-#include "store/reading/leaf_group.h"
+#include "store/core/operations/rights.h"
+#include "store/core/operations/sealing.h"
+#include "store/disk/leaf_group.h"
 
 namespace syncline::service {
 namespace {

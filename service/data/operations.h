@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "service/http/tag_list.h"
+#include "store/core/json/json.h"
+#include "store/core/operations/operation.h"
 #include "store/expiry.h"
-#include "store/json/json.h"
-#include "store/operations/operation.h"
 
 namespace syncline::service {
 

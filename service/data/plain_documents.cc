@@ -9,9 +9,9 @@
 #include "crdt/document/rendering.h"
 #include "crdt/document/snapshot.h"
 #include "service/data/formats.h"
-#include "store/reading/flat_documents.h"
-#include "store/reading/leaf_group.h"
-#include "store/reading/listed_leaves.h"
+#include "store/core/reading/flat_documents.h"
+#include "store/disk/leaf_group.h"
+#include "store/disk/listed_leaves.h"
 
 namespace syncline::service {
 namespace {

@@ -12,7 +12,7 @@
 #include "service/data/exact_json.h"
 #include "service/data/formats.h"
 #include "service/data/typed_path.h"
-#include "store/operations/json.h"
+#include "store/core/operations/json.h"
 
 namespace syncline::service {
 namespace {

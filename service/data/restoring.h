@@ -4,7 +4,7 @@
 
 #include <functional>
 
-#include "store/json/json.h"
+#include "store/core/json/json.h"
 
 namespace syncline::service {
 

@@ -2,7 +2,7 @@
 
 #include <fmt/core.h>
 
-#include "store/operations/json.h"
+#include "store/core/operations/json.h"
 
 namespace syncline::service {
 namespace {

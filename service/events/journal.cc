@@ -3,7 +3,7 @@
 #include <random>
 #include <utility>
 
-#include "store/keyspaces/keyspace_admin.h"
+#include "store/core/keyspaces/keyspace_admin.h"
 
 namespace syncline::service {
 namespace {

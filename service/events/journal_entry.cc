@@ -8,8 +8,8 @@
 #include <utility>
 
 #include "service/data/key_form.h"
-#include "store/operations/json.h"
-#include "store/reading/leaf_group.h"
+#include "store/core/operations/json.h"
+#include "store/disk/leaf_group.h"
 
 namespace syncline::service {
 namespace {

@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "query/tables.h"
-#include "store/json/json.h"
+#include "store/core/json/json.h"
 
 namespace syncline::service {
 

@@ -10,7 +10,7 @@
 #include "net/grants/grant_service.h"
 #include "service/daemon/restore_steps.h"
 #include "store/agreed/voter_admin.h"
-#include "store/keyspaces/keyspace_admin.h"
+#include "store/upkeep/upkeep_admin.h"
 
 namespace syncline::service {
 namespace {
@@ -25,7 +25,7 @@ std::vector<Stall> copies_with_more(const Call& call) {
 std::vector<std::string> other_hubs_with_holds(Replica& replica) {
   std::vector<std::string> stores;
   // On error, the check of the data says why.
-  if (const auto holds = KeyspaceAdmin(replica).holds_of_others())
+  if (const auto holds = UpkeepAdmin(replica).holds_of_others())
     for (const auto& [store, _] : *holds) stores.push_back(store);
   return stores;
 }

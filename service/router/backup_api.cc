@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "service/router/router.h"
-#include "store/file/backup_reader.h"
+#include "store/disk/file/backup_reader.h"
 
 namespace syncline::service {
 namespace {

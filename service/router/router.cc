@@ -17,7 +17,7 @@
 #include "service/reports/reports.h"
 #include "service/restore/restore_report.h"
 #include "service/status/wording.h"
-#include "store/access/interruption.h"
+#include "store/core/access/interruption.h"
 #include "sync/grants/peer_roles.h"
 
 namespace syncline::service {

@@ -5,6 +5,7 @@
 
 #include "net/admission/entrance.h"
 #include "net/peers/node_id.h"
+#include "store/open/peer_link.h"
 #include "sync/names/names.h"
 
 namespace syncline::service {
@@ -130,7 +131,7 @@ Survey::Peer Census::describe(PeerRow row, const std::vector<std::string>& keysp
                     .address = link.address};
   const HealthAdmin health(replica_);
   if (has_copies)
-    peer.by_keyspace = is_connected(link) ? health.standings(*row.link, keyspaces)
+    peer.by_keyspace = is_connected(link) ? health.standings(PeerLink::of(*row.link).state(), keyspaces)
                                           : health.standings(link.copies, keyspaces);
   peer.overall = sum_of(peer.by_keyspace, link);
   if (asks_link && is_connected(link) && !link.in_sync) {

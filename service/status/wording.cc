@@ -47,7 +47,7 @@ std::string for_operator(std::string_view message) {
       {"EngineOptions::keyspaces_max keyspaces: drop one, or raise the limit",
        "as many keyspaces as a daemon can hold: drop one, or divide them among hubs with --keyspaces"},
       {"EngineOptions::staged_bytes_max: raise it", "a daemon can receive: split the keyspace"},
-      {"raise SessionOptions::strangers_max", "the peer has too many writers, or is faulty"}};
+      {"raise SessionSetup::strangers_max", "the peer has too many writers, or is faulty"}};
   return absl::StrReplaceAll(absl::string_view(message.data(), message.size()), phrases);
 }
 

@@ -7,11 +7,11 @@
 #include <utility>
 
 #include "fmt/core.h"
-#include "store/access/interruption.h"
-#include "store/access/write_inside.h"
 #include "store/agreed/ordering.h"
 #include "store/agreed/replaced_order.h"
 #include "store/agreed/voter_facts.h"
+#include "store/core/access/interruption.h"
+#include "store/core/access/write_inside.h"
 #include "store/keyspace.h"
 #include "sync/names/names.h"
 

@@ -12,8 +12,8 @@
 #include <utility>
 
 #include "absl/functional/function_ref.h"
-#include "store/commit/agreements.h"
-#include "store/keyspaces/turn.h"
+#include "store/core/commit/agreements.h"
+#include "store/core/keyspaces/turn.h"
 
 namespace syncline {
 

@@ -7,7 +7,7 @@
 
 #include "absl/strings/escaping.h"
 #include "fmt/core.h"
-#include "store/access/write_inside.h"
+#include "store/core/access/write_inside.h"
 #include "store/replica.h"
 
 namespace syncline {

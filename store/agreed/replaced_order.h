@@ -7,7 +7,7 @@
 #include <optional>
 #include <string>
 
-#include "store/links/links.h"
+#include "store/core/links/links.h"
 #include "sync/agreed/council.h"
 #include "sync/session/link_point.h"
 

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "store/agreed/voter_facts.h"
-#include "store/reading/members.h"
+#include "store/core/reading/members.h"
 #include "sync/names/names.h"
 
 namespace syncline {

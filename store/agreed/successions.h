@@ -11,9 +11,9 @@
 #include <string>
 #include <utility>
 
-#include "store/commit/agreements.h"
-#include "store/commit/scrubbed_file.h"
-#include "store/links/links.h"
+#include "store/core/commit/agreements.h"
+#include "store/core/commit/scrubbed_file.h"
+#include "store/core/links/links.h"
 
 namespace syncline {
 

@@ -17,7 +17,7 @@ namespace syncline {
 class SYNCLINE_EXPORT VoterAdmin {
  public:
   // May outlive the replica.
-  explicit VoterAdmin(const Replica& replica) : state_(replica.state_) {}
+  explicit VoterAdmin(const Replica& replica) : state_(detail::ReplicaHandle::of(replica)) {}
   explicit VoterAdmin(const detail::ReplicaHandle& state) : state_(state) {}
 
   // Leaves what is due to the replica's thread: to claim a lost seat, to object to a claim or grant it, and

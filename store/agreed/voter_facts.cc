@@ -4,8 +4,8 @@
 #include <vector>
 
 #include "fmt/core.h"
-#include "store/file/sqlite_store.h"
-#include "store/json/keyspace_json.h"
+#include "store/core/json/keyspace_json.h"
+#include "store/disk/file/sqlite_store.h"
 #include "store/reader.h"
 #include "sync/names/names.h"
 

@@ -1,6 +1,6 @@
 // Renders the states of files for HTTP, C, Python and JavaScript.
 #include "store/attachments.h"
-#include "store/json/json.h"
+#include "store/core/json/json.h"
 
 namespace syncline {
 namespace {

@@ -6,13 +6,13 @@
 
 #include "store/attachments/reference_search.h"
 #include "store/attachments/restore_pause.h"
-#include "store/links/hub_doubts.h"
-#include "store/quorum/deletion_holds.h"
-#include "store/quorum/member_watch.h"
+#include "store/core/links/hub_doubts.h"
+#include "store/members/deletion_holds.h"
+#include "store/members/member_watch.h"
 #include "sync/attachments/references.h"
 #include "sync/delivery/delivery_tracker.h"
-#include "sync/engine/engine_internals.h"
-#include "sync/parts/known_grants.h"
+#include "sync/engine.h"
+#include "sync/replica/known_grants.h"
 
 namespace syncline {
 
@@ -120,7 +120,7 @@ void FileConnector::tend(const WriteAccess& access) {
   if (access.engine().is_hub()) files.set_role(FileExchange::Role::hub, open_->now_);
   for (const std::string& keyspace : files.take_new_keyspaces()) {
     notifier_.companions().also_tell(access, open_->search_);
-    EngineInternals::note_use(access.engine(), keyspace);
+    access.engine().note_use(keyspace);
     links_.wake_later();
     open_->search_.restart(keyspace);
     if (driver_) driver_->handle_followed(access, keyspace);

@@ -16,9 +16,9 @@
 #include <utility>
 #include <vector>
 
-#include "store/commit/aside_list.h"
-#include "store/quorum/quorums.h"
-#include "store/watch/notifier.h"
+#include "store/core/commit/aside_list.h"
+#include "store/core/watch/notifier.h"
+#include "store/members/quorums.h"
 #include "sync/attachments/file_exchange.h"
 
 namespace syncline {

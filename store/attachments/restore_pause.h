@@ -1,7 +1,7 @@
 // Keeps a restored hub from deleting files whose references only its devices have.
 //
 // A program has no operator who says when the devices are back. So its pause lasts as long as a file without
-// a reference is kept by default. A daemon has a hold instead (KeyspaceAdmin::hold_deletions()).
+// a reference is kept by default. A daemon has a hold instead (UpkeepAdmin::hold_deletions()).
 //
 // Internal to store/. Call these under the replica's lock.
 #pragma once
@@ -11,7 +11,7 @@
 #include <string>
 #include <string_view>
 
-#include "store/access/replica_gate.h"
+#include "store/core/access/replica_gate.h"
 #include "sync/attachment.h"
 #include "sync/delivery/delivery_tracker.h"
 #include "sync/grants/told_facts.h"

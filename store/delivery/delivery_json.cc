@@ -1,7 +1,7 @@
 // Renders deliveries for HTTP, C, Python and JavaScript.
+#include "store/core/json/json.h"
+#include "store/core/reading/members.h"
 #include "store/delivery.h"
-#include "store/json/json.h"
-#include "store/reading/members.h"
 #include "sync/delivery/delivery_tracker.h"
 
 namespace syncline {

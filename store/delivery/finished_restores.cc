@@ -7,10 +7,10 @@
 #include <utility>
 
 #include "store/delivery/only_here.h"
-#include "store/quorum/deletion_holds.h"
+#include "store/members/deletion_holds.h"
 #include "sync/delivery/delivery_tracker.h"
 #include "sync/names/names.h"
-#include "sync/parts/known_grants.h"
+#include "sync/replica/known_grants.h"
 
 namespace syncline {
 namespace {

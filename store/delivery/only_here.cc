@@ -5,12 +5,13 @@
 #include <set>
 
 #include "fmt/core.h"
-#include "store/json/json.h"
-#include "store/links/hub_doubts.h"
+#include "store/core/json/json.h"
+#include "store/core/links/hub_doubts.h"
+#include "store/disk/leaf_group.h"
 #include "store/reader.h"
-#include "store/reading/leaf_group.h"
 #include "sync/delivery/delivery_tracker.h"
 #include "sync/edits/edit_record.h"
+#include "sync/tuning.h"
 
 namespace syncline {
 namespace {
@@ -77,7 +78,7 @@ Result<std::string> read_only_here(const WriteAccess& access, Committer& committ
   if (keyspace == nullptr || is_local_keyspace(name)) return tl::unexpected(no_keyspace_error(name));
   const DeliveryTracker& tracker = access.engine().delivery_desk();
   const bool has_hub = (tracker.is_device(*keyspace) && tracker.has_met_hub(*keyspace)) ||
-                       access.engine().options().has_one_hub;
+                       tuning_of(access.engine().options()).has_one_hub;
   if (!has_hub && !version_of_hub(links, name)) {
     return failure(
         Errc::no_peer,

@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "store/commit/committer.h"
+#include "store/core/commit/committer.h"
 
 namespace syncline {
 

@@ -3,19 +3,20 @@
 #include <array>
 #include <utility>
 
-#include "store/commit/told_store.h"
+#include "store/core/commit/told_store.h"
+#include "store/core/links/hub_doubts.h"
 #include "store/delivery/only_here.h"
-#include "store/links/hub_doubts.h"
 #include "sync/delivery/delivery_tracker.h"
 #include "sync/names/names.h"
-#include "sync/parts/known_grants.h"
-#include "sync/parts/refused_changes.h"
+#include "sync/replica/known_grants.h"
+#include "sync/replica/refused_changes.h"
+#include "sync/tuning.h"
 
 namespace syncline {
 
 bool SettingAside::is_on_device(Engine& engine, const KeyspaceState& keyspace) {
   const DeliveryTracker& tracker = engine.delivery_desk();
-  return tracker.is_device(keyspace) || engine.options().has_one_hub ||
+  return tracker.is_device(keyspace) || tuning_of(engine.options()).has_one_hub ||
          (tracker.expects_hubs() && !engine.is_borrowed(keyspace));
 }
 

@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "store/commit/aside_list.h"
+#include "store/core/commit/aside_list.h"
 #include "store/dropping/drops.h"
 
 namespace syncline {

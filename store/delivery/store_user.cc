@@ -4,7 +4,7 @@
 #include <string>
 
 #include "fmt/core.h"
-#include "store/commit/aside_heads.h"
+#include "store/core/commit/aside_heads.h"
 #include "sync/grants/told_facts.h"
 
 namespace syncline {

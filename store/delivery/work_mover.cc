@@ -8,15 +8,15 @@
 #include "crdt/document/json_scalars.h"
 #include "crdt/document/json_tree.h"
 #include "fmt/core.h"
-#include "store/commit/aside_heads.h"
-#include "store/commit/told_store.h"
+#include "store/core/commit/aside_heads.h"
+#include "store/core/commit/told_store.h"
+#include "store/core/json/json.h"
 #include "store/delivery/only_here.h"
 #include "store/delivery/store_user.h"
-#include "store/json/json.h"
 #include "store/reader.h"
 #include "sync/attachments/references.h"
-#include "sync/parts/known_grants.h"
-#include "sync/parts/refused_changes.h"
+#include "sync/replica/known_grants.h"
+#include "sync/replica/refused_changes.h"
 
 namespace syncline {
 namespace {

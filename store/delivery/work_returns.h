@@ -8,9 +8,9 @@
 #include <optional>
 #include <string>
 
-#include "store/access/replica_gate.h"
-#include "store/commit/aside_list.h"
-#include "store/links/links.h"
+#include "store/core/access/replica_gate.h"
+#include "store/core/commit/aside_list.h"
+#include "store/core/links/links.h"
 
 namespace syncline {
 

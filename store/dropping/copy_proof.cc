@@ -3,13 +3,13 @@
 #include <algorithm>
 #include <utility>
 
-#include "store/reading/members.h"
+#include "store/core/reading/members.h"
 #include "sync/delivery/delivery_tracker.h"
 #include "sync/names/holding.h"
 #include "sync/names/names.h"
+#include "sync/session.h"
 #include "sync/session/health_exchange.h"
 #include "sync/session/link_point.h"
-#include "sync/session/session_internals.h"
 
 namespace syncline {
 namespace {
@@ -89,8 +89,7 @@ CopyProof::CopyProof(const WriteAccess& access, Links& links, FileConnector& fil
 
 std::optional<CopyProof::State> CopyProof::unfitness(Engine& engine, const Session& hub,
                                                      const std::string& keyspace) {
-  if (is_lasting(engine) && (hub.is_to_ephemeral() || SessionInternals::is_to_memory(hub)))
-    return State::fleeting;
+  if (is_lasting(engine) && (hub.is_to_ephemeral() || hub.is_to_memory())) return State::fleeting;
   if (is_leaving_hub(hub)) return State::leaving;
   // No hub relies on a device, and no lasting hub on an ephemeral one.
   if (!engine.is_hub() || engine.is_ephemeral() || keyspace == members_keyspace) return std::nullopt;
@@ -128,7 +127,7 @@ CopyProof::State CopyProof::judge(const WriteAccess& access, const std::shared_p
   if (reached != State::heir) return reached;
   if (!is_lasting(access.engine()) && !hub.peer_vouches()) return State::unready;
   if (reread == Reread::awaited) return State::reading;
-  if (SessionInternals::peer_differs(hub, keyspace)) return State::differs;
+  if (hub.peer_differs(keyspace)) return State::differs;
   return needs_files ? State::lacks_files : State::heir;
 }
 
@@ -143,8 +142,7 @@ std::optional<CopyProof::State> CopyProof::ask_version(AskedPeer& hub, const std
   if (has_asked) ++questions_;
   if (has_asked || !hub.version(keyspace)) return State::unanswered;
   // A hub without `tells_health` never hears that this hub leaves, so its drop may count an earlier answer.
-  const bool may_rely_on_us =
-      withdrawn_.contains(keyspace) && !SessionInternals::peer_heeds_leaving(hub.session());
+  const bool may_rely_on_us = withdrawn_.contains(keyspace) && !hub.session().peer_heeds_leaving();
   if ((asks_ == Asks::promises || may_rely_on_us) && !hub.is_sure(keyspace)) return State::in_doubt;
   return std::nullopt;
 }
@@ -197,6 +195,16 @@ void CopyProof::note_heir(const WriteAccess& access, const Session& hub) {
            "a hub has confirmed a drop without reading its copy again, because it has no file or limits "
            "this hub's access: run a scrub there",
            {{"store", store}});
+}
+
+bool is_kept_by_hub(const WriteAccess& access, Links& links, FileConnector& files, ReplicaLog& log,
+                    const std::string& name) {
+  const Version version = access.engine().version(*access.engine().find_keyspace(name));
+  CopyProof proof(access, links, files, log, CopyProof::Asks::nothing);
+  return std::ranges::any_of(links.all(), [&](const auto& link) {
+    return link->session && link->session->is_to_hub() &&
+           proof.judge(access, link, name, version) == CopyProof::State::heir;
+  });
 }
 
 }  // namespace syncline

@@ -19,7 +19,7 @@
 #include <string>
 
 #include "store/attachments/file_connector.h"
-#include "store/links/questions.h"
+#include "store/core/links/questions.h"
 
 namespace syncline {
 
@@ -108,5 +108,9 @@ class CopyProof {
   std::set<std::string> withdrawn_;
   std::set<std::string> warned_of_;  // Stores.
 };
+
+// Returns whether a linked hub keeps all of a keyspace. Goes by what the hubs said last, so it needn't wait.
+bool is_kept_by_hub(const WriteAccess& access, Links& links, FileConnector& files, ReplicaLog& log,
+                    const std::string& name);
 
 }  // namespace syncline

@@ -8,9 +8,9 @@
 
 #include "absl/functional/function_ref.h"
 #include "store/attachments/file_connector.h"
-#include "store/keyspaces/former_data.h"
-#include "store/quorum/quorums.h"
-#include "store/watch/notifier.h"
+#include "store/core/keyspaces/former_data.h"
+#include "store/core/watch/notifier.h"
+#include "store/members/quorums.h"
 
 namespace syncline {
 

@@ -9,7 +9,7 @@
 #include "crdt/document/calls.h"
 #include "crdt/document/json_tree.h"
 #include "crdt/document/layout.h"
-#include "store/reading/leaf_group.h"
+#include "store/disk/leaf_group.h"
 
 namespace syncline {
 namespace {

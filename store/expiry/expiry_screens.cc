@@ -10,8 +10,8 @@
 
 #include "crdt/key_logic.h"
 #include "fmt/core.h"
+#include "store/disk/leaf_group.h"
 #include "store/expiry/deadlines.h"
-#include "store/reading/leaf_group.h"
 #include "sync/transaction/update_screen.h"
 
 namespace syncline::expiring {

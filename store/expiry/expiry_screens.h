@@ -9,8 +9,8 @@
 #include <utility>
 #include <vector>
 
+#include "store/core/reading/key_screens.h"
 #include "store/expiry/expiry_rules.h"
-#include "store/reading/key_screens.h"
 
 namespace syncline::expiring {
 

@@ -3,9 +3,10 @@
 #include <algorithm>
 #include <cstddef>
 
+#include "store/core/keyspaces/keyspace_admin.h"
+#include "store/disk/leaf_group.h"
 #include "store/health/health_admin.h"
-#include "store/keyspaces/keyspace_admin.h"
-#include "store/reading/leaf_group.h"
+#include "store/upkeep/upkeep_admin.h"
 
 namespace syncline::expiring {
 namespace {
@@ -245,7 +246,7 @@ Result<void> KeyspaceSweep::erase(const SweepRound& round, Ruled& ruled,
                                   const std::vector<std::string>& keys) {
   const ExpiryRule& rule = *ruled.rule;
   if (keys.empty()) return {};
-  if (auto allowed = KeyspaceAdmin(round.replica).check_may_delete(); !allowed) return allowed;
+  if (auto allowed = UpkeepAdmin(round.replica).check_may_delete(); !allowed) return allowed;
   if (std::ranges::count(round.replica.health().unsound, report_.keyspace) > 0)
     return failure(Errc::damaged, "the data doesn't match its digest, so renewals may be missing");
   for (auto key = keys.begin(); key != keys.end();) {

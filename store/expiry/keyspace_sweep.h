@@ -12,11 +12,11 @@
 #include <utility>
 #include <vector>
 
+#include "store/core/watch/companion.h"
 #include "store/expiry.h"
 #include "store/expiry/deadline_index.h"
 #include "store/expiry/deadlines.h"
 #include "store/health/roll_call.h"
-#include "store/watch/companion.h"
 
 namespace syncline::expiring {
 

@@ -9,8 +9,8 @@
 #include <string_view>
 #include <vector>
 
+#include "store/core/watch/stale_keys.h"
 #include "store/expiry/keyspace_sweep.h"
-#include "store/watch/stale_keys.h"
 
 namespace syncline::expiring {
 

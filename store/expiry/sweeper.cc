@@ -6,6 +6,7 @@
 #include "fmt/core.h"
 #include "store/expiry/expiry_screens.h"
 #include "store/health/diagnosis.h"
+#include "store/health/health_admin.h"
 #include "store/health/words.h"
 
 namespace syncline::expiring {
@@ -75,7 +76,7 @@ Result<std::uint64_t> Sweeper::sweep(bool may_rest) {
   const std::optional<Surroundings> transport = health.surroundings();
   const Surroundings around = transport.value_or(Surroundings());
   std::vector<std::string> hubs = around.met;
-  for (const NodeAddress& each : replica()->addresses())
+  for (const NodeAddress& each : HealthAdmin(*replica()).addresses())
     if (each.store != self) hubs.push_back(each.store);
   const Time now = replica()->now();
   if (!is_ephemeral && !around.met.empty())

@@ -13,7 +13,7 @@
 #include <utility>
 #include <vector>
 
-#include "store/dependents/dependent.h"
+#include "store/core/dependents/dependent.h"
 #include "store/expiry/keyspace_sweeps.h"
 #include "store/expiry/lone_clock.h"
 #include "store/health/health_admin.h"

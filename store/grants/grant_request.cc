@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "fmt/core.h"
-#include "store/json/json.h"
+#include "store/core/json/json.h"
 #include "sync/grants/grant_bytes.h"
 
 namespace syncline {

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "store/grants/grant_request.h"
-#include "sync/parts/known_grants.h"
+#include "sync/replica/known_grants.h"
 
 namespace syncline {
 

@@ -3,15 +3,15 @@
 #include <algorithm>
 #include <utility>
 
-#include "store/quorum/hub_round.h"
-#include "sync/session/session_internals.h"
+#include "store/members/hub_round.h"
+#include "sync/session.h"
 
 namespace syncline {
 
 void Currency::listen(Time now) {
   hubs_.follow(links_, vouching_hub);
   for (Hub& hub : hubs_.all()) {
-    const std::uint64_t frames = hub.session().metrics().frames_in;
+    const std::uint64_t frames = hub.session().frames_heard();
     if (std::exchange(hub.frames, frames) != frames) hub.heard_at = now.wall;
   }
 }
@@ -49,7 +49,7 @@ std::optional<Currency::Millis> Currency::look(Time now) {
   Millis oldest = Millis::max();
   for (Hub& hub : hubs_.all()) {
     look_at(hub, now.monotonic);
-    is_level = is_level && hub.level_at && SessionInternals::knows_roles(hub.session());
+    is_level = is_level && hub.level_at && hub.session().knows_roles();
     if (is_level) oldest = std::min(oldest, *hub.level_at);
   }
   return is_level ? std::optional(oldest) : std::nullopt;

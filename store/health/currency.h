@@ -11,7 +11,7 @@
 #include <cstdint>
 #include <optional>
 
-#include "store/links/questions.h"
+#include "store/core/links/questions.h"
 #include "sync/session/link_point.h"
 
 namespace syncline {

@@ -3,9 +3,9 @@
 #include <algorithm>
 
 #include "fmt/core.h"
+#include "store/core/links/hub_doubts.h"
+#include "store/core/reading/members.h"
 #include "store/health/joining.h"
-#include "store/links/hub_doubts.h"
-#include "store/reading/members.h"
 #include "sync/delivery/delivery_tracker.h"
 #include "sync/names/names.h"
 #include "sync/session/health_exchange.h"
@@ -113,8 +113,8 @@ bool Departure::expects_link(const SyncPoint::Facts& facts) const {
 }
 
 void Departure::Hub::listen(std::chrono::milliseconds now) {
-  const std::uint64_t bytes = session().metrics().bytes_in;
-  if (std::exchange(bytes_heard, bytes) != bytes || !heard_at) heard_at = now;
+  const std::uint64_t frames = session().frames_heard();
+  if (std::exchange(frames_heard, frames) != frames || !heard_at) heard_at = now;
   is_silent = now - *heard_at >= silence_max;
 }
 

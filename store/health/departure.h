@@ -22,12 +22,12 @@
 #include <vector>
 
 #include "crdt/export.h"
-#include "store/commit/aside_list.h"
+#include "store/core/commit/aside_list.h"
+#include "store/core/links/questions.h"
 #include "store/delivery.h"
 #include "store/dropping/copy_proof.h"
 #include "store/health/lasting_copies.h"
 #include "store/health/sync_point.h"
-#include "store/links/questions.h"
 
 namespace syncline {
 
@@ -102,7 +102,7 @@ class SYNCLINE_EXPORT Departure {
     bool was_last = false;  // At some look, no known hub could take it.
   };
   struct Hub : AskedPeer {
-    std::uint64_t bytes_heard = 0;
+    std::uint64_t frames_heard = 0;
     std::optional<std::chrono::milliseconds> heard_at{};  // At the earliest, the first look at this hub.
     bool is_silent = false;
 

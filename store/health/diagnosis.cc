@@ -3,7 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "store/keyspaces/keyspace_admin.h"
+#include "store/core/keyspaces/keyspace_admin.h"
+#include "store/health/health_admin.h"
 #include "sync/names/names.h"
 
 namespace syncline {
@@ -138,7 +139,7 @@ void Diagnosis::check_voters() {
 
 // A new disk has a new store. Its hub runs at the old address, so it would be no use to start that voter.
 void Diagnosis::explain_replaced_voters(const VoterReport& report, Finding& missing) const {
-  const std::vector<NodeAddress> addresses = replica_.addresses();
+  const std::vector<NodeAddress> addresses = HealthAdmin(replica_).addresses();
   for (std::size_t i = 0; i < report.reach().size(); ++i) {
     const std::string& store = report.voting().voters[i].store;
     if (report.reach()[i] != VoterReport::Reach::away || store.empty() ||

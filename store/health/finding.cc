@@ -4,7 +4,7 @@
 #include <array>
 #include <cstddef>
 
-#include "store/json/json.h"
+#include "store/core/json/json.h"
 #include "sync/attachment.h"
 
 namespace syncline {

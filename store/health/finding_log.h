@@ -14,7 +14,7 @@
 #include <utility>
 #include <vector>
 
-#include "store/access/replica_log.h"
+#include "store/core/access/replica_log.h"
 #include "store/finding.h"
 
 namespace syncline {

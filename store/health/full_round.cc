@@ -4,8 +4,8 @@
 
 #include "fmt/core.h"
 #include "store/health/peer_names.h"
-#include "sync/parts/known_grants.h"
-#include "sync/session/session_internals.h"
+#include "sync/replica/known_grants.h"
+#include "sync/session.h"
 
 namespace syncline {
 
@@ -18,7 +18,7 @@ std::optional<Error> FullRound::ask(const WriteAccess& access) {
   for (AskedPeer& hub : hubs_.all()) {
     if (!hub.has_point()) hub.begin_point(hub.probe());
     const bool is_silent = hub.shortfall(only_lists).has_value();
-    if (is_silent || !SessionInternals::knows_roles(hub.session()))
+    if (is_silent || !hub.session().knows_roles())
       reason =
           Error{Errc::timeout, fmt::format("hub {} {}: wait longer, or check it", peer_label(hub.session()),
                                            is_silent ? "hasn't answered" : "doesn't know the roles yet")};

@@ -10,9 +10,9 @@
 #include <list>
 #include <optional>
 
+#include "store/core/links/questions.h"
 #include "store/health/replica_health.h"
-#include "store/links/questions.h"
-#include "store/quorum/hub_round.h"
+#include "store/members/hub_round.h"
 
 namespace syncline {
 

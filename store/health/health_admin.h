@@ -32,6 +32,7 @@ class Diagnosis;
 class RollAnswers;
 class UnsentWork;
 struct IdFacts;
+struct LinkState;
 struct StrandedRights;
 
 // A part on top of a replica that has findings of its own, such as a node. Runs without the replica's lock.
@@ -80,7 +81,7 @@ struct HealthFacts {
   std::vector<std::shared_ptr<FindingSource>> sources{};
   std::map<std::string, std::size_t> crowded{};  // See ReplicaHealth::crowded_keyspaces().
   std::vector<std::string> withheld{};           // See ScrubbedFile::withheld().
-  std::set<std::string> declined{};              // See SessionInternals::declined().
+  std::set<std::string> declined{};              // See Session::declined().
 };
 
 // What a backup or an export of a replica is worth.
@@ -96,7 +97,7 @@ class SYNCLINE_EXPORT HealthAdmin {
   static constexpr std::chrono::minutes disk_patience{1};
 
   // May outlive the replica.
-  explicit HealthAdmin(const Replica& replica) : state_(replica.state_) {}
+  explicit HealthAdmin(const Replica& replica) : state_(detail::ReplicaHandle::of(replica)) {}
   explicit HealthAdmin(const detail::ReplicaHandle& state) : state_(state) {}
 
   // Returns the path of the file that exists while the store at this path awaits its first sync.
@@ -137,8 +138,19 @@ class SYNCLINE_EXPORT HealthAdmin {
   void tend() const;
   // The replica asks `source` for as long as that exists.
   void add_source(std::weak_ptr<FindingSource> source) const;
-  // Calls `use` under the replica's lock, unless the link has ended. The caller then polls the link's frames.
-  static void with_session(const Replica::Link& link, absl::FunctionRef<void(Session&)> use);
+
+  // ---- the addresses of the cluster ----
+  // How many addresses are kept. Beyond that, the oldest are dropped.
+  static constexpr std::size_t addresses_max = 1'024;
+  // Returns the addresses of the cluster's nodes, as keep_addresses() stored them. A transport starts with
+  // these after a restart. Copies and backups of a file have them, too.
+  std::vector<NodeAddress> addresses() const;
+  // Adds the addresses in `found` to the list, replacing equal ones, and removes those in `gone`. If the
+  // replica has a file, waits until the list is on disk. Fails with `invalid_argument` if an address or a
+  // store is empty, has spaces or has more than 300 bytes; also with `disk_full` or `storage`. On error, the
+  // list stays as it was.
+  Result<void> keep_addresses(const std::vector<NodeAddress>& found,
+                              const std::vector<std::string>& gone = {}) const;
 
   // ---- see NodeOptions::reuse_ids ----
   // Call it before the first link.
@@ -147,7 +159,7 @@ class SYNCLINE_EXPORT HealthAdmin {
   void hand_on_ids() const;
   IdFacts id_facts() const;
 
-  // ---- the rights of bounded counters; see store/keyspaces/rights_heirs.h ----
+  // ---- the rights of bounded counters; see store/core/keyspaces/rights_heirs.h ----
   // Gives this replica's rights to a hub that stays, and warns if none accepts. Returns false if it has none.
   bool hand_on_rights(std::chrono::milliseconds timeout) const;
   // Finds the rights of the store's former ids, and takes up those that its proof allows. Call it once,
@@ -163,8 +175,6 @@ class SYNCLINE_EXPORT HealthAdmin {
   // Lets reads and updates fail until the first sync, if this is a hub with `bootstrap_after` that has
   // written nothing. An ephemeral hub needs no such call.
   void await_first_sync() const;
-  // Fails with `no_peer` while reads do so for that reason. Takes no lock.
-  Result<void> check_loaded() const;
   // Like Node::wait_until_ready() and its form with a completion.
   Result<void> wait_until_ready(const NodeName& node, std::chrono::milliseconds timeout) const;
   PendingCall wait_until_ready_async(const NodeName& node, std::chrono::milliseconds timeout,
@@ -202,7 +212,7 @@ class SYNCLINE_EXPORT HealthAdmin {
   std::size_t take_hub_demand() const;
   WideFrontiers::Found look(WideFrontiers& frontiers) const;
   // Returns how the peer of a link stands in each of these keyspaces.
-  std::vector<Standing> standings(const Replica::Link& link, std::span<const std::string> keyspaces) const;
+  std::vector<Standing> standings(const LinkState& link, std::span<const std::string> keyspaces) const;
   // Like standings(), for a peer without a link that last had these copies.
   std::vector<Standing> standings(const std::map<std::string, PeerCopy>& copies,
                                   std::span<const std::string> keyspaces) const;

@@ -5,12 +5,12 @@
 #include <vector>
 
 #include "sync/delivery/delivery_tracker.h"
-#include "sync/engine/engine_internals.h"
+#include "sync/engine.h"
 #include "sync/names/holding.h"
 #include "sync/names/names.h"
-#include "sync/parts/spare_ids.h"
+#include "sync/replica/spare_ids.h"
+#include "sync/session.h"
 #include "sync/session/health_exchange.h"
-#include "sync/session/session_internals.h"
 
 namespace syncline {
 
@@ -67,15 +67,14 @@ std::optional<Offer> HubOffers::load_from(Hub& hub) {
   hub.has_arrived = hub.has_arrived || !hub.shortfall(terms);
   if (hub.has_arrived) return std::nullopt;
   // Another hub may lack what this replica has no room for, so this one must not be passed over.
-  if (SessionInternals::has_declined(hub.session())) return Offer::coming;
+  if (hub.session().has_declined()) return Offer::coming;
   return progress_.stalls_receiving(hub.session()) ? Offer::stalled : Offer::coming;
 }
 
 bool HubOffers::has_all_open(const Session& session, const KeyspacePrefixes& theirs) const {
   if (!theirs.empty() && !theirs.is_narrow()) return true;
   return std::ranges::all_of(engine_.keyspace_names(), [&](const std::string& name) {
-    return !has_delivery(name) || !SessionInternals::syncs(session, name) || theirs.covers(name) ||
-           session.peer_lists(name);
+    return !has_delivery(name) || !session.syncs(name) || theirs.covers(name) || session.peer_lists(name);
   });
 }
 
@@ -91,7 +90,7 @@ bool HubOffers::has_foreign_changes(const Session& session) const {
     const std::optional<PeerCopy> copy = has_delivery(name) ? session.peer_copy(name) : std::nullopt;
     if (!copy || !copy->version) return false;
     const KeyspaceState& keyspace = *engine_.find_keyspace(name);
-    if (EngineInternals::spare_ids(engine_).is_inherited(keyspace) && !copy->version->empty()) return true;
+    if (engine_.spare_ids().is_inherited(keyspace) && !copy->version->empty()) return true;
     const std::optional<ActorId> self = engine_.own_actor(keyspace);
     return std::ranges::any_of(copy->version->entries(),
                                [&](const Version::Entry& each) { return each.first != self; });

@@ -11,9 +11,9 @@
 #include <set>
 #include <string>
 
+#include "store/core/links/questions.h"
 #include "store/health/peer_progress.h"
 #include "store/health/surroundings.h"
-#include "store/links/questions.h"
 
 namespace syncline {
 

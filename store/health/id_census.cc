@@ -1,20 +1,20 @@
 #include "store/health/id_census.h"
 
-#include "sync/engine/engine_internals.h"
+#include "sync/engine.h"
 #include "sync/names/name_quotas.h"
-#include "sync/parts/spare_ids.h"
+#include "sync/replica/spare_ids.h"
+#include "sync/session.h"
 #include "sync/session/id_exchange.h"
-#include "sync/session/session_internals.h"
 #include "sync/state/keyspace_queries.h"
 
 namespace syncline {
 
 void IdCensus::handle_work(const Session& session, Millis now) {
   has_met_instance_ = has_met_instance_ || session.is_to_ephemeral();
-  const AccessRules& rules = SessionInternals::peer_rules(session);
+  const AccessRules& rules = session.peer_rules();
   if (!rules.is_limited() || !session.established()) return;
   // The peer's own new id must count as growth, so this comes before the count.
-  IdExchange* const exchange = SessionInternals::spare_ids(session);
+  IdExchange* const exchange = session.spare_ids();
   const bool may_inherit = exchange != nullptr && exchange->take_begun();
   const auto for_each_use = [&](auto visit) {
     auto each = uses_.lower_bound({rules.writer(), std::string()});
@@ -66,7 +66,7 @@ IdFacts IdCensus::facts(Millis now) {
   count_changed();
   IdFacts facts{.quota = engine_.options().begun_by_name};
   const bool has_instances = has_met_instance_ || engine_.is_ephemeral();
-  if (has_instances && !EngineInternals::spare_ids(engine_).is_on() && largest_.ids >= growing_ids_min)
+  if (has_instances && !engine_.spare_ids().is_on() && largest_.ids >= growing_ids_min)
     facts.growing = largest_;
   for (const auto& [key, use] : uses_)
     if (!use.name.empty() && use.ids > use.ids_before_reuse && now < use.linked_at + absence_max)

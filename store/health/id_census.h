@@ -26,7 +26,7 @@ struct IdFacts {
   // The keyspace with the most ids, if instances come and go, and this replica lacks NodeOptions::reuse_ids.
   std::optional<IdCount> growing{};
   std::vector<IdCount> near_quota{};
-  DailyQuota::Limits quota{};
+  DailyLimits quota{};
 };
 
 struct StrandedRights {

@@ -8,11 +8,11 @@
 #include "store/health/health_admin.h"
 #include "store/system/files.h"
 #include "sync/delivery/delivery_tracker.h"
-#include "sync/engine/engine_internals.h"
+#include "sync/engine.h"
 #include "sync/grants/told_facts.h"
 #include "sync/names/names.h"
-#include "sync/parts/spare_ids.h"
-#include "sync/session/session_internals.h"
+#include "sync/replica/spare_ids.h"
+#include "sync/session.h"
 
 namespace syncline {
 namespace {
@@ -127,10 +127,8 @@ bool Joining::waits_for_devices(Millis now) {
 
 // A write before the hubs have answered would cost a new id.
 bool Joining::waits_for_ids(Millis now) {
-  const auto may_answer = [](const auto& link) {
-    return link->session && SessionInternals::may_bring_ids(*link->session);
-  };
-  return EngineInternals::spare_ids(engine_).is_worth_waiting(now) &&
+  const auto may_answer = [](const auto& link) { return link->session && link->session->may_bring_ids(); };
+  return engine_.spare_ids().is_worth_waiting(now) &&
          (any_transport(transports_, &Surroundings::is_searching) ||
           std::ranges::any_of(links_.all(), may_answer));
 }

@@ -22,11 +22,11 @@
 #include <string_view>
 #include <vector>
 
-#include "store/access/replica_log.h"
+#include "store/core/access/replica_log.h"
+#include "store/core/links/questions.h"
 #include "store/health/hub_offers.h"
 #include "store/health/joining_state.h"
 #include "store/health/surroundings.h"
-#include "store/links/questions.h"
 
 namespace syncline {
 

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "sync/session.h"
 #include "sync/session/health_exchange.h"
-#include "sync/session/session_internals.h"
 
 namespace syncline {
 namespace {
@@ -12,7 +12,7 @@ bool is_from_ephemeral_device_to_hub(const Engine& engine, const Session& sessio
   return engine.is_ephemeral() && !engine.is_hub() && session.is_to_hub() && session.lists_revision() > 0;
 }
 
-bool is_to_disk(const Session& hub) { return !hub.is_to_ephemeral() && !SessionInternals::is_to_memory(hub); }
+bool is_to_disk(const Session& hub) { return !hub.is_to_ephemeral() && !hub.is_to_memory(); }
 
 }  // namespace
 

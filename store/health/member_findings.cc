@@ -5,6 +5,7 @@
 #include "absl/strings/str_join.h"
 #include "fmt/core.h"
 #include "store/health/diagnosis.h"
+#include "store/health/health_admin.h"
 #include "store/health/id_census.h"
 #include "store/health/peer_names.h"
 #include "store/health/words.h"
@@ -85,7 +86,7 @@ void Diagnosis::check_members() {
   ids.reserve(members.size());
   for (const Member& member : members) ids.push_back(member.id);
   const std::vector<Reach> reach = HealthAdmin(replica_).reach(ids);
-  const std::vector<NodeAddress> addresses = replica_.addresses();
+  const std::vector<NodeAddress> addresses = HealthAdmin(replica_).addresses();
 
   std::vector<const Member*> hubs;
   std::vector<const Member*> others;    // Devices, and members of which this hub knows no address.

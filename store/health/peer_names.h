@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "store/reading/members.h"
+#include "store/core/reading/members.h"
 #include "sync/session.h"
 
 namespace syncline {

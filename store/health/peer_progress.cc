@@ -4,8 +4,8 @@
 #include <iterator>
 #include <utility>
 
-#include "store/links/links.h"
-#include "store/reading/members.h"
+#include "store/core/links/links.h"
+#include "store/core/reading/members.h"
 #include "store/system/thread.h"
 #include "sync/delivery/delivery_tracker.h"
 #include "sync/names/names.h"
@@ -96,7 +96,7 @@ const HubNews* PeerProgress::look_at_hub(const Session& session, bool was_stoppe
 
 void PeerProgress::look_at(const Session& session, std::chrono::milliseconds elapsed, const HubNews* news,
                            IsExplained is_explained) {
-  const std::uint64_t frames = session.metrics().frames_in;
+  const std::uint64_t frames = session.frames_heard();
   std::vector<PeerGap> gaps = session.gaps();
   std::erase_if(gaps, [&](const PeerGap& gap) { return is_explained(gap.keyspace); });
   LinkBacklog backlog;

@@ -4,18 +4,16 @@
 #include <span>
 #include <utility>
 
-#include "store/links/links.h"
-#include "store/reading/members.h"
+#include "store/core/links/links.h"
+#include "store/core/reading/members.h"
+#include "sync/session.h"
 #include "sync/session/health_exchange.h"
-#include "sync/session/session_internals.h"
 
 namespace syncline {
 namespace {
 
 // Such a link outlasts a partition for long, and so does what its peer has said.
-bool is_in_reserve(const Session& session) {
-  return SessionInternals::role_of_peer(session) == LinkPace::Peer::reserve;
-}
+bool is_in_reserve(const Session& session) { return session.role_of_peer() == LinkPace::Peer::reserve; }
 
 }  // namespace
 

@@ -4,13 +4,13 @@
 #include <map>
 #include <utility>
 
-#include "store/file/sqlite_store.h"
-#include "store/links/hub_doubts.h"
-#include "store/reading/members.h"
+#include "store/core/links/hub_doubts.h"
+#include "store/core/reading/members.h"
+#include "store/disk/file/sqlite_store.h"
 #include "store/system/machine.h"
 #include "store/system/thread.h"
-#include "sync/engine/engine_internals.h"
-#include "sync/parts/spare_ids.h"
+#include "sync/engine.h"
+#include "sync/replica/spare_ids.h"
 #include "sync/session/health_exchange.h"
 #include "sync/state/keyspace_state.h"
 
@@ -24,7 +24,7 @@ ReplicaHealth::ReplicaHealth(Engine& engine, const ScrubbedFile& file, const Fil
       links_(links),
       waits_(waits),
       app_gate_(app_gate),
-      progress_(EngineInternals::changed_at(engine)),
+      progress_(engine.changed_at()),
       joining_(engine, links, transports_, progress_, log,
                file.store() ? store_path_of(file) : std::string()) {
   engine.delivery_desk().follow(*this);
@@ -51,7 +51,7 @@ Result<void> ReplicaHealth::check_transport() const {
 
 // With thousands of links, a hub looks less often, so that it stays idle.
 void ReplicaHealth::look_if_due(Time now) {
-  EngineInternals::spare_ids(engine_).look(now.wall);
+  engine_.spare_ids().look(now.wall);
   tend_joining(now);
   if (now.monotonic < look_at_) return;
   static_cast<void>(check_store());  // The findings show the result.
@@ -112,6 +112,7 @@ void ReplicaHealth::set_surroundings(const NodeName& node, std::optional<Surroun
   } else {
     transports_.erase(node);
   }
+  links_.set_has_node(!transports_.empty());
   tend_joining(now);
   doubts_.review();
   waits_.note_news();
@@ -127,7 +128,7 @@ void ReplicaHealth::handle_notice(const Notice& notice, Time now) {
   // A failed commit may have undone a change of a spare id.
   using Kind = Notice::Kind;
   for (const Kind kind : {Kind::amnesia, Kind::dot_reused, Kind::store_copied, Kind::commit_failed})
-    if (notice.kind == kind) EngineInternals::spare_ids(engine_).distrust();
+    if (notice.kind == kind) engine_.spare_ids().distrust();
 }
 
 std::vector<Notice> ReplicaHealth::recent_notices(Time now) const {

@@ -17,9 +17,9 @@
 #include <thread>
 #include <vector>
 
-#include "store/access/app_gate.h"
 #include "store/attachments/file_connector.h"
-#include "store/commit/scrubbed_file.h"
+#include "store/core/access/app_gate.h"
+#include "store/core/commit/scrubbed_file.h"
 #include "store/health/finding_log.h"
 #include "store/health/health_admin.h"
 #include "store/health/id_census.h"

@@ -4,8 +4,9 @@
 #include <functional>
 #include <utility>
 
+#include "store/core/reading/members.h"
 #include "store/health/joining.h"
-#include "store/reading/members.h"
+#include "sync/link/relay_link.h"
 #include "sync/link/relay_message.h"
 #include "sync/names/names.h"
 #include "sync/session/health_exchange.h"
@@ -14,7 +15,7 @@ namespace syncline {
 
 void RollAnswers::begin(const SyncPoint::Facts& facts, Time now) {
   for (const auto& link : facts.links.all()) {
-    RelayLink* const peer = link->session ? SessionInternals::relay_link(*link->session) : nullptr;
+    RelayLink* const peer = link->session ? link->session->relay_link() : nullptr;
     if (peer == nullptr || peer->last(RelayLink::Kind::call).empty()) continue;
     if (const auto call = RelayCall::parse(peer->take(RelayLink::Kind::call)))
       callers_.of(facts.links, link).number = call->number;
@@ -23,7 +24,7 @@ void RollAnswers::begin(const SyncPoint::Facts& facts, Time now) {
   began_ = now;
   followers_.follow(facts.links, [&](const LinkState& link) {
     return !facts.joining.is_awaited() && link.session->peer_vouches() &&
-           SessionInternals::role_of_peer(*link.session) == LinkPace::Peer::follower;
+           link.session->role_of_peer() == LinkPace::Peer::follower;
   });
   for (AskedPeer& follower : followers_.all()) follower.begin_point(follower.probe());
 }
@@ -49,7 +50,7 @@ void RollAnswers::look(const SyncPoint::Facts& facts, Time now) {
   for (const Caller& caller : callers_.all()) {
     if (caller.has_failed()) continue;
     tally.number = caller.number;
-    SessionInternals::send_relay_message(caller.session(), tally.body());
+    caller.session().send_relay_message(tally.body());
     facts.links.wake_later(caller.link());
   }
   *this = {};

@@ -10,8 +10,8 @@
 #include <cstdint>
 #include <optional>
 
+#include "store/core/links/questions.h"
 #include "store/health/sync_point.h"
-#include "store/links/questions.h"
 
 namespace syncline {
 

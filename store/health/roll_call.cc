@@ -2,23 +2,24 @@
 
 #include <algorithm>
 
+#include "store/core/reading/members.h"
 #include "store/health/joining.h"
-#include "store/reading/members.h"
+#include "sync/link/relay_link.h"
 #include "sync/session/health_exchange.h"
 
 namespace syncline {
 
 void RollCall::Hub::begin(Links& links) {
   begin_point(probe());
-  RelayLink* const relay = SessionInternals::relay_link(session());
+  RelayLink* const relay = session().relay_link();
   if (relay == nullptr || relay->pace().peer != LinkPace::Peer::fellow_relay) return;
   call = relay->next_call();
-  SessionInternals::send_relay_message(session(), RelayCall{call}.body());
+  session().send_relay_message(RelayCall{call}.body());
   links.wake_later(link());
 }
 
 bool RollCall::Hub::await_tally() {
-  const RelayLink* const relay = SessionInternals::relay_link(session());
+  const RelayLink* const relay = session().relay_link();
   if (call == 0 || tally || relay == nullptr) return false;
   auto told = RelayTally::parse(relay->last(RelayLink::Kind::tally));
   if (!told || told->number < call) return true;
@@ -35,8 +36,7 @@ std::optional<RollCall::Turnouts> RollCall::look(const SyncPoint::Facts& facts, 
     began_ = now;
     // A frozen peer keeps a link in reserve for long. Its active relay speaks for it.
     hubs_.follow(facts.links, [](const LinkState& link) {
-      return link.session->peer_vouches() &&
-             SessionInternals::role_of_peer(*link.session) != LinkPace::Peer::reserve;
+      return link.session->peer_vouches() && link.session->role_of_peer() != LinkPace::Peer::reserve;
     });
     for (Hub& hub : hubs_.all()) hub.begin(facts.links);
   }

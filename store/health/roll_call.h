@@ -19,8 +19,8 @@
 #include <utility>
 #include <vector>
 
+#include "store/core/links/questions.h"
 #include "store/health/sync_point.h"
-#include "store/links/questions.h"
 #include "sync/link/relay_message.h"
 
 namespace syncline {

@@ -5,13 +5,13 @@
 #include <vector>
 
 #include "crdt/bytes.h"
-#include "store/commit/aside_heads.h"
-#include "store/links/hub_doubts.h"
-#include "store/quorum/hub_round.h"
+#include "store/core/commit/aside_heads.h"
+#include "store/core/links/hub_doubts.h"
+#include "store/members/hub_round.h"
 #include "sync/delivery/delivery_tracker.h"
 #include "sync/grants/told_facts.h"
-#include "sync/parts/known_grants.h"
-#include "sync/session/session_internals.h"
+#include "sync/replica/known_grants.h"
+#include "sync/session.h"
 #include "sync/state/keyspace_state.h"
 
 namespace syncline {
@@ -98,7 +98,7 @@ bool SummaryJudge::is_served(const KeyspaceState& keyspace, const Delivery& deli
   bool is_local = currency_.follows_hubs();
   for (const auto& link : links_.all()) {
     const Session* const hub = vouching_hub(*link);
-    if (hub == nullptr || !SessionInternals::syncs(*hub, keyspace.name())) continue;
+    if (hub == nullptr || !hub->syncs(keyspace.name())) continue;
     if (hub->peer_lists(keyspace.name())) return delivery.loaded;
     is_local = false;
   }

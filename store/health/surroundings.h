@@ -67,7 +67,7 @@ struct Surroundings {
   std::vector<std::string> relays{};  // Their addresses, the seniors first. Empty in a full mesh.
 };
 
-using NodeName = std::array<std::uint8_t, 16>;  // As in SessionOptions::node.
+using NodeName = std::array<std::uint8_t, 16>;  // As in SessionSetup::node.
 // Several transports may serve one replica.
 using Transports = std::map<NodeName, Surroundings>;
 

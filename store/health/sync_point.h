@@ -11,8 +11,8 @@
 #include <set>
 #include <string>
 
+#include "store/core/links/questions.h"
 #include "store/health/surroundings.h"
-#include "store/links/questions.h"
 
 namespace syncline {
 

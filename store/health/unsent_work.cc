@@ -5,7 +5,7 @@
 
 #include "fmt/core.h"
 #include "sync/delivery/delivery_tracker.h"
-#include "sync/parts/known_grants.h"
+#include "sync/replica/known_grants.h"
 
 namespace syncline {
 namespace {

@@ -11,10 +11,10 @@
 #include <utility>
 #include <vector>
 
-#include "store/access/read_access.h"
 #include "store/attachments/file_connector.h"
-#include "store/commit/aside_list.h"
-#include "store/links/links.h"
+#include "store/core/access/read_access.h"
+#include "store/core/commit/aside_list.h"
+#include "store/core/links/links.h"
 
 namespace syncline {
 

@@ -1,6 +1,6 @@
 #include "store/health/wide_frontiers.h"
 
-#include "sync/engine/engine_internals.h"
+#include "sync/engine.h"
 #include "sync/names/spare_id.h"
 #include "sync/state/keyspace_state.h"
 
@@ -27,8 +27,7 @@ WideFrontiers::Found WideFrontiers::look(Engine& engine, Millis now) {
       traffic = {now, keyspace->log().end(), is_busy};
     }
     found.is_busy = found.is_busy || traffic.is_busy;
-    if (traffic.is_busy && EngineInternals::frontier_size(*keyspace) > frontier_max)
-      found.to_mark.push_back(name);
+    if (traffic.is_busy && Engine::frontier_size(*keyspace) > frontier_max) found.to_mark.push_back(name);
     ++each;
   }
   return found;

@@ -10,7 +10,7 @@
 #include "sync/agreed/vote_book.h"
 #include "sync/names/name_quotas.h"
 #include "sync/names/names.h"
-#include "sync/parts/engine_parts.h"
+#include "sync/replica/engine_parts.h"
 #include "sync/transaction/transaction_scratch.h"
 
 namespace syncline {

@@ -98,7 +98,7 @@ class SYNCLINE_EXPORT Council {
   bool is_stalled(std::string_view keyspace) const;
 
   // ---- where the voters run (upkeep.cc) ----
-  using NodeId = std::array<std::uint8_t, 16>;  // See SessionOptions::node.
+  using NodeId = std::array<std::uint8_t, 16>;  // See SessionSetup::node.
   // Notes that this replica connects to peers as `node`. Where it votes, the next step says so to the others.
   void attend(const NodeId& node);
   // Returns as which node the voter last connected. Returns nothing if it never said so.

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "../../wire/file_message.h"
+#include "wire/file_message.h"
 
 namespace syncline {
 

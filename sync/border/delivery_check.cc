@@ -6,7 +6,7 @@
 
 #include "sync/attachments/file_exchange.h"
 #include "sync/names/names.h"
-#include "sync/parts/known_grants.h"
+#include "sync/replica/known_grants.h"
 
 namespace syncline {
 namespace {

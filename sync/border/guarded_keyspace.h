@@ -22,8 +22,9 @@ struct KeyspaceTerms {
 class GuardedKeyspace : public LinkedKeyspace {
  public:
   GuardedKeyspace(LinkContext& on, OpenKeyspace& keyspace, GossipBorder& its_border,
-                  const KeyspaceTerms& settled)
-      : LinkedKeyspace(on, keyspace, its_border, settled.number, settled.mine), terms(settled) {}
+                  GossipListener& its_listener, const KeyspaceTerms& settled)
+      : LinkedKeyspace(on, keyspace, its_border, its_listener, settled.number, settled.mine),
+        terms(settled) {}
 
   // ---- what the peer may do (guarded_keyspace.cc) ----
   // Returns whether the peer may pass on what others wrote, and speak for this keyspace.

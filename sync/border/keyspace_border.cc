@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "sync/border/own_pass.h"
+#include "sync/intake/ending_marks.h"
 #include "sync/names/seed_id.h"
-#include "sync/parts/ending_marks.h"
-#include "sync/parts/engine_parts.h"
+#include "sync/replica/engine_parts.h"
 
 namespace syncline {
 
@@ -16,7 +16,7 @@ KeyspaceBorder::KeyspaceBorder(LinkContext& link, const RivalOrders::Siblings& s
     : link_(link),
       own_(parts.own),
       doubts_(parts.doubts),
-      keyspace_(link, state, *this, terms),
+      keyspace_(link, state, *this, *this, terms),
       gossip_(keyspace_, parts, kept, std::move(cuts)),
       rivals_(keyspace_, gossip_.peer(), siblings),
       judge_(keyspace_, gossip_.peer(), gossip_.gate(), parts.own, parts.refused),

@@ -24,7 +24,7 @@
 
 namespace syncline {
 
-class KeyspaceBorder final : public GossipBorder {
+class KeyspaceBorder final : public GossipBorder, public GossipListener {
  public:
   using Millis = std::chrono::milliseconds;
 
@@ -77,12 +77,14 @@ class KeyspaceBorder final : public GossipBorder {
     return transfers_.screen(chunk, staged, pass, now);
   }
 
+  void before_merge(const ChangeView* delta) override;
+  Result<void> after_merge(Time now) override;
+
+  // ---- the gossip's news ----
   void note_peer_has(const LocalVersion& version) override { keyspace_.note_on_hub(version); }
   void note_peer_has(const IndexedDot& last) override { keyspace_.note_on_hub(last); }
   void note_push_sent() override;
   void note_delta_received(const IndexedDot& last) override;
-  void before_merge(const ChangeView* delta) override;
-  Result<void> after_merge(Time now) override;
   void note_transfer_merged(const StagedPass& merged) override { transfers_.note_ended(&merged); }
   void note_nothing_lacking() override { transfers_.note_ended(nullptr); }
   void note_transfer_denied(const Error& error) override { transfers_.refuse_by_rule(error.detail); }

@@ -12,7 +12,7 @@
 #include "sync/border/guarded_keyspace.h"
 #include "sync/gossip/own_work_gate.h"
 #include "sync/gossip/peer_knowledge.h"
-#include "sync/parts/refused_changes.h"
+#include "sync/replica/refused_changes.h"
 
 namespace syncline {
 

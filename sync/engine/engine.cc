@@ -25,7 +25,7 @@ Engine::Impl::Impl(const EngineOptions& chosen, LeafSource* source_) : EnginePar
   work.indexes.keep_older(options.index_memory_bytes);
   scratch.options = &options;
   scratch.growth_unchecked = growth_within_limits(options);
-  scratch.leaf_limits = {options.key_bytes_max, options.value_bytes_max, options.path_depth_max,
+  scratch.leaf_limits = {options.key_bytes_max, options.value_bytes_max, tuning_of(options).path_depth_max,
                          options.change_bytes_max};
 }
 
@@ -50,7 +50,7 @@ Result<OpenKeyspace*> Engine::add_keyspace(std::string_view name) {
   if (auto refused = impl_->grants.refusal(*this, name)) return tl::unexpected(std::move(*refused));
   if (awaits_drop(name))
     return failure(Errc::storage, fmt::format("the store still contains the dropped keyspace \"{}\"", name));
-  if (impl_->keyspaces.size() >= impl_->options.keyspaces_max)
+  if (impl_->keyspaces.size() >= tuning_of(impl_->options).keyspaces_max)
     return failure(Errc::limit,
                    "there are already EngineOptions::keyspaces_max keyspaces: drop one, or raise the limit");
   auto keyspace = impl_->make_keyspace(std::string(name));
@@ -133,10 +133,10 @@ Result<void> Engine::drop_keyspace(std::string_view name) {
   return {};
 }
 
-Result<std::optional<std::string_view>> Engine::find(const KeyspaceState& keyspace,
-                                                     std::string_view leaf) const {
-  auto found = impl_->shows_persisted ? keyspace.leaves().find_persisted(leaf) : keyspace.leaves().find(leaf);
-  if (!found) impl_->report_lost(keyspace);
+Result<std::optional<std::string_view>> KeyspaceReading::find(const KeyspaceState& keyspace,
+                                                              std::string_view leaf) const {
+  auto found = impl().shows_persisted ? keyspace.leaves().find_persisted(leaf) : keyspace.leaves().find(leaf);
+  if (!found) impl().report_lost(keyspace);
   return found;
 }
 
@@ -145,29 +145,30 @@ Result<void> Engine::scan(const KeyspaceState& keyspace, std::string_view from,
   return scan_prefix(keyspace, {}, from, visit);
 }
 
-Result<void> Engine::scan_prefix(const KeyspaceState& keyspace, std::string_view prefix,
-                                 std::string_view from,
-                                 absl::FunctionRef<bool(std::string_view, std::string_view)> visit) const {
-  auto scanned = impl_->shows_persisted ? keyspace.leaves().scan_persisted(from, visit, prefix)
+Result<void> KeyspaceReading::scan_prefix(
+    const KeyspaceState& keyspace, std::string_view prefix, std::string_view from,
+    absl::FunctionRef<bool(std::string_view, std::string_view)> visit) const {
+  auto scanned = impl().shows_persisted ? keyspace.leaves().scan_persisted(from, visit, prefix)
                                         : keyspace.leaves().scan(from, visit, prefix);
-  if (!scanned) impl_->report_lost(keyspace);
+  if (!scanned) impl().report_lost(keyspace);
   return scanned;
 }
 
-std::string Engine::step_back(const KeyspaceState& keyspace, std::string_view end, std::size_t count) const {
+std::string KeyspaceReading::step_back(const KeyspaceState& keyspace, std::string_view end,
+                                       std::size_t count) const {
   return keyspace.leaves().step_back(end, count);
 }
 
-[[gnu::flatten]] void Engine::for_each_live(const KeyspaceState& keyspace, std::string_view value,
-                                            absl::FunctionRef<void(const LiveDotView&)> fn) const {
+[[gnu::flatten]] void KeyspaceReading::for_each_live(const KeyspaceState& keyspace, std::string_view value,
+                                                     absl::FunctionRef<void(const LiveDotView&)> fn) const {
   IndexedLive only;
   read_only_dot(value, only);
   if (only.count == 1) return fn(view_of(only, keyspace.actors()));
   for (const LiveDotView& view : sorted_views(value, keyspace.actors())) fn(view);
 }
 
-[[gnu::flatten]] void Engine::read_live(const KeyspaceState& keyspace, std::string_view value,
-                                        std::vector<LiveDotView>& live) const {
+[[gnu::flatten]] void KeyspaceReading::read_live(const KeyspaceState& keyspace, std::string_view value,
+                                                 std::vector<LiveDotView>& live) const {
   IndexedLive only;
   read_only_dot(value, only);
   if (only.count == 0) {
@@ -180,8 +181,8 @@ std::string Engine::step_back(const KeyspaceState& keyspace, std::string_view en
   view.stamp = only.payload.stamp, view.bytes = only.payload.bytes;
 }
 
-Version Engine::version(const KeyspaceState& keyspace) const {
-  return to_version(keyspace, impl_->shows_persisted ? keyspace.persisted_version() : keyspace.version());
+Version KeyspaceReading::version(const KeyspaceState& keyspace) const {
+  return to_version(keyspace, impl().shows_persisted ? keyspace.persisted_version() : keyspace.version());
 }
 Version Engine::persisted_version(const KeyspaceState& keyspace) const {
   return to_version(keyspace, keyspace.persisted_version());
@@ -193,8 +194,8 @@ DigestPair Engine::persisted_digests(const KeyspaceState& keyspace) const {
   return keyspace.persisted_digests();
 }
 
-std::optional<ActorId> Engine::own_actor(const KeyspaceState& keyspace) const {
-  const std::uint32_t self = impl_->keyspaces.of(keyspace).self();
+std::optional<ActorId> KeyspaceReading::own_actor(const KeyspaceState& keyspace) const {
+  const std::uint32_t self = impl().keyspaces.of(keyspace).self();
   if (self == ActorTable::none) return std::nullopt;
   return keyspace.actors()[self];
 }
@@ -238,10 +239,10 @@ Result<DigestPair> Engine::recompute_digests(const KeyspaceState& keyspace) cons
   return pair;
 }
 
-std::uint64_t Engine::repairs(const KeyspaceState& keyspace) const {
-  return impl_->shows_persisted ? keyspace.persisted_repairs() : keyspace.repairs();
+std::uint64_t KeyspaceReading::repairs(const KeyspaceState& keyspace) const {
+  return impl().shows_persisted ? keyspace.persisted_repairs() : keyspace.repairs();
 }
-std::uint64_t Engine::restore_number() const { return impl_->restore_number; }
+std::uint64_t KeyspaceReading::restore_number() const { return impl().restore_number; }
 void Engine::note_replaced(KeyspaceState& keyspace, std::uint64_t repairs) {
   keyspace.set_repairs(repairs + 1);
 }
@@ -378,10 +379,11 @@ void Engine::runs_of(const KeyspaceState& keyspace, std::string_view value, std:
   read_runs(value, keyspace.actors(), runs);
 }
 
-Result<const sequence::Index*> Engine::index(const KeyspaceState& keyspace, std::string_view object) const {
-  if (impl_->hides_newest(keyspace, object)) {
+Result<const sequence::Index*> KeyspaceReading::index(const KeyspaceState& keyspace,
+                                                      std::string_view object) const {
+  if (impl().hides_newest(keyspace, object)) {
     auto stored = keyspace.indexes().persisted().read(keyspace, object);
-    if (!stored) impl_->report_lost(keyspace);
+    if (!stored) impl().report_lost(keyspace);
     return stored;
   }
   Result<void> scanned;
@@ -400,14 +402,15 @@ Result<const sequence::Index*> Engine::index(const KeyspaceState& keyspace, std:
   return tl::unexpected(scanned.error());
 }
 
-std::optional<counter::Sum> Engine::kept_sum(const KeyspaceState& keyspace, std::string_view object) const {
-  KeptSums& sums = impl_->shown_sums();
+std::optional<counter::Sum> KeyspaceReading::kept_sum(const KeyspaceState& keyspace,
+                                                      std::string_view object) const {
+  KeptSums& sums = impl().shown_sums();
   const FollowedSum* const kept = sums.empty() ? nullptr : sums.find(keyspace, object);
   return kept != nullptr ? std::optional(kept->sum()) : std::nullopt;
 }
 
-bool Engine::is_sum_behind(const KeyspaceState& keyspace, std::string_view object) const {
-  return impl_->shown_sums().is_behind(keyspace, object);
+bool KeyspaceReading::is_sum_behind(const KeyspaceState& keyspace, std::string_view object) const {
+  return impl().shown_sums().is_behind(keyspace, object);
 }
 
 void Engine::keep_index_during(absl::FunctionRef<void()> other_reads) {
@@ -420,8 +423,8 @@ bool Engine::can_share_reads(const KeyspaceState& keyspace) const {
   return is_in_memory() && keyspace.leaves().lost().empty();
 }
 
-void Engine::keep_sum(const KeyspaceState& keyspace, std::string_view object) const {
-  impl_->shown_sums().keep(keyspace, object);
+void KeyspaceReading::keep_sum(const KeyspaceState& keyspace, std::string_view object) const {
+  impl().shown_sums().keep(keyspace, object);
 }
 
 }  // namespace syncline

@@ -7,7 +7,6 @@
 #include "fmt/core.h"
 #include "sync/edits/edit_record.h"
 #include "sync/engine/engine_impl.h"
-#include "sync/engine/engine_internals.h"
 #include "sync/names/names.h"
 #include "sync/rules/own_change.h"
 #include "sync/seed.h"
@@ -198,7 +197,7 @@ bool is_small(const RowView& row, const EngineOptions& options) {
   // A run can count as two rows, and each row counts with some bytes besides its leaf.
   constexpr std::size_t overhead_max = 32;
   return row.leaf.size() <= options.key_bytes_max && row.payload.size() <= options.value_bytes_max &&
-         options.path_depth_max >= leaf_depth_max - 1 && options.change_rows_max >= 2 &&
+         tuning_of(options).path_depth_max >= leaf_depth_max - 1 && options.change_rows_max >= 2 &&
          2 * (row.leaf.size() + overhead_max) + row.payload.size() <= options.change_bytes_max;
 }
 
@@ -266,7 +265,7 @@ Result<Version> Engine::commit_row(const Transaction& open, const RowView& row, 
   const bool has_runs = row.count > 1 || has_range(row.removed);
   keyspace.changes.apply_one_row({self, first, open.hlc_, dependencies, {&row, 1}, has_runs}, Origin::here,
                                  leaf);
-  ++impl_->reports.metrics().changes_local;
+  impl_->reports.note_own_change();
   impl_->reports.queue_events(keyspace);
   impl_->work.indexes.end_change(true);
   return Version::up_to({open.self_, first + row.count - 1});
@@ -281,8 +280,8 @@ Result<Version> Engine::commit_row(const Transaction& open, const RowView& row, 
   return apply(open, Origin::here);
 }
 
-Result<void> EngineInternals::rehearse(Engine& engine, KeyspaceState& state, Transaction& open) {
-  Engine::Impl& impl = *engine.impl_;
+Result<void> Engine::rehearse(KeyspaceState& state, Transaction& open) {
+  Engine::Impl& impl = *impl_;
   TransactionScratch& scratch = impl.scratch;
   const OpenKeyspace& keyspace = impl.keyspaces.of(state);
   if (scratch.screen) std::exchange(scratch.screen, nullptr)->finish(open);
@@ -290,8 +289,7 @@ Result<void> EngineInternals::rehearse(Engine& engine, KeyspaceState& state, Tra
   const auto writes = [](const Op& op) { return op.write != TransactionScratch::Write::none; };
   if (std::none_of(scratch.ops.begin(), scratch.ops.end(), writes)) return {};
   if (auto allowed = check_access(keyspace, impl.options, impl.edits); !allowed) return allowed;
-  if (auto checked = engine.check_limits(keyspace.deliveries.access() < Access::carry); !checked)
-    return checked;
+  if (auto checked = check_limits(keyspace.deliveries.access() < Access::carry); !checked) return checked;
   if (!impl.has_rules(keyspace)) return {};
   make_rows(scratch, keyspace, {keyspace.self(), keyspace.version()[keyspace.self()] + 1});
   return impl.obeys_rules(keyspace, open, scratch.rows) ? Result<void>() : tl::unexpected(*scratch.error);
@@ -314,7 +312,7 @@ Result<Version> Engine::apply(const Transaction& open, Origin origin) {
     const ChangeView change{self, first.counter, open.hlc_, dependencies, scratch.rows, has_runs};
     if (const auto applied = keyspace.changes.apply(change, origin, scratch.known); !applied)
       return tl::unexpected(applied.error());
-    ++impl_->reports.metrics().changes_local;
+    impl_->reports.note_own_change();
     impl_->reports.queue_events(keyspace);
   }
   impl_->work.indexes.end_change(true);
@@ -343,7 +341,7 @@ Result<Version> Engine::seed(KeyspaceState& keyspace, const Seed& seed) {
   if (const auto allowed = check_access(seeded, impl_->options, impl_->edits); !allowed)
     return tl::unexpected(allowed.error());
   if (const auto applied = seeded.changes.apply_seed(seed); !applied) return tl::unexpected(applied.error());
-  ++impl_->reports.metrics().changes_local;
+  impl_->reports.note_own_change();
   // Changes of peers may wait for the seed. They stay while own work hasn't been compared with a peer's. If
   // one of them can't be applied now, a pass brings it.
   if (seeded.own_work.all_sent() || seeded.own_work.has_link())

@@ -3,42 +3,35 @@
 
 #include "fmt/core.h"
 #include "sync/engine/engine_impl.h"
-#include "sync/engine/engine_internals.h"
 #include "sync/keyspace/log_cutting.h"
 
 namespace syncline {
 
 EngineParts& EngineParts::of(Engine& engine) { return *engine.impl_; }
-SpareIds& EngineInternals::spare_ids(Engine& engine) { return EngineParts::of(engine).spares; }
 
-const FollowedSum* EngineInternals::kept_sum(const Engine& engine, const KeyspaceState& keyspace,
-                                             std::string_view prefix) {
-  return engine.impl_->shown_sums().find(keyspace, prefix);
+const FollowedSum* Engine::followed_sum(const KeyspaceState& keyspace, std::string_view prefix) const {
+  return impl_->shown_sums().find(keyspace, prefix);
 }
 
-std::size_t EngineInternals::frontier_size(const KeyspaceState& keyspace) {
+std::size_t Engine::frontier_size(const KeyspaceState& keyspace) {
   return keyspace.persisted_frontier().size();
 }
 
-std::chrono::milliseconds EngineInternals::changed_at(Engine& engine) {
-  return Hlc::to_wall(EngineParts::of(engine).clock.last());
+std::chrono::milliseconds Engine::changed_at() { return Hlc::to_wall(impl_->clock.last()); }
+
+std::vector<RemovedKeys>& Engine::removed_keys() { return impl_->intake.removed_keys(); }
+
+void Engine::note_use(std::string_view keyspace) {
+  if (OpenKeyspace* const found = impl_->keyspaces.find(keyspace)) found->note_use();
 }
 
-std::vector<RemovedKeys>& EngineInternals::removed_keys(Engine& engine) {
-  return EngineParts::of(engine).intake.removed_keys();
-}
-
-void EngineInternals::note_use(Engine& engine, std::string_view keyspace) {
-  if (OpenKeyspace* const found = EngineParts::of(engine).keyspaces.find(keyspace)) found->note_use();
-}
-
-Result<bool> EngineInternals::take_remains(Engine& engine, KeyspaceState& keyspace, LeafValues remains) {
+Result<bool> Engine::take_remains(KeyspaceState& keyspace, LeafValues remains) {
   LostCopies copy(keyspace.leaves().lost().list(), keyspace.version());
   copy.version = keyspace.version();
   for (auto& [leaf, value] : remains)
     if (keyspace.leaves().lost().waits(leaf) && is_leaf_value(value, keyspace.actors().size()))
       copy.values[leaf] = std::move(value);
-  EngineParts& parts = EngineParts::of(engine);
+  EngineParts& parts = *impl_;
   return parts.intake.take_copy(parts.keyspaces.of(keyspace), copy, "intact blocks of this store");
 }
 
@@ -46,10 +39,10 @@ Audiences& Engine::audiences() { return impl_->audiences; }
 Beacons& Engine::beacons() { return impl_->beacons; }
 DeliveryTracker& Engine::delivery_desk() { return impl_->delivery; }
 JudgedKeyspaces& Engine::edit_desk() { return impl_->edits; }
-bool Engine::records_edits(std::string_view keyspace) const { return impl_->edits.covers(keyspace); }
+bool KeyspaceReading::records_edits(std::string_view keyspace) const { return impl().edits.covers(keyspace); }
 KnownGrants& Engine::grants() { return impl_->grants; }
 RefusedChanges& Engine::refused_changes() { return impl_->refused; }
-SpareIds& Engine::spare_ids() { return EngineInternals::spare_ids(*this); }
+SpareIds& Engine::spare_ids() { return impl_->spares; }
 ToldFacts& Engine::told() { return impl_->told; }
 rules::KnownRules& Engine::rules_desk() { return impl_->write_rules; }
 

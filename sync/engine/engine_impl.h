@@ -4,7 +4,7 @@
 #include <deque>
 #include <set>
 
-#include "sync/parts/engine_parts.h"
+#include "sync/replica/engine_parts.h"
 #include "sync/transaction/transaction_scratch.h"
 
 namespace syncline {
@@ -55,5 +55,7 @@ struct Engine::Impl : EngineParts {
   TransactionScratch scratch;
   std::set<Dot> restored_writers;  // See Head::restored_writers.
 };
+
+inline auto& KeyspaceReading::impl() const { return *static_cast<const Engine&>(*this).impl_; }
 
 }  // namespace syncline

@@ -4,7 +4,6 @@
 
 #include "fmt/core.h"
 #include "sync/engine/engine_impl.h"
-#include "sync/engine/engine_internals.h"
 
 namespace syncline {
 namespace {
@@ -52,12 +51,12 @@ Result<void> Engine::restore_logs(std::vector<KeyspaceLog> logs) {
       return failure_in(stored.name, restored.error());
   }
   for (const auto& keyspace : impl_->keyspaces.all()) keyspace->drop_gathered();
-  return EngineInternals::join_logs(*this);
+  return join_logs();
 }
 
-Result<void> EngineInternals::gather_logs(Engine& engine, std::vector<KeyspaceLog> logs) {
+Result<void> Engine::gather_logs(std::vector<KeyspaceLog> logs) {
   for (KeyspaceLog& stored : logs) {
-    OpenKeyspace* const keyspace = EngineParts::of(engine).keyspaces.find(stored.name);
+    OpenKeyspace* const keyspace = impl_->keyspaces.find(stored.name);
     if (keyspace == nullptr || !keyspace->log().expects_older()) continue;
     if (const auto gathered = keyspace->gather_log(stored.log); !gathered)
       return failure_in(stored.name, gathered.error());
@@ -65,8 +64,8 @@ Result<void> EngineInternals::gather_logs(Engine& engine, std::vector<KeyspaceLo
   return {};
 }
 
-Result<void> EngineInternals::join_logs(Engine& engine) {
-  EngineParts& parts = EngineParts::of(engine);
+Result<void> Engine::join_logs() {
+  EngineParts& parts = *impl_;
   for (const auto& keyspace : parts.keyspaces.all()) {
     if (keyspace->log().expects_older())
       if (const auto joined = keyspace->join_older(); !joined)

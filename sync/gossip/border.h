@@ -101,19 +101,6 @@ class GossipBorder {
   // May undo a part of what the merge has brought. An error counts as one of the merge.
   virtual Result<void> after_merge(Time) { return {}; }
 
-  // ---- news for the border; the gossip needs nothing from these ----
-  virtual void note_peer_has(const LocalVersion&) {}
-  virtual void note_peer_has(const IndexedDot& /*last*/) {}
-  virtual void note_push_sent() {}
-  virtual void note_delta_received(const IndexedDot& /*last*/) {}
-  virtual void note_transfer_merged(const StagedPass&) {}
-  // The peer has nothing that we lack, so no transfer is needed.
-  virtual void note_nothing_lacking() {}
-  // The merge has failed as `denied`, by a check that screen() had added to the transfer.
-  virtual void note_transfer_denied(const Error&) {}
-  // A transfer was merged, and what it tells about the peer is noted.
-  virtual void note_caught_up() {}
-
  protected:
   void set_trust(const Trust& trust) { trust_ = trust; }
 

@@ -11,7 +11,7 @@
 
 #include "sync/gossip/linked_keyspace.h"
 #include "sync/gossip/peer_knowledge.h"
-#include "sync/parts/listed_members.h"
+#include "sync/replica/listed_members.h"
 #include "sync/stability/stability.h"
 
 namespace syncline {

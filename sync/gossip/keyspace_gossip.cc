@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "sync/parts/engine_parts.h"
+#include "sync/replica/engine_parts.h"
 
 namespace syncline {
 
@@ -103,7 +103,7 @@ Result<KeyspaceGossip::Arrival> KeyspaceGossip::receive_delta(const ChangeView& 
   // The actor has another number now if this was its first delta.
   const std::uint32_t actor = (*keyspace_.names.dot_of({sent.actor, sent.first})).actor;
   peer_.learn_pushed({actor, last});
-  border_.note_delta_received({actor, last});
+  keyspace_.listener.note_delta_received({actor, last});
   status_.acknowledge(actor, now);
   return arrival;
 }
@@ -157,9 +157,17 @@ Result<void> KeyspaceGossip::apply_from_front(const ChangeView& delta, Time now)
 
 // ---- steps 2 and 3: digests and version vectors ----
 
+// Notes that the peer has this version vector on disk. The gate looks first, because it compares that with
+// what was known before.
+void KeyspaceGossip::learn(const LinkVersion& peer_has) {
+  gate_.shut_if_surprised_by(peer_has.known);
+  peer_.learn(peer_has);
+  gate_.note_received();
+}
+
 void KeyspaceGossip::handle_equal_tick(Time now) {
   meet_strangers();
-  gate_.learn({keyspace_.state.persisted_version(), {}});
+  learn({keyspace_.state.persisted_version(), {}});
   peer_.learn_digests(keyspace_.state.persisted_digests());
   compare_digests(now);
   gate_.try_open(true);
@@ -181,7 +189,7 @@ bool KeyspaceGossip::send_status(Time now) {
 Result<void> KeyspaceGossip::handle(const Status& status, Time now) {
   const auto version = keyspace_.names.version_of(status.version);
   if (!version) return tl::unexpected(version.error());
-  gate_.learn(*version);
+  learn(*version);
   if (status.has_digests) hear_digests(status);
   if (auto handled = status_.handle(status); !handled) return handled;
   if (status.question != 0) link_.acks.note_waiter(now.monotonic);
@@ -200,7 +208,7 @@ void KeyspaceGossip::hear_digests(const Status& status) {
   peer_.learn_digests(status.digests);
   status_.handle_digests();
   const ActorNames::Heard heard = names.hear(status, peer_.version());
-  if (heard.others) gate_.learn({*heard.others, {}});
+  if (heard.others) learn({*heard.others, {}});
   if (names.knows_peer()) peer_.complete();
   const bool is_stuck = !heard.answer && !names.knows_peer() && status.rest->heard == names.size();
   // A state transfer would tell the rest, but we ask only a trusted peer for one.
@@ -214,7 +222,7 @@ void KeyspaceGossip::hear_digests(const Status& status) {
 void KeyspaceGossip::compare_digests(Time now) {
   const PeerKnowledge::Comparison result = peer_.compare();
   if (result == PeerKnowledge::Comparison::equal) {
-    gate_.learn({keyspace_.state.persisted_version(), {}});
+    learn({keyspace_.state.persisted_version(), {}});
     receiver_.handle_equal();
   }
   if (result == PeerKnowledge::Comparison::diverged) receiver_.handle_divergence(now);
@@ -237,7 +245,7 @@ Result<void> KeyspaceGossip::handle(const Want& want, Time now) {
   }
   const auto versions = WantedVersions::of(want, keyspace_.names, peer_.version());
   if (!versions) return tl::unexpected(versions.error());
-  gate_.learn(versions->asked);
+  learn(versions->asked);
   // The chunks must tell the peer that we have none of these actors' deltas.
   keyspace_.names.name_strangers(versions->asked);
   peer_.complete();
@@ -293,12 +301,12 @@ Result<void> KeyspaceGossip::merge_state(Time now) {
   if (merge->outcome == Outcome::merged) {
     meet_strangers();
     // The peer has all that it has sent.
-    gate_.learn({merge->version, {}});
+    learn({merge->version, {}});
     keyspace_.names.set_knows_peer(merge->statement);
     peer_.learn_digests(merge->digests);
     peer_.complete();
     status_.acknowledge_pass();
-    border_.note_caught_up();
+    keyspace_.listener.note_caught_up();
   }
   if (merge->outcome != Outcome::incomplete) evaluate(now);
   return {};
@@ -344,7 +352,7 @@ Result<void> KeyspaceGossip::define(const std::vector<ActorId>& definitions) {
   link_.metrics.strangers_in += link_.stranger_total - before;
   if (link_.stranger_total > link_.options.strangers_max)
     return failure(Errc::limit, "more than " + std::to_string(link_.options.strangers_max) +
-                                    " unknown actors were named: raise SessionOptions::strangers_max");
+                                    " unknown actors were named: raise SessionSetup::strangers_max");
   if (*answer) status_.request(StatusSender::Reason::tell);
   return {};
 }
@@ -370,7 +378,7 @@ KeyspaceGossip::Kept KeyspaceGossip::first_kept(const OpenKeyspace& state) {
 
 void KeyspaceGossip::begin_equal() {
   gate_.open_at_once();
-  gate_.learn({keyspace_.state.persisted_version(), {}});
+  learn({keyspace_.state.persisted_version(), {}});
   peer_.assume_equal();
 }
 

@@ -186,6 +186,7 @@ class KeyspaceGossip {
   bool may_apply(const ChangeView& delta, const IndexedDot& first, const OfferedChanges& offered, Time now);
   Result<Arrival> apply(const ChangeView& delta, Time now);
   Result<void> apply_from_front(const ChangeView& delta, Time now);
+  void learn(const LinkVersion& peer_has);
   void hear_digests(const Status& status);
   void compare_digests(Time now);
   bool send_status(Time now);

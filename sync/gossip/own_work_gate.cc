@@ -77,12 +77,6 @@ void OwnWorkGate::open() {
   if (keyspace_.border.trust().believes_peer) own_.check_amnesia(keyspace_.state, peer_.version().known);
 }
 
-void OwnWorkGate::learn(const LinkVersion& peer_has) {
-  shut_if_surprised_by(peer_has.known);
-  peer_.learn(peer_has);
-  note_received();
-}
-
 bool OwnWorkGate::shut_if_surprised_by(const IndexedDot& has) {
   if (!is_open() || !keyspace_.border.takes_state()) return false;
   const OwnWork::Unsent* const mine = keyspace_.state.own_work.find(has);

@@ -1,8 +1,8 @@
 // Decides when a session may send this store's changes and merge those of the peer (sync/own/own_work.h).
 //
-// A clone of this store may have given the peer other deltas under the dots of our unsent ones. So all that
-// the peer says about its version vector passes this gate, which exchanges fingerprints and receipts to
-// exclude that. Without clones, it opens once that vector is known, and learn() only passes it on.
+// A clone of this store may have given the peer other deltas under the dots of our unsent ones. So the gossip
+// shows this gate all that it learns of the peer's version vector. The gate exchanges fingerprints and
+// receipts to exclude a clone. Without clones, it opens once that vector is known.
 //
 // A delta is *unsent* if it was written without an open link, and no peer has acknowledged it yet.
 //
@@ -20,7 +20,7 @@
 #include "sync/gossip/linked_keyspace.h"
 #include "sync/gossip/peer_knowledge.h"
 #include "sync/own/offered_changes.h"
-#include "sync/parts/own_actors.h"
+#include "sync/replica/own_actors.h"
 
 namespace syncline {
 
@@ -54,13 +54,14 @@ class OwnWorkGate {
   Result<bool> handle(const Prints& prints, Time now);
 
   // ---- what the peer has ----
-  // Notes that the peer has this version on disk.
-  void learn(const LinkVersion& peer_has);
   // Notes that the peer has this dot. Returns true, and shuts, if the change counts as unsent and the peer
   // gave no receipt for it. Another store may have written it.
   bool shut_if_surprised_by(const IndexedDot& has);
-  // Like the above, for the version of a complete pass.
+  // Like the above, for a version vector, and for that of a complete pass.
+  bool shut_if_surprised_by(const LocalVersion& has);
   bool shut_if_surprised_by(StagedPass& pass);
+  // Notes which of this store's changes have arrived, by what PeerKnowledge has learned.
+  void note_received();
 
   // ---- the peer's unsent changes ----
   // Returns what the peer offered with the push that has just come.
@@ -85,8 +86,6 @@ class OwnWorkGate {
 
   Result<void> compare(const Prints& prints, Time now);
   void open();
-  bool shut_if_surprised_by(const LocalVersion& has);
-  void note_received();
   void handle_receipt(const Prints& receipt);
   std::vector<IndexedDot> offers() const;
   void send_found(PrintsByActor& found, const std::vector<IndexedDot>& offered) const;

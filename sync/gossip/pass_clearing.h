@@ -9,7 +9,7 @@
 #include <optional>
 
 #include "sync/gossip/linked_keyspace.h"
-#include "sync/parts/intake.h"
+#include "sync/intake/intake.h"
 
 namespace syncline {
 

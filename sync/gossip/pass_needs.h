@@ -2,7 +2,7 @@
 //
 // There are three reasons, each with its own time:
 // - The peer has changes that we lack. Pushes may still bring them, so the session waits for
-//   SessionOptions::pass_grace.
+//   SessionSetup::pass_grace.
 // - Both have equal versions but unequal states. A repair is due, and after each attempt later again.
 // - Leaves were lost here. The peer may have copies. After each attempt, the next one is due later again.
 //

@@ -69,7 +69,7 @@ void PassReceiver::note_lag(Time now) {
     cancel_catch_up();
     has_been_level_ = has_been_level_ || peer_.has_version();
     if (peer_.has_version() && keyspace_.names.knows_peer() && is_idle() && !needs_.wants_repair())
-      border_.note_nothing_lacking();
+      keyspace_.listener.note_nothing_lacking();
   } else if (!needs_.is_behind() || needs_.has_caught_up(version)) {
     // On first contact, ask at once. Later, pushes may still bring the newest deltas, so ask only for what
     // is missing after `pass_grace`.
@@ -305,6 +305,7 @@ Result<void> PassReceiver::stage(const Chunk& chunk, Time now) {
   if (chunk.number == 0 && chunk.by_digests && !pass().chunks.empty())
     keyspace_.state.passes.mark_switch(pass());
   link_.metrics.leaves_in += chunk.leaves.size();
+  link_.progress.leaves_received += chunk.leaves.size();
   slot().renew(ticket_, now.monotonic);
   if (auto read = reader_.read_frontier(chunk, pass()); !read) return read;
   if (auto read = reader_.read_erasures(chunk, pass()); !read) return read;
@@ -372,7 +373,7 @@ Result<void> PassReceiver::merge_slice(Time now) {
 
 void PassReceiver::handle_failed_slice(const Error& error, Time now) {
   ask_again(PassSlot::Chunks::drop, now.monotonic);
-  if (error.code == Errc::denied) return border_.note_transfer_denied(error);
+  if (error.code == Errc::denied) return keyspace_.listener.note_transfer_denied(error);
   keyspace_.state.passes.begin_pause(error, now.monotonic);
 }
 
@@ -391,7 +392,7 @@ Result<PassReceiver::Merge> PassReceiver::merge(Time now) {
   // Also after an error, because the pass may be merged nevertheless.
   gate_.send_receipt(std::move(offered));
   if (!merged && merged.error().code == Errc::denied) {
-    border_.note_transfer_denied(merged.error());
+    keyspace_.listener.note_transfer_denied(merged.error());
     return Merge{.outcome = Merge::Outcome::barred};
   }
   if (!merged) return tl::unexpected(merged.error());
@@ -402,7 +403,7 @@ Result<PassReceiver::Merge> PassReceiver::merge(Time now) {
   // This link is only a reserve, and yet it brought news. So the link that should push them may be stuck.
   if (link_.peer.gives() == Feed::Kind::none && state.digests().context != before)
     link_.outbox.note_stood_in();
-  border_.note_transfer_merged(*whole);
+  keyspace_.listener.note_transfer_merged(*whole);
   ++link_.metrics.passes_in;
   if (whole->full) ++link_.metrics.full_passes_in;
   if (whole->basis != nullptr) ++link_.metrics.digest_passes_in;

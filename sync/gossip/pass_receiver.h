@@ -21,7 +21,7 @@
 #include "sync/gossip/pass_needs.h"
 #include "sync/gossip/peer_knowledge.h"
 #include "sync/gossip/status_sender.h"
-#include "sync/parts/intake.h"
+#include "sync/intake/intake.h"
 #include "sync/pass/overlaid_leaves.h"
 #include "sync/pass/pass_slot.h"
 

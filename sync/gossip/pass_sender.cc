@@ -139,6 +139,7 @@ bool PassSender::send_chunk(Time now) {
   for (const auto& [leaf, value] : read->leaves) link_.slow_start.note_sent(leaf.size() + value.size());
   version_ = read->version;
   link_.metrics.leaves_out += chunk.leaves.size();
+  link_.progress.leaves_sent += chunk.leaves.size();
   if (chunk.closing) return send_end(chunk, now);
   // A long pass needs the log to its end, and also to continue after a partition.
   constexpr std::uint32_t long_pass_chunks = 64;
@@ -192,6 +193,7 @@ bool PassSender::send_end(const Chunk& chunk, Time now) {
   const std::size_t frames_before = link_.outbox.frames();
   gate_.send_prints(asked_, version_);
   ++link_.metrics.passes_out;
+  link_.progress.has_sent_pass = true;
   peer_.note_sent(version_);
   owes_status_ = pass_->has_snapshot();
   pass_.reset();

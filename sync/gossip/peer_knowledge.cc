@@ -26,20 +26,20 @@ bool PeerKnowledge::has(const Version& other) const {
 void PeerKnowledge::learn(const LinkVersion& peer_has) {
   version_.merge(peer_has);
   sent_.merge(peer_has.known);
-  keyspace_.border.note_peer_has(peer_has.known);
+  keyspace_.listener.note_peer_has(peer_has.known);
 }
 
 void PeerKnowledge::learn_pushed(const IndexedDot& last) {
   version_.raise(last.actor, last.counter);
   if (is_stranger(last.actor)) return;
   note_sent(last);
-  keyspace_.border.note_peer_has(last);
+  keyspace_.listener.note_peer_has(last);
 }
 
 void PeerKnowledge::renumber(const MetStranger& met) {
   sent_.raise(met.actor, version_[met.stranger]);
   version_.renumber(met);
-  keyspace_.border.note_peer_has(IndexedDot{met.actor, version_.known[met.actor]});
+  keyspace_.listener.note_peer_has(IndexedDot{met.actor, version_.known[met.actor]});
 }
 
 void PeerKnowledge::forget_unacknowledged() {

@@ -42,7 +42,7 @@ class PeerKnowledge {
   // Returns whether version() includes this one. O(entries of `other`).
   bool has(const Version& other) const;
   void complete() { state_ = State::complete; }
-  // Notes that the peer has this version. Pass what the peer says through OwnWorkGate::learn() instead.
+  // Notes that the peer has this version.
   void learn(const LinkVersion& peer_has);
   // Notes that the peer pushed a change. So it has this one on disk, and all of the actor's earlier ones.
   void learn_pushed(const IndexedDot& last);

@@ -1,6 +1,6 @@
 // The actors whose pushed changes a session must acknowledge to its peer.
 //
-// Acknowledgements wait for SessionOptions::ack_delay, so that one message covers many changes. Internal to
+// Acknowledgements wait for SessionSetup::ack_delay, so that one message covers many changes. Internal to
 // sync/.
 #pragma once
 

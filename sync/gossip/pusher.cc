@@ -32,8 +32,9 @@ bool Pusher::push(std::uint64_t end, Time now) {
       keyspace_.state.reader().read(deltas, [&](std::uint32_t actor) { return keyspace_.names.name(actor); });
   push.definitions = keyspace_.names.take_definitions();
   link_.metrics.changes_out += push.changes.size();
+  link_.progress.changes_pushed += push.changes.size();
   link_.outbox.send(message);
-  border_.note_push_sent();
+  keyspace_.listener.note_push_sent();
   return true;
 }
 

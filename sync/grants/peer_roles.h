@@ -11,8 +11,8 @@
 #include <utility>
 #include <vector>
 
-#include "../../crdt/export.h"
-#include "../grant.h"
+#include "crdt/export.h"
+#include "sync/grant.h"
 
 namespace syncline {
 

@@ -9,9 +9,9 @@ namespace syncline {
 OpenKeyspace::OpenKeyspace(std::string its_name, const EngineOptions& options, LeafSource* source,
                            KeyspaceWork& work, const OwnNames& names, FrontLinks& fronts)
     : KeyspaceState(std::move(its_name), source, work),
-      writers(*this, own_work, names, fronts, options.stores_pending),
-      deliveries(*this, writers, options.has_one_hub),
-      changes(*this, writers, prints.kept(), deliveries, delivery, held, options.early_bytes_max,
+      writers(*this, own_work, names, fronts, tuning_of(options).stores_pending),
+      deliveries(*this, writers, tuning_of(options).has_one_hub),
+      changes(*this, writers, prints.kept(), deliveries, delivery, held, tuning_of(options).early_bytes_max,
               work.changes_waiting) {}
 
 bool OpenKeyspace::is_unused() const {

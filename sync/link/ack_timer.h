@@ -1,6 +1,6 @@
 // Says when a link acknowledges a pushed change. Internal to sync/.
 //
-// Normally, that is after SessionOptions::ack_delay. In a large mesh, such an acknowledgement would double
+// Normally, that is after SessionSetup::ack_delay. In a large mesh, such an acknowledgement would double
 // the packets of each change. So it may *ride* instead: it leaves with the link's next tick.
 #pragma once
 

@@ -2,17 +2,17 @@
 
 #include <algorithm>
 
-#include "sync/parts/engine_parts.h"
+#include "sync/replica/engine_parts.h"
 
 namespace syncline {
 namespace {
 
-SessionOptions with_sorted_keyspaces(SessionOptions chosen) {
+SessionSetup with_sorted_keyspaces(SessionSetup chosen) {
   std::sort(chosen.keyspaces.begin(), chosen.keyspaces.end());
   return chosen;
 }
 
-WireLimits sending_limits(const SessionOptions& chosen) {
+WireLimits sending_limits(const SessionSetup& chosen) {
   constexpr std::size_t small_frame_bytes = std::size_t{8} * 1024;
   WireLimits limits = chosen.limits;
   if (chosen.small_frames) limits.frame_bytes_max = std::min(limits.frame_bytes_max, small_frame_bytes);
@@ -21,7 +21,7 @@ WireLimits sending_limits(const SessionOptions& chosen) {
 
 }  // namespace
 
-LinkContext::LinkContext(EngineParts& parts, SessionOptions chosen, Time now)
+LinkContext::LinkContext(EngineParts& parts, SessionSetup chosen, Time now)
     : keyspaces(parts.keyspaces),
       edits(parts.edits),
       reports(parts.reports),

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <memory>
 
+#include "sync/intake/admission.h"
 #include "sync/link/ack_timer.h"
 #include "sync/link/agenda.h"
 #include "sync/link/change_translator.h"
@@ -18,17 +19,25 @@
 #include "sync/link/slow_start.h"
 #include "sync/link/stall_probe.h"
 #include "sync/link/version_questions.h"
-#include "sync/parts/admission.h"
-#include "sync/parts/audiences.h"
-#include "sync/parts/open_sessions.h"
+#include "sync/replica/audiences.h"
+#include "sync/replica/open_sessions.h"
 #include "sync/session.h"
 
 namespace syncline {
 
 struct EngineParts;
 
+// How far a link has come. Decisions rest on these counts, and never on SessionMetrics.
+struct LinkProgress {
+  std::uint64_t frames_heard = 0;
+  std::uint64_t ticks_heard = 0, equal_ticks = 0;
+  std::uint64_t leaves_received = 0, leaves_sent = 0;  // In passes.
+  std::uint64_t changes_pushed = 0;
+  bool has_sent_pass = false;
+};
+
 struct LinkContext {
-  LinkContext(EngineParts& parts, SessionOptions chosen, Time now = {});
+  LinkContext(EngineParts& parts, SessionSetup chosen, Time now = {});
 
   // Returns whether the peer is a front of this replica. What a front has says nothing about other replicas.
   bool is_inner() const { return options.front.has_value(); }
@@ -64,7 +73,7 @@ struct LinkContext {
   Admission& admission;
 
   // With sorted `keyspaces`. Only PaceExchange::set_pace() changes them.
-  SessionOptions options;
+  SessionSetup options;
   const std::uint64_t generation;  // The engine's, when the link began.
   const std::chrono::milliseconds began;
 
@@ -84,9 +93,10 @@ struct LinkContext {
   RelayLink relaying;
   AckTimer acks{options.ack_delay};
   ChangeTranslator translator;
-  std::size_t stranger_total = 0;     // Kept by Strangers. At most SessionOptions::strangers_max.
+  std::size_t stranger_total = 0;     // Kept by Strangers. At most SessionSetup::strangers_max.
   std::size_t breaches_reported = 0;  // Kept by RulesExchange.
   std::uint64_t news_for_relays = 0;  // See Session::take_news_for_relays().
+  LinkProgress progress;
   SessionMetrics metrics;
 
  private:

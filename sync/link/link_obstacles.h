@@ -22,6 +22,7 @@
 #include <vector>
 
 #include "sync/delivery.h"
+#include "wire/message.h"
 
 namespace syncline {
 

@@ -8,8 +8,8 @@
 #include <string>
 #include <string_view>
 
-#include "sync/parts/known_grants.h"
-#include "sync/parts/known_rules.h"
+#include "sync/replica/known_grants.h"
+#include "sync/replica/known_rules.h"
 
 namespace syncline {
 

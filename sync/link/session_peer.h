@@ -19,7 +19,7 @@
 #include "sync/grant.h"
 #include "sync/link/feature_list.h"
 #include "sync/names/keyspace_prefixes.h"
-#include "sync/parts/judged_keyspaces.h"
+#include "sync/replica/judged_keyspaces.h"
 #include "wire/message.h"
 
 namespace syncline {

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "crdt/export.h"
+#include "store/dropping/drop_admin.h"
 #include "sync/member_share.h"
 #include "sync/names/keyspace_prefixes.h"
 
@@ -64,7 +65,7 @@ class SYNCLINE_EXPORT HeldKeyspaces {
   }
   bool is_paused(std::string_view name) const { return !paused_.empty() && find_paused(name); }
 
-  // ---- dropping; see KeyspaceAdmin::drop_copies() ----
+  // ---- dropping; see DropAdmin::drop_copies() ----
   // Begins and ends the wait for another hub's copy. Meanwhile, answers about the keyspace are in doubt.
   void begin_dropping(std::string_view name) { dropping_.emplace(name); }
   void end_dropping(std::string_view name) { dropping_.erase(dropping_.find(name)); }

@@ -1,7 +1,7 @@
 // Counts what peers of each name began here: keyspaces, and actors and seeds in each keyspace.
 // Internal to sync/.
 //
-// Only names beyond DailyQuota::Limits::at_first take memory for their days.
+// Only names beyond DailyLimits::at_first take memory for their days.
 //
 // The counts survive a restart, because the store has the actors of each keyspace. If a limited peer created
 // a keyspace, the first actor there is creator_mark() of its name. This actor has no changes.
@@ -40,21 +40,20 @@ class NameQuotas {
 
   // Says whether a name that has `count` actors in a keyspace may add one.
   Answer add_actor(const ActorPrefix& name, std::string_view keyspace, std::size_t count,
-                   const DailyQuota::Limits& limits, std::chrono::milliseconds now) {
+                   const DailyLimits& limits, std::chrono::milliseconds now) {
     if (count < limits.at_first) return Answer::allowed;
     DailyQuota& quota = actors_[{name, std::string(keyspace)}];
     return quota.allows(count, limits, now) ? Answer::allowed : refusal(quota);
   }
   // Like add_actor(), for a seed. Seeds have a daily allowance of their own.
   Answer add_seed(const ActorPrefix& name, std::string_view keyspace, std::size_t count,
-                  const DailyQuota::Limits& limits, std::chrono::milliseconds now) {
+                  const DailyLimits& limits, std::chrono::milliseconds now) {
     if (count < limits.at_first) return Answer::allowed;
     DailyQuota& quota = seeds_[{name, std::string(keyspace)}];
     return quota.allows(count, limits, now) ? Answer::allowed : refusal(quota);
   }
   // Says whether a name may create a keyspace, and counts the keyspace then.
-  Answer add_keyspace(const ActorPrefix& name, const DailyQuota::Limits& limits,
-                      std::chrono::milliseconds now) {
+  Answer add_keyspace(const ActorPrefix& name, const DailyLimits& limits, std::chrono::milliseconds now) {
     Created& created = keyspaces_[name];
     if (!created.quota.allows(created.count, limits, now)) return refusal(created.quota);
     ++created.count;

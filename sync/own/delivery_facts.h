@@ -74,7 +74,7 @@ class DeliveryFacts {
     return large_pushes_ == failures_max ? std::optional(large_change_) : std::nullopt;
   }
 
-  // ---- records; store/file/format.md describes the bytes ----
+  // ---- records; store/disk/file/format.md describes the bytes ----
   // Returns what stands at the start of KeyspaceRecord::unsent. Empty if there are no facts and no marks.
   std::string to_bytes(const HeldChanges::Marks& marks = {}) const;
   // Reads to_bytes() at the start of `bytes`, and returns the rest. Fails as `damaged`.

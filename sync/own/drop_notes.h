@@ -1,6 +1,6 @@
 // What a store remembers of the keyspaces that it dropped: what they had, where that is now, and their update
 // tokens. The notes lie in a local keyspace, and have only hashes of names and tokens.
-// store/file/format.md has the format. A note that can't be read counts as missing.
+// store/disk/file/format.md has the format. A note that can't be read counts as missing.
 //
 // Internal to sync/ and store/.
 #pragma once

@@ -52,7 +52,7 @@ class Writers {
   // Notes a change of this replica or of a front, after it was applied.
   void note_change(const ChangeView& change);
 
-  // ---- handing the actor on to another replica; see sync/parts/spare_ids.h ----
+  // ---- handing the actor on to another replica; see sync/replica/spare_ids.h ----
   // Like write_as(), for an actor whose changes up to this dot an earlier replica has made and delivered.
   void inherit(const IndexedDot& last);
   bool is_inherited() const { return is_inherited_; }

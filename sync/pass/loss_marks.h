@@ -3,7 +3,7 @@
 // After a replica gives damaged leaves up, its version covers dots that it lacks and that no change has
 // removed. So does the version of each replica that it fills. A *loss mark* is a hidden leaf that names those
 // leaves and dots, and travels with that version. A merge keeps what a mark covers, and a repair then brings
-// it back to the sender. store/file/damage/README.md has the rules and the format.
+// it back to the sender. store/disk/file/damage/README.md has the rules and the format.
 #pragma once
 
 #include <chrono>

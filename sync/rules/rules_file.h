@@ -14,10 +14,10 @@
 #include <utility>
 #include <vector>
 
-#include "../../crdt/document/json_tree.h"
-#include "../../crdt/error.h"
-#include "../../crdt/export.h"
-#include "name_pattern.h"
+#include "crdt/document/json_tree.h"
+#include "crdt/error.h"
+#include "crdt/export.h"
+#include "sync/rules/name_pattern.h"
 
 namespace syncline {
 

@@ -17,7 +17,7 @@
 #include "sync/delivery/delivery_tracker.h"
 #include "sync/grant.h"
 #include "sync/link/link_context.h"
-#include "sync/parts/known_grants.h"
+#include "sync/replica/known_grants.h"
 
 namespace syncline {
 

@@ -21,7 +21,7 @@ std::uint64_t incoming_step(const KeyspaceSession& each) {
   const GuardedKeyspace& keyspace = each.keyspace();
   const std::optional<PassProgress> pass = keyspace.state.passes.progress(keyspace.link.began);
   if (pass && pass->problem) return 0;
-  const std::uint64_t of_link = each.is_receiving_pass() ? keyspace.link.metrics.leaves_in : 0;
+  const std::uint64_t of_link = each.is_receiving_pass() ? keyspace.link.progress.leaves_received : 0;
   return of_link + (pass ? pass->bytes + static_cast<std::uint64_t>(pass->share.value_or(0) * 1e9) : 0);
 }
 
@@ -34,7 +34,7 @@ void add_what_peer_lacks(const KeyspaceSession& each, std::vector<PeerGap>& gaps
     gap.dots += last.counter - theirs[last.actor];
     if (const auto entry = state.log().find(last.actor, theirs[last.actor] + 1)) gap.bytes += entry->size();
   }
-  if (each.is_sending_pass()) gap.step = each.keyspace().link.metrics.leaves_out;
+  if (each.is_sending_pass()) gap.step = each.keyspace().link.progress.leaves_sent;
   add_if_open(std::move(gap), gaps);
 }
 
@@ -65,7 +65,7 @@ PeerGap gap_without_changes(const KeyspaceSession& each) {
   const std::optional<DigestPair>& theirs = each.peer().digests();
   const bool differs = theirs && theirs->context == ours.context && theirs->state != ours.state;
   PeerGap gap{each.keyspace().state.name(), differs ? PeerGap::Kind::diverged : PeerGap::Kind::unproven};
-  gap.step = incoming_step(each) + (each.is_sending_pass() ? each.keyspace().link.metrics.leaves_out : 0);
+  gap.step = incoming_step(each) + (each.is_sending_pass() ? each.keyspace().link.progress.leaves_sent : 0);
   // Under steady writes, both sides reach one version after the other without a comparison.
   if (each.peer().has_version()) gap.step += ours.context.low;
   return gap;

@@ -14,8 +14,8 @@
 
 #include "sync/grants/grant_bytes.h"
 #include "sync/link/link_context.h"
-#include "sync/parts/known_grants.h"
-#include "sync/parts/own_actors.h"
+#include "sync/replica/known_grants.h"
+#include "sync/replica/own_actors.h"
 #include "sync/session/copy_check.h"
 
 namespace syncline {

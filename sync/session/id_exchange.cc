@@ -5,7 +5,6 @@
 #include <vector>
 
 #include "sync/session/session_impl.h"
-#include "sync/session/session_internals.h"
 
 namespace syncline {
 
@@ -109,17 +108,13 @@ bool IdExchange::give_all(Time now) {
 
 // ---- in the session ----
 
-IdExchange* SessionInternals::spare_ids(const Session& session) {
-  return session.established() ? session.impl_->ids.get() : nullptr;
+IdExchange* Session::spare_ids() const { return established() ? impl_->ids.get() : nullptr; }
+
+bool Session::may_bring_ids() const {
+  if (impl_->is_void()) return false;
+  return !impl_->is_open() || (impl_->ids && impl_->ids->may_bring_ids());
 }
 
-bool SessionInternals::may_bring_ids(const Session& session) {
-  if (session.impl_->is_void()) return false;
-  return !session.impl_->is_open() || (session.impl_->ids && session.impl_->ids->may_bring_ids());
-}
-
-const AccessRules& SessionInternals::peer_rules(const Session& session) {
-  return session.impl_->link.peer.rules();
-}
+const AccessRules& Session::peer_rules() const { return impl_->link.peer.rules(); }
 
 }  // namespace syncline

@@ -1,4 +1,4 @@
-// Asks the peer for spare writers' ids, and gives it some (sync/parts/spare_ids.h).
+// Asks the peer for spare writers' ids, and gives it some (sync/replica/spare_ids.h).
 //
 // A gift is never repeated and never taken back. If the link ends, its ids are lost.
 //

@@ -22,10 +22,6 @@ constexpr std::chrono::minutes quota_pause{1};
 // A hub that is undecided about a keyspace says nothing, so a device waits for only so many of its ticks.
 constexpr std::uint64_t creation_ticks = 10;
 
-std::uint64_t ticks_heard_on(const LinkContext& link) {
-  return link.metrics.ticks_equal + link.metrics.ticks_unequal;
-}
-
 }  // namespace
 
 bool KeyspaceAnnouncer::is_served(const std::string& name) const {
@@ -92,13 +88,13 @@ void KeyspaceAnnouncer::announce(std::vector<OpenKeyspace*> fresh) {
     if (!has_delivery(keyspace->name()) || shared_.number_of(keyspace->name()) != KeyspaceLists::none)
       continue;
     if (link_.options.attached) unshared_.push_back(keyspace->name());
-    unshared_at_ = ticks_heard_on(link_);
+    unshared_at_ = link_.progress.ticks_heard;
   }
 }
 
 bool KeyspaceAnnouncer::may_create(const std::string& name) const {
   const auto& held = link_.peer.prefixes();
-  return link_.options.attached && held && ticks_heard_on(link_) < unshared_at_ + creation_ticks &&
+  return link_.options.attached && held && link_.progress.ticks_heard < unshared_at_ + creation_ticks &&
          shared_.number_of(name) == KeyspaceLists::none && !link_.obstacles.of(name).heard &&
          held->covers(name) && link_.keyspaces.find(name) != nullptr;
 }
@@ -118,7 +114,7 @@ std::vector<std::string> KeyspaceAnnouncer::uncreated() const {
 
 bool KeyspaceAnnouncer::may_soon_share(std::string_view name) const {
   if (!link_.peer.is_hub() || link_.peer.excludes(name) || !is_served(std::string(name))) return false;
-  return has_news() || ticks_heard_on(link_) < unshared_at_ + opening_ticks;
+  return has_news() || link_.progress.ticks_heard < unshared_at_ + opening_ticks;
 }
 
 // Returns nothing unless this replica opens and serves every keyspace under its prefixes.

@@ -26,7 +26,7 @@
 #include <vector>
 
 #include "sync/link/link_context.h"
-#include "sync/parts/known_grants.h"
+#include "sync/replica/known_grants.h"
 #include "sync/session/grant_exchange.h"
 #include "sync/session/keyspace_scope.h"
 #include "sync/session/shared_keyspaces.h"
@@ -82,7 +82,7 @@ class KeyspaceAnnouncer {
   std::uint64_t lists_heard() const { return lists_heard_; }
   // Returns whether there was no room for a keyspace from the peer's list that should be held.
   bool lacks_offer() const { return has_delayed_ || has_declined_; }
-  // See SessionInternals.
+  // See the functions of Session.
   bool has_declined() const { return has_declined_; }
   std::set<std::string> declined() const;
   // See Session::offered().

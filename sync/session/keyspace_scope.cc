@@ -9,7 +9,7 @@
 namespace syncline {
 
 bool KeyspaceScope::chooses() const {
-  const SessionOptions& options = link_.options;
+  const SessionSetup& options = link_.options;
   if (!options.attached) return false;
   if (options.keyspaces.empty()) return !options.wants_offers && link_.admission.holding().prefixes().empty();
   std::size_t bytes = 0;

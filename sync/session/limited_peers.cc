@@ -22,8 +22,7 @@ void Session::Impl::adopt(std::string_view keyspace, Time now) {
 }
 
 Result<Loan> Session::Impl::lend(std::string_view keyspace) {
-  if (!link.is_inner())
-    return failure(Errc::invalid_argument, "only a link with SessionOptions::front lends");
+  if (!link.is_inner()) return failure(Errc::invalid_argument, "only a link with SessionSetup::front lends");
   if (keyspace == members_keyspace || keyspace == hubs_keyspace || is_local_keyspace(keyspace))
     return failure(Errc::invalid_argument, fmt::format("no front may write to keyspace \"{}\"", keyspace));
   if (is_void()) return failure(Errc::closed, "the link has ended: connect again");

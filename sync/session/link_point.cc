@@ -5,7 +5,6 @@
 #include <vector>
 
 #include "sync/session/session_impl.h"
-#include "sync/session/session_internals.h"
 
 namespace syncline {
 
@@ -127,37 +126,32 @@ bool Session::is_to_ephemeral() const { return impl_->link.peer.is_ephemeral(); 
 
 bool Session::peer_vouches() const { return lists_revision() != 0 && impl_->link.peer.vouches(); }
 
-bool SessionInternals::syncs(const Session& session, const std::string& keyspace) {
-  return session.impl_->announcer.is_served(keyspace);
+bool Session::syncs(const std::string& keyspace) const { return impl_->announcer.is_served(keyspace); }
+
+bool Session::hears_of(const std::string& keyspace) const {
+  return syncs(keyspace) && (!impl_->announcer.scope().chooses() || !impl_->link.options.keyspaces.empty());
 }
 
-bool SessionInternals::hears_of(const Session& session, const std::string& keyspace) {
-  return syncs(session, keyspace) &&
-         (!session.impl_->announcer.scope().chooses() || !session.impl_->link.options.keyspaces.empty());
+bool Session::agree_on_nothing(std::string_view keyspace) const {
+  if (lists_revision() == 0 || !peer_holds(keyspace)) return false;
+  const OpenKeyspace* const here = impl_->link.keyspaces.find(keyspace);
+  return here != nullptr && impl_->announcer.leaves_out(*here);
 }
 
-bool SessionInternals::agree_on_nothing(const Session& session, std::string_view keyspace) {
-  if (session.lists_revision() == 0 || !session.peer_holds(keyspace)) return false;
-  const OpenKeyspace* const here = session.impl_->link.keyspaces.find(keyspace);
-  return here != nullptr && session.impl_->announcer.leaves_out(*here);
-}
-
-bool SessionInternals::note_use(Session& session, std::string_view keyspace) {
-  OpenKeyspace* const here = session.established() ? session.impl_->link.keyspaces.find(keyspace) : nullptr;
-  if (here == nullptr || !session.impl_->announcer.leaves_out(*here)) return false;
+bool Session::note_use(std::string_view keyspace) {
+  OpenKeyspace* const here = established() ? impl_->link.keyspaces.find(keyspace) : nullptr;
+  if (here == nullptr || !impl_->announcer.leaves_out(*here)) return false;
   here->note_use();
   return true;
 }
 
-std::set<std::string> SessionInternals::declined(const Session& session) {
-  return has_declined(session) ? session.impl_->announcer.declined() : std::set<std::string>();
+std::set<std::string> Session::declined() const {
+  return has_declined() ? impl_->announcer.declined() : std::set<std::string>();
 }
 
-bool SessionInternals::has_declined(const Session& session) {
-  return session.established() && session.impl_->announcer.has_declined();
-}
+bool Session::has_declined() const { return established() && impl_->announcer.has_declined(); }
 
-bool SessionInternals::knows_roles(const Session& session) { return !session.impl_->grants.is_hub_behind(); }
+bool Session::knows_roles() const { return !impl_->grants.is_hub_behind(); }
 
 std::uint8_t Session::peer_joining() const { return impl_->link.peer.joining(); }
 

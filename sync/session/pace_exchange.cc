@@ -11,7 +11,7 @@ namespace syncline {
 namespace {
 
 // Among relays, one hub of a device may have a change some rounds before the other.
-void wait_for_pushes(SessionOptions& options, std::uint64_t ms) {
+void wait_for_pushes(SessionSetup& options, std::uint64_t ms) {
   constexpr std::uint64_t ms_max = 5'000;
   const std::chrono::milliseconds grace(static_cast<std::int64_t>(std::min(ms, ms_max)));
   options.pass_grace = std::max(options.pass_grace, grace + options.push_interval);
@@ -202,12 +202,12 @@ bool PaceExchange::send_round(Time now) {
 // Only a push begins a holding, or each tick would delay the next change.
 bool PaceExchange::send_paced_round(Time now) {
   const LinkPace& pace = link_.relaying.pace();
-  const std::uint64_t own_changes = link_.reports.metrics().changes_local;
+  const std::uint64_t own_changes = link_.reports.own_changes();
   if (pace.own_round && own_changes != own_changes_sent_) rounds_.shorten(*pace.own_round);
   if (rounds_.holds(now.monotonic)) return false;
-  const std::uint64_t pushed = link_.metrics.changes_out;
+  const std::uint64_t pushed = link_.progress.changes_pushed;
   if (shared_.send_next(now)) {
-    if (link_.metrics.changes_out != pushed) rounds_.note_sent();
+    if (link_.progress.changes_pushed != pushed) rounds_.note_sent();
     return true;
   }
   own_changes_sent_ = own_changes;

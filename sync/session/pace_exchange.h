@@ -108,7 +108,7 @@ class PaceExchange {
   std::optional<std::uint64_t> overdue_at_;  // By SharedKeyspaces::turns().
   PushRounds rounds_;
   std::uint64_t own_changes_sent_ = 0;  // How many changes this replica had made at the last round.
-  bool owes_interval_ = false;          // The hub hasn't heard of SessionOptions::push_interval yet.
+  bool owes_interval_ = false;          // The hub hasn't heard of SessionSetup::push_interval yet.
 };
 
 }  // namespace syncline

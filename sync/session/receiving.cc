@@ -47,7 +47,7 @@ Result<void> Session::Impl::receive(const Message& message, Time now) {
     return failure(Errc::malformed, "a message before the greeting");
   pace.handle_other(needs_answer(message));
   const bool is_list_of_fleet =
-      link.relaying.pace().has_relays() && std::holds_alternative<Presence>(message);
+      link.relaying.pace().has_relays() && std::holds_alternative<NodeList>(message);
   if (!is_routine(message) && !is_list_of_fleet) pace.hurry();
   return std::visit(
       [&](const auto& each) -> Result<void> {
@@ -174,15 +174,15 @@ Result<void> Session::Impl::on(const Addresses& addresses, Time) {
   return {};
 }
 
-Result<void> Session::Impl::on(const Presence& presence, Time) {
-  link.outbox.emit(presence);
+Result<void> Session::Impl::on(const NodeList& list, Time) {
+  link.outbox.emit(list);
   return {};
 }
 
 Result<void> Session::Impl::on(const Bye& bye, Time) {
   link.outbox.emit(bye.leaves ? SessionEvent(PeerLeft{}) : SessionEvent(PeerClosed{bye.code}));
   // A peer that rejects a small pass ends the link, and doesn't name the keyspace.
-  if (bye.code == static_cast<std::uint16_t>(Errc::malformed) && link.metrics.passes_out > 0)
+  if (bye.code == static_cast<std::uint16_t>(Errc::malformed) && link.progress.has_sent_pass)
     shared.for_each_unequal([this](const std::string& name, const PeerLag&) { disputed.insert(name); });
   state = State::closed;
   refusals.end();

@@ -5,7 +5,6 @@
 #include "sync/attachments/file_exchange.h"
 #include "sync/link/reread_questions.h"
 #include "sync/session/session_impl.h"
-#include "sync/session/session_internals.h"
 
 namespace syncline {
 namespace {
@@ -63,27 +62,23 @@ Reread Session::reread(std::string_view keyspace) const {
   return impl_->rereads ? impl_->rereads->result(impl_->shared.number_of(keyspace)) : Reread::awaited;
 }
 
-void SessionInternals::forget_reread(Session& session, std::string_view keyspace) {
-  if (session.established() && session.impl_->rereads)
-    session.impl_->rereads->forget_sound(session.impl_->shared.number_of(keyspace));
+void Session::forget_reread(std::string_view keyspace) {
+  if (established() && impl_->rereads) impl_->rereads->forget_sound(impl_->shared.number_of(keyspace));
 }
 
-bool SessionInternals::peer_heeds_leaving(const Session& session) {
-  return session.impl_->link.peer.serves(Feature::heeds_leaving) || is_to_memory(session);
+bool Session::peer_heeds_leaving() const {
+  return impl_->link.peer.serves(Feature::heeds_leaving) || is_to_memory();
 }
 
 bool Session::peer_rereads() const { return impl_->link.peer.serves(Feature::rereads); }
 
-bool SessionInternals::is_to_memory(const Session& session) {
-  return session.impl_->link.peer.serves(Feature::in_memory);
-}
+bool Session::is_to_memory() const { return impl_->link.peer.serves(Feature::in_memory); }
 
-bool SessionInternals::peer_differs(const Session& session, std::string_view keyspace) {
-  if (!session.established()) return false;
+bool Session::peer_differs(std::string_view keyspace) const {
+  if (!established()) return false;
   // A damaged hub says this to its readers.
-  if (session.is_to_hub() && session.impl_->link.obstacles.of(keyspace).heard == Obstacle::hub_lost_data)
-    return true;
-  SharedKeyspaces& shared = session.impl_->shared;
+  if (is_to_hub() && impl_->link.obstacles.of(keyspace).heard == Obstacle::hub_lost_data) return true;
+  SharedKeyspaces& shared = impl_->shared;
   shared.look_for_changes();
   const std::uint32_t number = shared.number_of(keyspace);
   const KeyspaceSession* const each = number == KeyspaceLists::none ? nullptr : shared.find_unequal(number);
@@ -94,10 +89,9 @@ bool SessionInternals::peer_differs(const Session& session, std::string_view key
   return theirs && theirs->state == LeafDigests::unknown;
 }
 
-bool SessionInternals::peer_confirms(const Session& session, std::string_view keyspace,
-                                     const Version& version) {
-  if (!session.peer_has(keyspace, version)) return version.empty() && agree_on_nothing(session, keyspace);
-  SharedKeyspaces& shared = session.impl_->shared;
+bool Session::peer_confirms(std::string_view keyspace, const Version& version) const {
+  if (!peer_has(keyspace, version)) return version.empty() && agree_on_nothing(keyspace);
+  SharedKeyspaces& shared = impl_->shared;
   KeyspaceSession& each = *shared.find(keyspace);
   const bool has_skipped = each.peer().has_skipped();
   shared.rest(each);

@@ -12,14 +12,14 @@ constexpr Hello::Release own_release{SYNCLINE_RELEASE};  // The build takes the 
 constexpr Hello::Release oldest_release{0, 8, 0};        // Of a peer.
 
 // Otherwise, a device would fetch by a pass what its active hub is about to push.
-SessionOptions with_grace_for_rounds(SessionOptions chosen) {
+SessionSetup with_grace_for_rounds(SessionSetup chosen) {
   if (chosen.attached && chosen.push_interval.count() > 0) chosen.pass_grace += chosen.push_interval;
   return chosen;
 }
 
 }  // namespace
 
-Session::Impl::Impl(Engine& of, SessionOptions options, Time now)
+Session::Impl::Impl(Engine& of, SessionSetup options, Time now)
     : engine(of), link(parts, with_grace_for_rounds(std::move(options)), now), decoder(link.options.limits) {
   Hello hello;
   hello.cluster = link.options.cluster;

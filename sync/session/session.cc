@@ -4,11 +4,10 @@
 #include <utility>
 
 #include "sync/session/session_impl.h"
-#include "sync/session/session_internals.h"
 
 namespace syncline {
 
-Session::Session(Engine& engine, SessionOptions options, Time now)
+Session::Session(Engine& engine, SessionSetup options, Time now)
     : impl_(std::make_unique<Impl>(engine, std::move(options), now)) {}
 Session::~Session() = default;
 Session::Session(Session&&) noexcept = default;
@@ -18,7 +17,8 @@ Result<void> Session::handle_frame(Time now, std::string_view frame) {
   Impl& impl = *impl_;
   if (auto usable = impl.close_after_mistake(); !usable) return usable;
   if (impl.is_void()) return failure(Errc::closed, "the session is over");
-  handle_arrival(now, 0);
+  impl.note_bytes(now, 0);
+  ++impl.link.progress.frames_heard;
   ++impl.link.metrics.frames_in;
   impl.link.metrics.bytes_in += frame.size();
   auto decoded = impl.decoder.decode(frame);
@@ -35,17 +35,40 @@ Result<void> Session::handle_frame(Time now, std::string_view frame) {
   return received;
 }
 
-void Session::handle_arrival(Time now, std::size_t bytes) {
-  impl_->link.outbox.note_arrival();
-  impl_->pace.handle_bytes(now);
-  impl_->link.borrower.note_bytes(bytes, now.monotonic);
+void Session::Impl::note_bytes(Time now, std::size_t bytes) {
+  link.outbox.note_arrival();
+  pace.handle_bytes(now);
+  link.borrower.note_bytes(bytes, now.monotonic);
   // On a narrow link, a push takes seconds. Until it is whole, only its full packets show it.
   constexpr std::size_t packet_bytes_min = 1'000;
-  if (bytes >= packet_bytes_min && impl_->link.peer.is_hub() && impl_->link.peer.suspends_pushes())
-    impl_->parts.intake.note_push(now);
+  if (bytes >= packet_bytes_min && link.peer.is_hub() && link.peer.suspends_pushes())
+    parts.intake.note_push(now);
 }
 
+void Session::Impl::forget_arrived() {
+  parts.reports.taken() = {};
+  earlier = {link.progress.frames_heard, link.progress.equal_ticks, pace.answered()};
+}
+
+void Session::handle_arrival(Time now, std::size_t bytes) {
+  impl_->forget_arrived();
+  impl_->note_bytes(now, bytes);
+}
+
+Arrived Session::arrived() const {
+  Impl& impl = *impl_;
+  const std::uint64_t ticks = impl.link.progress.equal_ticks - impl.earlier.equal_ticks;
+  return {.has_changes = impl.parts.reports.taken().has_changes,
+          .has_pass = impl.parts.reports.taken().has_pass,
+          .has_equal_tick = ticks > 0,
+          .has_only_equal_ticks = ticks == impl.link.progress.frames_heard - impl.earlier.frames,
+          .answers_probe = impl.pace.answered() != impl.earlier.probe};
+}
+
+std::uint64_t Session::frames_heard() const { return impl_->link.progress.frames_heard; }
+
 void Session::handle_timeout(Time now) {
+  impl_->forget_arrived();
   if (established()) impl_->pace.handle_timeout(now);
   if (established()) impl_->shared.handle_timeout(now);
   if (established()) impl_->beacons.look(now);
@@ -142,8 +165,8 @@ void Session::send_group(std::vector<std::string> addresses, const std::vector<s
     impl_->link.outbox.send(Addresses{std::move(addresses), impl_->link.peer.shown(prefixes)});
 }
 
-void Session::send_presence(const Presence& presence) {
-  if (established()) impl_->link.outbox.send(presence);
+void Session::send_node_list(const NodeList& list) {
+  if (established()) impl_->link.outbox.send(list);
 }
 
 void Session::leave() {
@@ -265,7 +288,7 @@ std::optional<std::uint64_t> Session::ask_count(std::string_view keyspace, const
   if (!established()) return std::nullopt;
   if (question.counts_hubs() && !impl.link.peer.serves(Feature::hub_counts)) return std::nullopt;
   // Other hubs have links to the same hubs as this one.
-  if (impl.link.relaying.is_announced() && !SessionInternals::counts_for_us(*this)) return std::nullopt;
+  if (impl.link.relaying.is_announced() && !counts_for_us()) return std::nullopt;
   KeyspaceSession* const each = impl.shared.find(keyspace);
   if (each == nullptr) return std::nullopt;
   each->keyspace().wake();
@@ -290,8 +313,8 @@ bool Session::send_proposal(const EarlyVote& proposal) {
 
 std::optional<EarlyVote> Session::take_proposal() { return impl_->link.outbox.take_proposal(); }
 
-std::vector<std::string> SessionInternals::take_disputed(Session& session) {
-  const std::set<std::string> names = std::exchange(session.impl_->disputed, {});
+std::vector<std::string> Session::take_disputed() {
+  const std::set<std::string> names = std::exchange(impl_->disputed, {});
   return {names.begin(), names.end()};
 }
 
@@ -313,7 +336,7 @@ Version Session::peer_version(std::string_view keyspace) const {
 }
 
 std::optional<PeerCopy> Session::peer_copy(std::string_view keyspace) const {
-  if (SessionInternals::agree_on_nothing(*this, keyspace))
+  if (agree_on_nothing(keyspace))
     return PeerCopy{true, Version(), impl_->link.keyspaces.find(keyspace)->persisted_digests()};
   return impl_->is_void() ? std::nullopt : impl_->shared.peer_copy(keyspace);
 }

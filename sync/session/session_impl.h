@@ -24,7 +24,7 @@
 
 #include "sync/link/link_context.h"
 #include "sync/link/rules_exchange.h"
-#include "sync/parts/engine_parts.h"
+#include "sync/replica/engine_parts.h"
 #include "sync/session.h"
 #include "sync/session/beacon_exchange.h"
 #include "sync/session/grant_exchange.h"
@@ -42,7 +42,7 @@ struct Session::Impl final : KeyspaceUser {
   // greeting -> open -> closed, or greeting -> closed
   enum class State : std::uint8_t { greeting, open, closed };
 
-  Impl(Engine& of, SessionOptions options, Time now);
+  Impl(Engine& of, SessionSetup options, Time now);
   ~Impl();
 
   void let_go(OpenKeyspace& keyspace) override;
@@ -73,13 +73,15 @@ struct Session::Impl final : KeyspaceUser {
   Result<void> close(Errc code, std::string reason);
 
   // ---- messages from the peer (receiving.cc) ----
+  void note_bytes(Time now, std::size_t bytes);
+  void forget_arrived();
   Result<void> receive(const Message& message, Time now);
   Result<void> on(const Hello& hello, Time now);
   Result<void> on(const Keyspaces& keyspaces, Time now);
   Result<void> on(const Tick& tick, Time now);
   Result<void> on(const Feed& feed, Time now);
   Result<void> on(const Addresses& addresses, Time now);
-  Result<void> on(const Presence& presence, Time now);
+  Result<void> on(const NodeList& list, Time now);
   Result<void> on(const Counted& count, Time now);
   Result<void> on(const Bye& bye, Time now);
   Result<void> receive_suspension(std::string_view body, Time now);
@@ -134,6 +136,9 @@ struct Session::Impl final : KeyspaceUser {
   OpenSessions::Entry in_engine = parts.sessions.add(*this);  // Its entry in the engine's sessions.
   std::set<std::string> disputed;                             // See take_disputed().
   std::unique_ptr<IdExchange> ids;                            // Null unless this replica reuses writers' ids.
+  struct Earlier {
+    std::uint64_t frames = 0, equal_ticks = 0, probe = 0;
+  } earlier;  // At the last forget_arrived().
 };
 
 }  // namespace syncline

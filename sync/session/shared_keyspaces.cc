@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "absl/container/inlined_vector.h"
-#include "sync/parts/engine_parts.h"
+#include "sync/replica/engine_parts.h"
 
 namespace syncline {
 

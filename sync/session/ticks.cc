@@ -51,8 +51,10 @@ void SharedKeyspaces::send_tick(Time now) {
 bool SharedKeyspaces::compare(const Digest& theirs, Time now) {
   look_for_changes();
   const bool is_equal = theirs == hash();
+  ++link_.progress.ticks_heard;
   if (is_equal) {
     ++times_equal_;
+    ++link_.progress.equal_ticks;
     ++link_.metrics.ticks_equal;
     handle_equal_tick(now);
   } else {

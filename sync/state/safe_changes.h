@@ -57,7 +57,7 @@ class SafeChanges {
   // Returns when patience ends, if a device waits.
   const std::optional<Millis>& due() const { return due_; }
   // Returns whether devices may have seen changes that no other hub is known to have. If this hub is lost for
-  // good now, their work may need an operator (docs/operate/operations.md).
+  // good now, their work may need an operator (docs/operate/recovery.md).
   bool has_shown_unsafe(const RecentLog& log);
 
   // Forgets everything but that devices and other hubs exist. Call it when all sessions end, because the log

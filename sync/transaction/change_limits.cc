@@ -23,11 +23,11 @@ Result<void> check_leaf_limits(const TransactionScratch::Op& op, std::size_t pay
   if (payload_bytes > options.value_bytes_max)
     return refuse_too_large(
         op, fmt::format("a value of {} bytes; at most {}", payload_bytes, options.value_bytes_max));
-  if (options.path_depth_max < leaf_depth_max - 1) {
+  if (tuning_of(options).path_depth_max < leaf_depth_max - 1) {
     const auto object = object_leaf(op.leaf);
-    if (object && object->depth > options.path_depth_max + 1)
-      return refuse_too_large(
-          op, fmt::format("a path of {} maps; at most {}", object->depth - 1, options.path_depth_max));
+    if (object && object->depth > tuning_of(options).path_depth_max + 1)
+      return refuse_too_large(op, fmt::format("a path of {} maps; at most {}", object->depth - 1,
+                                              tuning_of(options).path_depth_max));
   }
   return {};
 }

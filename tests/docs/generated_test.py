@@ -67,8 +67,8 @@ class Reference(unittest.TestCase):
             text = FILTER["filtered"](path)
             code = re.sub(r"//.*", "", text)
             self.assertEqual(code.count("{"), code.count("}"), path)
-        self.assertIn(" keyspace(", FILTER["filtered"]("store/replica.h"))
-        self.assertNotIn(" borrow(", FILTER["filtered"]("store/replica.h"))
+        self.assertIn(" keys(", FILTER["filtered"]("store/reader.h"))
+        self.assertNotIn(" scan_from(", FILTER["filtered"]("store/reader.h"))
 
     def test_each_listed_header_exists(self):
         headers = re.findall(r"[\w/]+/\w+\.h\b", (ROOT / "docs/reference/cpp.doxyfile").read_text())
@@ -79,7 +79,7 @@ class Reference(unittest.TestCase):
         api, internal = map(headers_in, (ROOT / "docs/headers.md").read_text().split("## Internal"))
         installed = set(Path(os.environ["SYNCLINE_BUILD"], "public_headers.txt").read_text().split())
         self.assertEqual(installed - api - internal, set(), "list it as API in docs/headers.md, or hide it")
-        self.assertEqual(len(internal), 95, "install no further internal header")
+        self.assertEqual(len(internal), 63, "install no further internal header")
         self.assertEqual({path for path in api | internal if not (ROOT / path).is_file()}, set())
         # A build may leave the optional libraries out.
         core = {path for path in api | internal if path.startswith(("crdt/", "wire/", "sync/", "store/"))}

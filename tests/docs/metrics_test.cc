@@ -49,7 +49,7 @@ std::vector<Field> fields_of(const std::string& headers, const std::string& type
 }
 
 TEST(Metrics, AreThoseOfTheirPage) {
-  const std::string headers = text_of("net/node.h") + text_of("sync/session_metrics.h") + text_of("sync/engine.h") +
+  const std::string headers = text_of("net/node.h") + text_of("sync/reports.h") + text_of("sync/engine.h") +
                               text_of("store/file_health.h");
   std::vector<std::string> names;
   for (const Field& part : fields_of(headers, "NodeMetrics"))

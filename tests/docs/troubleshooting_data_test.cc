@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "store/file/sqlite_store.h"
+#include "store/disk/file/sqlite_store.h"
 #include "tests/docs/shown.h"
 #include "tests/store/faulty_disk.h"
 #include "tests/store/harness.h"

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "net/keys.h"
+#include "sync/tuning.h"
 #include "tests/docs/shown.h"
 #include "tests/net/certificates.h"
 #include "tests/net/fixture.h"
@@ -351,7 +352,7 @@ TEST(Troubleshooting, AClockThatIsWrong) {
   };
   Replica right = *Replica::open(std::move(options));
   ReplicaOptions tomorrow;
-  tomorrow.engine.entropy = {1, 2, 3, 4};
+  tune(tomorrow.engine).entropy = {1, 2, 3, 4};
   tomorrow.clock = [=] { return Time{noon.monotonic, noon.wall + std::chrono::hours(24)}; };
   Replica wrong = *Replica::open(std::move(tomorrow));
   Keyspace here = right.keyspace("shop");

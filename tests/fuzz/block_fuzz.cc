@@ -6,7 +6,7 @@
 #include <list>
 
 #include "crdt/leaf_key.h"
-#include "store/file/leaves/block.h"
+#include "store/disk/file/leaves/block.h"
 #include "tests/fuzz/target.h"
 
 namespace syncline::fuzz {

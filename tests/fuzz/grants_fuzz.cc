@@ -5,11 +5,13 @@
 #include <string_view>
 
 #include "store/grants/grant_request.h"
+#include "store/open/peer_link.h"
 #include "store/store.h"
 #include "sync/grants/grant_bytes.h"
 #include "sync/grants/peer_roles.h"
-#include "sync/parts/known_grants.h"
+#include "sync/replica/known_grants.h"
 #include "sync/session.h"
+#include "sync/tuning.h"
 #include "tests/fuzz/target.h"
 #include "tests/support/lane.h"
 
@@ -87,7 +89,9 @@ class OpenCheck {
 
  private:
   static Replica open(std::uint64_t seed) {
-    return Replica::open({.engine = {.entropy = {seed, 2, 3, 4}}, .host_runs = true}).value();
+    return Replica::open(
+               {.engine = {.tuning = engine_tuning({.entropy = {seed, 2, 3, 4}})}, .host_runs = true})
+        .value();
   }
   static std::size_t carry(Replica::Link& from, Replica::Link& to) {
     from.run();
@@ -100,7 +104,7 @@ class OpenCheck {
     rules.set_roles(std::make_shared<PeerRoles>("ada", std::vector{std::move(entry)}));
     up_ = device_.connect({.attached = true}, nullptr);
     down_ = hub_.connect({}, nullptr);
-    down_->limit_peer(std::move(rules));
+    with_session(*down_, &Session::limit_peer, std::move(rules));
   }
 
   Replica hub_ = open(1);

@@ -5,7 +5,8 @@
 #include <string_view>
 #include <vector>
 
-#include "store/journal/record_bytes.h"
+#include "store/disk/journal/record_bytes.h"
+#include "store/open/peer_link.h"
 #include "tests/fuzz/target.h"
 #include "tests/store/sample_journal.h"
 
@@ -20,7 +21,7 @@ void use_journal(const std::shared_ptr<Journal>& opened) {
     Keyspace keyspace = replica->keyspace(name);
     static_cast<void>(keyspace.to_json());
     static_cast<void>(keyspace.pending_changes());
-    static_cast<void>(replica->connect({.front = 1}, [] {})->lend(name));
+    static_cast<void>(PeerLink::of(*PeerLink::open(*replica, {.front = 1}, [] {})).lend(name));
     static_cast<void>(keyspace.update([](Update& update) { update.counter("stock").add(1); }));
   }
 }

@@ -7,9 +7,9 @@
 #include "crdt/histogram.h"
 #include "store/update.h"
 #include "sync/own/drop_notes.h"
-#include "sync/parts/engine_parts.h"
-#include "sync/parts/refused_changes.h"
 #include "sync/refused/aside_work.h"
+#include "sync/replica/engine_parts.h"
+#include "sync/replica/refused_changes.h"
 #include "tests/fuzz/target.h"
 #include "tests/sync/peers.h"
 

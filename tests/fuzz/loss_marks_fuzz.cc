@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "crdt/bytes.h"
-#include "sync/parts/ending_marks.h"
+#include "sync/intake/ending_marks.h"
 #include "sync/pass/loss_marks.h"
 #include "tests/fuzz/target.h"
 #include "tests/sync/peers.h"

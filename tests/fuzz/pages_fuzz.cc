@@ -1,11 +1,11 @@
 // Fuzzes what a store reads from its files without SQLite: the write-ahead log, and the pages of a table.
 #include <gtest/gtest.h>
 
-#include "store/file/cell_reader.h"
-#include "store/file/damage/first_page.h"
-#include "store/file/damage/frame_sum.h"
-#include "store/file/damage/log_check.h"
-#include "store/file/damage/table_walk.h"
+#include "store/disk/file/cell_reader.h"
+#include "store/disk/file/damage/first_page.h"
+#include "store/disk/file/damage/frame_sum.h"
+#include "store/disk/file/damage/log_check.h"
+#include "store/disk/file/damage/table_walk.h"
 #include "tests/fuzz/target.h"
 
 namespace syncline::fuzz {

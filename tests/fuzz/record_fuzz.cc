@@ -14,10 +14,10 @@
 #include <vector>
 
 #include "crdt/leaf_key.h"
-#include "store/file/leaves/bundle.h"
-#include "store/file/leaves/leaf_page.h"
-#include "store/file/merged_blocks.h"
-#include "store/file/record_sums.h"
+#include "store/disk/file/leaves/bundle.h"
+#include "store/disk/file/leaves/leaf_page.h"
+#include "store/disk/file/merged_blocks.h"
+#include "store/disk/file/record_sums.h"
 #include "sync/member_share.h"
 #include "sync/own/offline_prints.h"
 #include "sync/own/own_work.h"

@@ -95,7 +95,7 @@ class Trio {
   void connect(std::size_t link) {
     links_[link].reset();
     links_[link] = std::make_unique<Link>(clock_, *replicas_[link], *replicas_[(link + 1) % 3],
-                                          SessionOptions{.chunk_bytes = 100});
+                                          SessionSetup{.chunk_bytes = 100});
     links_[link]->may_end();
   }
   void pass(milliseconds time) {

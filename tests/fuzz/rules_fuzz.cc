@@ -9,6 +9,7 @@
 #include "store/store.h"
 #include "sync/rules/write_check.h"
 #include "sync/seed.h"
+#include "sync/tuning.h"
 #include "tests/fuzz/target.h"
 
 namespace syncline::fuzz {
@@ -99,7 +100,8 @@ bool judge_fuzzed_rows(std::string_view input) {
     EXPECT_LE(breach->sentence.size(), rules::Breach::sentence_bytes_max);
     return false;
   }
-  Replica replica = Replica::open({.engine = {.entropy = {1}}, .host_runs = true}).value();
+  Replica replica =
+      Replica::open({.engine = {.tuning = engine_tuning({.entropy = {1}})}, .host_runs = true}).value();
   Keyspace edge = replica.keyspace("edge");
   const auto written = edge.update([&](Update& tx) {
     for (const RowView& row : rows) write_fuzzed_row(tx.leaves(), row);

@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "sync/tuning.h"
 #include "tests/fuzz/frames.h"
 #include "tests/support/heap.h"
 #include "tests/sync/peers.h"
@@ -69,7 +70,7 @@ class Victim {
   void connect() {
     session_ = std::make_unique<Session>(
         *replica_.engine,
-        SessionOptions{.node = replica_.node, .chunk_bytes = 200, .strangers_max = 64, .rereads = true},
+        SessionSetup{.node = replica_.node, .chunk_bytes = 200, .strangers_max = 64, .rereads = true},
         clock.now);
     is_open_ = true;
   }
@@ -109,8 +110,8 @@ class Victim {
   Peer replica_{1,
                 {.log_bytes_max = 1'000,
                  .log_unsent_bytes_max = 1'000,
-                 .early_bytes_max = 1'000,
-                 .staged_bytes_max = 20'000},
+                 .staged_bytes_max = 20'000,
+                 .tuning = engine_tuning({.early_bytes_max = 1'000})},
                 true};
   std::unique_ptr<Session> session_;
   bool is_open_ = false;
@@ -141,7 +142,7 @@ std::string talk(sim::Rng& rng) {
       static_cast<void>(session->handle_frame(victim.clock.now, answer));
   };
   for (std::uint64_t connections = 1 + rng.below(3); connections > 0; --connections) {
-    SessionOptions options{.node = peer.node, .chunk_bytes = 200, .idle_interval = milliseconds(2'000)};
+    SessionSetup options{.node = peer.node, .chunk_bytes = 200, .idle_interval = milliseconds(2'000)};
     options.attached = rng.one_in(2);
     if (rng.one_in(2)) options.keyspaces = {"shop", "later"};
     session.emplace(*peer.engine, options, victim.clock.now).probe(rng.below(2));

@@ -11,8 +11,9 @@
 #include <utility>
 #include <vector>
 
-#include "store/file/record_sums.h"
+#include "store/disk/file/record_sums.h"
 #include "sync/state/leaf_value.h"
+#include "sync/tuning.h"
 #include "tests/fuzz/frames.h"
 #include "tests/sync/peers.h"
 #include "tests/sync/talk.h"
@@ -96,7 +97,8 @@ bool restore(std::string_view input) {
   if (!replica.disk->commit({.sequence = 1, .keyspaces = {keyspace}})) return false;
 
   Head head = *replica.disk->load();
-  auto engine = Engine::restore({.entropy = {1, 1, 1, 1}}, *replica.disk, std::move(head));
+  auto engine =
+      Engine::restore({.tuning = engine_tuning({.entropy = {1, 1, 1, 1}})}, *replica.disk, std::move(head));
   if (!engine) {
     EXPECT_EQ(engine.error().code, Errc::damaged);
     return false;
@@ -133,7 +135,7 @@ std::string stored_rows(sim::Rng& rng) {
       const std::string key = leaf(std::to_string(rng.below(9)));
       if (!each->live(key).empty()) each->remove(clock, {key});
     }
-    Link link(clock, peer, replica, SessionOptions{.chunk_bytes = 1});
+    Link link(clock, peer, replica, SessionSetup{.chunk_bytes = 1});
     link.settle(rng.below(30));
   }
   replica.persist();

@@ -1,8 +1,8 @@
-# Threads that a seed interleaves; see store/access/README.md.
+# Threads that a seed interleaves; see store/core/access/README.md.
 
 # The lock and its users once more, with a call at each atomic operation. atomic_steps.cc answers these calls.
 add_library(syncline_stepped_lock OBJECT EXCLUDE_FROM_ALL
-  ../../store/access/fair_lock.cc ../../store/access/shared_readers.cc lock_program.cc lock_program.h)
+  ../../store/system/fair_lock.cc ../../store/system/shared_readers.cc lock_program.cc lock_program.h)
 target_include_directories(syncline_stepped_lock PUBLIC "${PROJECT_SOURCE_DIR}")
 target_link_libraries(syncline_stepped_lock PUBLIC syncline::crdt syncline_dep::absl)
 target_compile_options(syncline_stepped_lock PRIVATE -fsanitize=thread)

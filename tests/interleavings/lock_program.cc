@@ -5,7 +5,7 @@
 #include <mutex>
 #include <vector>
 
-#include "store/access/fair_lock.h"
+#include "store/system/fair_lock.h"
 #include "tests/interleavings/search.h"
 #include "tests/net/virtual/scheduler.h"
 #include "tests/support/random.h"

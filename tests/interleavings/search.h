@@ -1,4 +1,4 @@
-// Plays seeds of a program whose threads are interleaved; see store/access/README.md.
+// Plays seeds of a program whose threads are interleaved; see store/core/access/README.md.
 #pragma once
 
 #include <cstddef>

@@ -8,8 +8,8 @@
 #include <optional>
 #include <utility>
 
-#include "store/access/read_pacers.h"
-#include "store/keyspaces/open_update.h"
+#include "store/core/access/read_pacers.h"
+#include "store/core/keyspaces/open_update.h"
 
 namespace syncline::interleavings {
 namespace {

@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "store/access/fair_lock.h"
+#include "store/system/fair_lock.h"
 #include "tests/net/virtual/scheduler.h"
 
 namespace syncline::interleavings {

@@ -164,7 +164,9 @@ TEST_F(AsyncCalls, VotersDecideAndARequestThatHasLeftStaysUncertain) {
   ASSERT_TRUE(replica->found("agreed/names"));
   const std::vector both{replica->voter_id("agreed/names").value(),
                          voter.replica.voter_id("agreed/names").value()};
-  replica->set_voters_async("agreed/names", both, patience, note("voters"));
+  replica->in_background<void>(
+      patience, [both](Replica& db, auto left) { return db.set_voters("agreed/names", both, left); },
+      note("voters"));
   ASSERT_EQ(take(1), Lines{"voters ok"});
 
   Keyspace names = replica->keyspace("agreed/names");
@@ -183,7 +185,10 @@ TEST_F(AsyncCalls, VotersDecideAndARequestThatHasLeftStaysUncertain) {
 
 TEST_F(AsyncCalls, AKeyIsHeldOnceItIsFreeAlsoWithAnOrderOutside) {
   ASSERT_TRUE(replica->found("agreed/voted"));
-  replica->found_async("agreed/ordered", std::make_shared<MemoryOrder>(), patience, note("found"));
+  const auto found = [](Replica& db, auto left) {
+    return db.found("agreed/ordered", std::make_shared<MemoryOrder>(), left);
+  };
+  replica->in_background<void>(patience, found, note("found"));
   ASSERT_EQ(take(1), Lines{"found ok"});
   for (const char* each : {"agreed/voted", "agreed/ordered"}) {
     Keyspace locks = replica->keyspace(each);
@@ -199,9 +204,20 @@ TEST_F(AsyncCalls, AKeyIsHeldOnceItIsFreeAlsoWithAnOrderOutside) {
   }
 }
 
+TEST_F(AsyncCalls, ACallInTheBackgroundGivesItsResultOrWhatItThrew) {
+  const auto fail = [](Replica&, auto) -> Result<int> { throw std::runtime_error("no"); };
+  replica->in_background<int>(1h, fail, note("thrown"));
+  const auto name = [](Replica& db, auto) -> Result<std::string> { return db.member_id(); };
+  replica->in_background<std::string>(1h, name, [&, id = replica->member_id()](Result<std::string> got) {
+    note(got == id ? "same" : "other")(std::move(got));
+  });
+  EXPECT_EQ(take(2), (Lines{"thrown aborted", "same ok"}));
+}
+
 TEST_F(AsyncCalls, ACallThatWaitsForItsTurnKeepsItsTimeout) {
-  Grants(*replica, 1h).of_async("shop", note("long"));
-  Grants(*replica, 1ms).of_async("shop", note("short"));
+  const auto ask = [](Replica& db, auto left) { return Grants(db, left).of("shop"); };
+  replica->in_background<std::vector<Grantee>>(1h, ask, note("long"));
+  replica->in_background<std::vector<Grantee>>(1ms, ask, note("short"));
   EXPECT_EQ(take(1), Lines{"short timeout"});
   replica.reset();
   EXPECT_EQ(take(1), Lines{"long closed"});

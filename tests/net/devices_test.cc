@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <array>
 
+#include "net/peers/tuning.h"
 #include "tests/net/fixture.h"
 
 namespace syncline {
@@ -24,13 +25,14 @@ bool has_two_hubs(const Peer& device) {
 
 TEST(Devices, GetEachChangeOnceFromOneOfTwoHubs) {
   NodeOptions options = quick();
-  options.tick_interval = options.session.pass_grace = milliseconds(20'000);  // So only pushes bring changes.
+  options.tick_interval = tune(options).session.pass_grace =
+      milliseconds(20'000);  // So only pushes bring changes.
   Peer a(options);
   options.join = {a.address()};
   Peer b(options), c(options);
   ASSERT_TRUE(eventually([&] { return a.connected() == 2 && b.connected() == 2 && c.connected() == 2; }));
   options = attached({a.address()});
-  options.tick_interval = options.session.pass_grace = milliseconds(20'000);
+  options.tick_interval = tune(options).session.pass_grace = milliseconds(20'000);
   Peer x(options), y(options);
   const std::array<Peer*, 5> all = {&a, &b, &c, &x, &y};
   ASSERT_TRUE(eventually([&] { return has_two_hubs(x) && has_two_hubs(y); }));

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "net/node.h"
+#include "net/peers/tuning.h"
 #include "store/replica.h"
 #include "tests/support/eventually.h"
 
@@ -56,7 +57,7 @@ inline NodeOptions quick(std::vector<std::string> join = {}) {
           .handshake_timeout = milliseconds(30'000),
           .backoff_min = milliseconds(5),
           .backoff_max = milliseconds(50),
-          .failures_max = 1'000'000};
+          .tuning = node_tuning({.failures_max = 1'000'000})};
 }
 
 // Returns such options for a device.

@@ -6,6 +6,8 @@
 #include <future>
 #include <memory>
 
+#include "net/peers/tuning.h"
+#include "store/open/peer_link.h"
 #include "tests/net/fixture.h"
 #include "tests/net/raw_peer.h"
 #include "tests/support/folder.h"
@@ -139,7 +141,7 @@ TEST(Hostile, APeerThatGreetsAndFallsSilentIsDropped) {
 TEST(Hostile, WhoNeverReadsIsCappedAndThenDropped_R_RES_1_R_RES_2) {
   constexpr std::size_t cap = 64 * 1024;
   auto options = quick();
-  options.write_queue_bytes_max = cap;
+  tune(options).write_queue_bytes_max = cap;
   options.dead_after = milliseconds(1'000);
   options.read_bytes_per_second_min = 4 << 20;
   Peer a(std::move(options));
@@ -160,7 +162,7 @@ TEST(Hostile, WhoNeverReadsIsCappedAndThenDropped_R_RES_1_R_RES_2) {
       greedy.link().run();
       greedy.flush();
     } else {
-      greedy.link().tick_now();  // The peer still seems to be alive.
+      PeerLink::of(greedy.link()).tick_now();  // The peer still seems to be alive.
       greedy.flush();
     }
     return a.log.count(LogLevel::info, "didn't read for 1000 ms") == 1;

@@ -4,6 +4,8 @@
 #include <set>
 #include <string>
 
+#include "store/health/health_admin.h"
+#include "sync/engine.h"
 #include "tests/net/fixture.h"
 
 namespace syncline {
@@ -12,7 +14,7 @@ namespace {
 using namespace test;
 
 bool keeps_address(const Peer& peer, const std::string& address) {
-  const auto kept = peer.replica.addresses();
+  const auto kept = HealthAdmin(peer.replica).addresses();
   return std::any_of(kept.begin(), kept.end(),
                      [&](const NodeAddress& one) { return one.address == address; });
 }

@@ -8,7 +8,9 @@
 #include <future>
 #include <thread>
 
-#include "store/keyspaces/keyspace_admin.h"
+#include "net/peers/tuning.h"
+#include "store/dropping/drop_admin.h"
+#include "store/health/health_admin.h"
 #include "tests/net/fixture.h"
 #include "tests/net/raw_peer.h"
 #include "tests/support/folder.h"
@@ -151,14 +153,14 @@ TEST_F(LastingHub, CountsNeitherAnEphemeralHubNorOneInMemory) {
   Peer instance(folder / "instance.db"), in_memory;
   join(instance, ephemeral());
   join(in_memory);
-  ASSERT_TRUE(eventually([&] { return in_memory.replica.addresses().size() == 1; }));
+  ASSERT_TRUE(eventually([&] { return HealthAdmin(in_memory.replica).addresses().size() == 1; }));
   EXPECT_EQ(last_copies_at(old), "shop unheld");
-  EXPECT_THAT(outcome_of(KeyspaceAdmin(old.replica).drop_copies(std::vector<std::string>{"shop"}, patience)),
+  EXPECT_THAT(outcome_of(DropAdmin(old.replica).drop_copies(std::vector<std::string>{"shop"}, patience)),
               testing::ContainsRegex("^no_peer.*no disk would keep"));
   EXPECT_THAT(outcome_of(old.node->leave_within(patience)),
               testing::ContainsRegex("^no_peer.*no disk would"));
   ASSERT_TRUE(eventually([&] { return in_memory.connected() <= 1; }));
-  EXPECT_EQ(in_memory.replica.addresses().size(), 1U) << "It is expected back.";
+  EXPECT_EQ(HealthAdmin(in_memory.replica).addresses().size(), 1U) << "It is expected back.";
   old.start(quick());
   EXPECT_TRUE(old.node->leave_with(0ms, {.force = true}));
   EXPECT_EQ(old.log.count(LogLevel::warning, "leaves without a proof"), 1U);
@@ -411,7 +413,7 @@ TEST(Ephemeral, HasALogThatItsDataBounds) {
 
 TEST(Ephemeral, ManyLivesAreAFindingUntilTheKeyspaceIsReplaced) {
   NodeOptions options = quick();
-  options.session.limits.actors_max = 8;
+  tune(options).session.limits.actors_max = 8;
   Peer hub(options);
   for (int life = 0; life < 4; ++life) {
     EXPECT_THAT(codes_at(hub), testing::Not(HasSubstr("writers_many")));
@@ -420,7 +422,7 @@ TEST(Ephemeral, ManyLivesAreAFindingUntilTheKeyspaceIsReplaced) {
     ASSERT_TRUE(instance.node->stop_within(patience));
   }
   EXPECT_THAT(codes_at(hub), HasSubstr("writers_many"));
-  ASSERT_TRUE(hub.replica.drop_keyspace_with("shop", {.last_copy = true}));
+  ASSERT_TRUE(hub.replica.drop_keyspace("shop", {.last_copy = true}));
   EXPECT_THAT(codes_at(hub), testing::Not(HasSubstr("writers_many")));
 }
 

@@ -20,6 +20,7 @@
 #include "net/policy.h"
 #include "net/tls/web_tls.h"
 #include "net/web/fetch_schedule.h"
+#include "store/open/peer_link.h"
 #include "tests/net/certificates.h"
 #include "tests/net/fixture.h"
 #include "tests/net/token_issuer.h"
@@ -206,7 +207,7 @@ TEST_F(Logins, BringNoTagsEvenIfTheDeviceSendsThem) {
     while (const auto frame = link->send()) guest.receive(*frame);
   };
   exchange();
-  link->send_presence({.tags = {1, {{"admin", "mine"}}}});
+  with_session(*link, &Session::send_node_list, {.tags = {1, {{"admin", "mine"}}}});
   exchange();
   std::promise<void> is_handled;
   a.node->post([&] { is_handled.set_value(); });

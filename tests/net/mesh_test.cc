@@ -5,6 +5,8 @@
 #include <set>
 #include <string>
 
+#include "net/peers/tuning.h"
+#include "store/open/peer_link.h"
 #include "tests/net/fixture.h"
 #include "tests/net/raw_peer.h"
 
@@ -152,7 +154,7 @@ TEST(Mesh, TakesInOnlySoManyPeers_R_RES_1) {
 
 TEST(Mesh, ForgetsLearnedAddressesThatStayDead) {
   auto options = quick();
-  options.failures_max = 3;
+  tune(options).failures_max = 3;
   Peer a(options);
   const DeadPort learned;
   const DeadPort joined;
@@ -160,7 +162,8 @@ TEST(Mesh, ForgetsLearnedAddressesThatStayDead) {
   auto liar_replica = Replica::open();
   RawPeer liar(a.node->port());
   ASSERT_TRUE(liar.greet(*liar_replica, "test"));
-  liar.link().send_addresses({learned.address(), "nonsense", "127.0.0.1:0", a.address()});
+  with_session(liar.link(), &Session::send_addresses,
+               {learned.address(), "nonsense", "127.0.0.1:0", a.address()});
   liar.flush();
   const auto shows = [&](const std::string& address) {
     const auto peers = a.node->peers();

@@ -10,6 +10,7 @@
 #include <future>
 #include <thread>
 
+#include "net/peers/tuning.h"
 #include "tests/net/fixture.h"
 #include "tests/net/raw_peer.h"
 #include "tests/support/descriptors.h"
@@ -149,7 +150,8 @@ TEST(Node, StoppingDeliversWhatTheNodesThreadWroteLast) {
   bool has_arrived = false;
   for (int attempt = 0; attempt < 6 && !has_arrived; ++attempt) {
     auto options = quick();
-    options.write_queue_bytes_max = 4096;  // Each turn sends one push, so the stop comes before the last.
+    tune(options).write_queue_bytes_max =
+        4096;  // Each turn sends one push, so the stop comes before the last.
     options.session.push_bytes = 4096;
     Peer a(options);
     Peer b(quick({a.address()}));
@@ -171,7 +173,7 @@ TEST(Node, StoppingDeliversWhatTheNodesThreadWroteLast) {
 // The kernel takes a little at a time, so most of the data waits until the peer reads.
 TEST(Node, StoppingDeliversThroughASmallQueue) {
   auto options = quick();
-  options.write_queue_bytes_max = 4096;
+  tune(options).write_queue_bytes_max = 4096;
   Peer a(options);
   Peer b(quick({a.address()}));
   ASSERT_TRUE(a.node->wait_until_synced(patience));
@@ -329,7 +331,6 @@ TEST(Node, RefusesOptionsThatCannotWork) {
       {"tick_interval", [](NodeOptions& o) { o.tick_interval = milliseconds(0); }},
       {"dead_after", [](NodeOptions& o) { o.dead_after = o.tick_interval; }},
       {"backoff_max", [](NodeOptions& o) { o.backoff_max = milliseconds(1); }},
-      {"write_queue", [](NodeOptions& o) { o.write_queue_bytes_max = 0; }},
       {"peers_max", [](NodeOptions& o) { o.peers_max = 0; }},
   };
   Peer a;

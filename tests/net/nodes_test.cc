@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "store/health/health_admin.h"
 #include "tests/net/fixture.h"
 
 namespace syncline {
@@ -122,7 +123,7 @@ TEST(Nodes, ThatSayGoodbyeAreGoneAtOnce) {
   };
   Peer a(slow(quick()));
   Peer b(slow(quick({a.address()}))), c(slow(quick({a.address()})));
-  ASSERT_TRUE(eventually([&] { return a.replica.addresses().size() == 2; }));
+  ASSERT_TRUE(eventually([&] { return HealthAdmin(a.replica).addresses().size() == 2; }));
   // Otherwise `b` could leave before it has met `c`, or before `a` lists both.
   for (const Peer* hub : {&a, &b, &c})
     ASSERT_TRUE(eventually([&] { return hub->connected() == 2 && stores(*hub).size() == 3; }));
@@ -130,14 +131,14 @@ TEST(Nodes, ThatSayGoodbyeAreGoneAtOnce) {
   b.node->leave();
   for (const Peer* hub : {&a, &c}) {
     EXPECT_TRUE(eventually([&] { return !stores(*hub).contains(b.replica.member_id()); }));
-    EXPECT_TRUE(eventually([&] { return hub->replica.addresses().size() == 1; }));
+    EXPECT_TRUE(eventually([&] { return HealthAdmin(hub->replica).addresses().size() == 1; }));
     EXPECT_TRUE(eventually(
         [&] { return std::ranges::count(hub->node->peers(), address, &PeerState::address) == 0; }));
   }
   c.node->stop();
   ASSERT_TRUE(eventually([&] { return a.connected() <= 1; }));
   EXPECT_TRUE(stores(a).contains(c.replica.member_id())) << "It is expected back.";
-  EXPECT_EQ(a.replica.addresses().size(), 1U);
+  EXPECT_EQ(HealthAdmin(a.replica).addresses().size(), 1U);
   Peer x(slow(attached({a.address()})));
   ASSERT_TRUE(eventually([&] { return hub_of(x, a) == a.replica.member_id(); }));
   x.node->leave();
@@ -147,12 +148,13 @@ TEST(Nodes, ThatSayGoodbyeAreGoneAtOnce) {
 TEST(Nodes, ThatWereAwayHearOfGoodbyes) {
   Peer a(quick());
   Peer b(quick({a.address()})), c(quick({a.address()}));
-  ASSERT_TRUE(eventually([&] { return c.replica.addresses().size() == 2; }));
+  ASSERT_TRUE(eventually([&] { return HealthAdmin(c.replica).addresses().size() == 2; }));
   c.node->stop();
   b.node->leave();
   ASSERT_TRUE(eventually([&] { return !stores(a).contains(b.replica.member_id()); }));
   c.start(quick());
-  EXPECT_TRUE(eventually([&] { return c.connected() == 1 && c.replica.addresses().size() == 1; }));
+  EXPECT_TRUE(
+      eventually([&] { return c.connected() == 1 && HealthAdmin(c.replica).addresses().size() == 1; }));
 }
 
 TEST(Nodes, ADeviceMovesToItsReserveHubIfTheActiveOneIsCutOff) {

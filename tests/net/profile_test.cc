@@ -247,7 +247,7 @@ TEST(Drop, OnAHubNeedsAnotherHubThatKeepsTheKeyspace) {
               AllOf(StartsWith("no_peer"), HasSubstr("last_copy")));
   EXPECT_EQ(hub.replica.keyspace("edge").counter("visits").total(), 1);
   EXPECT_EQ(text_of(hub.replica.drop_keyspace("shop")), "ok");
-  EXPECT_EQ(text_of(hub.replica.drop_keyspace_with("edge", {.last_copy = true})), "ok");
+  EXPECT_EQ(text_of(hub.replica.drop_keyspace("edge", {.last_copy = true})), "ok");
 }
 
 TEST(Readiness, EndsForANewReplicaWhoseNodeHasFailedToStart) {

@@ -1,4 +1,5 @@
 // Nodes that almost never tick. So a test fails if it needs the next tick.
+#include "net/peers/tuning.h"
 #include "tests/net/fixture.h"
 
 namespace syncline {
@@ -41,7 +42,7 @@ TEST(Promptness, ALinkWithAFullQueueContinuesByItself) {
   for (int i = 0; i < 200; ++i)
     a.put(std::to_string(i), std::string(10'000, static_cast<char>('a' + i % 26)));
   NodeOptions options = without_ticks();
-  options.write_queue_bytes_max = 4096;
+  tune(options).write_queue_bytes_max = 4096;
   a.start(std::move(options));
   Peer b(without_ticks({a.address()}));
   EXPECT_TRUE(eventually([&] { return agree(a, b); }));
@@ -52,7 +53,7 @@ TEST(Promptness, DialsThatEndedMakeRoomForNewOnes) {
   const std::string address = a.address();
   a.node.reset();
   NodeOptions options = quick({address});
-  options.dials_max = 2;
+  tune(options).dials_max = 2;
   Peer b(std::move(options));
   ASSERT_TRUE(eventually([&] { return b.log.count(LogLevel::debug, "dialling failed") > 5; }));
   options = quick();

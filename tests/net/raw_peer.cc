@@ -9,6 +9,7 @@
 #include <cerrno>
 #include <utility>
 
+#include "store/open/peer_link.h"
 #include "tests/support/descriptors.h"
 
 namespace syncline::test {
@@ -103,9 +104,9 @@ void RawPeer::reset() {
 }
 
 bool RawPeer::greet(Replica& replica, const std::string& cluster, const std::string& address) {
-  link_ = replica.connect({.cluster = cluster, .address = address}, [] {});
+  link_ = PeerLink::open(replica, {.cluster = cluster, .address = address}, [] {});
   flush();
-  while (!link_->established()) {
+  while (!with_session(*link_, &Session::established)) {
     const std::string bytes = receive();
     if (bytes.empty() || !link_->receive(bytes)) return false;
   }

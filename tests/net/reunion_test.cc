@@ -4,6 +4,9 @@
 #include <array>
 #include <memory>
 
+#include "net/peers/tuning.h"
+#include "store/health/health_admin.h"
+#include "store/open/peer_link.h"
 #include "tests/net/fixture.h"
 #include "tests/net/raw_peer.h"
 #include "tests/support/folder.h"
@@ -17,7 +20,7 @@ constexpr std::size_t failures_max = 3;
 
 NodeOptions forgetful(std::vector<std::string> join = {}) {
   auto options = quick(std::move(join));
-  options.failures_max = failures_max;
+  tune(options).failures_max = failures_max;
   return options;
 }
 
@@ -114,14 +117,15 @@ TEST(Reunion, AnAddressThatIsForgottenIsGoneFromTheFile) {
     const Peer b(quick({a.address()}));
     address = b.address();
     ASSERT_TRUE(eventually([&] { return a.connected() == 1; }));
-    ASSERT_TRUE(eventually([&] { return a.replica.addresses().size() == 1; }));
-    EXPECT_EQ(a.replica.addresses()[0].address, address);
-    EXPECT_EQ(a.replica.addresses()[0].store, b.replica.member_id());
+    ASSERT_TRUE(eventually([&] { return HealthAdmin(a.replica).addresses().size() == 1; }));
+    EXPECT_EQ(HealthAdmin(a.replica).addresses()[0].address, address);
+    EXPECT_EQ(HealthAdmin(a.replica).addresses()[0].store, b.replica.member_id());
   }
   ASSERT_TRUE(eventually([&] { return a.connected() == 0; }));
   EXPECT_EQ(a.node->forget("nonsense").error().code, Errc::invalid_argument);
   ASSERT_TRUE(a.node->forget(address));
-  EXPECT_TRUE(eventually([&] { return a.replica.addresses().empty() && a.node->peers().empty(); }));
+  EXPECT_TRUE(
+      eventually([&] { return HealthAdmin(a.replica).addresses().empty() && a.node->peers().empty(); }));
   EXPECT_TRUE(eventually([&] { return a.node->metrics().addresses.known == 0; }));
   a.node->stop();
   EXPECT_EQ(a.node->forget(address).error().code, Errc::closed);
@@ -134,11 +138,11 @@ TEST(Reunion, WhatAPeerOnlyTellsOfIsNotKept_R_SEC_4) {
   auto liar_replica = Replica::open();
   RawPeer liar(a.node->port());
   ASSERT_TRUE(liar.greet(*liar_replica, "test"));
-  liar.link().send_addresses({invented.address()});
+  with_session(liar.link(), &Session::send_addresses, {invented.address()});
   liar.flush();
   ASSERT_TRUE(eventually([&] { return a.node->metrics().addresses.forgotten == 1; }));
   a.node->stop();
-  EXPECT_TRUE(a.replica.addresses().empty());
+  EXPECT_TRUE(HealthAdmin(a.replica).addresses().empty());
 }
 
 }  // namespace

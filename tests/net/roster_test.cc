@@ -31,7 +31,7 @@ constexpr milliseconds grace = seconds(5);
 NodeId node(std::uint8_t number) { return {number}; }
 const NodeId self = node(1);
 
-Presence present(const NodeId& node, const NodeId& hub, const std::string& name = {}) {
+NodeList present(const NodeId& node, const NodeId& hub, const std::string& name = {}) {
   return {.present = {{.node = node, .hub = hub, .name = name}}};
 }
 
@@ -109,13 +109,13 @@ TEST_F(RosterTest, TheNewsOfAMoveMayArriveInAnyOrder) {
   now_ += seconds(10);
   roster_.hear(node(3), present(node(7), node(3)),
                now_);  // It has moved there from hub 2, where it was before.
-  Presence late = present(node(7), node(2));
+  NodeList late = present(node(7), node(2));
   late.present.front().age_ms = 9'000;
   roster_.hear(node(2), late, now_);
   EXPECT_THAT(shown(roster_), ElementsAre("1", "2", "3", "7@3"));
 }
 
-Presence tagged(Presence presence, std::uint64_t revision, const std::string& zone) {
+NodeList tagged(NodeList presence, std::uint64_t revision, const std::string& zone) {
   presence.present.front().tags = {revision, {{"zone", zone}}};
   return presence;
 }
@@ -195,7 +195,7 @@ TEST_F(RosterTest, APeerThatMissedTooMuchGetsTheWholeList_R_RES_1) {
   std::optional<std::uint64_t> told;
   roster_.news(Part::own_devices, told, now_);
   for (std::size_t i = 0; i < Roster::changes_max; ++i)
-    roster_.hear(self, i % 2 == 0 ? Presence{.gone = {node(7)}} : present(node(7), self), now_);
+    roster_.hear(self, i % 2 == 0 ? NodeList{.gone = {node(7)}} : present(node(7), self), now_);
   const auto old = told;
   EXPECT_FALSE(roster_.news(Part::own_devices, told, now_).front().restarts);
   told = old;
@@ -207,7 +207,7 @@ TEST_F(RosterTest, APeerThatMissedTooMuchGetsTheWholeList_R_RES_1) {
 }
 
 TEST_F(RosterTest, ListsOnlySoManyNodesOfOtherHubs_R_RES_1) {
-  Presence many{.present = std::vector<Presence::Entry>(Roster::nodes_max)};
+  NodeList many{.present = std::vector<NodeList::Entry>(Roster::nodes_max)};
   for (std::size_t i = 0; i < many.present.size(); ++i)
     many.present[i].node = {9, static_cast<std::uint8_t>(i), static_cast<std::uint8_t>(i >> 8)};
   roster_.hear(node(2), many, now_);
@@ -291,7 +291,7 @@ class Town {
     }
   }
   void tell(std::size_t from, std::size_t to, Told& told) {
-    for (const Presence& news : rosters_[from].news(Part::own_devices, told, now_))
+    for (const NodeList& news : rosters_[from].news(Part::own_devices, told, now_))
       rosters_[to].hear(id(from), news, now_);
   }
   void tick() {

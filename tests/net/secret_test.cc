@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "net/peers/tuning.h"
 #include "tests/net/fixture.h"
 #include "tests/net/tls_peer.h"
 #include "tests/support/folder.h"
@@ -119,12 +120,12 @@ TEST_F(SharedSecret, ReloadEndsOnlyTheLinksOfARemovedSecret) {
 
 TEST_F(SharedSecret, MuchDataPassesASmallWriteQueue) {
   auto options = with("a", first_secret);
-  options.write_queue_bytes_max = 4096;
+  tune(options).write_queue_bytes_max = 4096;
   Peer a(options);
   Version last;
   for (int i = 0; i < 300; ++i) last = a.put(std::to_string(i), std::string(60'000, 'x'));
   options = with("b", first_secret, {a.address()});
-  options.write_queue_bytes_max = 4096;
+  tune(options).write_queue_bytes_max = 4096;
   Peer b(std::move(options));
   ASSERT_TRUE(b.shop.wait_for(last, patience));
   EXPECT_TRUE(eventually([&] { return agree(a, b); }));

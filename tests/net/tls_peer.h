@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "net/tls/tls_stream.h"
+#include "store/open/peer_link.h"
 #include "tests/net/raw_peer.h"
 
 namespace syncline::test {
@@ -30,7 +31,7 @@ class TlsPeer {
     link_ = replica.connect({.cluster = cluster}, [] {});
     while (true) {
       while (const auto frame = link_->send()) raw_.send(encrypt(*frame));
-      if (link_->established()) return true;
+      if (with_session(*link_, &Session::established)) return true;
       if (rest.empty()) rest = bytes = raw_.receive();
       if (rest.empty()) return false;
       const auto plain = tls_.decrypt(rest, memory_);

@@ -8,6 +8,8 @@
 #include <map>
 #include <utility>
 
+#include "net/peers/tuning.h"
+
 namespace syncline {
 namespace {
 
@@ -41,7 +43,9 @@ class TopologyTest : public ::testing::Test {
   }
   void unlink(const LinkPeer& peer) { links_.remove(peer); }
 
-  NodeOptions options_{.backoff_min = milliseconds(100), .backoff_max = milliseconds(1'000), .seed = 1};
+  NodeOptions options_{.backoff_min = milliseconds(100),
+                       .backoff_max = milliseconds(1'000),
+                       .tuning = node_tuning({.seed = 1})};
   Topology topology_{node(5), "10.0.0.5:1", options_, 1};
   LinkPeers links_;
   const milliseconds now_{0};
@@ -92,7 +96,8 @@ TEST_F(TopologyTest, AnInstanceHasEndedIfAnotherClusterHasItsAddress) {
   topology_.forget_absent(links_, seconds(1));
   const LinkPeer& stranger = dialled("10.0.0.6:1");
   unlink(stranger);
-  topology_.handle_failure(stranger, {Errc::wrong_cluster, "other", LinkFault::wrong_cluster}, links_, seconds(2));
+  topology_.handle_failure(stranger, {Errc::wrong_cluster, "other", LinkFault::wrong_cluster}, links_,
+                           seconds(2));
   EXPECT_TRUE(topology_.surroundings(links_).is_cut_off);
   instance(7, seconds(3));
   topology_.forget_absent(links_, seconds(4));
@@ -106,7 +111,8 @@ TEST_F(TopologyTest, AnotherClusterBehindABalancerRefusesOnlyForAWhile) {
     unlink(peer);
     return peer;
   };
-  topology_.handle_failure(answer({}), {Errc::wrong_cluster, "other", LinkFault::wrong_cluster}, links_, now_);
+  topology_.handle_failure(answer({}), {Errc::wrong_cluster, "other", LinkFault::wrong_cluster}, links_,
+                           now_);
   topology_.handle_greeted(answer(node(5)), milliseconds(500));
   EXPECT_TRUE(topology_.surroundings(links_).refusal);
   topology_.handle_greeted(answer(node(5)), seconds(2));
@@ -205,7 +211,7 @@ TEST_F(TopologyTest, KnowsHubsBeforeTheyAreLinked) {
 }
 
 TEST_F(TopologyTest, DialsSoManyAddressesAtOnce) {
-  options_.dials_max = 2;
+  tune(options_).dials_max = 2;
   for (const char* address : {"10.0.0.6:1", "10.0.0.7:1", "10.0.0.8:1"}) topology_.join(address, now_);
   EXPECT_THAT(topology_.take_due(links_, now_).due, ElementsAre("10.0.0.6:1", "10.0.0.7:1"));
   topology_.handle_dial_failure("10.0.0.6:1", {Errc::network, "refused"}, now_);
@@ -221,7 +227,7 @@ TEST_F(TopologyTest, TheEndOfAnotherLinkDoesNotEndADial) {
   topology_.learn({"10.0.0.6:1"}, now_);
   ASSERT_THAT(topology_.take_due(links_, now_).due, ElementsAre("10.0.0.6:1"));
   const LinkPeer peer{.node = node(6), .address = "10.0.0.6:1"};
-  for (std::size_t i = 0; i <= options_.failures_max; ++i) {
+  for (std::size_t i = 0; i <= tuning_of(options_).failures_max; ++i) {
     topology_.handle_failure(peer, {Errc::closed, "closed by the peer"}, links_, now_);
     topology_.learn({"10.0.0.6:1"}, now_);
     ASSERT_THAT(topology_.take_due(links_, now_ + minutes(1)).due, IsEmpty()) << i;
@@ -277,7 +283,7 @@ TEST_F(TopologyTest, ADeviceConnectsToTwoHubs) {
 
 TEST_F(TopologyTest, DevicesChooseDifferentHubs) {
   std::map<std::string, int> chosen;
-  for (options_.seed = 1; options_.seed <= 40; ++options_.seed) {
+  for (tune(options_).seed = 1; tuning_of(options_).seed <= 40; ++tune(options_).seed) {
     options_.attach = {"10.0.0.6:1", "10.0.0.7:1", "10.0.0.8:1", "10.0.0.9:1"};
     Topology device(node(5), {}, options_);
     device.attach(options_.attach, now_);
@@ -315,7 +321,11 @@ TEST_F(TopologyTest, ALinkThatEndedLeavesItsPlaceToOthers_R_RES_1) {
 
 TEST_F(TopologyTest, DoesNotWantALinkWithItself) {
   topology_.join("localhost:1", now_);
-  const LinkPeer& self = link({.dialled = "localhost:1", .remote = at("127.0.0.1:1"), .node = node(5), .address = "10.0.0.5:1", .is_local = true});
+  const LinkPeer& self = link({.dialled = "localhost:1",
+                               .remote = at("127.0.0.1:1"),
+                               .node = node(5),
+                               .address = "10.0.0.5:1",
+                               .is_local = true});
   EXPECT_EQ(topology_.handle_greeted(self, now_), "that is this node itself");
   unlink(self);
   EXPECT_THAT(topology_.take_due(links_, now_ + minutes(1)).due, IsEmpty());
@@ -412,7 +422,7 @@ TEST_F(TopologyTest, ShowsAddressesWithoutALink) {
 
 // Uses the limits of NodeOptions. Each attempt takes as long as it may, which is the worst case.
 TEST(Topology, EachOf256NodesThatAreAwayIsDialledOnceAMinute) {
-  const NodeOptions options{.seed = 1};
+  const NodeOptions options{.tuning = node_tuning({.seed = 1})};
   Topology topology(node(5), "", options);
   for (std::size_t i = 0; i < options.peers_max; ++i) {
     topology.join("10.0.0.1:" + std::to_string(1'000 + i), milliseconds(0));
@@ -430,7 +440,7 @@ TEST(Topology, EachOf256NodesThatAreAwayIsDialledOnceAMinute) {
       running.emplace_back(now + options.handshake_timeout, address);
       longest = std::max(longest, now - std::exchange(begun[address], now));
     }
-    ASSERT_LE(running.size(), options.dials_max);
+    ASSERT_LE(running.size(), tuning_of(options).dials_max);
   }
   ASSERT_EQ(begun.size(), options.peers_max);
   for (const auto& [address, last] : begun) EXPECT_GT(last, minutes(59)) << address;

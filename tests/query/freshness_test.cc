@@ -1,7 +1,7 @@
 // A query sees all that a read of the replica sees, however the data changed.
 #include "query/pace.h"
+#include "store/core/watch/stale_keys.h"
 #include "store/expiry.h"
-#include "store/watch/stale_keys.h"
 #include "tests/query/fixture.h"
 #include "tests/store/copies.h"
 

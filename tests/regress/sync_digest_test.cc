@@ -90,7 +90,7 @@ TEST_F(DigestPass, AllLeavesAreSentIfMostDiffer) {
 TEST_F(DigestPass, TheLargestSketchIsTriedBeforeAllLeavesAreSent) {
   for (int i = 0; i < 100; ++i) a.put(clock, {item(2'000 + i)}, "added");
   a.engine->cut_log(*a.shop, 0);
-  SessionOptions options;
+  SessionSetup options;
   options.limits.sketch_cells_max = 170;  // 100 differences need 190 by the estimate.
   Link link(clock, a, b, options);
   link.run(milliseconds(2'000));

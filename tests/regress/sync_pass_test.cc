@@ -43,7 +43,7 @@ bool was_noticed(Peer& peer) {
 struct Milk {
   TestClock clock;
   Peer a{1}, b{2}, c{3};
-  Link ab{clock, a, b}, bc{clock, b, c}, ca{clock, c, a, SessionOptions{.relay = false}};
+  Link ab{clock, a, b}, bc{clock, b, c}, ca{clock, c, a, SessionSetup{.relay = false}};
   Dot a1, b1, c1;
 
   // Runs until A has received c1, but not b1.
@@ -110,7 +110,7 @@ TEST(OneChangeTwoLeaves, ACutBetweenThemShowsNeither) {
   std::size_t frames = 0;
   for (; b.version() != a.version(); ++frames) {
     ASSERT_LT(frames, 200U);
-    Link link(clock, a, b, SessionOptions{.chunk_bytes = 1});
+    Link link(clock, a, b, SessionSetup{.chunk_bytes = 1});
     link.settle(frames);  // Cuts the link after this many frames, so that each boundary has its turn.
     if (b.version().contains(first)) break;
     EXPECT_FALSE(b.content().contains(k));
@@ -125,7 +125,7 @@ TEST(OneChangeTwoLeaves, AChunkThatCommitsAloneLosesHalf) {
   Peer a(1), b(2), writer(3);
   writer.put(clock, {k, m});
   Link(clock, writer, a).settle();
-  Link link(clock, a, b, SessionOptions{.chunk_bytes = 1});
+  Link link(clock, a, b, SessionSetup{.chunk_bytes = 1});
   // The first chunk claims to be the last.
   link.operate_on(0, [&](Message& message) {
     auto* chunk = std::get_if<Chunk>(&message);
@@ -223,7 +223,7 @@ struct BetweenChunks {
 
   void play(const std::function<bool(Message&)>& alter) {
     b.put(clock, {k, m}, "old");
-    Link link(clock, b, a, SessionOptions{.chunk_bytes = 1});
+    Link link(clock, b, a, SessionSetup{.chunk_bytes = 1});
     bool read = false;
     link.operate_on(0, [&](Message& message) {
       read = read || std::holds_alternative<Chunk>(message);
@@ -283,7 +283,7 @@ TEST_P(RemovedDuringAFullPass, ALeafIsMergedOnce_R_AE_2) {
   Link(clock, b, a).settle();
   b.put(clock, {k, l});
   b.engine->cut_log(*b.shop, 0);  // Forces a full pass.
-  Link link(clock, b, a, SessionOptions{.chunk_bytes = 1});
+  Link link(clock, b, a, SessionSetup{.chunk_bytes = 1});
   std::size_t chunks = 0;
   std::size_t rounds = 0;
   link.operate_on(0, [&](Message& message) {

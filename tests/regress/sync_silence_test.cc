@@ -39,7 +39,7 @@ struct Silence {
       for (Link* link : {silent.get(), good.get()}) {
         link->session(0).handle_timeout(clock.now);
         link->session(1).handle_timeout(clock.now);
-        if (forgets && !asked.empty() && asked.back() + SessionOptions{}.pass_timeout <= clock.now.monotonic)
+        if (forgets && !asked.empty() && asked.back() + SessionSetup{}.pass_timeout <= clock.now.monotonic)
           connect();
         silent->settle();
         if (link == good.get()) good->settle();
@@ -71,7 +71,7 @@ struct SilentPass : Silence {
 
 TEST(SilentPeer, OthersAreAskedBeforeItIsAskedAgain) {
   SilentPass trace;
-  EXPECT_TRUE(trace.agree_within(SessionOptions{}.pass_timeout + milliseconds(1'000)));
+  EXPECT_TRUE(trace.agree_within(SessionSetup{}.pass_timeout + milliseconds(1'000)));
   EXPECT_EQ(trace.asked.size(), 1U);
   expect_equal(trace.b, trace.c);
 }
@@ -79,7 +79,7 @@ TEST(SilentPeer, OthersAreAskedBeforeItIsAskedAgain) {
 // Seed 994 of the simulator: a peer that disappeared in the middle of a pass delayed all others.
 TEST(SilentPeer, HoldsUpOthersForLessThanTenTicks_R_AE_3) {
   SilentPass trace;
-  EXPECT_TRUE(trace.agree_within(8 * SessionOptions{}.tick_interval));
+  EXPECT_TRUE(trace.agree_within(8 * SessionSetup{}.tick_interval));
 }
 
 // Seed 832 of the simulator: B slept while the answer was on its way, and gave up the pass when it woke up.
@@ -89,7 +89,7 @@ TEST(SilentPeer, IsAskedAgainSoonByWhoSlept_R_AE_3) {
   trace.good.reset();
   trace.clock.pass(std::chrono::hours(50));
   trace.answered_from = trace.clock.now.monotonic;
-  trace.silent->run(3 * SessionOptions{}.tick_interval);
+  trace.silent->run(3 * SessionSetup{}.tick_interval);
   EXPECT_EQ(trace.asked.size(), 2U);
   expect_equal(trace.a, trace.b);
 }
@@ -116,13 +116,13 @@ struct SilentRepair : Silence {
     connect();
     good = std::make_unique<Link>(clock, c, b);
     good->operate_on(0, [](Message& message) { return !std::holds_alternative<Want>(message); });
-    answered_from = clock.now.monotonic + SessionOptions{}.pass_timeout;
+    answered_from = clock.now.monotonic + SessionSetup{}.pass_timeout;
   }
 };
 
 TEST(SilentPeer, OthersAreAskedForARepairBeforeItIsAskedAgain) {
   SilentRepair trace;
-  EXPECT_TRUE(trace.agree_within(SessionOptions{}.pass_timeout + milliseconds(2'000)));
+  EXPECT_TRUE(trace.agree_within(SessionSetup{}.pass_timeout + milliseconds(2'000)));
   EXPECT_EQ(trace.asked.size(), 1U);
   expect_equal(trace.b, trace.c);
 }
@@ -133,7 +133,7 @@ TEST(SilentPeer, OthersAreAskedForARepairBeforeItIsAskedAgain) {
 TEST(UnansweredRepair, IsTriedAgain) {
   SilentRepair trace;
   trace.good.reset();
-  trace.silent->run(3 * SessionOptions{}.pass_timeout);
+  trace.silent->run(3 * SessionSetup{}.pass_timeout);
   EXPECT_EQ(trace.asked.size(), 2U);
   expect_equal(trace.a, trace.b);
 }
@@ -155,7 +155,7 @@ struct OldFrames {
   OldFrames() {
     for (const char* element : {"1", "2", "3", "4"}) a.put(clock, {leaf(element)}, "old");
     {
-      Link link(clock, a, b, SessionOptions{.chunk_bytes = 1});
+      Link link(clock, a, b, SessionSetup{.chunk_bytes = 1});
       for (int turn = 0; turn < 8; ++turn) {
         link.collect(0, 1);
         for (const std::string& frame : link.frames(0)) frames.push_back(frame);
@@ -170,7 +170,7 @@ struct OldFrames {
 
   // Sends the recorded frames to a replica. Returns how many leaves it took for an answer.
   std::uint64_t replay(Peer& to) {
-    Session session(*to.engine, SessionOptions{.node = to.node}, clock.now);
+    Session session(*to.engine, SessionSetup{.node = to.node}, clock.now);
     for (const std::string& frame : frames) {
       while (session.poll_frame(clock.now)) {
       }
@@ -187,7 +187,7 @@ struct OldFrames {
 TEST(OldFrames, DontAnswerNewRequests) {
   OldFrames trace;
   EXPECT_EQ(trace.replay(trace.b), 0U);
-  Link link(trace.clock, trace.a, trace.b, SessionOptions{.chunk_bytes = 1});
+  Link link(trace.clock, trace.a, trace.b, SessionSetup{.chunk_bytes = 1});
   link.run(milliseconds(3'000));
   expect_equal(trace.a, trace.b);
 }

@@ -236,8 +236,8 @@ class RightsRun {
 
   // ---- links ----
   void connect(Connection& connection, std::size_t a, std::size_t b) {
-    connection.link = std::make_unique<Link>(clock_, members_[a]->peer, members_[b]->peer, SessionOptions(),
-                                             b >= hub_count);
+    connection.link =
+        std::make_unique<Link>(clock_, members_[a]->peer, members_[b]->peer, SessionSetup(), b >= hub_count);
     if (b < hub_count) return;
     connection.grant = phase_ == Phase::chaos ? grants_[rng_.below(grants_.size())] : all_grants.front();
     const char* const text = connection.grant.policy;

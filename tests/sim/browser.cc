@@ -4,6 +4,10 @@
 #include <set>
 #include <variant>
 
+#include "store/delivery/delivery_admin.h"
+#include "store/open/peer_link.h"
+#include "sync/tuning.h"
+
 namespace syncline::sim {
 namespace {
 
@@ -90,7 +94,7 @@ std::string Ledger::verdict(const Keyspace& shop) const {
 ReplicaOptions Web::options() {
   ReplicaOptions options;
   options.engine = engine;
-  for (std::uint64_t& word : options.engine.entropy) word = rng.next();
+  for (std::uint64_t& word : tune(options.engine).entropy) word = rng.next();
   options.clock = clock;
   options.host_runs = true;
   return options;
@@ -155,7 +159,7 @@ void Browser::take_over() {
   SYNCLINE_ASSERT(journal.has_value());
   ReplicaOptions options = web_.options();
   options.store = journal_ = *journal;
-  options.engine.stores_pending = true;
+  tune(options.engine).stores_pending = true;
   auto opened = Replica::open(std::move(options));
   SYNCLINE_ASSERT(opened.has_value());
   keeper_ = std::move(*opened);
@@ -172,8 +176,8 @@ void Browser::hear(std::uint32_t slot) {
   for (const auto& channel : channels_) {
     if (channel->slot != slot) continue;
     if (channel->link == nullptr) {
-      channel->link = keeper_->connect({.ack_delay = {}, .front = slot}, [] {});
-      const auto loan = channel->link->lend("shop");
+      channel->link = PeerLink::open(*keeper_, {.ack_delay = {}, .front = slot}, [] {});
+      const auto loan = PeerLink::of(*channel->link).lend("shop");
       if (!loan) return web_.found("the keeper lends nothing: " + to_string(loan.error()));
       held_.emplace_back(
           [channel, bytes = loan->to_bytes()] { channel->to_tab.emplace_back(*Loan::from_bytes(bytes)); });
@@ -236,7 +240,8 @@ std::unique_ptr<End> Browser::connect_hub() {
 
 std::unique_ptr<End> serve_browser(Replica& hub, bool checks_names) {
   auto link = hub.connect({}, [] {});
-  if (checks_names) link->limit_peer(AccessRules({{"shop", Access::write}}, Web::user));
+  if (checks_names)
+    with_session(*link, &Session::limit_peer, AccessRules({{"shop", Access::write}}, Web::user));
   return std::make_unique<ServedEnd>(std::move(link));
 }
 
@@ -264,7 +269,7 @@ void Browser::greet(std::uint32_t slot, Tab& tab) {
 }
 
 void Browser::take_loan(Tab& tab, const Loan& loan) {
-  const Result<bool> starts_over = tab.front.borrow("shop", loan);
+  const Result<bool> starts_over = DeliveryAdmin(tab.front).borrow("shop", loan);
   if (!starts_over) return web_.found("a tab can't borrow: " + to_string(starts_over.error()));
   if (*starts_over || !tab.awaited) tab.awaited = loan.version;
   if (!*starts_over) return;
@@ -286,7 +291,9 @@ void Browser::run_tab(std::uint32_t slot) {
       greet(slot, tab);
     }
   }
-  std::erase_if(tab.unsaved, [&](const auto& write) { return tab.link->peer_has("shop", write.second); });
+  std::erase_if(tab.unsaved, [&](const auto& write) {
+    return with_session(*tab.link, &Session::peer_has, "shop", write.second);
+  });
   run_if_due(*tab.link, web_.clock());
   for (; auto frame = tab.link->send(); ++messages_) tab.channel->to_keeper.push_back(std::move(*frame));
   if (tab.front.metrics().dots_reused + tab.front.metrics().divergence_detected > 0)

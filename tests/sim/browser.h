@@ -14,7 +14,7 @@
 
 #include "sim/network.h"
 #include "sim/rng.h"
-#include "store/journal.h"
+#include "store/disk/journal/journal.h"
 #include "store/replica.h"
 
 namespace syncline::sim {

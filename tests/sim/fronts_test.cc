@@ -6,6 +6,8 @@
 #include <string>
 
 #include "crdt/crdt.h"
+#include "store/delivery/delivery_admin.h"
+#include "store/open/peer_link.h"
 #include "tests/sim/tab_world.h"
 #include "tests/support/lane.h"
 #include "tests/support/scale.h"
@@ -127,9 +129,9 @@ Result<Version> count_one(Replica& replica) {
 // Connects a keeper at a() with its front at b().
 struct InnerLink {
   InnerLink(Replica& keeper, Replica& front, std::uint32_t slot = 0)
-      : links{keeper.connect({.ack_delay = {}, .front = slot}, [] {}),
+      : links{PeerLink::open(keeper, {.ack_delay = {}, .front = slot}, [] {}),
               front.connect({.attached = true}, [] {})},
-        starts_over(front.borrow("shop", *links.a().lend("shop"))) {}
+        starts_over(DeliveryAdmin(front).borrow("shop", *PeerLink::of(links.a()).lend("shop"))) {}
 
   // Moves frames until there are none. Returns the keeper's first error.
   Result<void> settle() {
@@ -210,12 +212,12 @@ TEST_F(InnerLinks, AKeeperRefusesOtherActors) {
 TEST_F(InnerLinks, AFrontThatOnlyReadsKeepsItsChangesForTheNextLink) {
   ASSERT_TRUE(count_one(keeper));
   {
-    TwoLinks links{keeper.connect({.ack_delay = {}, .front = 0, .front_only_reads = true}, [] {}),
+    TwoLinks links{PeerLink::open(keeper, {.ack_delay = {}, .front = 0, .front_only_reads = true}, [] {}),
                    front.connect({.attached = true}, [] {})};
-    ASSERT_TRUE(front.borrow("shop", *links.a().lend("shop")));
+    ASSERT_TRUE(DeliveryAdmin(front).borrow("shop", *PeerLink::of(links.a()).lend("shop")));
     ASSERT_TRUE(links.settle());
     ASSERT_TRUE(count_one(front));
-    links.b().tick_now();
+    PeerLink::of(links.b()).tick_now();
     ASSERT_TRUE(links.settle());
     EXPECT_EQ(front.keyspace("shop").counter("counter").total(), 2);
     EXPECT_EQ(keeper.keyspace("shop").counter("counter").total(), 1);
@@ -226,20 +228,22 @@ TEST_F(InnerLinks, AFrontThatOnlyReadsKeepsItsChangesForTheNextLink) {
 }
 
 TEST_F(InnerLinks, WrongCallsFail) {
-  EXPECT_EQ(keeper.connect({}, [] {})->lend("shop").error().code, Errc::invalid_argument);
-  EXPECT_EQ(keeper.connect({.front = Loan::slots_max}, [] {})->lend("shop").error().code, Errc::limit);
-  const auto link = keeper.connect({.front = 0}, [] {});
-  EXPECT_EQ(link->lend(members_keyspace).error().code, Errc::invalid_argument);
-  EXPECT_EQ(link->lend("").error().code, Errc::invalid_argument);
-  const Loan loan = *link->lend("shop");
+  EXPECT_EQ(PeerLink::of(*keeper.connect({}, [] {})).lend("shop").error().code, Errc::invalid_argument);
+  EXPECT_EQ(
+      PeerLink::of(*PeerLink::open(keeper, {.front = Loan::slots_max}, [] {})).lend("shop").error().code,
+      Errc::limit);
+  const auto link = PeerLink::open(keeper, {.front = 0}, [] {});
+  EXPECT_EQ(PeerLink::of(*link).lend(members_keyspace).error().code, Errc::invalid_argument);
+  EXPECT_EQ(PeerLink::of(*link).lend("").error().code, Errc::invalid_argument);
+  const Loan loan = *PeerLink::of(*link).lend("shop");
   EXPECT_EQ(Loan::from_bytes(loan.to_bytes()), loan);
   EXPECT_EQ(Loan::from_bytes("short").error().code, Errc::malformed);
 
   ASSERT_TRUE(count_one(front));
-  EXPECT_EQ(front.borrow("shop", loan).error().code, Errc::invalid_argument);
+  EXPECT_EQ(DeliveryAdmin(front).borrow("shop", loan).error().code, Errc::invalid_argument);
   EXPECT_EQ(front.keyspace("shop").counter("counter").total(), 1);
   Replica stored = *Replica::open({.store = *Journal::open({}), .host_runs = true});
-  EXPECT_EQ(stored.borrow("shop", loan).error().code, Errc::invalid_argument);
+  EXPECT_EQ(DeliveryAdmin(stored).borrow("shop", loan).error().code, Errc::invalid_argument);
 }
 
 TEST(Fronts, AKeeperWithAFullBacklogLeavesChangesUnsavedInsteadOfLosingThem) {

@@ -13,7 +13,9 @@
 
 #include "sim/disk.h"
 #include "sim/network.h"
+#include "store/open/peer_link.h"
 #include "store/store.h"
+#include "sync/tuning.h"
 
 namespace syncline::sim {
 namespace {
@@ -49,7 +51,7 @@ class CountingEnd : public End {
   Result<void> receive(std::string_view bytes) override {
     *bytes_ += bytes.size();
     Result<void> received = link_->receive(bytes);
-    if (feed_) link_->choose_feed(*feed_);
+    if (feed_) with_session(*link_, &Session::choose_feed, *feed_);
     return received;
   }
   std::optional<std::string> send() override {
@@ -72,7 +74,7 @@ class GroupedCluster : public Hosts {
   GroupedCluster(std::uint32_t groups, bool is_split) : costs_(std::size_t{groups} * group_size) {
     for (std::uint32_t host = 0; host < costs_.size(); ++host) {
       ReplicaOptions options{.store = std::make_shared<CountingDisk>(costs_[host].disk),
-                             .engine = {.entropy = {host + 1U, 2, 3, 4}},
+                             .engine = {.tuning = engine_tuning({.entropy = {host + 1U, 2, 3, 4}})},
                              .clock = [this] { return clock_.read(schedule_.now()); },
                              .host_runs = true,
                              .hold = {is_split || !is_hub(host) ? prefix_of(host) : ""}};
@@ -111,7 +113,7 @@ class GroupedCluster : public Hosts {
     std::optional<Feed::Kind> feed;
     if (!is_hub(host)) feed = host % 2 == peer % 2 ? Feed::Kind::all : Feed::Kind::none;
     return std::make_unique<CountingEnd>(
-        replicas_[host].connect({.relay = false, .attached = !is_hub(host)}, [] {}), feed,
+        PeerLink::open(replicas_[host], {.relay = false, .attached = !is_hub(host)}, [] {}), feed,
         costs_[host].traffic);
   }
   const Clock& clock(std::uint32_t /*host*/) const override { return clock_; }

@@ -4,7 +4,7 @@
 #include <set>
 
 #include "crdt/leaf_key.h"
-#include "sync/parts/engine_parts.h"
+#include "sync/replica/engine_parts.h"
 
 namespace syncline::sim {
 

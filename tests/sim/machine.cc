@@ -5,8 +5,9 @@
 #include <utility>
 #include <vector>
 
-#include "sync/parts/engine_parts.h"
+#include "sync/replica/engine_parts.h"
 #include "sync/state/replayed_leaves.h"
+#include "sync/tuning.h"
 #include "tests/sim/document_edits.h"
 #include "tests/sim/sequence_checks.h"
 
@@ -47,7 +48,7 @@ bool Machine::start() {
     for (std::uint8_t& byte : identity.node) byte = static_cast<std::uint8_t>(run.streams.entropy.next());
   std::fill_n(identity.node.begin(), identity.node.size() / 2, static_cast<std::uint8_t>(number + 1));
   EngineOptions options = run.shape.engine;
-  options.entropy = identity.entropy;
+  tune(options).entropy = identity.entropy;
   if (run.options.slices) options.pass_memory_bytes = 400;
   if (Disk* const disk = this->disk()) {
     const bool trusts = from != Origin::unproven_disk || defect == Defect::trusts_any_disk;
@@ -110,8 +111,8 @@ void Machine::stop() {
   engine.reset();
 }
 
-SessionOptions Machine::session_options() const {
-  SessionOptions session = run.shape.session;
+SessionSetup Machine::session_options() const {
+  SessionSetup session = run.shape.session;
   session.node = identity.node;
   session.address = "replica-" + std::to_string(number);
   session.attached = run.shape.has_feeds && number % 2 == 1;
@@ -251,7 +252,7 @@ void Machine::check_caps() {
     if (!may_exceed && engine->log_bytes(*keyspace.state) > run.shape.engine.log_bytes_max)
       run.found("the recent log is larger than its budget");
   }
-  if (run.shape.engine.early_bytes_max == 0 && engine->metrics().changes_waiting != 0)
+  if (tuning_of(run.shape.engine).early_bytes_max == 0 && engine->metrics().changes_waiting != 0)
     run.found("changes wait where there is no room for any");
 }
 

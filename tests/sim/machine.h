@@ -41,7 +41,7 @@ struct Machine {
   // Notes what devices have seen. Call it before all sessions end.
   void note_shown();
   Time time() const { return clock.read(run.schedule.now()); }
-  SessionOptions session_options() const;
+  SessionSetup session_options() const;
   // Returns what the peer may do in a new session.
   AccessRules rules_for(std::uint32_t peer) const;
 

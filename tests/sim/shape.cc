@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <array>
 
+#include "sync/tuning.h"
+
 namespace syncline::sim {
 namespace {
 
@@ -159,7 +161,7 @@ Shape draw_shape(Rng& rng, const SimOptions& options) {
   shape.operations.has_documents = defect == Defect::none && writes_documents(options.seed);
   shape.operations.has_defaults = defect == Defect::none && seeds_defaults(options.seed);
   shape.engine.log_bytes_max = rng.pick(std::array<std::size_t, 4>{0, 1'000, 8'000, 64 << 20});
-  shape.engine.early_bytes_max = rng.pick(std::array<std::size_t, 3>{0, 1'000, 4 << 20});
+  tune(shape.engine).early_bytes_max = rng.pick(std::array<std::size_t, 3>{0, 1'000, 4 << 20});
   shape.session.chunk_bytes = rng.pick(std::array<std::size_t, 3>{1, 200, 128 * 1024});
   shape.session.push_bytes = rng.pick(std::array<std::size_t, 2>{100, 64 * 1024});
   shape.session.limits.frame_bytes_max = rng.pick(std::array<std::size_t, 2>{1'024, 256 * 1024});
@@ -171,7 +173,7 @@ Shape draw_shape(Rng& rng, const SimOptions& options) {
   static_cast<void>(rng.one_in(2));  // Keeps the runs of earlier seeds.
   shape.session.actors_named = rng.pick(std::array<std::size_t, 4>{1, 2, 5, 256});
   provide_for(defect, shape);
-  shape.engine.log_stable_bytes = shape.engine.log_bytes_max / 4;
+  tune(shape.engine).log_stable_bytes = shape.engine.log_bytes_max / 4;
   if (defect == Defect::none) draw_apart(shape.faults, options.seed);
   shape.has_feeds = defect == Defect::none && Rng(mix(options.seed, 0x66656564)).one_in(4);
   if (options.devices) {

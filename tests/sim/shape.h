@@ -45,8 +45,8 @@ struct Shape {
   std::uint64_t lost_after = 0;
   DeviceShape devices;
   OperationLimits operations;
-  EngineOptions engine;    // Without the machine's entropy.
-  SessionOptions session;  // Without the machine's node and address.
+  EngineOptions engine;  // Without the machine's entropy.
+  SessionSetup session;  // Without the machine's node and address.
   Micros operation_gap = 0;
   Micros commit_max = 0;  // The longest time that a commit usually takes.
   LinkOptions link;

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "sync/tuning.h"
+
 namespace syncline::sim {
 
 Meeting::Meeting(Web& web, Browser& browser, Replica& hub, bool checks_names)
@@ -34,7 +36,7 @@ TabWorld::TabWorld(const Scene& scene)
   web_.clock = [this] { return now_; };
   hub_ = *Replica::open(web_.options());
   hub_->keyspace("shop");
-  web_.engine.has_one_hub = true;
+  tune(web_.engine).has_one_hub = true;
   web_.engine.log_bytes_max = 1'024;  // The logs of keepers and tabs keep little but what they must.
   const auto start = [&](std::string disk) {
     Browser& started = *browsers_.emplace_back(std::make_unique<Browser>(web_, std::move(disk)));

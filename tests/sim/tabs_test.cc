@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "sim/network.h"
+#include "sync/tuning.h"
 #include "tests/sim/browser.h"
 #include "tests/support/scale.h"
 
@@ -27,7 +28,7 @@ class TabsRun : public Hosts {
     web_.clock = [this] { return clock_.read(schedule_.now()); };
     hub_ = *Replica::open(web_.options());
     hub_->keyspace("shop");
-    web_.engine.has_one_hub = true;
+    tune(web_.engine).has_one_hub = true;
     web_.engine.log_bytes_max = 2'048;
     add_browser({});
     if (!copies()) add_browser({});

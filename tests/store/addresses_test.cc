@@ -1,5 +1,6 @@
 // The addresses of the cluster's nodes, which a replica stores for its transport.
-#include "store/links/known_cluster.h"
+#include "store/disk/known_cluster.h"
+#include "store/health/health_admin.h"
 #include "tests/store/harness.h"
 #include "tests/support/folder.h"
 
@@ -23,31 +24,31 @@ TEST(Addresses, SurviveReopeningAndAreInABackup) {
   const Folder folder;
   {
     Replica replica = open(folder / "shop.db");
-    ASSERT_TRUE(replica.keep_addresses({till, office}));
+    ASSERT_TRUE(HealthAdmin(replica).keep_addresses({till, office}));
     ASSERT_TRUE(replica.backup(folder / "backup.db"));
-    ASSERT_TRUE(replica.keep_addresses({}, {till.address}));
+    ASSERT_TRUE(HealthAdmin(replica).keep_addresses({}, {till.address}));
   }
-  EXPECT_THAT(open(folder / "shop.db").addresses(), ElementsAre(office));
-  EXPECT_THAT(open(folder / "backup.db").addresses(), ElementsAre(till, office));
+  EXPECT_THAT(HealthAdmin(open(folder / "shop.db")).addresses(), ElementsAre(office));
+  EXPECT_THAT(HealthAdmin(open(folder / "backup.db")).addresses(), ElementsAre(till, office));
 }
 
 TEST(Addresses, ANewEntryReplacesTheOldOne) {
   auto replica = *Replica::open();
-  ASSERT_TRUE(replica.keep_addresses({till, office}));
+  ASSERT_TRUE(HealthAdmin(replica).keep_addresses({till, office}));
   NodeAddress moved = till;
   moved.store = office.store;
-  ASSERT_TRUE(replica.keep_addresses({moved}));
-  EXPECT_THAT(replica.addresses(), ElementsAre(office, moved));
+  ASSERT_TRUE(HealthAdmin(replica).keep_addresses({moved}));
+  EXPECT_THAT(HealthAdmin(replica).addresses(), ElementsAre(office, moved));
 }
 
 TEST(Addresses, TheOldestGoWhenThereAreTooMany) {
   auto replica = *Replica::open();
   std::vector<NodeAddress> many;
-  for (std::size_t i = 0; i <= Replica::addresses_max; ++i)
+  for (std::size_t i = 0; i <= HealthAdmin::addresses_max; ++i)
     many.push_back({.address = "10.0.0.1:" + std::to_string(i), .store = till.store});
-  ASSERT_TRUE(replica.keep_addresses(many));
-  const auto kept = replica.addresses();
-  ASSERT_THAT(kept, SizeIs(Replica::addresses_max));
+  ASSERT_TRUE(HealthAdmin(replica).keep_addresses(many));
+  const auto kept = HealthAdmin(replica).addresses();
+  ASSERT_THAT(kept, SizeIs(HealthAdmin::addresses_max));
   EXPECT_EQ(kept.front(), many[1]);
 }
 
@@ -55,12 +56,12 @@ TEST(Addresses, MalformedOnesAreRefused) {
   auto replica = *Replica::open();
   for (const std::string& bad :
        {std::string(), std::string("a b"), std::string("a\nb"), std::string(301, 'a')}) {
-    EXPECT_EQ(replica.keep_addresses({{.address = bad, .store = till.store}}).error().code,
+    EXPECT_EQ(HealthAdmin(replica).keep_addresses({{.address = bad, .store = till.store}}).error().code,
               Errc::invalid_argument);
-    EXPECT_EQ(replica.keep_addresses({{.address = till.address, .store = bad}}).error().code,
+    EXPECT_EQ(HealthAdmin(replica).keep_addresses({{.address = till.address, .store = bad}}).error().code,
               Errc::invalid_argument);
   }
-  EXPECT_THAT(replica.addresses(), IsEmpty());
+  EXPECT_THAT(HealthAdmin(replica).addresses(), IsEmpty());
 }
 
 TEST(Addresses, MalformedLinesAreSkipped) {
@@ -74,10 +75,10 @@ TEST(Addresses, AFailedCommitLeavesTheListAsItWas) {
   auto store = std::make_shared<MapStore>();
   auto replica = Replica::open({.store = store});
   ASSERT_TRUE(replica);
-  ASSERT_TRUE(replica->keep_addresses({till}));
+  ASSERT_TRUE(HealthAdmin(*replica).keep_addresses({till}));
   store->fail_next(1);
-  EXPECT_FALSE(replica->keep_addresses({office}));
-  EXPECT_THAT(replica->addresses(), ElementsAre(till));
+  EXPECT_FALSE(HealthAdmin(*replica).keep_addresses({office}));
+  EXPECT_THAT(HealthAdmin(*replica).addresses(), ElementsAre(till));
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 
 #include "sync/agreed/vote_book.h"
 #include "sync/names/names.h"
+#include "sync/tuning.h"
 #include "tests/store/harness.h"
 #include "tests/support/folder.h"
 
@@ -228,7 +229,7 @@ TEST(Agreed, ARestoredStoreDoesNotVote_R_ORD_1_R_ID_2) {
 
 TEST(VoteBook, BelievesOnlyTheVoterItself_R_SEC_3) {
   EngineOptions options;
-  options.entropy = {1, 2, 3, 4};
+  tune(options).entropy = {1, 2, 3, 4};
   Engine engine(options);
   KeyspaceState& votes = **engine.open_keyspace("votes/registry");
   ActorId other;

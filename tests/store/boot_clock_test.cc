@@ -1,4 +1,4 @@
-#include "store/leases/boot_clock.h"
+#include "store/agreed/leases/boot_clock.h"
 
 #include <fcntl.h>
 #include <gtest/gtest.h>

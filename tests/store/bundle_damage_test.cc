@@ -1,5 +1,5 @@
 // A damaged bundle is quarantined and repaired as a range, and costs nothing outside that range.
-#include "store/file/leaves/leaf_page.h"
+#include "store/disk/file/leaves/leaf_page.h"
 #include "tests/store/bundle_fixture.h"
 
 namespace syncline {

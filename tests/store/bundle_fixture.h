@@ -5,7 +5,7 @@
 #include <filesystem>
 #include <string>
 
-#include "store/file/sqlite_store.h"
+#include "store/disk/file/sqlite_store.h"
 #include "tests/store/file_fixture.h"
 
 namespace syncline {

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "crdt/leaf_key.h"
-#include "store/file/leaves/bundle.h"
+#include "store/disk/file/leaves/bundle.h"
 #include "tests/store/bundle_fixture.h"
 #include "tests/support/random.h"
 #include "tests/support/scale.h"

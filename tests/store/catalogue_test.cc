@@ -4,6 +4,7 @@
 #include <functional>
 #include <limits>
 
+#include "sync/tuning.h"
 #include "tests/store/harness.h"
 
 namespace syncline {
@@ -340,7 +341,7 @@ TEST_F(CatalogueTest, DescribeKnowsTheTimesOfRegistersWithoutTheLog) {
 
 TEST_F(CatalogueTest, TheHighestLimitOfDepthAllowsMaps) {
   ReplicaOptions options;
-  options.engine.path_depth_max = SIZE_MAX;
+  tune(options.engine).path_depth_max = SIZE_MAX;
   Replica deep = open_replica(clock, 7, options);
   const auto enable = [](Update& tx) { tx.at<OrMap>("m").at<OrMap>("1").at<EwFlag>("2").enable(); };
   EXPECT_TRUE(deep.keyspace("k").update(enable));
@@ -349,7 +350,7 @@ TEST_F(CatalogueTest, TheHighestLimitOfDepthAllowsMaps) {
 TEST_F(CatalogueTest, LimitsAreOptionsAndRefuseTheWholeUpdate) {
   ReplicaOptions options;
   options.engine.change_rows_max = 3;
-  options.engine.path_depth_max = 2;
+  tune(options.engine).path_depth_max = 2;
   Replica small = open_replica(clock, 7, options);
   Keyspace keyspace = small.keyspace("k");
   must(keyspace.update([](Update& tx) {

@@ -1,5 +1,5 @@
 // When changes are committed: the transitions of CommitSchedule, as a table.
-#include "store/commit/commit_schedule.h"
+#include "store/core/commit/commit_schedule.h"
 
 #include <gtest/gtest.h>
 

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "store/open/peer_link.h"
 #include "tests/store/harness.h"
 #include "tests/support/folder.h"
 #include "tests/support/random.h"
@@ -130,7 +131,7 @@ class Waits : public testing::Test {
   }
   ~Waits() override { carries = false; }  // Links that close wake others.
   // Like nodes in a mesh, the links pass on no changes of others.
-  void link(Replica& a, Replica& b, const SessionOptions& options = {.relay = false}) {
+  void link(Replica& a, Replica& b, const SessionSetup& options = {.relay = false}) {
     wires.push_back(std::make_unique<Wire>(clock, a, b, options, [this] { carry(); }));
     Wire& wire = *wires.back();
     for (int round = 0; round < 1'000 && !(wire.a().in_sync() && wire.b().in_sync()); ++round) {
@@ -173,7 +174,8 @@ TEST_F(Waits, ConfirmAsksForAnAcknowledgementAtOnce) {
   Keyspace shop = ada.keyspace("shop");
   const Version written = write(ada);
   ASSERT_TRUE(cleo.keyspace("shop").version().includes(written)) << "the push must have left";
-  ASSERT_FALSE(wires[0]->a().peer_version("shop").includes(written)) << "the acknowledgement is delayed";
+  ASSERT_FALSE(with_session(wires[0]->a(), &Session::peer_version, "shop").includes(written))
+      << "the acknowledgement is delayed";
   const auto reached = shop.confirm(written, Quorum::majority(), 0ms);
   EXPECT_TRUE(reached) << to_string(reached.error());
 }
@@ -196,7 +198,8 @@ TEST_F(Waits, AMemberAnswersOnceTheChangeIsOnItsDisk) {
   EXPECT_FALSE(shop.confirm(written, Quorum::majority(), 0ms));
   must(bob.keyspace("shop").flush());
   carry();
-  EXPECT_TRUE(wires[0]->a().peer_version("shop").includes(written)) << "nobody asked again";
+  EXPECT_TRUE(with_session(wires[0]->a(), &Session::peer_version, "shop").includes(written))
+      << "nobody asked again";
   EXPECT_TRUE(shop.confirm(written, Quorum::majority(), 0ms));
 }
 

@@ -4,7 +4,7 @@
 #include <random>
 #include <set>
 
-#include "store/reading/leaf_group.h"
+#include "store/disk/leaf_group.h"
 #include "tests/store/file_fixture.h"
 #include "tests/support/scale.h"
 #include "tests/support/source_path.h"
@@ -154,7 +154,7 @@ TEST_F(Conflicts, AreNotFoundInADroppedKeyspace) {
   Replica ada = open(path);
   hide_edit(ada, "SECRET");
   EXPECT_THAT(conflicting(ada), ElementsAre("SECRET"));
-  must(ada.drop_keyspace_with("shop", {.last_copy = true}));
+  must(ada.drop_keyspace("shop", {.last_copy = true}));
   must(ada.purge());
   EXPECT_THAT(read(path) + read(path + "-wal"), testing::Not(testing::HasSubstr("SECRET")));
   EXPECT_THAT(conflicting(ada), IsEmpty());

@@ -1,6 +1,6 @@
 // How a store distinguishes a crash from a copy or a restore. Tests each fact separately, and then searches
 // through what people and crashes do to the files.
-#include "store/file/continuation.h"
+#include "store/disk/file/continuation.h"
 
 #include <gtest/gtest.h>
 

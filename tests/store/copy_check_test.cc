@@ -1,7 +1,7 @@
 // A device asks its hub what it has, before a removal or a demotion takes the device's copy.
 #include <set>
 
-#include "store/journal.h"
+#include "store/disk/journal/journal.h"
 #include "sync/grants/peer_roles.h"
 #include "tests/store/delivery_fixture.h"
 #include "tests/support/sanitizer.h"

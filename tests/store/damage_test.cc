@@ -5,8 +5,8 @@
 #include <future>
 #include <set>
 
-#include "store/file/checked_files.h"
-#include "store/file/leaves/leaf_page.h"
+#include "store/disk/file/checked_files.h"
+#include "store/disk/file/leaves/leaf_page.h"
 #include "sync/state/digest.h"
 #include "tests/store/harness.h"
 #include "tests/support/folder.h"

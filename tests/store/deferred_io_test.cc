@@ -1,5 +1,5 @@
 // What a store does with a SQLite that it doesn't know.
-#include "store/file/deferred_io.h"
+#include "store/disk/file/deferred_io.h"
 
 #include "tests/store/file_fixture.h"
 

@@ -1,5 +1,6 @@
 // While one hub holds deletions back, all do (docs/operate/deletion.md).
-#include "store/keyspaces/keyspace_admin.h"
+#include "store/open/peer_link.h"
+#include "store/upkeep/upkeep_admin.h"
 #include "tests/store/linked_replicas.h"
 
 namespace syncline {
@@ -12,11 +13,11 @@ class DeletionHolding : public LinkedReplicas {
  protected:
   DeletionHolding() {
     connect(near, far);
-    must(KeyspaceAdmin(restored).hold_deletions("see the report"));
+    must(UpkeepAdmin(restored).hold_deletions("see the report"));
     run(3s);
   }
   static std::string verdict_of(Replica& hub) {
-    const Result<void> allowed = KeyspaceAdmin(hub).check_may_delete();
+    const Result<void> allowed = UpkeepAdmin(hub).check_may_delete();
     return allowed ? "deletes" : allowed.error().detail;
   }
 
@@ -31,7 +32,7 @@ TEST_F(DeletionHolding, ReachesAllHubsAndEndsThereWithTheReport) {
   for (Replica* const hub : {&near, &far})
     EXPECT_EQ(verdict_of(*hub), "the hub with the store " + restored.member_id() +
                                     R"( holds deletions back ("see the report"))");
-  must(KeyspaceAdmin(restored).hold_deletions(""));
+  must(UpkeepAdmin(restored).hold_deletions(""));
   run(3s);
   for (Replica* const hub : {&restored, &near, &far}) EXPECT_EQ(verdict_of(*hub), "deletes");
 }
@@ -50,17 +51,17 @@ TEST_F(DeletionHolding, OutlastsLinksAndRestarts) {
 }
 
 TEST_F(DeletionHolding, EndsOnRequestOnlyIfItsHubIsAway) {
-  must(KeyspaceAdmin(near).end_holds_of_absent());
+  must(UpkeepAdmin(near).end_holds_of_absent());
   EXPECT_THAT(verdict_of(near), HasSubstr("see the report"));
   cut(link);
-  must(KeyspaceAdmin(near).end_holds_of_absent());
+  must(UpkeepAdmin(near).end_holds_of_absent());
   run(3s);
   EXPECT_EQ(verdict_of(far), "deletes");
 
   connect(restored, near);
   run(3s);
   EXPECT_EQ(verdict_of(restored), "see the report");
-  must(KeyspaceAdmin(restored).hold_deletions("see the report"));
+  must(UpkeepAdmin(restored).hold_deletions("see the report"));
   run(3s);
   EXPECT_THAT(verdict_of(far), HasSubstr("see the report"));
 }
@@ -68,7 +69,8 @@ TEST_F(DeletionHolding, EndsOnRequestOnlyIfItsHubIsAway) {
 TEST_F(DeletionHolding, ANewHubDeletesNothingBeforeItHasHeardOfIt) {
   Replica& fresh = add();
   TwoLinks links{fresh.connect({}, nullptr), near.connect({}, nullptr)};
-  for (int steps = 0; steps < 100 && !links.a().peer_copy("syncline.hubs"); ++steps) {
+  for (int steps = 0; steps < 100 && !with_session(links.a(), &Session::peer_copy, "syncline.hubs");
+       ++steps) {
     must(links.from_a().carry(1));
     must(links.from_b().carry(1));
   }
@@ -76,10 +78,10 @@ TEST_F(DeletionHolding, ANewHubDeletesNothingBeforeItHasHeardOfIt) {
 }
 
 TEST_F(DeletionHolding, CountsHereIfTheStoreCannotTellTheOthers) {
-  must(KeyspaceAdmin(restored).hold_deletions(""));
+  must(UpkeepAdmin(restored).hold_deletions(""));
   run(3s);
   far_store->fail_next(1);
-  EXPECT_EQ(code_of(KeyspaceAdmin(far).hold_deletions("commits are lost")), "storage");
+  EXPECT_EQ(code_of(UpkeepAdmin(far).hold_deletions("commits are lost")), "storage");
   EXPECT_EQ(verdict_of(far), "commits are lost");
 }
 

@@ -3,6 +3,7 @@
 
 #include <optional>
 
+#include "store/open/peer_link.h"
 #include "tests/store/harness.h"
 #include "tests/support/folder.h"
 
@@ -27,9 +28,9 @@ class HubLine {
 
  private:
   void dial() {
-    links_.emplace(device_.connect({.relay = false, .attached = true}, nullptr),
-                   hub_.connect({.relay = false}, nullptr));
-    at_hub().limit_peer(rules_);
+    links_.emplace(PeerLink::open(device_, {.relay = false, .attached = true}, nullptr),
+                   PeerLink::open(hub_, {.relay = false}, nullptr));
+    with_session(at_hub(), &Session::limit_peer, rules_);
     at_hub().name_peer("ada");
   }
   void carry(Replica::Link& from, Lane& lane, std::chrono::milliseconds now) const {

@@ -1,4 +1,5 @@
 // The state of delivery on a device, and what its hub says of it (docs/apps/delivery.md).
+#include "store/open/peer_link.h"
 #include "tests/store/delivery_fixture.h"
 
 namespace syncline {
@@ -103,7 +104,7 @@ TEST_F(FirstSync, FailsAtOnceIfItCannotCome) {
 TEST_F(FirstSync, WaitsForAnotherGroupOfHubs) {
   start_hub({.hold = {"other"}});
   connect();
-  line->at_hub().send_group({"hub.example:1"}, {"sh"});
+  with_session(line->at_hub(), &Session::send_group, {"hub.example:1"}, {"sh"});
   run(1s);
   EXPECT_EQ(device_says(), "offline 0");
   EXPECT_EQ(code_of(shop().wait_loaded(0ms)), "timeout");
@@ -112,7 +113,7 @@ TEST_F(FirstSync, WaitsForAnotherGroupOfHubs) {
 TEST_F(FirstSync, WaitsWhileTheApplicationDecidesAboutAccess) {
   connect(AccessRules::answered(ada));
   EXPECT_EQ(device_says(), "loading 0");
-  must(line->at_hub().set_access("shop", Access::none));
+  must(PeerLink::of(line->at_hub()).set_access("shop", Access::none));
   run(1s);
   EXPECT_EQ(device_says(), "unavailable 0 no_access");
 }
@@ -190,7 +191,7 @@ TEST_F(Refused, ByAWipedHubThoughTheOldOneAcknowledgedIt) {
   connect();
   EXPECT_EQ(device_says(), "refused 1 hub_lost_data");
   EXPECT_EQ(hub_says(), "ada/shop: hub_lost_data");
-  EXPECT_EQ(line->at_hub().refuses("shop"), Obstacle::hub_lost_data);
+  EXPECT_EQ(with_session(line->at_hub(), &Session::refuses, "shop"), Obstacle::hub_lost_data);
   EXPECT_EQ(must(device->purge()).changes_kept, 1U);
   start_device();
   {
@@ -198,7 +199,7 @@ TEST_F(Refused, ByAWipedHubThoughTheOldOneAcknowledgedIt) {
         device->watch_deliveries([](const Delivery& now) { EXPECT_TRUE(now.obstacle); });
     connect();
   }
-  line->at_hub().adopt("shop");
+  PeerLink::of(line->at_hub()).adopt("shop");
   run(2s);
   EXPECT_EQ(device_says(), "synced 0");
   EXPECT_EQ(hub_says(), "");

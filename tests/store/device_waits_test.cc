@@ -5,6 +5,7 @@
 #include <deque>
 #include <list>
 
+#include "store/open/peer_link.h"
 #include "tests/store/harness.h"
 #include "tests/support/random.h"
 #include "tests/support/scale.h"
@@ -64,8 +65,9 @@ class HubsWithDevices {
     ends_.remove_if([&](const End& end) { return std::minmax(end.at, end.to) == std::minmax(a, b); });
     delays_[{a, b}] = delays_[{b, a}] = 10 + step_ms * static_cast<int>(random.below(5));
     End& left = ends_.emplace_back(
-        End{a, b, replicas[a].connect({.relay = false, .attached = a >= hubs}, [this] { wake(); })});
-    End& right = ends_.emplace_back(End{b, a, replicas[b].connect({.relay = a >= hubs}, [this] { wake(); })});
+        End{a, b, PeerLink::open(replicas[a], {.relay = false, .attached = a >= hubs}, [this] { wake(); })});
+    End& right =
+        ends_.emplace_back(End{b, a, PeerLink::open(replicas[b], {.relay = a >= hubs}, [this] { wake(); })});
     left.other = &right, right.other = &left;
   }
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
-#include "store/file/sqlite_store.h"
+#include "store/disk/file/sqlite_store.h"
 #include "store/system/machine.h"
 #include "tests/store/faulty_disk.h"
 #include "tests/store/harness.h"

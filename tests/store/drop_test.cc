@@ -70,7 +70,7 @@ TEST_F(Dropping, AWithdrawalOrAnswerThatFitsNothingEndsTheLink) {
 }
 
 TEST_F(Dropping, ALinkTakesALimitedNumberOfDrops) {
-  SessionOptions options;
+  SessionSetup options;
   options.limits.list_entries_max = 3;
   Wire wire(clock, ada, bob, options);
   for (int drops = 0; drops <= 3; ++drops) {

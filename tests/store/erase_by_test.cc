@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "store/json/json.h"
+#include "store/core/json/json.h"
 #include "tests/store/linked_replicas.h"
 #include "tests/support/random.h"
 #include "tests/support/scale.h"

@@ -3,8 +3,9 @@
 #include <fstream>
 #include <sstream>
 
+#include "store/disk/journal/journal.h"
 #include "store/grants/replica_grants.h"
-#include "store/journal.h"
+#include "store/open/peer_link.h"
 #include "sync/grants/peer_roles.h"
 #include "tests/store/delivery_fixture.h"
 #include "tests/support/source_path.h"
@@ -71,7 +72,8 @@ TEST_F(Eviction, ARemovalSetsWorkAsideAndDeniesTheHandles) {
   const Subscription watch = Grants(*device).watch([&] { ++calls; });
   connect(with({removed(2)}));
   EXPECT_EQ(handle.update([](Update& tx) { tx.reg("k").set(1); }).error().code, Errc::denied);
-  EXPECT_EQ(device->connect({.front = 0}, nullptr)->lend("shop").error().code, Errc::denied);
+  EXPECT_EQ(PeerLink::of(*PeerLink::open(*device, {.front = 0}, nullptr)).lend("shop").error().code,
+            Errc::denied);
   EXPECT_EQ(device->notices().back().kind, Notice::Kind::evicted);
   EXPECT_GT(calls, 0);
   start_device();

@@ -281,9 +281,9 @@ class ClockedCluster {
         if (other >= side) around.unanswered.push_back(addresses.back().address);
         if (other < i)
           wires_.emplace_back(clock_, hubs_[i].replica, hubs_[other].replica,
-                              SessionOptions{.tells_health = true});
+                              SessionSetup{.tells_health = true});
       }
-      must(hubs_[i].replica.keep_addresses(addresses, {}));
+      must(HealthAdmin(hubs_[i].replica).keep_addresses(addresses, {}));
       HealthAdmin(hubs_[i].replica).begin_transport({}, std::move(around), false);
     }
     for (Wire& wire : wires_) EXPECT_TRUE(wire.sync());

@@ -11,6 +11,7 @@
 
 #include "store/expiry.h"
 #include "store/expiry/deadlines.h"
+#include "sync/tuning.h"
 #include "tests/store/harness.h"
 #include "tests/support/source_path.h"
 
@@ -39,7 +40,7 @@ struct ExpiringHub {
 
   ExpiringHub(const TestClock& clock, std::uint64_t seed, ReplicaOptions options)
       : replica([&] {
-          options.engine.entropy = {seed, seed + 1, seed + 2, seed + 3};
+          tune(options.engine).entropy = {seed, seed + 1, seed + 2, seed + 3};
           options.clock = [this, read = clock.reader()] { return Time{read().monotonic, epoch + wall}; };
           options.host_runs = true;
           return Replica::open(options).value();

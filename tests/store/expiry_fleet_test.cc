@@ -5,6 +5,7 @@
 
 #include "store/health/health_admin.h"
 #include "store/health/roll_answers.h"
+#include "store/open/peer_link.h"
 #include "sync/session/health_exchange.h"
 #include "tests/store/expiry_fixture.h"
 
@@ -74,13 +75,13 @@ class RelayedCluster {
   void connect(std::size_t relay, std::size_t other, LinkPace::Peer other_is, LinkPace::Peer relay_is) {
     Wire& wire = wires_
                      .try_emplace({relay, other}, clock_, hubs_[relay].replica, hubs_[other].replica,
-                                  SessionOptions{.relay = false, .tells_health = true})
+                                  SessionSetup{.relay = false, .tells_health = true})
                      .first->second;
     for (const Replica::Link* const end : {&wire.a(), &wire.b()})
-      HealthAdmin::with_session(*end, SessionInternals::announce_relays);
+      with_session(*end, &Session::announce_relays);
     EXPECT_TRUE(wire.drain());
-    HealthAdmin::with_session(wire.a(), [&](Session& end) { SessionInternals::set_pace(end, {other_is}); });
-    HealthAdmin::with_session(wire.b(), [&](Session& end) { SessionInternals::set_pace(end, {relay_is}); });
+    PeerLink::of(wire.a()).with_session([&](Session& end) { end.set_pace({other_is}); });
+    PeerLink::of(wire.b()).with_session([&](Session& end) { end.set_pace({relay_is}); });
   }
 
   TestClock clock_;
@@ -144,11 +145,11 @@ TEST(FleetDoubts, TheMissedHubsThatFitIntoAMessageStillOutnumberTheSendersSide) 
   Surroundings around{.is_cut_off = true, .doubts = {.minority = 400}};
   around.doubts.hubs.assign(600, {MissedHub::Kind::ephemeral, "10.0.0.1:7946", "0123456789abcdef"});
   HealthAdmin(source.replica).begin_transport({}, around, false);
-  Wire wire(clock, source.replica, newcomer.replica, SessionOptions{.relay = false, .tells_health = true});
+  Wire wire(clock, source.replica, newcomer.replica, SessionSetup{.relay = false, .tells_health = true});
   ASSERT_TRUE(wire.sync());
 
   HubDoubts heard;
-  HealthAdmin::with_session(wire.b(), [&](Session& end) { heard = end.health()->peer_doubts(); });
+  PeerLink::of(wire.b()).with_session([&](Session& end) { heard = end.health()->peer_doubts(); });
   EXPECT_EQ(heard.hubs.size(), 256U);
   EXPECT_EQ(heard.minority, 171U);
 }

@@ -1,6 +1,6 @@
 // The lock of a replica: it excludes, starves no thread, and pauses for readers. These tests use real
 // threads; tests/interleavings searches the orders of their steps.
-#include "store/access/fair_lock.h"
+#include "store/system/fair_lock.h"
 
 #include <gtest/gtest.h>
 

@@ -3,7 +3,7 @@
 #include <future>
 #include <thread>
 
-#include "store/file/side_files.h"
+#include "store/disk/file/side_files.h"
 #include "tests/store/file_fixture.h"
 
 namespace syncline {

@@ -1,5 +1,6 @@
 // A replica in a file: what it keeps when it is opened again, and who may open it.
-#include "store/file/sqlite_store.h"
+#include "store/disk/file/sqlite_store.h"
+#include "store/open/peer_link.h"
 #include "tests/store/file_fixture.h"
 #include "tests/store/sample_store.h"
 #include "tests/support/source_path.h"
@@ -153,8 +154,8 @@ TEST_F(FileTest, AnInterruptedFirstPassGoesOnAfterReopeningAndLeavesNoChunks) {
     EXPECT_EQ(stored_chunks() > 0, openings > 0);
     Replica bob = open(path);
     Keyspace bobs = bob.keyspace("shop");
-    auto from = ada.connect({.chunk_bytes = 30}, nullptr);
-    auto to = bob.connect({.chunk_bytes = 30}, nullptr);
+    auto from = PeerLink::open(ada, {.chunk_bytes = 30}, nullptr);
+    auto to = PeerLink::open(bob, {.chunk_bytes = 30}, nullptr);
     for (bool moved = true; moved && !complete && to->metrics().leaves_in < 5;) {
       const auto down = from->send();
       if (down) must(to->receive(*down));

@@ -9,6 +9,7 @@
 #include <string>
 #include <utility>
 
+#include "store/open/peer_link.h"
 #include "tests/store/harness.h"
 
 namespace syncline {
@@ -28,7 +29,10 @@ class Fleet {
     End hub;
     bool is_dead = false;  // Frames vanish.
 
-    bool is_quiet() const { return device.link->pace() == Pace::quiet && hub.link->pace() == Pace::quiet; }
+    bool is_quiet() const {
+      return with_session(*device.link, &Session::pace) == Pace::quiet &&
+             with_session(*hub.link, &Session::pace) == Pace::quiet;
+    }
     bool in_sync() const { return device.link->in_sync() && hub.link->in_sync(); }
     std::size_t take_bytes() {
       return std::exchange(device.sent, {}).size() + std::exchange(hub.sent, {}).size();
@@ -39,7 +43,7 @@ class Fleet {
     hub_.declare_hub();
   }
 
-  static SessionOptions quiet() { return {.attached = true, .idle_interval = 50s}; }
+  static SessionSetup quiet() { return {.attached = true, .idle_interval = 50s}; }
   Replica& hub() { return hub_; }
   Replica& add(const std::string& keyspace, ReplicaOptions options = {}) {
     Replica& device = open(std::move(options));
@@ -48,11 +52,11 @@ class Fleet {
     return device;
   }
   // The device may write in the keyspaces of this pattern.
-  Line& connect(Replica& device, const std::string& pattern = "*", const SessionOptions& options = quiet()) {
+  Line& connect(Replica& device, const std::string& pattern = "*", const SessionSetup& options = quiet()) {
     Line& line = lines_.emplace_back();
-    line.device.link = device.connect(options, waker_of(line.device));
+    line.device.link = PeerLink::open(device, options, waker_of(line.device));
     line.hub.link = hub_.connect({}, waker_of(line.hub));
-    line.hub.link->limit_peer({{{pattern, Access::write}}, user});
+    with_session(*line.hub.link, &Session::limit_peer, {{{pattern, Access::write}}, user});
     return line;
   }
   void cut(const Line& line) {

@@ -4,6 +4,7 @@
 #include <array>
 #include <random>
 
+#include "store/open/peer_link.h"
 #include "tests/support/folder.h"
 
 namespace syncline::fleet_test {
@@ -69,17 +70,17 @@ TEST_F(TwoTeams, ADeadLinkIsBusyFromItsFirstWriteOrTick) {
   ada_line.is_dead = zed_line.is_dead = true;
   set(ada, "red/1", "k");
   fleet.carry();
-  EXPECT_EQ(ada_line.device.link->pace(), Pace::busy);
+  EXPECT_EQ(with_session(*ada_line.device.link, &Session::pace), Pace::busy);
   EXPECT_TRUE(zed_line.is_quiet());
   fleet.run(55s);
-  EXPECT_EQ(zed_line.device.link->pace(), Pace::busy);
-  EXPECT_EQ(zed_line.hub.link->pace(), Pace::busy);
+  EXPECT_EQ(with_session(*zed_line.device.link, &Session::pace), Pace::busy);
+  EXPECT_EQ(with_session(*zed_line.hub.link, &Session::pace), Pace::busy);
 }
 
 TEST_F(TwoTeams, PresenceKeepsItsLinksBusy) {
   must(ada.keyspace("red/1").set_presence("here"));
   fleet.run(100s);
-  EXPECT_EQ(ada_line.hub.link->pace(), Pace::busy);
+  EXPECT_EQ(with_session(*ada_line.hub.link, &Session::pace), Pace::busy);
   EXPECT_EQ(bob.keyspace("red/1").others_present().size(), 1U);
   ada.keyspace("red/1").clear_presence();
   fleet.run(5s);
@@ -87,13 +88,13 @@ TEST_F(TwoTeams, PresenceKeepsItsLinksBusy) {
 }
 
 TEST_F(TwoTeams, OnlyALivingPeerConfirmsAProbe) {
-  EXPECT_EQ(ada_line.device.link->probe(1), 0U);
+  EXPECT_EQ(PeerLink::of(*ada_line.device.link).probe(1), 0U);
   fleet.carry();
   ada_line.is_dead = true;
-  EXPECT_EQ(ada_line.device.link->probe(2), 1U);
+  EXPECT_EQ(PeerLink::of(*ada_line.device.link).probe(2), 1U);
   fleet.run(5s);
-  EXPECT_EQ(ada_line.device.link->probe(2), 1U);
-  EXPECT_EQ(ada_line.device.link->pace(), Pace::busy);
+  EXPECT_EQ(PeerLink::of(*ada_line.device.link).probe(2), 1U);
+  EXPECT_EQ(with_session(*ada_line.device.link, &Session::pace), Pace::busy);
 }
 
 TEST_F(TwoTeams, AHubAnswersWhileALargeFrameTricklesIn) {
@@ -170,7 +171,9 @@ TEST(QuietLink, NoShortScheduleConfirmsAProbeBeforeTheHubsDataHasCome) {
     Fleet::Line& line = fleet.connect(device);
     fleet.run(2s);
     pass_to_hub(fleet, "news");
-    const auto is_confirmed = [&] { return line.device.link->probe(1) == 1 && line.device.link->in_sync(); };
+    const auto is_confirmed = [&] {
+      return PeerLink::of(*line.device.link).probe(1) == 1 && line.device.link->in_sync();
+    };
     for (unsigned turn = 0; turn < 100 && !is_confirmed(); ++turn) {
       if (turn == schedule >> turns) set(device, "own", "k");
       const bool is_hubs_turn = ((turn < turns ? schedule >> turn : turn) & 1) != 0;
@@ -234,7 +237,7 @@ class RandomFleet {
     return options;
   }
   void connect(std::size_t each) {
-    SessionOptions options = Fleet::quiet();
+    SessionSetup options = Fleet::quiet();
     options.wants_offers = each != 1;
     if (each == 2) options.keyspaces = {"t/0", "t/1", "t/2"};
     lines_[each] = &fleet_.connect(*devices_[each], "t/*", options);

@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "absl/strings/escaping.h"
-#include "store/keyspaces/keyspace_admin.h"
-#include "store/keyspaces/open_update.h"
+#include "store/core/keyspaces/open_update.h"
+#include "store/dropping/drop_admin.h"
 #include "sync/own/drop_notes.h"
 #include "tests/store/linked_replicas.h"
 #include "tests/support/source_path.h"
@@ -134,11 +134,11 @@ TEST_F(OldHub, KnowsItsTokensAgainWhenDroppedDataComesBack) {
 
 TEST_F(OldHub, DropsNothingWithoutAFreshAnswer) {
   const std::array names{std::string("x/shop")};
-  EXPECT_EQ(code_of(KeyspaceAdmin(*old).drop_copies(names, 0ms)), "timeout");
-  EXPECT_EQ(code_of(KeyspaceAdmin(heir).drop_copies(names, 0ms)), "no_peer") << "The old hub may hand over.";
+  EXPECT_EQ(code_of(DropAdmin(*old).drop_copies(names, 0ms)), "timeout");
+  EXPECT_EQ(code_of(DropAdmin(heir).drop_copies(names, 0ms)), "no_peer") << "The old hub may hand over.";
   restart();
   link(true);
-  EXPECT_EQ(code_of(KeyspaceAdmin(*old).drop_copies(names, 0ms)), "no_peer");
+  EXPECT_EQ(code_of(DropAdmin(*old).drop_copies(names, 0ms)), "no_peer");
   EXPECT_EQ(code_of(old->hand_over("x/", 0ms)), "timeout");
   EXPECT_EQ(old->keyspaces(), heir.keyspaces());
 }

@@ -6,9 +6,9 @@
 #include <set>
 #include <thread>
 
-#include "store/async/gathered_adds.h"
+#include "store/core/async/gathered_adds.h"
+#include "store/disk/file/sqlite_store.h"
 #include "store/expiry.h"
-#include "store/file/sqlite_store.h"
 #include "tests/store/faulty_disk.h"
 #include "tests/store/file_fixture.h"
 #include "tests/support/random.h"

@@ -1,4 +1,4 @@
-#include "store/file/gathered_writes.h"
+#include "store/disk/file/gathered_writes.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -6,13 +6,14 @@
 #include "sync/delivery/delivery_tracker.h"
 #include "sync/grants/peer_roles.h"
 #include "sync/link/id_message.h"
+#include "sync/link/relay_link.h"
 #include "sync/link/relay_message.h"
-#include "sync/parts/known_grants.h"
-#include "sync/parts/spare_ids.h"
+#include "sync/replica/known_grants.h"
+#include "sync/replica/spare_ids.h"
 #include "sync/session.h"
 #include "sync/session/health_exchange.h"
 #include "sync/session/id_exchange.h"
-#include "sync/session/session_internals.h"
+#include "sync/tuning.h"
 #include "tests/store/harness.h"
 #include "tests/support/source_path.h"
 
@@ -54,8 +55,8 @@ class GoldenLink : public ::testing::Test {
   }
 
   Time now{.wall = 1'767'225'600'000ms};
-  Engine sending{{.entropy = {1, 2, 3, 4}}};
-  Engine hub{{.entropy = {5, 6, 7, 8}}};
+  Engine sending{{.tuning = engine_tuning({.entropy = {1, 2, 3, 4}})}};
+  Engine hub{{.tuning = engine_tuning({.entropy = {5, 6, 7, 8}})}};
 };
 
 TEST_F(GoldenLink, ADeviceNamesTheGrantThatItsHubLacks) {
@@ -76,7 +77,7 @@ TEST_F(GoldenLink, ADeviceNamesTheGrantThatItsHubLacks) {
 
 // The suite Rounds in tests/sync checks what the hub then does.
 TEST_F(GoldenLink, ADeviceAsksForRounds) {
-  SessionOptions options{.node = {1}, .attached = true};
+  SessionSetup options{.node = {1}, .attached = true};
   options.push_interval = 250ms;
   Session up(sending, options, now), down(hub, {.node = {2}}, now);
   EXPECT_EQ(carry(up, down, FeatureMessage::pace), golden("rounds.bin"));
@@ -95,23 +96,23 @@ TEST_F(GoldenLink, ANewHubTellsEachStageOfItsFirstSync) {
 
 TEST_F(GoldenLink, AHubSaysThatItIsInMemory) {
   sending.declare_hub();
-  SessionOptions options{.node = {1}};
+  SessionSetup options{.node = {1}};
   options.tells_health = true;
   Session teller(sending, options, now), hearer(hub, {.node = {2}}, now);
   EXPECT_EQ(carry(teller, hearer, FeatureMessage::list), golden("in-memory.bin"));
-  EXPECT_TRUE(SessionInternals::is_to_memory(hearer));
-  EXPECT_FALSE(SessionInternals::is_to_memory(teller));
+  EXPECT_TRUE(hearer.is_to_memory());
+  EXPECT_FALSE(teller.is_to_memory());
 }
 
 TEST_F(GoldenLink, AHubSaysThatItsDropsHeedLeaving) {
   sending.declare_hub();
   sending.declare_ephemeral();
-  SessionOptions options{.node = {1}};
+  SessionSetup options{.node = {1}};
   options.tells_health = true;
   Session teller(sending, options, now), hearer(hub, {.node = {2}}, now);
   EXPECT_EQ(carry(teller, hearer, FeatureMessage::list), golden("heeds-leaving.bin"));
-  EXPECT_TRUE(SessionInternals::peer_heeds_leaving(hearer));
-  EXPECT_FALSE(SessionInternals::peer_heeds_leaving(teller));
+  EXPECT_TRUE(hearer.peer_heeds_leaving());
+  EXPECT_FALSE(teller.peer_heeds_leaving());
 }
 
 TEST_F(GoldenLink, AHubOffersItsDeviceToCountHubs) {
@@ -128,12 +129,12 @@ TEST_F(GoldenLink, AWriterAsksForAnIdAndGetsOne) {
   for (Engine* const each : {&sending, &hub}) each->spare_ids().begin(now.wall);
   Session up(sending, {.node = {1}, .attached = true}, now), down(hub, {.node = {2}}, now);
   EXPECT_EQ(carry(up, down, FeatureMessage::spare_ids), golden("want-id.bin"));
-  EXPECT_FALSE(SessionInternals::may_bring_ids(up));
+  EXPECT_FALSE(up.may_bring_ids());
 
   const std::string gift = golden("give-id.bin");
   const IdMessage answer{.kind = IdMessage::Kind::give, .is_answer = true, .ids = {spare}};
   EXPECT_EQ(Encoder().encode_feature({FeatureMessage::spare_ids, answer.body()}).front(), gift);
-  Engine heir({.entropy = {9, 9, 9, 9}});
+  Engine heir({.tuning = engine_tuning({.entropy = {9, 9, 9, 9}})});
   must(heir.open_keyspace("shop"));
   heir.spare_ids().begin(now.wall);
   Session asking(heir, {.node = {3}, .attached = true}, now), asked(hub, {.node = {2}}, now);
@@ -149,8 +150,8 @@ TEST_F(GoldenLink, APeerSaysThatItHandsIdsOn) {
   for (Engine* const each : {&sending, &hub}) each->spare_ids().begin(now.wall);
   Session up(sending, {.node = {1}, .attached = true}, now), down(hub, {.node = {2}}, now);
   EXPECT_EQ(carry(up, down, FeatureMessage::list), golden("spare-ids.bin"));
-  ASSERT_NE(SessionInternals::spare_ids(down), nullptr);
-  EXPECT_TRUE(SessionInternals::spare_ids(down)->is_mutual());
+  ASSERT_NE(down.spare_ids(), nullptr);
+  EXPECT_TRUE(down.spare_ids()->is_mutual());
 }
 
 TEST_F(GoldenLink, AWriterWithoutANameAsksForAnId) {
@@ -160,7 +161,7 @@ TEST_F(GoldenLink, AWriterWithoutANameAsksForAnId) {
   }
   Session up(sending, {.node = {1}, .attached = true}, now), down(hub, {.node = {2}}, now);
   EXPECT_EQ(carry(up, down, FeatureMessage::spare_ids), golden("want-any-id.bin"));
-  EXPECT_FALSE(SessionInternals::may_bring_ids(up));
+  EXPECT_FALSE(up.may_bring_ids());
 }
 
 // The suite of reuse_ids_test.cc checks what a hub does with such a gift.
@@ -174,10 +175,10 @@ TEST_F(GoldenLink, AWriterThatStopsGivesItsIdUnasked) {
 
 TEST_F(GoldenLink, HubsThatChooseRelaysExchangeNotesCallsAndTallies) {
   Session teller(sending, {.node = {1}}, now), hearer(hub, {.node = {2}}, now);
-  for (Session* const each : {&teller, &hearer}) SessionInternals::announce_relays(*each);
+  for (Session* const each : {&teller, &hearer}) each->announce_relays();
   EXPECT_EQ(carry(teller, hearer, FeatureMessage::list), golden("relays.bin"));
   const auto frame_of = [&](const auto& message) {
-    SessionInternals::send_relay_message(teller, message.body());
+    teller.send_relay_message(message.body());
     return carry(teller, hearer, RelayLink::message_type);
   };
   const RelayNote note{.is_relay = true,
@@ -190,7 +191,7 @@ TEST_F(GoldenLink, HubsThatChooseRelaysExchangeNotesCallsAndTallies) {
   EXPECT_EQ(frame_of(note), golden("relay-note.bin"));
   EXPECT_EQ(frame_of(RelayCall{5}), golden("relay-call.bin"));
   EXPECT_EQ(frame_of(tally), golden("relay-tally.bin"));
-  const RelayLink* const heard = SessionInternals::relay_link(hearer);
+  const RelayLink* const heard = hearer.relay_link();
   ASSERT_NE(heard, nullptr);
   EXPECT_EQ(must(RelayNote::parse(heard->last(RelayLink::Kind::note))), note);
   EXPECT_EQ(must(RelayCall::parse(heard->last(RelayLink::Kind::call))), RelayCall{5});
@@ -199,15 +200,15 @@ TEST_F(GoldenLink, HubsThatChooseRelaysExchangeNotesCallsAndTallies) {
 
 TEST_F(GoldenLink, AHubWithoutRelaysGetsNoNote) {
   Session teller(sending, {.node = {1}}, now), hearer(hub, {.node = {2}}, now);
-  SessionInternals::announce_relays(teller);
+  teller.announce_relays();
   carry(teller, hearer, FeatureMessage::list);
-  SessionInternals::send_relay_message(teller, RelayNote().body());
+  teller.send_relay_message(RelayNote().body());
   EXPECT_EQ(carry(teller, hearer, RelayLink::message_type), "");
   EXPECT_TRUE(teller.established() && hearer.established());
 }
 
 TEST_F(GoldenLink, AHubTellsItsDoubts) {
-  SessionOptions first{.node = {1}}, second{.node = {2}};
+  SessionSetup first{.node = {1}}, second{.node = {2}};
   first.tells_health = second.tells_health = true;
   Session teller(sending, first, now), hearer(hub, second, now);
   carry(teller, hearer, FeatureMessage::health);
@@ -221,7 +222,7 @@ TEST_F(GoldenLink, AHubTellsItsDoubts) {
 }
 
 TEST_F(GoldenLink, HubsTellTheirClocksTheirPeersAndThatTheyLeave) {
-  SessionOptions first{.node = {1}}, second{.node = {2}};
+  SessionSetup first{.node = {1}}, second{.node = {2}};
   first.tells_health = second.tells_health = true;
   Session teller(sending, first, now), hearer(hub, second, now);
   std::string frames = carry(teller, hearer, FeatureMessage::health);

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "absl/strings/escaping.h"
+#include "store/open/peer_link.h"
 #include "sync/names/holding.h"
 #include "tests/store/harness.h"
 #include "tests/store/linked_replicas.h"
@@ -198,10 +199,10 @@ TEST_F(HubGroups, WhatADeviceAnnouncesCountsForNothing) {
   count(at(a1), "c/shop");
   Replica& device = add({.hold = {"c/"}});
   End& at_hub = *connect(device, at(a1)).other;  // It doesn't say that it is a device.
-  at_hub.link->limit_peer(AccessRules({{"c/*", Access::carry}}, ActorPrefix()));
+  with_session(*at_hub.link, &Session::limit_peer, AccessRules({{"c/*", Access::carry}}, ActorPrefix()));
   run(6s);
   ASSERT_EQ(total(device, "c/shop"), 1);
-  EXPECT_EQ(at_hub.link->peer_prefixes(), std::nullopt);
+  EXPECT_EQ(with_session(*at_hub.link, &Session::peer_prefixes), std::nullopt);
   EXPECT_THAT(at(a1).unheld(), ElementsAre("c/shop"));
   EXPECT_EQ(code_of(at(a1).hand_over("c/", 0ms)), "timeout");
 }
@@ -209,10 +210,11 @@ TEST_F(HubGroups, WhatADeviceAnnouncesCountsForNothing) {
 TEST_F(HubGroups, ADeviceLearnsOnlyPrefixesUnderWhichItMayRead) {
   Replica& hub = add({.hold = {"acme/", "open/", "open2/secret/", "rival/"}});
   End& end = attach(add(), hub);
-  end.other->link->limit_peer(AccessRules(
-      {{"acme/shop", Access::read}, {"open*", Access::write}, {"open2/*", Access::none}}, ActorPrefix()));
+  with_session(*end.other->link, &Session::limit_peer,
+               AccessRules({{"acme/shop", Access::read}, {"open*", Access::write}, {"open2/*", Access::none}},
+                           ActorPrefix()));
   run(1s);
-  EXPECT_EQ(end.link->peer_prefixes(), HeldPrefixes({"acme/", "open/"}));
+  EXPECT_EQ(with_session(*end.link, &Session::peer_prefixes), HeldPrefixes({"acme/", "open/"}));
 }
 
 TEST_F(HubGroups, AHubWithTooManyPrefixesAnnouncesNone) {
@@ -221,7 +223,7 @@ TEST_F(HubGroups, AHubWithTooManyPrefixesAnnouncesNone) {
   End& end = attach(add(), add({.hold = prefixes}));
   run(1s);
   EXPECT_TRUE(end.link->in_sync());
-  EXPECT_EQ(end.link->peer_prefixes(), std::nullopt);
+  EXPECT_EQ(with_session(*end.link, &Session::peer_prefixes), std::nullopt);
 }
 
 TEST(MemberShares, CoverAnyNumberOfOtherKeyspacesInBoundedSpace) {

@@ -17,7 +17,9 @@
 #include <utility>
 #include <vector>
 
+#include "store/open/peer_link.h"
 #include "store/store.h"
+#include "sync/tuning.h"
 #include "tests/support/lane.h"
 
 namespace syncline {
@@ -45,7 +47,7 @@ class TestClock {
 
 // Opens a replica in memory. `seed` determines its ids.
 inline Replica open_replica(const TestClock& clock, std::uint64_t seed, ReplicaOptions options = {}) {
-  options.engine.entropy = {seed, seed + 1, seed + 2, seed + 3};
+  tune(options.engine).entropy = {seed, seed + 1, seed + 2, seed + 3};
   options.clock = clock.reader();
   auto replica = Replica::open(std::move(options));
   EXPECT_TRUE(replica) << to_string(replica.error());
@@ -65,9 +67,10 @@ class TwoReplicas : public ::testing::Test {
 // Two links and the connection between them.
 class Wire : public TwoLinks {
  public:
-  Wire(TestClock& clock, Replica& a, Replica& b, const SessionOptions& options = {},
+  Wire(TestClock& clock, Replica& a, Replica& b, const SessionSetup& options = {},
        std::function<void()> wake_a = nullptr)
-      : TwoLinks{a.connect(options, std::move(wake_a)), b.connect(options, nullptr)}, clock_(clock) {}
+      : TwoLinks{PeerLink::open(a, options, std::move(wake_a)), PeerLink::open(b, options, nullptr)},
+        clock_(clock) {}
 
   // Transfers all frames that both links have ready. Returns false if a link failed.
   bool drain() { return settle().has_value(); }

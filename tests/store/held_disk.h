@@ -9,7 +9,7 @@
 #include <thread>
 #include <utility>
 
-#include "store/file/sqlite_store.h"
+#include "store/disk/file/sqlite_store.h"
 #include "tests/store/faulty_disk.h"
 #include "tests/store/harness.h"
 

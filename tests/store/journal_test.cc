@@ -1,5 +1,5 @@
 // A replica whose records are bytes: what comes back from them, and what happens if they are wrong.
-#include "store/journal.h"
+#include "store/disk/journal/journal.h"
 
 #include <gtest/gtest.h>
 
@@ -12,6 +12,8 @@
 #include <vector>
 
 #include "sim/rng.h"
+#include "store/health/health_admin.h"
+#include "store/open/peer_link.h"
 #include "sync/state/digest.h"
 #include "tests/store/sample_journal.h"
 #include "tests/support/source_path.h"
@@ -41,14 +43,15 @@ void expect_sample(const std::string& bytes) {
   EXPECT_EQ(replica.keyspaces(), std::vector<std::string>{"shop"});
   EXPECT_EQ((*(*journal)->load()).store_id, test::sample_store_id);
   EXPECT_EQ(replica.bind_cluster("other").error().code, Errc::wrong_cluster);
-  EXPECT_EQ(replica.addresses(), (std::vector<NodeAddress>{{"hub.example:7946", "0123456789abcdef", true}}));
+  EXPECT_EQ(HealthAdmin(replica).addresses(),
+            (std::vector<NodeAddress>{{"hub.example:7946", "0123456789abcdef", true}}));
   EXPECT_TRUE(shop.update("once", [](Update& update) { update.counter("stock").add(5); }));
   EXPECT_EQ(shop.to_json(), test::sample_journal_json);
   EXPECT_EQ(shop.pending_changes(), 3U);
   const Version version = shop.version();
   ASSERT_EQ(version.entries().size(), 1U);
   EXPECT_EQ(shop.actor(), version.entries().front().first);
-  const Loan loan = *replica.connect({.front = 1}, [] {})->lend("shop");
+  const Loan loan = *PeerLink::of(*PeerLink::open(replica, {.front = 1}, [] {})).lend("shop");
   EXPECT_EQ((*(*journal)->load()).keyspaces.at(0).actors, (std::vector{*shop.actor(), loan.actor}));
 }
 
@@ -135,7 +138,7 @@ TEST(Journal, UsesNoActorAgainAfterItDroppedBytesOrWasCopied) {
     EXPECT_EQ(replica.keyspace("shop").to_json(), test::sample_journal_json);
     EXPECT_EQ(replica.keyspace("shop").pending_changes(), 3U);
     EXPECT_FALSE(replica.keyspace("shop").actor());
-    ASSERT_TRUE(replica.connect({.front = 1}, [] {})->lend("shop"));
+    ASSERT_TRUE(PeerLink::of(*PeerLink::open(replica, {.front = 1}, [] {})).lend("shop"));
     EXPECT_EQ((*journal->load()).keyspaces.at(0).actors.size(), 4U);
   }
 }
@@ -154,7 +157,7 @@ TEST(Journal, RefusesCommitsBeyondItsLimitButDropsAKeyspace) {
 
 TEST(Journal, DropsAKeyspaceWhileItIsBeyondItsLimit) {
   Replica replica = *open_replica_in(*Journal::open(joined(sample_journal()), {.bytes_max = 10}), 99);
-  EXPECT_TRUE(replica.drop_keyspace_with("shop", {.last_copy = true}));
+  EXPECT_TRUE(replica.drop_keyspace("shop", {.last_copy = true}));
 }
 
 using JournalLeaves = std::map<std::string, std::string>;

@@ -3,6 +3,7 @@
 #include <random>
 #include <set>
 
+#include "store/disk/journal/journal.h"
 #include "tests/store/file_fixture.h"
 
 namespace syncline {

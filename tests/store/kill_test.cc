@@ -10,6 +10,7 @@
 #include <set>
 #include <thread>
 
+#include "sync/tuning.h"
 #include "tests/store/child.h"
 #include "tests/store/file_systems.h"
 #include "tests/store/harness.h"
@@ -167,8 +168,9 @@ TEST_F(KillTest, TwoProcessesThatWantOneStoreTakeTurns_R_DUR_7) {
   // the store.
   const auto work = [&](int pipe, std::uint64_t number) {
     for (std::uint64_t turn = 1; turn <= 40;) {
-      auto opened =
-          Replica::open({.path = path, .engine = {.entropy = {number, turn, 3, 4}}, .clock = clock.reader()});
+      auto opened = Replica::open({.path = path,
+                                   .engine = {.tuning = engine_tuning({.entropy = {number, turn, 3, 4}})},
+                                   .clock = clock.reader()});
       if (!opened && opened.error().code != Errc::storage) return 2;
       if (!opened) continue;
       Keyspace shop = opened->keyspace("shop");

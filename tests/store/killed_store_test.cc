@@ -9,6 +9,7 @@
 #include <set>
 #include <string>
 
+#include "sync/tuning.h"
 #include "tests/store/child.h"
 #include "tests/store/file_systems.h"
 #include "tests/store/harness.h"
@@ -54,8 +55,9 @@ class Sessions {
  private:
   int write(const std::string& store, std::uint64_t seed, std::int64_t first, std::int64_t count,
             int pipe) const {
-    auto replica = Replica::open(
-        {.path = store + ".db", .engine = {.entropy = {seed, 2, 3, 4}}, .clock = clock_.reader()});
+    auto replica = Replica::open({.path = store + ".db",
+                                  .engine = {.tuning = engine_tuning({.entropy = {seed, 2, 3, 4}})},
+                                  .clock = clock_.reader()});
     if (!replica) return 1;
     Keyspace shop = replica->keyspace("shop");
     for (std::int64_t value = first; value != first + count; ++value)

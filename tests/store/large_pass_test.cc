@@ -2,8 +2,9 @@
 #include <filesystem>
 #include <optional>
 
-#include "store/file/merged_blocks.h"
-#include "store/file/sqlite_store.h"
+#include "store/disk/file/merged_blocks.h"
+#include "store/disk/file/sqlite_store.h"
+#include "sync/tuning.h"
 #include "tests/store/child.h"
 #include "tests/store/faulty_disk.h"
 #include "tests/store/harness.h"
@@ -370,7 +371,7 @@ class LargePassOnFaultyDisk : public LargePass {
     ReplicaOptions options = with_little_memory();
     options.store = std::move(*store);
     options.clock = clock.reader();
-    options.engine.entropy = {seed += 10, 1, 2, 3};
+    tune(options.engine).entropy = {seed += 10, 1, 2, 3};
     auto replica = Replica::open(std::move(options));
     if (replica) replica->keyspace("shop");
     return replica;

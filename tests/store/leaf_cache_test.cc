@@ -1,5 +1,5 @@
 // The cache for leaves of a store in a file.
-#include "store/file/leaves/leaf_cache.h"
+#include "store/disk/file/leaves/leaf_cache.h"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
-// Whether two replicas ever hold one key at the same time, by the rules of store/slots/lease_terms.h.
-#include "store/slots/lease_terms.h"
+// Whether two replicas ever hold one key at the same time, by the rules of store/agreed/leases/lease_terms.h.
+#include "store/agreed/leases/lease_terms.h"
 
 #include <gtest/gtest.h>
 

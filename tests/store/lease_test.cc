@@ -10,8 +10,8 @@
 #include <string>
 #include <utility>
 
-#include "store/leases/contest.h"
-#include "store/leases/lease_table.h"
+#include "store/agreed/leases/contest.h"
+#include "store/agreed/leases/lease_table.h"
 #include "tests/store/harness.h"
 
 namespace syncline {

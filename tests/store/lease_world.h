@@ -1,8 +1,8 @@
 // A few machines that want one key. Their clocks are fast or slow. They sleep, crash, are cut off and answer
 // late.
 //
-// Uses the real rules (store/slots/lease_terms.h). Only the clocks, the network and the voters are made up: a
-// request takes effect if nothing was decided since the copy on which it ran.
+// Uses the real rules (store/agreed/leases/lease_terms.h). Only the clocks, the network and the voters are
+// made up: a request takes effect if nothing was decided since the copy on which it ran.
 #pragma once
 
 #include <algorithm>
@@ -16,7 +16,7 @@
 #include <utility>
 #include <vector>
 
-#include "store/slots/lease_terms.h"
+#include "store/agreed/leases/lease_terms.h"
 #include "tests/support/random.h"
 
 namespace syncline {

@@ -6,7 +6,9 @@
 #include <sstream>
 #include <thread>
 
+#include "store/open/peer_link.h"
 #include "sync/session.h"
+#include "sync/tuning.h"
 #include "tests/store/harness.h"
 #include "tests/support/source_path.h"
 
@@ -24,10 +26,10 @@ TEST_F(LinkTest, AChangeOfOneHubWakesOnlyTheLinksThatPassItOn) {
     Replica cleo = open_replica(clock, relays ? 3 : 4);
     cleo.keyspace(adas.name());
     int wakes = 0;
-    const auto to_ada = bob.connect({.relay = false}, [] {});
-    const auto at_ada = ada.connect({.relay = false}, [] {});
-    const auto to_cleo = bob.connect({.relay = relays}, [&wakes] { ++wakes; });
-    const auto at_cleo = cleo.connect({.relay = false}, [] {});
+    const auto to_ada = PeerLink::open(bob, {.relay = false}, [] {});
+    const auto at_ada = PeerLink::open(ada, {.relay = false}, [] {});
+    const auto to_cleo = PeerLink::open(bob, {.relay = relays}, [&wakes] { ++wakes; });
+    const auto at_cleo = PeerLink::open(cleo, {.relay = false}, [] {});
     const auto exchange = [](Replica::Link& one, Replica::Link& other) {
       for (int round = 0; round < 10; ++round) {
         while (const auto frame = one.send()) must(other.receive(*frame));
@@ -61,9 +63,9 @@ TEST_F(LinkTest, ReplicasThatWroteOfflineConverge) {
     tx.map("customer").set("city", "Graz");
   }));
   Wire wire(clock, ada, bob);
-  EXPECT_FALSE(wire.a().established());
+  EXPECT_FALSE(with_session(wire.a(), &Session::established));
   ASSERT_TRUE(wire.sync());
-  EXPECT_TRUE(wire.a().established());
+  EXPECT_TRUE(with_session(wire.a(), &Session::established));
   EXPECT_EQ(must(adas.to_json()),
             R"({"cart":["apples","pears"],"customer":{"city":"Graz","name":"Ada"},"stock":7})");
   EXPECT_EQ(must(bobs.to_json()), must(adas.to_json()));
@@ -134,19 +136,19 @@ TEST_F(LinkTest, TellsHowFarThePeerIsBehind) {
   Wire wire(clock, ada, bob);
   must(bobs.update([](Update& tx) { tx.counter("likes").add(1); }));
   ASSERT_TRUE(wire.sync());
-  EXPECT_EQ(wire.a().lag().changes, 0U);
+  EXPECT_EQ(with_session(wire.a(), &Session::lag).changes, 0U);
 
   const std::chrono::milliseconds first = ada.now().wall;
   must(adas.update([](Update& tx) { tx.set("tags").insert("a"), tx.set("tags").insert("b"); }));
   clock.advance(5s);
   must(adas.update([](Update& tx) { tx.counter("likes").add(1); }));
-  EXPECT_EQ(wire.a().lag().changes, 2U);
-  EXPECT_EQ(wire.a().lag().since, first);
-  EXPECT_EQ(wire.b().lag().changes, 0U);
+  EXPECT_EQ(with_session(wire.a(), &Session::lag).changes, 2U);
+  EXPECT_EQ(with_session(wire.a(), &Session::lag).since, first);
+  EXPECT_EQ(with_session(wire.b(), &Session::lag).changes, 0U);
 
   ASSERT_TRUE(wire.sync());
-  EXPECT_EQ(wire.a().lag().changes, 0U);
-  EXPECT_EQ(wire.a().lag().since, std::nullopt);
+  EXPECT_EQ(with_session(wire.a(), &Session::lag).changes, 0U);
+  EXPECT_EQ(with_session(wire.a(), &Session::lag).since, std::nullopt);
 }
 
 TEST_F(LinkTest, BytesMayComeInAnyPieces) {
@@ -179,7 +181,7 @@ TEST_F(LinkTest, PendingShrinksAsPeersAcknowledgeAndStaysSoAfterTheLink) {
     ASSERT_TRUE(wire.sync());
     EXPECT_EQ(adas.pending(), 0U);
     EXPECT_EQ(bobs.pending(), 0U);
-    EXPECT_TRUE(wire.a().peer_version("shop").includes(adas.version()));
+    EXPECT_TRUE(with_session(wire.a(), &Session::peer_version, "shop").includes(adas.version()));
   }
   EXPECT_EQ(adas.pending(), 0U);
   must(adas.update([](auto& tx) { tx.set("s").insert(3); }));
@@ -213,7 +215,7 @@ TEST_F(LinkTest, SeveralKeyspacesTravelAndOthersStay) {
   must(served.update([](auto& tx) { tx.reg("x").set(1); }));
   must(adas.update([](auto& tx) { tx.reg("y").set(1); }));
   Keyspace his = bob.keyspace("served");
-  SessionOptions options;
+  SessionSetup options;
   options.keyspaces = {"served"};
   Wire wire(clock, ada, bob, options);
   ASSERT_TRUE(wire.sync());
@@ -392,12 +394,12 @@ TEST_F(LinkTest, ClosingEndsWaitsLinksAndHandles) {
   EXPECT_EQ(link->send(), std::nullopt);
   EXPECT_EQ(link->deadline(), std::chrono::milliseconds::max());
   link->run();
-  link->tick_now();
-  link->send_addresses({"a"});
-  EXPECT_EQ(link->poll_event(), std::nullopt);
-  EXPECT_FALSE(link->established());
+  PeerLink::of(*link).tick_now();
+  with_session(*link, &Session::send_addresses, {"a"});
+  EXPECT_EQ(with_session(*link, &Session::poll_event), std::nullopt);
+  EXPECT_FALSE(with_session(*link, &Session::established));
   EXPECT_FALSE(link->in_sync());
-  EXPECT_TRUE(link->peer_version("shop").empty());
+  EXPECT_TRUE(with_session(*link, &Session::peer_version, "shop").empty());
   EXPECT_GT(link->metrics().frames_out, 0U);
 
   EXPECT_EQ(code_of(adas.update([](auto& tx) { tx.reg("r").set(1); })), "closed");
@@ -426,10 +428,10 @@ TEST_F(LinkTest, NonsenseOffTheStreamEndsTheLinkAndNothingElse) {
 }
 
 TEST_F(LinkTest, PeersOfAnotherClusterGetTheReason_R_MEM_1) {
-  SessionOptions other;
+  SessionSetup other;
   other.cluster = "elsewhere";
   auto a = ada.connect({}, nullptr);
-  auto b = bob.connect(other, nullptr);
+  auto b = PeerLink::open(bob, other, nullptr);
   const auto hello = a->send();
   ASSERT_TRUE(hello);
   EXPECT_EQ(code_of(b->receive(*hello)), "wrong_cluster");
@@ -444,14 +446,14 @@ TEST_F(LinkTest, AStoreBelongsToTheClusterItWasBoundTo) {
   EXPECT_EQ(code_of(ada.bind_cluster("elsewhere")), "wrong_cluster");
   EXPECT_EQ(code_of(ada.bind_cluster("")), "invalid_argument");
   EXPECT_EQ(code_of(ada.bind_cluster(std::string(256, 'c'))), "invalid_argument");
-  SessionOptions options;
+  SessionSetup options;
   options.cluster = "elsewhere";
-  const auto refused = ada.connect(options, nullptr);
+  const auto refused = PeerLink::open(ada, options, nullptr);
   ASSERT_TRUE(refused->error());
   EXPECT_EQ(refused->error()->code, Errc::wrong_cluster);
   EXPECT_EQ(refused->send(), std::nullopt);
   options.cluster = "corner-shop";
-  EXPECT_FALSE(ada.connect(options, nullptr)->error());
+  EXPECT_FALSE(PeerLink::open(ada, options, nullptr)->error());
 }
 
 TEST_F(LinkTest, DroppedKeyspacesComeBackFromPeers) {
@@ -487,7 +489,7 @@ TEST_F(LinkTest, TokensOfADroppedKeyspaceAreForgotten) {
 TEST_F(LinkTest, InvalidKeyspacesReturnTheReason) {
   EXPECT_EQ(code_of(ada.keyspace("").update([](auto&) {})), "invalid_argument");
   ReplicaOptions options;
-  options.engine.keyspaces_max = 1;
+  tune(options.engine).keyspaces_max = 1;
   Replica small = open_replica(clock, 5, options);
   must(small.keyspace("one").update([](auto&) {}));
   EXPECT_EQ(code_of(small.keyspace("two").reg("r").value()), "limit");
@@ -559,9 +561,10 @@ TEST_F(LinkTest, LinksMayOutliveAndOutnumber) {
 }
 
 TEST(QuietLink, ProbesAndChosenKeyspacesAreTheGoldenFrames) {
-  Engine device({.entropy = {1, 2, 3, 4}}), hub({.entropy = {5, 6, 7, 8}});
+  Engine device({.tuning = engine_tuning({.entropy = {1, 2, 3, 4}})}),
+      hub({.tuning = engine_tuning({.entropy = {5, 6, 7, 8}})});
   ASSERT_TRUE(device.open_keyspace("shop") && hub.open_keyspace("shop"));
-  SessionOptions options{.node = {1}, .attached = true};
+  SessionSetup options{.node = {1}, .attached = true};
   options.idle_interval = 50s;
   options.keyspaces = {"later", "shop"};
   Session up(device, options, {}), down(hub, {.node = {2}}, {});

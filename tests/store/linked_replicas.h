@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "store/open/peer_link.h"
 #include "tests/store/harness.h"
 
 namespace syncline {
@@ -31,9 +32,9 @@ class LinkedReplicas : public testing::Test {
     return replicas_.emplace_back(open_replica(clock_, 10 * (replicas_.size() + 1), std::move(options)));
   }
   // Returns the end at `a`.
-  End& connect(Replica& a, Replica& b, const SessionOptions& at_a = {}, const SessionOptions& at_b = {}) {
-    End& left = ends_.emplace_back(End{&a, a.connect(at_a, nullptr)});
-    End& right = ends_.emplace_back(End{&b, b.connect(at_b, nullptr)});
+  End& connect(Replica& a, Replica& b, const SessionSetup& at_a = {}, const SessionSetup& at_b = {}) {
+    End& left = ends_.emplace_back(End{&a, PeerLink::open(a, at_a, nullptr)});
+    End& right = ends_.emplace_back(End{&b, PeerLink::open(b, at_b, nullptr)});
     left.other = &right;
     right.other = &left;
     left.decoder.accept_all();

@@ -7,13 +7,13 @@
 #include <set>
 #include <sstream>
 
-#include "store/journal.h"
-#include "store/journal/pasted_keyspace.h"
-#include "store/keyspaces/keyspace_admin.h"
-#include "store/quorum/deletion_holds.h"
+#include "store/core/links/pasted_keyspace.h"
+#include "store/disk/journal/journal.h"
+#include "store/members/deletion_holds.h"
+#include "store/upkeep/upkeep_admin.h"
 #include "sync/delivery/delivery_tracker.h"
 #include "sync/grants/peer_roles.h"
-#include "sync/parts/known_grants.h"
+#include "sync/replica/known_grants.h"
 #include "tests/store/delivery_fixture.h"
 #include "tests/support/folder.h"
 #include "tests/support/source_path.h"
@@ -303,7 +303,7 @@ class RestoredForReader : public UsersDevice {
     line.reset();
     *hub = std::move(backup);
   }
-  void hold(const char* reason) { must(KeyspaceAdmin(*hub).hold_deletions(reason)); }
+  void hold(const char* reason) { must(UpkeepAdmin(*hub).hold_deletions(reason)); }
   void restore_and_finish(Access access = Access::read) {
     hold("restored");
     connect(may(access));
@@ -368,6 +368,11 @@ TEST_F(RestoredForReader, DoubtsAKeyspaceThatWasLockedAtTheRestore) {
   hold("");
   run(3s);
   EXPECT_TRUE(is_doubted());
+  for (const std::string& bytes : saved_now_and_first("locked-at-restore-1.journal")) {
+    restart_from(bytes);
+    EXPECT_EQ(shown(), "denied");
+    EXPECT_TRUE(is_doubted());
+  }
 }
 
 TEST_F(RestoredForReader, KeepsItsCopyIfItMayWrite) {

@@ -1,7 +1,7 @@
 // A store that is used for years. What it no longer needs takes up no space in its file.
 #include <filesystem>
 
-#include "store/file/sqlite_store.h"
+#include "store/disk/file/sqlite_store.h"
 #include "tests/store/harness.h"
 #include "tests/support/folder.h"
 #include "tests/support/noise.h"

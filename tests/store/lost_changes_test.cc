@@ -3,8 +3,9 @@
 #include <fstream>
 #include <sstream>
 
+#include "store/disk/journal/journal.h"
 #include "store/health/health_admin.h"
-#include "store/journal.h"
+#include "store/open/peer_link.h"
 #include "sync/grants/peer_roles.h"
 #include "tests/store/delivery_fixture.h"
 #include "tests/support/source_path.h"
@@ -116,7 +117,7 @@ TEST_F(DeviceAndHub, StartingOverKeepsACopyThatDiffersAtEqualVersions) {
   for (int step = 0; step < 20 && must(device->only_here("shop")) == "{}"; ++step) run(50ms);
   EXPECT_EQ(must(device->last_copies(0ms)).at(0).cause, LastCopy::Cause::damaged);
   EXPECT_EQ(code_of(device->start_over("shop")), "damaged");
-  EXPECT_EQ(must(device->start_over_with("shop", {.force = true})), R"({"tea":1})");
+  EXPECT_EQ(must(device->start_over("shop", {.force = true})), R"({"tea":1})");
   EXPECT_EQ(must(device->set_aside()).at(0).values, R"({"tea":1})");
 }
 
@@ -167,7 +168,7 @@ TEST_F(StoredDoubts, ADeviceRemembersThatItsHubDiffered) {
 }
 
 TEST_F(StoredDoubts, ADeviceForgetsItsAddressesOnlyIfItIsAttachedToStrangers) {
-  must(device->keep_addresses({{"successor:7946", "0123456789abcdef", true}}));
+  must(HealthAdmin(*device).keep_addresses({{"successor:7946", "0123456789abcdef", true}}));
   must(HealthAdmin(*device).note_attach({"first:7946", "second:7946"}));
   must(shop().flush());
   const std::string file = source_path("tests/store/golden_journal/attach-1.journal");
@@ -181,7 +182,7 @@ TEST_F(StoredDoubts, ADeviceForgetsItsAddressesOnlyIfItIsAttachedToStrangers) {
       journal = must(Journal::open(bytes));
       start_device();
       must(HealthAdmin(*device).note_attach({named}));
-      EXPECT_EQ(device->addresses().empty(), named == "stranger:7946") << named;
+      EXPECT_EQ(HealthAdmin(*device).addresses().empty(), named == "stranger:7946") << named;
     }
   }
 }
@@ -217,7 +218,7 @@ TEST_F(DeviceAndHub, AHubIsNoLongerInSyncOnceADeviceHasMore) {
   run(10s);
   EXPECT_EQ(hub_says(), "ada/shop: hub_lost_data");
   EXPECT_FALSE(line->at_hub().in_sync());
-  EXPECT_FALSE(line->at_hub().peer_copy("shop")->equal);
+  EXPECT_FALSE(with_session(line->at_hub(), &Session::peer_copy, "shop")->equal);
   second_line.reset();
 }
 

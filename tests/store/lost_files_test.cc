@@ -9,7 +9,7 @@
 #include <string>
 #include <thread>
 
-#include "store/file/sqlite_store.h"
+#include "store/disk/file/sqlite_store.h"
 #include "tests/store/child.h"
 #include "tests/store/file_fixture.h"
 

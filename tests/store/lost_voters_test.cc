@@ -5,10 +5,11 @@
 #include <optional>
 
 #include "crdt/bounded_counter.h"
+#include "store/agreed/leases/lease_table.h"
 #include "store/agreed/successions.h"
 #include "store/agreed/voter_admin.h"
-#include "store/journal.h"
-#include "store/leases/lease_table.h"
+#include "store/disk/journal/journal.h"
+#include "store/open/peer_link.h"
 #include "sync/names/names.h"
 #include "tests/store/file_fixture.h"
 #include "tests/support/source_path.h"
@@ -41,7 +42,7 @@ class LostVoters : public FileTest {
       }
     }
   }
-  void link(Replica& a, Replica& b, const SessionOptions& options = {}) {
+  void link(Replica& a, Replica& b, const SessionSetup& options = {}) {
     a.keyspace(registry);
     b.keyspace(registry);
     wires.emplace_back(clock, a, b, options);
@@ -348,7 +349,7 @@ TEST_F(RecoveredOrder, ReplacesNoOrderOfAnotherFounding) {
 TEST_F(RecoveredOrder, OfALimitedPeerReplacesNothing) {
   Replica rogue = recovered(path), hub = open_hub(path);
   link(hub, rogue);
-  wires.back().a().limit_peer(AccessRules({{"*", Access::write}}, {}, true));
+  with_session(wires.back().a(), &Session::limit_peer, AccessRules({{"*", Access::write}}, {}, true));
   pass(3s, {&hub});
   EXPECT_TRUE(hub.voting(registry).is_founded_twice);
   EXPECT_EQ(hub.voters(registry), std::vector{must(hub.voter_id(registry))});

@@ -7,6 +7,7 @@
 #include <thread>
 #include <vector>
 
+#include "store/health/health_admin.h"
 #include "tests/store/held_disk.h"
 #include "tests/support/folder.h"
 #include "tests/support/scale.h"
@@ -116,7 +117,7 @@ TEST(ManyWriters, WatchersPeersAndChoresKeepUp) {
     for (int round = 0; !is_over; ++round) {
       must(theirs.update([&](Update& tx) { tx.reg("peer").set(round); }));
       EXPECT_TRUE(wire.drain());
-      must(replica->keep_addresses({{"a:" + std::to_string(round), "store", true}}));
+      must(HealthAdmin(*replica).keep_addresses({{"a:" + std::to_string(round), "store", true}}));
       must(replica->scrub());
     }
   });

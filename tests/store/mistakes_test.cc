@@ -7,8 +7,9 @@
 #include <string>
 
 #include "sim/world.h"
-#include "store/journal.h"
-#include "store/operations/path.h"
+#include "store/core/operations/path.h"
+#include "store/disk/journal/journal.h"
+#include "store/open/peer_link.h"
 #include "store/order.h"
 #include "tests/store/harness.h"
 
@@ -104,7 +105,7 @@ TEST_F(Mistakes, AnExceptionOfAStorageOrAnOrderFailsTheCall) {
 TEST_F(Mistakes, LimitingOrNamingAPeerTooLateEndsTheLink) {
   Wire wire(clock, ada, bob);
   ASSERT_TRUE(wire.sync());
-  wire.a().limit_peer({});
+  with_session(wire.a(), &Session::limit_peer, {});
   wire.b().name_peer("ada");
   EXPECT_THAT(wire.a().error().value().detail, HasSubstr("limit_peer() came after"));
   EXPECT_THAT(wire.b().error().value().detail, HasSubstr("name_peer() came after"));
@@ -117,10 +118,10 @@ TEST_F(Mistakes, ALinkNamesTheLimitThatNoMessageFits) {
   for (const WireLimits& limits :
        {WireLimits{.frame_bytes_max = 8}, WireLimits{.message_bytes_max = 0},
         WireLimits{.message_bytes_max = 1'000}, WireLimits{.elements_per_byte_max = 0}}) {
-    SessionOptions options;
+    SessionSetup options;
     options.limits = limits;
     Wire wire(clock, ada, bob, options);
-    if (wire.sync(2s)) wire.a().send_addresses({std::string(2'000, 'x')});
+    if (wire.sync(2s)) with_session(wire.a(), &Session::send_addresses, {std::string(2'000, 'x')});
     EXPECT_FALSE(wire.sync(2s));
     EXPECT_THAT(wire.a().error().value().detail, HasSubstr("WireLimits::"));
   }

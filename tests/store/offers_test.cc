@@ -3,6 +3,7 @@
 #include <utility>
 #include <vector>
 
+#include "sync/tuning.h"
 #include "tests/store/harness.h"
 #include "wire/codec.h"
 
@@ -162,7 +163,8 @@ TEST_F(Offers, AreNotKeptOutByKeyspacesThatWereOnlyRead) {
 
 // The limit on all keyspaces of a replica may be reached first.
 TEST_F(Offers, AreHeldUpToTheLimitOnAllKeyspaces_R_RES_1) {
-  Replica bob = open_replica(clock, 2, {.engine = {.keyspaces_max = 2}, .hold = {""}});
+  Replica bob =
+      open_replica(clock, 2, {.engine = {.tuning = engine_tuning({.keyspaces_max = 2})}, .hold = {""}});
   Wire wire(clock, ada, bob);
   EXPECT_FALSE(wire.sync(3s));
   EXPECT_EQ(bob.metrics().offers_declined, 1U);
@@ -245,7 +247,7 @@ bool list_invented(Replica& replica, std::uint32_t count, std::uint32_t a_messag
     return true;
   };
   Hello hello;
-  hello.cluster = SessionOptions{}.cluster;
+  hello.cluster = SessionSetup{}.cluster;
   if (!say(hello)) return false;
   for (std::uint32_t i = 0; i < count;) {
     Keyspaces keyspaces;

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "crdt/sequence/index_cache.h"
-#include "store/access/read_pacers.h"
+#include "store/core/access/read_pacers.h"
 #include "store/key_json.h"
 #include "tests/store/held_disk.h"
 #include "tests/support/folder.h"

@@ -14,8 +14,8 @@
 #include <memory>
 #include <string>
 
-#include "store/file/backup_reader.h"
-#include "store/operations/json.h"
+#include "store/core/operations/json.h"
+#include "store/disk/file/backup_reader.h"
 #include "store/system/files.h"
 #include "store/system/machine.h"
 #include "tests/store/child.h"

@@ -1,4 +1,5 @@
 // Presence between replicas: its ways, its order among changes, its end, and who may see it.
+#include "store/open/peer_link.h"
 #include "tests/store/linked_replicas.h"
 
 namespace syncline {
@@ -33,10 +34,11 @@ class PresenceTest : public LinkedReplicas {
     const ActorPrefix prefix{{static_cast<std::uint8_t>(name.front())}};
     must(device.write_as(prefix));
     End& end = connect(device, to, {.relay = false, .attached = true}, {.relay = false});
-    end.other->link->limit_peer(AccessRules({{"board", access}, {"other", Access::read}}, prefix));
+    with_session(*end.other->link, &Session::limit_peer,
+                 AccessRules({{"board", access}, {"other", Access::read}}, prefix));
     end.other->link->name_peer(name);
     carry();
-    end.link->choose_feed(Feed::Kind::all);
+    with_session(*end.link, &Session::choose_feed, Feed::Kind::all);
     return end;
   }
   End& connect_hubs(Replica& a, Replica& b) { return connect(a, b, {.relay = false}, {.relay = false}); }
@@ -122,7 +124,7 @@ TEST_F(PresenceTest, AHubSlowsDownASenderThatIsTooFast) {
 TEST_F(PresenceTest, NeverOvertakesTheChangesBeforeIt) {
   log_in(ada, hub, "ada");
   End& link = connect(bob, hub, {.attached = true}, {.has_hubs = true});
-  link.other->link->limit_peer(AccessRules({{"board", Access::read}}, {}));
+  with_session(*link.other->link, &Session::limit_peer, AccessRules({{"board", Access::read}}, {}));
   run(100ms);
   type_letter(ada);
   show(ada, "after the letter");
@@ -187,14 +189,14 @@ TEST_F(PresenceTest, FollowsADeviceToItsOtherHub) {
   connect_hubs(hub, reserve);
   End& first = log_in(ada, hub, "ada");
   End& second = log_in(ada, reserve, "ada");
-  second.link->choose_feed(Feed::Kind::none);
+  with_session(*second.link, &Session::choose_feed, Feed::Kind::none);
   log_in(bob, hub, "bob");
   show(ada, "a");
   show(bob, "b");
   run(1s);
   EXPECT_THAT(second.beacons, IsEmpty());
-  first.link->choose_feed(Feed::Kind::none);
-  second.link->choose_feed(Feed::Kind::all);
+  with_session(*first.link, &Session::choose_feed, Feed::Kind::none);
+  with_session(*second.link, &Session::choose_feed, Feed::Kind::all);
   run(200ms);
   cut(first);
   carry();
@@ -254,7 +256,7 @@ TEST_F(PresenceRights, OnlyReadersSeeAndShow) {
   run(15s);
   EXPECT_THAT(seen_by(ada), ElementsAre("bob=b"));
   EXPECT_THAT(seen_by(bob), ElementsAre("ada=a"));
-  EXPECT_TRUE(shut.link->established());
+  EXPECT_TRUE(with_session(*shut.link, &Session::established));
   EXPECT_THAT(shut.other->beacons, IsEmpty());
 }
 

@@ -2,6 +2,7 @@
 #include <set>
 
 #include "sim/rng.h"
+#include "store/open/peer_link.h"
 #include "tests/store/file_fixture.h"
 
 namespace syncline {
@@ -58,9 +59,9 @@ class Purge : public FileTest {
   // Links a device to the hub, which accepts only its pushes, and lets three seconds pass.
   void attach(Replica& device) {
     must(device.write_as(kiosks));
-    TwoLinks links{device.connect({.relay = false, .attached = true}, nullptr),
-                   hub.connect({.relay = false}, nullptr)};
-    links.b().limit_peer({{{"shop", Access::write}}, kiosks});
+    TwoLinks links{PeerLink::open(device, {.relay = false, .attached = true}, nullptr),
+                   PeerLink::open(hub, {.relay = false}, nullptr)};
+    with_session(links.b(), &Session::limit_peer, {{{"shop", Access::write}}, kiosks});
     for (int step = 0; step < 60; ++step, clock.advance(50ms), links.run()) must(links.exchange());
   }
 

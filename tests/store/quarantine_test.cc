@@ -1,4 +1,4 @@
-#include "store/file/leaves/quarantine.h"
+#include "store/disk/file/leaves/quarantine.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-#include "store/links/questions.h"
+#include "store/core/links/questions.h"
 
 #include <gtest/gtest.h>
 
@@ -7,6 +7,8 @@
 #include <memory>
 #include <utility>
 #include <vector>
+
+#include "sync/tuning.h"
 
 namespace syncline {
 namespace {
@@ -26,7 +28,7 @@ class QuestionsTest : public ::testing::Test {
     const Audiences::Tag tag = far_ends_.size() + 1;
     auto link =
         std::make_shared<LinkState>(FrameSplitter(WireLimits{}), [this, tag] { woken_.push_back(tag); });
-    link->session.emplace(here, SessionOptions{.node = {1}, .attached = as_device}, now);
+    link->session.emplace(here, SessionSetup{.node = {1}, .attached = as_device}, now);
     links.add(link, here);
     far_ends_.emplace_back(link, Session(there, {.node = {2}}, now));
     return link;
@@ -56,8 +58,8 @@ class QuestionsTest : public ::testing::Test {
   }
 
   const Time now{std::chrono::hours(1), std::chrono::hours(24 * 365 * 50)};
-  Engine here{{.entropy = {1, 2, 3, 4}}};
-  Engine there{{.entropy = {5, 6, 7, 8}}};
+  Engine here{{.tuning = engine_tuning({.entropy = {1, 2, 3, 4}})}};
+  Engine there{{.tuning = engine_tuning({.entropy = {5, 6, 7, 8}})}};
   Links links;
 
  private:

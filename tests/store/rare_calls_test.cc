@@ -6,7 +6,8 @@
 #include <thread>
 #include <vector>
 
-#include "store/keyspaces/keyspace_admin.h"
+#include "store/core/keyspaces/keyspace_admin.h"
+#include "store/health/health_admin.h"
 #include "tests/store/held_disk.h"
 #include "tests/support/folder.h"
 
@@ -51,20 +52,20 @@ class RareCalls : public HeldDisk {
     EXPECT_TRUE(is_free);
   }
 
-  const std::string cluster = SessionOptions().cluster;
+  const std::string cluster = SessionSetup().cluster;
   Keyspace other = replica->keyspace("other");
 };
 
 TEST_F(RareCalls, FactsAboutTheCluster) {
   const std::vector<NodeAddress> addresses{{"hub:7000", "0123456789abcdef", true}};
   expect_free_lock([&] { must(replica->bind_cluster(cluster)); });
-  expect_free_lock([&] { must(replica->keep_addresses(addresses, {})); });
+  expect_free_lock([&] { must(HealthAdmin(*replica).keep_addresses(addresses, {})); });
 
   FaultyDisk after;
   Random random(1);
   after.set(disk.after_power_cut(Damage::dropped, random));
   Replica reopened = open_on(after, clock);
-  EXPECT_EQ(reopened.addresses(), addresses);
+  EXPECT_EQ(HealthAdmin(reopened).addresses(), addresses);
   EXPECT_EQ(code_of(reopened.bind_cluster("another")), "wrong_cluster");
 }
 

@@ -2,12 +2,13 @@
 #include <map>
 #include <type_traits>
 
-#include "store/access/read_access.h"
-#include "store/access/replica_log.h"
-#include "store/access/timekeeper.h"
-#include "store/commit/commit_window.h"
-#include "store/commit/record_writer.h"
-#include "store/slots/collecting_schedule.h"
+#include "store/core/access/read_access.h"
+#include "store/core/access/replica_log.h"
+#include "store/core/access/timekeeper.h"
+#include "store/core/commit/commit_window.h"
+#include "store/core/commit/record_writer.h"
+#include "store/core/slots/collecting_schedule.h"
+#include "sync/tuning.h"
 #include "tests/store/harness.h"
 
 namespace syncline {
@@ -122,7 +123,7 @@ static_assert(std::is_same_v<decltype(std::declval<ReadAccess&>().engine()), con
 TEST(ReplicaGate, AWaitEndsAllEarlierAccesses) {
   const Timekeeper keeper({}, true);
   ReplicaGate gate(keeper);
-  gate.open(std::make_unique<Engine>(EngineOptions{.entropy = {1}}));
+  gate.open(std::make_unique<Engine>(EngineOptions{.tuning = engine_tuning({.entropy = {1}})}));
   auto lock = gate.lock();
   const WriteAccess before = lock.open_access();
   EXPECT_TRUE(before.is_current());
@@ -137,7 +138,7 @@ TEST(ReplicaGate, AWaitEndsAllEarlierAccesses) {
 TEST(ReplicaGate, GivesNoAccessAfterItWasClosed) {
   const Timekeeper keeper({}, true);
   ReplicaGate gate(keeper);
-  gate.open(std::make_unique<Engine>(EngineOptions{.entropy = {1}}));
+  gate.open(std::make_unique<Engine>(EngineOptions{.tuning = engine_tuning({.entropy = {1}})}));
   {
     auto lock = gate.lock();
     ASSERT_TRUE(lock.open_access().engine().open_keyspace("notes").has_value());

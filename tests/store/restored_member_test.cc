@@ -8,8 +8,9 @@
 #include <utility>
 #include <vector>
 
-#include "store/file/sqlite_store.h"
-#include "store/quorum/recovery.h"
+#include "store/disk/file/sqlite_store.h"
+#include "store/members/recovery.h"
+#include "store/open/peer_link.h"
 #include "tests/store/file_fixture.h"
 
 namespace syncline {
@@ -63,9 +64,10 @@ class RestoredMember : public testing::Test {
 
   void link(Who a, Who b) {
     carries = false;
-    const SessionOptions of_a{.relay = false, .attached = a == till};
+    const SessionSetup of_a{.relay = false, .attached = a == till};
     const auto wake = [this] { carry(); };
-    links.emplace_back(replicas[a]->connect(of_a, wake), replicas[b]->connect({.relay = a == till}, wake));
+    links.emplace_back(PeerLink::open(*replicas[a], of_a, wake),
+                       PeerLink::open(*replicas[b], {.relay = a == till}, wake));
     carries = true;
     run(3s);
   }

@@ -1,6 +1,7 @@
-// Writers that hand their ids on; sync/parts/writer-ids.md has the rules. tests/net/lives/ has whole
+// Writers that hand their ids on; sync/replica/writer-ids.md has the rules. tests/net/lives/ has whole
 // deployments.
 #include "store/health/health_admin.h"
+#include "store/open/peer_link.h"
 #include "sync/link/id_message.h"
 #include "tests/store/linked_replicas.h"
 
@@ -50,7 +51,7 @@ class ReuseIds : public LinkedReplicas {
   void link(Instance& instance, std::optional<ActorPrefix> name = {}, Access access = Access::write) {
     instance.link = &attach(instance.replica, *hub);
     if (!name) return;
-    instance.link->other->link->limit_peer(AccessRules({{"*", access}}, *name));
+    with_session(*instance.link->other->link, &Session::limit_peer, AccessRules({{"*", access}}, *name));
     instance.link->other->link->name_peer(name == gateway ? "gateway" : "mailer");
   }
   Instance start(std::optional<ActorPrefix> name = {}, ReplicaOptions options = {}, bool reuses = true) {
@@ -343,7 +344,7 @@ TEST_F(ReuseIds, ASuspendedInstanceNeitherUsesNorGivesAnId) {
 TEST_F(ReuseIds, AHubForgetsItsSpareIdsWhenItMeetsItsClone) {
   const ActorId id = live();
   std::array<std::uint8_t, 16> node{1, 2, 3};
-  const SessionOptions original{.node = node};
+  const SessionSetup original{.node = node};
   node.back() = 1;
   End& to_clone = connect(*hub, add_hub(), original, {.node = node});
   run(1s);

@@ -1,4 +1,4 @@
-#include "store/file/row_numbers.h"
+#include "store/disk/file/row_numbers.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

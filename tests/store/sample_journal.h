@@ -8,8 +8,11 @@
 #include <utility>
 #include <vector>
 
-#include "store/journal.h"
+#include "store/disk/journal/journal.h"
+#include "store/health/health_admin.h"
+#include "store/open/peer_link.h"
 #include "store/replica.h"
+#include "sync/tuning.h"
 
 namespace syncline::test {
 
@@ -20,8 +23,8 @@ inline constexpr const char* sample_journal_json = R"({"note":"hello","prices":{
 inline Result<Replica> open_replica_in(std::shared_ptr<Journal> journal, std::uint64_t entropy = 1) {
   ReplicaOptions options;
   options.store = std::move(journal);
-  options.engine.entropy = {entropy, 2, 3, 4};
-  options.engine.stores_pending = true;
+  tune(options.engine).entropy = {entropy, 2, 3, 4};
+  tune(options.engine).stores_pending = true;
   options.clock = [] { return Time{{}, std::chrono::hours(500'000)}; };
   options.host_runs = true;
   return Replica::open(std::move(options));
@@ -44,10 +47,10 @@ inline std::vector<std::string> sample_journal() {
     update.text("note").insert(0, "hello");
   }));
   save(replica.bind_cluster("default"));
-  save(replica.keep_addresses({{"hub.example:7946", "0123456789abcdef", true}}));
+  save(HealthAdmin(replica).keep_addresses({{"hub.example:7946", "0123456789abcdef", true}}));
   save(replica.keyspace("gone").update([](Update& update) { update.counter("visits").add(1); }));
-  save(replica.drop_keyspace_with("gone", {.last_copy = true}));
-  save(replica.connect({.front = 1}, [] {})->lend("shop"));
+  save(replica.drop_keyspace("gone", {.last_copy = true}));
+  save(PeerLink::of(*PeerLink::open(replica, {.front = 1}, [] {})).lend("shop"));
   save(shop.update("once", [](Update& update) { update.counter("stock").add(5); }));
   save(shop.update([](Update& update) { update.map("prices").erase("tea"); }));
   return entries;

@@ -9,6 +9,8 @@
 #include <string>
 #include <utility>
 
+#include "sync/tuning.h"
+
 namespace syncline {
 namespace {
 
@@ -17,7 +19,7 @@ ReplicaOptions options(std::string path, std::uint64_t seed) {
   constexpr Time then{std::chrono::hours(1), std::chrono::hours(24 * 365 * 50)};
   ReplicaOptions all;
   all.path = std::move(path);
-  all.engine.entropy = {seed, seed + 1, seed + 2, seed + 3};
+  tune(all.engine).entropy = {seed, seed + 1, seed + 2, seed + 3};
   all.clock = [=] { return then; };
   return all;
 }

@@ -3,7 +3,7 @@
 
 #include <ctime>
 
-#include "store/file/sqlite_store.h"
+#include "store/disk/file/sqlite_store.h"
 #include "tests/store/file_fixture.h"
 
 namespace syncline {

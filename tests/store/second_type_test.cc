@@ -4,8 +4,8 @@
 #include <map>
 #include <mutex>
 
-#include "store/keyspaces/open_update.h"
-#include "store/reading/leaf_group.h"
+#include "store/core/keyspaces/open_update.h"
+#include "store/disk/leaf_group.h"
 #include "tests/store/harness.h"
 #include "tests/support/folder.h"
 #include "tests/support/random.h"

@@ -6,7 +6,7 @@
 #include <set>
 #include <vector>
 
-#include "store/reading/leaf_group.h"
+#include "store/disk/leaf_group.h"
 #include "tests/store/harness.h"
 #include "tests/support/actor.h"
 #include "tests/support/random.h"

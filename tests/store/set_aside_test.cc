@@ -2,7 +2,7 @@
 #include <fstream>
 #include <sstream>
 
-#include "store/journal.h"
+#include "store/disk/journal/journal.h"
 #include "tests/store/delivery_fixture.h"
 #include "tests/support/source_path.h"
 

@@ -5,7 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "store/keyspaces/update_batch.h"
+#include "store/core/keyspaces/update_batch.h"
+#include "store/open/peer_link.h"
 #include "tests/store/held_disk.h"
 #include "tests/support/folder.h"
 
@@ -244,7 +245,7 @@ class SharedWithPeers : public HeldDisk {
   // Writes on a peer, and hands its push to this replica. Returns whether the commit is left to run().
   static bool push(Keyspace& theirs, Wire& wire, const std::string& key) {
     must(theirs.update([&](Update& tx) { tx.reg(key).set(1); }));
-    return must(wire.a().hand_in(take_frames(wire.b())));
+    return must(PeerLink::of(wire.a()).hand_in(take_frames(wire.b())));
   }
 
   Replica ada = open_replica(clock, 1);
@@ -268,10 +269,10 @@ TEST_F(SharedWithPeers, ChangesOfSeveralLinksShareOneSync) {
 
 TEST_F(SharedWithPeers, AFrameWithoutChangesDoesNotCommitForOtherLinks) {
   const auto tick = [this] {
-    to_bob.b().tick_now();
+    PeerLink::of(to_bob.b()).tick_now();
     const std::string bytes = take_frames(to_bob.b());
     EXPECT_FALSE(bytes.empty());
-    return must(to_bob.a().hand_in(bytes));
+    return must(PeerLink::of(to_bob.a()).hand_in(bytes));
   };
   const std::size_t before = disk.syncs();
   EXPECT_TRUE(push(adas, to_ada, "ada"));

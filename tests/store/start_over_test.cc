@@ -1,4 +1,5 @@
 // A device gives up what its hub can't accept, and takes the hub's state (docs/operate/operations.md).
+#include "store/open/peer_link.h"
 #include "tests/store/harness.h"
 #include "tests/support/folder.h"
 
@@ -24,9 +25,9 @@ class StartOver : public ::testing::Test {
   // Links the till to the hub, and lets three seconds pass.
   void connect() {
     up.reset(), down.reset();
-    up = till.connect({.relay = false, .attached = true}, nullptr);
-    down = hub.connect({.relay = false}, nullptr);
-    down->limit_peer({{{"shop", Access::write}}, tills});
+    up = PeerLink::open(till, {.relay = false, .attached = true}, nullptr);
+    down = PeerLink::open(hub, {.relay = false}, nullptr);
+    with_session(*down, &Session::limit_peer, {{{"shop", Access::write}}, tills});
     for (int step = 0; step < 300; ++step) {
       while (const auto frame = up->send()) must(down->receive(*frame));
       while (const auto frame = down->send()) must(up->receive(*frame));

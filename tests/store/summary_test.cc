@@ -3,8 +3,10 @@
 #include <fstream>
 #include <sstream>
 
+#include "store/delivery/delivery_admin.h"
+#include "store/disk/journal/journal.h"
 #include "store/health/health_admin.h"
-#include "store/journal.h"
+#include "store/open/peer_link.h"
 #include "sync/grants/peer_roles.h"
 #include "tests/store/delivery_fixture.h"
 #include "tests/support/source_path.h"
@@ -225,7 +227,7 @@ TEST_F(Screen, ANewDeviceIsCurrentOnlyWithItsRoles) {
 
 TEST_F(Screen, AHubThatLacksTheRolesSendsTheGoldenMessage) {
   const auto down = hub->connect({}, nullptr);
-  down->limit_peer(with_roles(std::make_shared<UnknownRoles>()));
+  with_session(*down, &Session::limit_peer, with_roles(std::make_shared<UnknownRoles>()));
   must(down->receive(device->connect({.attached = true}, nullptr)->send().value()));
   const std::string sent = take_frames(*down);
   std::ostringstream golden;
@@ -302,7 +304,7 @@ TEST_F(Screen, WatchersHearOfEachProblemAndOfItsEnd) {
   EXPECT_EQ(told(), "unsafe current, set_aside shop");
   must(device->dismiss(1));
   EXPECT_EQ(told(), "safe current");
-  device->set_needs_login(true);
+  DeliveryAdmin(*device).set_needs_login(true);
   EXPECT_EQ(told(), "safe current, login :needs_login");
 }
 

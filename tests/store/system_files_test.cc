@@ -2,7 +2,7 @@
 // on Windows.
 #include <string>
 
-#include "store/file/backup_reader.h"
+#include "store/disk/file/backup_reader.h"
 #include "store/system/files.h"
 #include "store/system/machine.h"
 #include "tests/store/file_fixture.h"

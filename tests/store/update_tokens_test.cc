@@ -1,4 +1,4 @@
-#include "store/commit/update_tokens.h"
+#include "store/core/commit/update_tokens.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

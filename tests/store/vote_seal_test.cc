@@ -1,9 +1,9 @@
 // Which store votes after a restart of its machine: real files, and all short stories of a model.
-#include "store/file/vote_seal.h"
+#include "store/disk/file/vote_seal.h"
 
 #include <set>
 
-#include "store/file/sqlite_store.h"
+#include "store/disk/file/sqlite_store.h"
 #include "tests/store/file_fixture.h"
 #include "tests/support/scale.h"
 

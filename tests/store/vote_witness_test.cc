@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "store/file/sqlite_store.h"
+#include "store/disk/file/sqlite_store.h"
 #include "tests/store/file_fixture.h"
 #include "tests/support/scale.h"
 

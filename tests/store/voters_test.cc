@@ -1,8 +1,8 @@
 // Agreed keyspaces recover from faults, and say how their voters are.
 #include <future>
 
-#include "store/leases/lease_table.h"
-#include "store/slots/seen_leases.h"
+#include "store/agreed/leases/lease_table.h"
+#include "store/agreed/leases/seen_leases.h"
 #include "tests/store/harness.h"
 #include "tests/store/weak_order.h"
 

@@ -1,4 +1,4 @@
-#include "store/links/waker.h"
+#include "store/core/links/waker.h"
 
 #include <gtest/gtest.h>
 

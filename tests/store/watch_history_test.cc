@@ -3,7 +3,7 @@
 #include <set>
 
 #include "crdt/reading.h"
-#include "store/reading/leaf_group.h"
+#include "store/disk/leaf_group.h"
 #include "tests/store/watch_fixture.h"
 #include "tests/support/folder.h"
 #include "tests/support/random.h"

@@ -2,7 +2,7 @@
 #include <cstdlib>
 #include <filesystem>
 
-#include "store/file/sqlite_database.h"
+#include "store/disk/file/sqlite_database.h"
 #include "tests/store/watch_fixture.h"
 #include "tests/support/folder.h"
 #include "tests/support/source_path.h"

@@ -117,7 +117,7 @@ class AllCalls : public LinkedPair {
                 });
     operators().add("fill or drop a keyspace", 60ms, [this, is_filled = false](Random&) mutable {
       if (std::exchange(is_filled, !is_filled))
-        return static_cast<void>(worked(replica().drop_keyspace_with("passing", {.last_copy = true})));
+        return static_cast<void>(worked(replica().drop_keyspace("passing", {.last_copy = true})));
       worked(replica().keyspace("passing").update([](Update& update) {
         for (std::size_t i = 0; i < passing_elements; ++i)
           update.set("set").insert(static_cast<std::int64_t>(i));

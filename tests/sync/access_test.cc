@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "sync/agreed/order_state.h"
+#include "sync/tuning.h"
 #include "tests/sync/border.h"
 #include "tests/sync/example_leaves.h"
 #include "tests/sync/peers.h"
@@ -243,7 +244,7 @@ TEST(Access, AWriterCanNotRemoveAVote_R_SEC_3) {
 // The hub has room for no change that comes too early, so it drops x2.
 TEST(Access, AChangeThatTheHubDroppedIsSentAgain_R_SEC_3) {
   Shop shop;
-  Peer hub(5, {.early_bytes_max = 0});
+  Peer hub(5, {.tuning = engine_tuning({.early_bytes_max = 0})});
   Border link(shop.clock, hub, shop.x, may(Access::write));
   link.run(milliseconds(300));
   bool lost = false;
@@ -354,7 +355,7 @@ TEST(Access, AHubKeepsItsIdWhateverDevicesSay_R_SEC_3) {
 // What the device got from one hub, it doesn't offer to another: that hub would refuse it.
 TEST(Access, AWriterSendsOnlyItsOwn_R_SEC_3) {
   Shop shop;
-  const SessionOptions relays;
+  const SessionSetup relays;
   Border gx(shop.clock, shop.g, shop.x, may(Access::write), relays);
   Border hx(shop.clock, shop.h, shop.x, may(Access::write), relays);
   gx.run(milliseconds(300)), hx.run(milliseconds(300));

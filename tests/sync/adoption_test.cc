@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "sim/rng.h"
+#include "sync/tuning.h"
 #include "tests/support/scale.h"
 #include "tests/sync/border.h"
 #include "tests/sync/planted_defect.h"
@@ -237,7 +238,8 @@ class World {
 
   Scene scene_;
   TestClock clock_;
-  std::array<Peer, 3> peers_{Peer(1, {}, true), Peer(2, {.has_one_hub = scene_.needs_own_pass}), Peer(3)};
+  std::array<Peer, 3> peers_{
+      Peer(1, {}, true), Peer(2, {.tuning = engine_tuning({.has_one_hub = scene_.needs_own_pass})}), Peer(3)};
   sim::Disk backup_;
   std::array<std::uint64_t, 3> histories_{};
   std::uint64_t added_ = 0;

@@ -27,7 +27,7 @@ TEST(Asking, AHangingLinkDoesntBlockOtherPeers) {
   ASSERT_TRUE(asked);
 
   Link good(clock, c, b);
-  good.run(SessionOptions{}.pass_timeout + 3 * SessionOptions{}.tick_interval);
+  good.run(SessionSetup{}.pass_timeout + 3 * SessionSetup{}.tick_interval);
   expect_equal(b, c);
 }
 
@@ -60,7 +60,7 @@ TEST(Asking, PassesThatQueueUpOnASlowLinkAreNotAskedForAgainAndAgain) {
 // So B always lacks something that C has, but each change only for a short time.
 TEST(Asking, ChangesThatPushesBringAreNotAskedFor) {
   constexpr milliseconds step(50);
-  const SessionOptions options{.tick_interval = step, .relay = false};
+  const SessionSetup options{.tick_interval = step, .relay = false};
   TestClock clock;
   Peer a(1), b(2), c(3);
   Link a_c(clock, a, c, options), slow(clock, a, b, options), c_b(clock, c, b, options);

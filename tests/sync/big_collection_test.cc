@@ -7,7 +7,7 @@
 #include <cstdio>
 #include <string>
 
-#include "sync/parts/engine_parts.h"
+#include "sync/replica/engine_parts.h"
 #include "tests/support/heap.h"
 #include "tests/support/scale.h"
 #include "tests/sync/peers.h"

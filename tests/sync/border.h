@@ -15,7 +15,7 @@ inline AccessRules may(Access access, const ActorPrefix& writer = phone) {
 
 struct Border : Link {
   Border(TestClock& clock, Peer& hub, Peer& device, AccessRules rules,
-         SessionOptions options = {.relay = false})
+         SessionSetup options = {.relay = false})
       : Link(clock, hub, device, options, true) {
     session(0).limit_peer(std::move(rules));
   }

@@ -3,6 +3,7 @@
 
 #include "sync/engine.h"
 #include "sync/keyspace/open_keyspace.h"
+#include "sync/tuning.h"
 #include "tests/sync/example_leaves.h"
 #include "tests/sync/peers.h"
 
@@ -29,12 +30,12 @@ struct EarlyChanges {
 
   TestClock clock;
   Peer a{1}, b{2}, c;
-  Link ab{clock, a, b}, bc{clock, b, c, SessionOptions{.relay = false}};
+  Link ab{clock, a, b}, bc{clock, b, c, SessionSetup{.relay = false}};
 };
 
 // The buffer for early changes is bounded. A pass brings the changes that it dropped.
 TEST(Engine, TheBufferOfEarlyChangesIsBounded_R_CRDT_3_R_RES_1) {
-  EarlyChanges trace({.early_bytes_max = 2'000});
+  EarlyChanges trace({.tuning = engine_tuning({.early_bytes_max = 2'000})});
   trace.write(100);
   Peer& c = trace.c;
   EXPECT_GT(c.engine->metrics().changes_waiting, 0U);
@@ -49,7 +50,7 @@ TEST(Engine, TheBufferOfEarlyChangesIsBounded_R_CRDT_3_R_RES_1) {
 
 // A change frees its room in the buffer when it is applied.
 TEST(Engine, TheBufferOfEarlyChangesServesALongLife) {
-  EarlyChanges trace({.early_bytes_max = 2'000}, true);
+  EarlyChanges trace({.tuning = engine_tuning({.early_bytes_max = 2'000})}, true);
   Peer& c = trace.c;
   for (int round = 0; round < 20; ++round) {
     trace.a.put(trace.clock, {k});
@@ -64,10 +65,10 @@ TEST(Engine, TheBufferOfEarlyChangesServesALongLife) {
 }
 
 TEST(Engine, AFailedCommitFreesTheBufferOfEarlyChanges) {
-  EarlyChanges trace({.early_bytes_max = 2'000}, true);
+  EarlyChanges trace({.tuning = engine_tuning({.early_bytes_max = 2'000})}, true);
   trace.bc.run(milliseconds(2'000));
   for (int round = 0; round < 20; ++round) {
-    Link link(trace.clock, trace.b, trace.c, SessionOptions{.relay = false});
+    Link link(trace.clock, trace.b, trace.c, SessionSetup{.relay = false});
     link.run(milliseconds(2'000));
     trace.a.put(trace.clock, {k});
     trace.ab.settle();

@@ -4,7 +4,7 @@
 #include <set>
 #include <string>
 
-#include "sync/parts/event_queue.h"
+#include "sync/replica/event_queue.h"
 #include "sync/state/id_source.h"
 
 namespace syncline {

@@ -1,6 +1,7 @@
 // The engine checks what a store returns before it continues from that. Damage leads to an error that says
 // what is wrong, and never ends the process.
 #include "crdt/bytes.h"
+#include "sync/tuning.h"
 #include "tests/support/random.h"
 #include "tests/support/scale.h"
 #include "tests/sync/peers.h"
@@ -30,7 +31,7 @@ class EngineRestore : public ::testing::Test {
     }
     for (int i = 0; i < 8; ++i) peer_.put(clock_, {leaf("more" + std::to_string(i)), leaf("own")}, "w");
     peer_.remove(clock_, {leaf("more7")});
-    Link cut(clock_, peer_, stored_, SessionOptions{.chunk_bytes = 1});
+    Link cut(clock_, peer_, stored_, SessionSetup{.chunk_bytes = 1});
     while (head().staged.size() < 4 && cut.settle(1) > 0) {
     }
     stored_.put(clock_, {leaf("last")}, "x");
@@ -89,7 +90,8 @@ TEST_F(EngineRestore, ALogRestoredLaterComesBeforeNewChanges) {
   Head head = stored_.disk->head();
   std::vector<KeyspaceLog> logs = take_logs(head);
   Peer again{3, {}, true};
-  again.engine = *Engine::restore({.entropy = {3, 3, 3, 3}}, *stored_.disk, std::move(head));
+  again.engine =
+      *Engine::restore({.tuning = engine_tuning({.entropy = {3, 3, 3, 3}})}, *stored_.disk, std::move(head));
   again.shop = again.engine->find_keyspace("shop");
   again.put(clock_, {leaf("new")}, "n");
   KeyspaceState& shop = *again.shop;
@@ -248,7 +250,8 @@ TEST_F(EngineRestore, FlippedBitsNeverEndTheProcess_R_DUR_6) {
     }
     Peer victim(7, {}, true), fresh(8);
     *victim.disk = sim::Disk(*stored_.disk);
-    auto engine = Engine::restore({.entropy = {7, 7, 7, run}}, *victim.disk, damaged);
+    auto engine =
+        Engine::restore({.tuning = engine_tuning({.entropy = {7, 7, 7, run}})}, *victim.disk, damaged);
     if (!engine) {
       EXPECT_EQ(engine.error().code, Errc::damaged);
       ++refused;

@@ -235,7 +235,7 @@ class World {
     if (links_.size() <= pair) links_.resize(pair + 1);
     links_[pair].reset();
     const auto [a, b] = pairs[pair];
-    const SessionOptions options{.chunk_bytes = 1, .actors_named = scope_.actors_named};
+    const SessionSetup options{.chunk_bytes = 1, .actors_named = scope_.actors_named};
     links_[pair] = std::make_unique<Link>(clock_, *peers_[a], *peers_[b], options);
     for (const std::size_t end : {0U, 1U})
       if (scope_.defect != Defect::none) links_[pair]->operate_on(end, FlawedSender(scope_.defect));

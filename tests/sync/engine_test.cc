@@ -8,6 +8,7 @@
 
 #include "crdt/hlc.h"
 #include "sync/state/keyspace_state.h"
+#include "sync/tuning.h"
 #include "tests/support/scale.h"
 #include "tests/sync/example_leaves.h"
 #include "tests/sync/peers.h"
@@ -135,8 +136,10 @@ TEST(Engine, AnAbandonedTransactionLeavesNothing) {
 
 TEST(Engine, LimitsRefuseAtTheWrite_R_RES_3) {
   TestClock clock;
-  Peer a(1, EngineOptions{
-                .value_bytes_max = 10, .key_bytes_max = 40, .change_bytes_max = 1'000, .keyspaces_max = 2});
+  Peer a(1, EngineOptions{.value_bytes_max = 10,
+                          .key_bytes_max = 40,
+                          .change_bytes_max = 1'000,
+                          .tuning = engine_tuning({.keyspaces_max = 2})});
   const auto write = [&](const std::vector<std::string>& leaves, std::string_view value) {
     Transaction tx = a.engine->begin(*a.shop, clock.now);
     for (const std::string& each : leaves) tx.put(tx.open(each), 0, value);
@@ -350,7 +353,8 @@ TEST(Engine, AfterAmnesiaItWritesUnderAFreshActor_R_ID_3) {
 
   a = std::make_unique<Peer>(1, EngineOptions{}, true);
   *a->disk = sim::Disk(snapshot);
-  a->engine = *Engine::restore({.entropy = {1, 2, 3, 1}}, *a->disk, a->disk->head());
+  a->engine =
+      *Engine::restore({.tuning = engine_tuning({.entropy = {1, 2, 3, 1}})}, *a->disk, a->disk->head());
   a->shop = *a->engine->open_keyspace("shop");
   const Dot reused = a->put(clock, {leaf("p")}, "after");
   ASSERT_EQ(reused, (Dot{kept.actor, kept.counter + 1}));
@@ -377,7 +381,8 @@ TEST(Engine, OneForgottenChangeIsAmnesia_R_ID_3) {
 
   a = std::make_unique<Peer>(1, EngineOptions{}, true);
   *a->disk = sim::Disk(snapshot);
-  a->engine = *Engine::restore({.entropy = {1, 2, 3, 1}}, *a->disk, a->disk->proven_head());
+  a->engine = *Engine::restore({.tuning = engine_tuning({.entropy = {1, 2, 3, 1}})}, *a->disk,
+                               a->disk->proven_head());
   a->shop = *a->engine->open_keyspace("shop");
   Link(clock, *a, b).may_end().run(milliseconds(300));
   EXPECT_TRUE(contains(a->notices(), Notice::Kind::amnesia));
@@ -398,7 +403,8 @@ TEST(Engine, AfterAmnesiaTheNextChangeFollowsTheOldActor_R_ID_3) {
     link.run(milliseconds(300));
   }
   *a.disk = sim::Disk(snapshot);
-  a.engine = *Engine::restore({.entropy = {1, 2, 3, 1}}, *a.disk, a.disk->proven_head());
+  a.engine =
+      *Engine::restore({.tuning = engine_tuning({.entropy = {1, 2, 3, 1}})}, *a.disk, a.disk->proven_head());
   a.shop = *a.engine->open_keyspace("shop");
   Link link(clock, a, b);
   std::vector<Dot> followed;
@@ -534,7 +540,7 @@ TEST(Engine, AFailedCommitLeavesNothingInTheLog) {
 
 TEST(Engine, NoticesComeAsLongAsTheyArePolled) {
   TestClock clock;
-  Peer peer(1, EngineOptions{.events_max = 10});
+  Peer peer(1, EngineOptions{.tuning = engine_tuning({.events_max = 10})});
   for (int i = 0; i < 100; ++i) {
     const std::string lost = leaf(std::to_string(i));
     peer.put(clock, {lost});

@@ -43,7 +43,7 @@ struct Feeds {
 
   TestClock clock;
   Peer g{1}, h{2}, x{3}, y{4};
-  const SessionOptions options{.relay = false};
+  const SessionSetup options{.relay = false};
   Link gh{clock, g, h, options}, gx{clock, g, x, options, true}, hx{clock, h, x, options, true},
       gy{clock, g, y, options, true}, hy{clock, h, y, options, true};
   const std::array<Link*, 5> links{&gh, &gx, &hx, &gy, &hy};

@@ -15,7 +15,7 @@ namespace {
 
 using std::chrono::milliseconds;
 
-SessionOptions of_full_mesh() {
+SessionSetup of_full_mesh() {
   return {.tick_interval = std::chrono::hours(1), .relay = false, .acks_ride = true};
 }
 

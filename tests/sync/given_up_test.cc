@@ -6,9 +6,9 @@
 #include <iterator>
 #include <string>
 
-#include "sync/parts/ending_marks.h"
-#include "sync/parts/spare_ids.h"
+#include "sync/intake/ending_marks.h"
 #include "sync/pass/loss_marks.h"
+#include "sync/replica/spare_ids.h"
 #include "tests/support/scale.h"
 #include "tests/support/source_path.h"
 #include "tests/sync/border.h"

@@ -12,7 +12,8 @@
 
 #include "crdt/leaf_key.h"
 #include "sync/gossip/keyspace_gossip.h"
-#include "sync/parts/engine_parts.h"
+#include "sync/replica/engine_parts.h"
+#include "sync/tuning.h"
 #include "tests/support/random.h"
 #include "tests/support/source_path.h"
 
@@ -27,7 +28,7 @@ Time at(std::chrono::milliseconds time) { return {time, 1'735'689'600'000ms + ti
 struct Side {
   explicit Side(std::uint64_t seed,
                 std::unique_ptr<GossipBorder> its_border = std::make_unique<GossipBorder>())
-      : engine({.entropy = {seed, 2, 3, seed}}), border(std::move(its_border)) {
+      : engine({.tuning = engine_tuning({.entropy = {seed, 2, 3, seed}})}), border(std::move(its_border)) {
     decoder.accept_all();
   }
 
@@ -78,7 +79,8 @@ struct Side {
   OpenKeyspace& shop = parts.keyspaces.of(**engine.open_keyspace("shop"));
   std::unique_ptr<GossipBorder> border;
   LinkContext link{parts, {}};
-  LinkedKeyspace keyspace{link, shop, *border};
+  GossipListener listener;
+  LinkedKeyspace keyspace{link, shop, *border, listener};
   KeyspaceGossip::Kept kept = KeyspaceGossip::first_kept(shop);
   ByteReader kept_bytes{kept.bytes};
   KeyspaceGossip gossip{keyspace, parts, kept_bytes};

@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "sim/rng.h"
-#include "sync/parts/engine_parts.h"
+#include "sync/replica/engine_parts.h"
 #include "tests/sync/example_leaves.h"
 #include "tests/sync/peers.h"
 
@@ -28,7 +28,7 @@ class Victim {
 
   // Sends a Hello, a list of keyspaces and `message` to the replica. Returns whether it accepted all of them.
   bool hear(const Message& message) {
-    SessionOptions options{.node = peer.node};
+    SessionSetup options{.node = peer.node};
     Session session(*peer.engine, options, clock.now);
     Encoder liar;
     Hello hello;
@@ -167,7 +167,7 @@ TEST(HostileSession, AnAnswerWithoutAQuestionIsMalformed_R_SEC_4) {
 
 TEST(HostileSession, AskingForEverFillsNoQueue_R_SEC_4) {
   Victim victim(1);
-  SessionOptions options{.node = victim.peer.node};
+  SessionSetup options{.node = victim.peer.node};
   Encoder liar;
   Hello hello;
   hello.cluster = options.cluster;
@@ -224,7 +224,7 @@ TEST(HostileSession, AFalseStagedChunkIsDroppedOnTheNextLink_R_SEC_4) {
   peer.put(clock, {k, leaf("m"), leaf("n")});
   peer.engine->cut_log(*peer.shop, 0);
   {
-    Link link(clock, peer, victim, SessionOptions{.chunk_bytes = 1});
+    Link link(clock, peer, victim, SessionSetup{.chunk_bytes = 1});
     bool boasted = false;
     link.operate_on(0, [&boasted](Message& message) {
       auto* chunk = std::get_if<Chunk>(&message);
@@ -237,7 +237,7 @@ TEST(HostileSession, AFalseStagedChunkIsDroppedOnTheNextLink_R_SEC_4) {
     EXPECT_TRUE(boasted);
   }
   EXPECT_NE(EngineParts::of(*victim.engine).keyspaces.of(*victim.shop).passes.slot().parked(), nullptr);
-  Link link(clock, peer, victim, SessionOptions{.chunk_bytes = 1});
+  Link link(clock, peer, victim, SessionSetup{.chunk_bytes = 1});
   link.run(milliseconds(3'000));
   expect_equal(victim, peer);
   EXPECT_TRUE(link.session(0).in_sync());
@@ -251,14 +251,14 @@ TEST(HostileSession, ByteNoiseAndTruncationsAreRefused) {
   hello.cluster = "default";
   const std::string greeting = encoder.encode(hello).front();
   for (std::size_t length = 0; length < greeting.size(); ++length) {
-    Session session(*victim.peer.engine, SessionOptions{}, victim.clock.now);
+    Session session(*victim.peer.engine, SessionSetup{}, victim.clock.now);
     EXPECT_FALSE(
         session.handle_frame(victim.clock.now, std::string_view(greeting).substr(0, length)).has_value());
   }
   for (int run = 0; run < 2'000; ++run) {
     std::string noise(static_cast<std::size_t>(rng.below(200)), '\0');
     for (char& byte : noise) byte = static_cast<char>(rng.next());
-    Session session(*victim.peer.engine, SessionOptions{}, victim.clock.now);
+    Session session(*victim.peer.engine, SessionSetup{}, victim.clock.now);
     EXPECT_FALSE(session.handle_frame(victim.clock.now, noise).has_value());
   }
   victim.expect_unharmed();
@@ -368,8 +368,8 @@ TEST(HostileSession, MutatedConversationsDoNoHarmBeyondTheirWords_R_SEC_4) {
     std::vector<std::vector<RowView>> rows;
     std::vector<std::vector<IndexedLiveDot>> dots;
     for (int talk = 0; talk < 4; ++talk) {
-      Session from(*liar.engine, SessionOptions{.node = liar.node, .chunk_bytes = 50}, clock.now);
-      Session to(*victim.engine, SessionOptions{.node = victim.node, .chunk_bytes = 50}, clock.now);
+      Session from(*liar.engine, SessionSetup{.node = liar.node, .chunk_bytes = 50}, clock.now);
+      Session to(*victim.engine, SessionSetup{.node = victim.node, .chunk_bytes = 50}, clock.now);
       FrameSurgeon surgeon;
       bool open = true;
       for (int turn = 0; turn < 60 && open; ++turn) {

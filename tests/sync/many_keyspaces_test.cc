@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "sync/link/agenda.h"
-#include "sync/parts/engine_parts.h"
+#include "sync/replica/engine_parts.h"
 #include "sync/session/keyspace_lists.h"
 #include "sync/state/change_order.h"
 #include "sync/state/recent_pairs.h"
@@ -343,7 +343,7 @@ TEST(ManyKeyspaces, ASessionMissesNothingThatAScanFinds) {
     many.write(writer, name, std::to_string(below(10)));
   };
   for (int step = 0; step < 10'000; ++step) {
-    if (!link || below(30) == 0) link.emplace(many.clock, many.a, many.b, SessionOptions{.actors_named = 1});
+    if (!link || below(30) == 0) link.emplace(many.clock, many.a, many.b, SessionSetup{.actors_named = 1});
     for (std::uint64_t writes = below(4) == 0 ? below(8) : 0; writes > 0; --writes) write();
     if (below(50) == 0) link->run(milliseconds(50 * below(20)));
     link->deliver(below(2));

@@ -39,7 +39,7 @@ std::unique_ptr<Peer> device(const TestClock& clock, std::uint64_t seed, const A
 
 TEST(DailyQuota, AllowsManyAtFirstAndThenAFewEachDay) {
   DailyQuota quota;
-  const DailyQuota::Limits limits{.at_first = 5, .a_day = 2};
+  const DailyLimits limits{.at_first = 5, .a_day = 2};
   EXPECT_TRUE(quota.allows(4, limits, hours(1)));
   EXPECT_TRUE(quota.allows(5, limits, hours(2)));
   EXPECT_TRUE(quota.allows(6, limits, hours(25)));

@@ -31,7 +31,7 @@ class Race {
 
   void connect() {
     link.reset();
-    link.emplace(clock, giver, taker, SessionOptions{.chunk_bytes = 1, .push_bytes = 1});
+    link.emplace(clock, giver, taker, SessionSetup{.chunk_bytes = 1, .push_bytes = 1});
     // Pushes would bring the writes, too.
     link->operate_on(0, [](Message& message) { return !std::holds_alternative<Push>(message); });
   }

@@ -122,7 +122,7 @@ bool meet(TestClock& clock, bool has_prints, Peer& a, Peer& b, std::size_t frame
     std::array<std::unique_ptr<Session>, 2> sessions;
     for (std::size_t i = 0; i < 2; ++i) {
       ends[i]->persist();
-      const SessionOptions options{.node = ends[i]->node, .chunk_bytes = 1, .actors_named = 1};
+      const SessionSetup options{.node = ends[i]->node, .chunk_bytes = 1, .actors_named = 1};
       sessions[i] = std::make_unique<Session>(*ends[i]->engine, options, clock.now);
     }
     for (auto passed = milliseconds(0); passed < milliseconds(4'000); passed += milliseconds(100)) {

@@ -19,6 +19,7 @@
 #include "sim/disk.h"
 #include "sync/engine.h"
 #include "sync/session.h"
+#include "sync/tuning.h"
 #include "tests/sync/frame_surgery.h"
 
 namespace syncline {
@@ -112,7 +113,7 @@ class Peer {
 
  private:
   void start() {
-    options_.entropy = {seed_, 2, 3, seed_};
+    tune(options_).entropy = {seed_, 2, 3, seed_};
     node[0] = static_cast<std::uint8_t>(seed_);
     node[1] = static_cast<std::uint8_t>(seed_ >> 8);
     if (disk && !proven) disk->forget_writers();
@@ -137,7 +138,7 @@ inline std::string leaf(std::string_view element) { return leaf_key("k", Type::o
 class Link {
  public:
   // `attached` says that `b` is a device of the hub `a`.
-  Link(TestClock& clock, Peer& a, Peer& b, SessionOptions options = {}, bool attached = false)
+  Link(TestClock& clock, Peer& a, Peer& b, SessionSetup options = {}, bool attached = false)
       : clock_(clock), ends_{&a, &b} {
     for (std::size_t i = 0; i < 2; ++i) {
       options.node = ends_[i]->node;

@@ -15,7 +15,7 @@ namespace {
 
 using std::chrono::milliseconds;
 
-SessionOptions without_ticks() { return {.tick_interval = std::chrono::hours(1)}; }
+SessionSetup without_ticks() { return {.tick_interval = std::chrono::hours(1)}; }
 
 // Lets time pass from one deadline to the next.
 void run_by_deadlines(TestClock& clock, Link& link, milliseconds time) {
@@ -109,7 +109,7 @@ TEST(Promptness, AStalledPassIsGivenUpInTime) {
 TEST(Promptness, AChangeTooLargeForAPushDoesntWaitForATick) {
   TestClock clock;
   Peer a(1), b(2);
-  SessionOptions options = without_ticks();
+  SessionSetup options = without_ticks();
   options.limits.message_bytes_max = 64 * 1024;
   options.chunk_bytes = 8 * 1024;
   options.compress = false;
@@ -133,8 +133,8 @@ TEST(Promptness, AChangeTooLargeForAPushDoesntWaitForATick) {
 // A hub, and a device that has asked it for rounds.
 struct InRounds {
   static constexpr milliseconds interval{500};
-  static SessionOptions options(milliseconds tick_interval) {
-    SessionOptions session{.tick_interval = tick_interval};
+  static SessionSetup options(milliseconds tick_interval) {
+    SessionSetup session{.tick_interval = tick_interval};
     session.push_interval = interval;
     return session;
   }

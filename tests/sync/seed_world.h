@@ -85,7 +85,7 @@ class Meeting {
   Meeting(TestClock& clock, Peer& hub, Peer& device, AccessRules rules, bool loses_seeds)
       : clock_(clock), ends_{&hub, &device}, loses_seeds_(loses_seeds) {
     for (std::size_t i = 0; i < 2; ++i) {
-      const SessionOptions options{.node = ends_[i]->node, .chunk_bytes = 1, .relay = false};
+      const SessionSetup options{.node = ends_[i]->node, .chunk_bytes = 1, .relay = false};
       sessions_[i] = std::make_unique<Session>(*ends_[i]->engine, with_role(options, i), clock.now);
     }
     sessions_[0]->limit_peer(std::move(rules));
@@ -112,7 +112,7 @@ class Meeting {
   }
 
  private:
-  static SessionOptions with_role(SessionOptions options, std::size_t end) {
+  static SessionSetup with_role(SessionSetup options, std::size_t end) {
     options.attached = end == 1;
     return options;
   }

@@ -1,11 +1,11 @@
-#include "sync/session_metrics.h"
-
 #include <gtest/gtest.h>
 
 #include <array>
 #include <bit>
 #include <cstddef>
 #include <cstdint>
+
+#include "sync/reports.h"
 
 namespace syncline {
 namespace {

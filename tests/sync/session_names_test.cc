@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "sim/rng.h"
-#include "sync/parts/engine_parts.h"
+#include "sync/replica/engine_parts.h"
 #include "sync/session.h"
 #include "tests/support/actor.h"
 #include "tests/support/scale.h"
@@ -40,7 +40,7 @@ void write_and_reopen(TestClock& clock, Peer& peer, int times) {
 class CountedLink {
  public:
   CountedLink(TestClock& clock, Peer& a, Peer& b, std::size_t actors_named)
-      : link_(clock, a, b, SessionOptions{.actors_named = actors_named}) {
+      : link_(clock, a, b, SessionSetup{.actors_named = actors_named}) {
     for (const std::size_t from : {0U, 1U})
       link_.operate_on(from, [this](Message& message) {
         std::visit([this](const auto& each) { count(each); }, message);
@@ -206,7 +206,7 @@ TEST(Names, AnInterruptedPassContinuesAmongColdActors) {
   for (int i = 0; i < 50; ++i) leaves.push_back(leaf("many" + std::to_string(i)));
   pair.a.put(pair.clock, leaves, std::string(100, 'x'));
   pair.a.persist();
-  SessionOptions options{.chunk_bytes = 500, .actors_named = 4};
+  SessionSetup options{.chunk_bytes = 500, .actors_named = 4};
   std::uint64_t leaves_in = 0;
   for (int cut = 0; cut < 20 && pair.a.version() != pair.b.version(); ++cut) {
     Link link(pair.clock, pair.a, pair.b, options);
@@ -249,7 +249,7 @@ TEST(Names, ACutDoesntCoverChangesAfterIt_R_GC_1) {
     link.run(milliseconds(1'000));
   }
   write_and_reopen(clock, a, 40);
-  Link link(clock, a, b, SessionOptions{.actors_named = 2});
+  Link link(clock, a, b, SessionSetup{.actors_named = 2});
   link.run(milliseconds(1'000));
   Link to_c(clock, b, c);
   to_c.run(milliseconds(1'000));
@@ -316,7 +316,7 @@ TEST(Names, AWantIsRefusedUntilTheWholeVersionIsKnown) {
   TestClock clock;
   Peer a(1);
   a.put(clock, {leaf("a")});
-  const SessionOptions options{.node = a.node};
+  const SessionSetup options{.node = a.node};
   Session session(*a.engine, options, clock.now);
   Encoder stranger;
   Decoder heard;
@@ -365,7 +365,7 @@ TEST(Names, NobodyAsksBeforeItHasToldAll) {
     Peer hub(seed * 10, {}, true), left(seed * 10 + 1, {}, true), right(seed * 10 + 2, {}, true);
     for (Peer* peer : {&hub, &left, &right})
       write_and_reopen(clock, *peer, static_cast<int>(rng.between(1, 6)));
-    const SessionOptions options{.chunk_bytes = 1, .actors_named = 1};
+    const SessionSetup options{.chunk_bytes = 1, .actors_named = 1};
     std::array<Link, 2> links{Link(clock, hub, left, options), Link(clock, hub, right, options)};
     for (Link& link : links)
       for (const std::size_t from : {0U, 1U})
@@ -440,7 +440,7 @@ class Meeting {
   }
 
  private:
-  SessionOptions options_{.chunk_bytes = 1, .actors_named = 1};
+  SessionSetup options_{.chunk_bytes = 1, .actors_named = 1};
   TestClock clock_;
   std::array<Peer, 2> peers_{Peer(1), Peer(2)};
   std::optional<Link> link_;

@@ -12,8 +12,8 @@
 #include "sync/gossip/pass_receiver.h"
 #include "sync/gossip/pass_sender.h"
 #include "sync/gossip/pusher.h"
-#include "sync/parts/engine_parts.h"
 #include "sync/pass/pass_slot.h"
+#include "sync/replica/engine_parts.h"
 #include "sync/session/tick_timer.h"
 
 namespace syncline {
@@ -113,7 +113,9 @@ TEST(Outbox, SendsWithheldFramesBehindThoseThatCameMeanwhile) {
 // The parts of one keyspace on one link.
 struct Roles {
   Roles(Engine& engine, KeyspaceState& state)
-      : parts(EngineParts::of(engine)), link(parts, {}), keyspace(link, parts.keyspaces.of(state), border) {
+      : parts(EngineParts::of(engine)),
+        link(parts, {}),
+        keyspace(link, parts.keyspaces.of(state), border, listener) {
     decoder.accept_all();
   }
 
@@ -136,6 +138,7 @@ struct Roles {
   EngineParts& parts;
   LinkContext link;
   GossipBorder border;
+  GossipListener listener;
   LinkedKeyspace keyspace;
   PeerKnowledge peer{keyspace};
   StatusSender status{keyspace, peer, 0};

@@ -20,8 +20,8 @@ TEST(Session, AnotherClusterIsRefusedBeforeAnything_R_MEM_1) {
   TestClock clock;
   Peer a(1), b(2);
   a.put(clock, {k});
-  Session mine(*a.engine, SessionOptions{.cluster = "mine", .node = a.node}, clock.now);
-  Session theirs(*b.engine, SessionOptions{.cluster = "theirs", .node = b.node}, clock.now);
+  Session mine(*a.engine, SessionSetup{.cluster = "mine", .node = a.node}, clock.now);
+  Session theirs(*b.engine, SessionSetup{.cluster = "theirs", .node = b.node}, clock.now);
   const auto hello = mine.poll_frame(clock.now);
   ASSERT_TRUE(hello.has_value());
   // A session sends only its Hello until the peer's arrives.
@@ -39,7 +39,7 @@ TEST(Session, AnotherClusterIsRefusedBeforeAnything_R_MEM_1) {
 std::vector<Message> answer_to(const Hello& hello) {
   TestClock clock;
   Peer peer(1);
-  Session session(*peer.engine, SessionOptions{.node = peer.node}, clock.now);
+  Session session(*peer.engine, SessionSetup{.node = peer.node}, clock.now);
   static_cast<void>(session.handle_frame(clock.now, Encoder().encode(hello).front()));
   Decoder decoder;
   decoder.accept_all();
@@ -166,7 +166,7 @@ TEST(Session, OnlyServedKeyspacesAreShared) {
   tx.put(tx.open(k), 0, "secret");
   ASSERT_TRUE(a.engine->commit(std::move(tx)).has_value());
   a.put(clock, {k});
-  Link link(clock, a, b, SessionOptions{.keyspaces = {"shop"}});
+  Link link(clock, a, b, SessionSetup{.keyspaces = {"shop"}});
   link.run(milliseconds(3'000));
   expect_equal(a, b);
   EXPECT_TRUE(b.engine->version(*b.engine->find_keyspace("till")).empty());
@@ -202,7 +202,7 @@ TEST(Session, ACutPassGoesOnWhereItWas) {
     int links = 0;
     for (std::size_t frames = 12; b.version() != a.version(); ++links) {
       ASSERT_LT(links, 100);
-      Link link(clock, a, b, SessionOptions{.chunk_bytes = 1});
+      Link link(clock, a, b, SessionSetup{.chunk_bytes = 1});
       link.settle(frames);
       sent += link.session(1).metrics().leaves_in;
     }
@@ -222,7 +222,7 @@ TEST(Session, StagedChunksSurviveARestart) {
   for (; b.version() != a.version(); ++links) {
     ASSERT_LT(links, 100);
     {
-      Link link(clock, a, b, SessionOptions{.chunk_bytes = 1});
+      Link link(clock, a, b, SessionSetup{.chunk_bytes = 1});
       link.settle(12);
       sent += link.session(1).metrics().leaves_in;
       b.persist();
@@ -239,7 +239,7 @@ TEST(Session, APassThatOutgrowsItsLimitIsGivenUp_R_RES_1) {
   TestClock clock;
   Peer a(1), b(2, EngineOptions{.staged_bytes_max = 20'000});
   for (int i = 0; i < 100; ++i) a.put(clock, {leaf(std::to_string(i))}, std::string(1'000, 'x'));
-  Link link(clock, a, b, SessionOptions{.chunk_bytes = 4'096});
+  Link link(clock, a, b, SessionSetup{.chunk_bytes = 4'096});
   std::optional<Error> refused;
   for (int round = 0; round < 100 && !refused; ++round) {
     link.collect(1);
@@ -255,7 +255,7 @@ TEST(Session, APassThatOutgrowsItsLimitIsGivenUp_R_RES_1) {
 TEST(Session, ALeafLargerThanAFrameTravelsInSeveral_R_RES_3) {
   TestClock clock;
   Peer a(1), b(2);
-  SessionOptions options;
+  SessionSetup options;
   options.limits.frame_bytes_max = 1'024;
   const std::string value(60'000, 'v');
   a.put(clock, {k}, value);
@@ -270,7 +270,7 @@ TEST(Session, ALeafLargerThanAFrameTravelsInSeveral_R_RES_3) {
 }
 
 // Returns how many bytes a fresh peer receives when it joins a keyspace of similar orders.
-std::uint64_t bytes_of_joining(const SessionOptions& options) {
+std::uint64_t bytes_of_joining(const SessionSetup& options) {
   TestClock clock;
   Peer a(1), fresh(2);
   for (int i = 0; i < 2'000; ++i)

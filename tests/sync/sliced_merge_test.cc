@@ -4,6 +4,7 @@
 // a repair.
 #include <gtest/gtest.h>
 
+#include "sync/tuning.h"
 #include "sync/watched_leaves.h"
 #include "tests/support/random.h"
 #include "tests/support/scale.h"
@@ -337,7 +338,7 @@ TEST(SlicedMerge, ASmallPassThatRemovesMuchIsMergedInSlices) {
 // The giver and the third replica are the only members, so all that they write soon counts as stable.
 TEST(SlicedMerge, AGiverKeepsItsStableLogForALongPass) {
   Slices world;
-  world.giver = Peer(1, {.log_stable_bytes = 0});
+  world.giver = Peer(1, {.tuning = engine_tuning({.log_stable_bytes = 0})});
   world.giver.put(world.clock, items(0, 100));
   const std::vector<ActorId> members{world.giver.engine->reserve_actor(*world.giver.shop),
                                      world.other.engine->reserve_actor(*world.other.shop)};

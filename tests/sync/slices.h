@@ -160,7 +160,7 @@ class Slices {
   Peer giver{1};
   Peer taker;
   Peer other{3};
-  SessionOptions options;
+  SessionSetup options;
   std::optional<State> closing;  // The giver's state when it read the last closing chunk.
   std::optional<Link> link;
   std::optional<Link> pushes;

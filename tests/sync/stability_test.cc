@@ -6,6 +6,7 @@
 #include <memory>
 #include <vector>
 
+#include "sync/tuning.h"
 #include "tests/support/actor.h"
 #include "tests/sync/example_leaves.h"
 #include "tests/sync/peers.h"
@@ -17,7 +18,7 @@ using std::chrono::milliseconds;
 
 EngineOptions no_stable_log() {
   EngineOptions options;
-  options.log_stable_bytes = 0;
+  tune(options).log_stable_bytes = 0;
   return options;
 }
 
@@ -201,16 +202,16 @@ TEST(Stability, ImpossibleAcknowledgementsAreIgnored_R_SEC_4) {
 
 TEST(Stability, CutsTheLogAtTheFloorDownToItsLimit) {
   EngineOptions keeps;
-  keeps.log_stable_bytes = 2'000;
+  tune(keeps).log_stable_bytes = 2'000;
   for (const EngineOptions& options : {no_stable_log(), keeps}) {
     Row row(2, options);
     row.tell_all({0, 1});
     for (int i = 0; i < 100; ++i) row[0].put(row.clock, {k}, std::string(100, 'x'));
     row.run(milliseconds(5'000));
     EXPECT_EQ(row.stable(1), row[0].version());
-    EXPECT_LE(row.log_bytes(0), options.log_stable_bytes);
-    EXPECT_LE(row.log_bytes(1), options.log_stable_bytes);
-    EXPECT_EQ(row.log_bytes(0) == 0, options.log_stable_bytes == 0);
+    EXPECT_LE(row.log_bytes(0), tuning_of(options).log_stable_bytes);
+    EXPECT_LE(row.log_bytes(1), tuning_of(options).log_stable_bytes);
+    EXPECT_EQ(row.log_bytes(0) == 0, tuning_of(options).log_stable_bytes == 0);
     EXPECT_GT(row[0].engine->metrics().log_cut_stable, 50U);
     EXPECT_EQ(row[0].engine->metrics().log_cut, 0U);
   }
@@ -266,7 +267,7 @@ TEST(Stability, ItCostsIdleLinksNothing) {
 
 // Cuts must not be sent as often as acknowledgements of pushes. On slow links they took too much bandwidth.
 TEST(Stability, NewsOfItAreToldOnceATick_R_AE_3) {
-  const milliseconds tick = SessionOptions{}.tick_interval;
+  const milliseconds tick = SessionSetup{}.tick_interval;
   Row row(3);
   row.tell_all({0, 1, 2});
   int cuts = 0;

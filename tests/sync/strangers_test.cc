@@ -9,9 +9,10 @@
 #include <string_view>
 #include <vector>
 
-#include "sync/parts/engine_parts.h"
 #include "sync/pass/staged_pass.h"
+#include "sync/replica/engine_parts.h"
 #include "sync/state/early_changes.h"
+#include "sync/tuning.h"
 #include "tests/sync/peers.h"
 
 namespace syncline {
@@ -137,10 +138,10 @@ TEST_F(StagedNames, CantBeReadWithoutTheKeyspacesActors) {
 // A session whose peer sends any message that the test wants.
 class Liar {
  public:
-  Liar(TestClock& clock, Peer& victim, SessionOptions options = {})
+  Liar(TestClock& clock, Peer& victim, SessionSetup options = {})
       : clock_(clock), session_(*victim.engine, with_node(std::move(options), victim), clock.now) {
     Hello hello;
-    hello.cluster = SessionOptions{}.cluster;
+    hello.cluster = SessionSetup{}.cluster;
     hello.node[3] = 77;
     say(hello);
     say(Keyspaces{{"shop"}});
@@ -169,7 +170,7 @@ class Liar {
   }
 
  private:
-  static SessionOptions with_node(SessionOptions options, const Peer& victim) {
+  static SessionSetup with_node(SessionSetup options, const Peer& victim) {
     options.node = victim.node;
     return options;
   }
@@ -250,7 +251,7 @@ TEST(InventedNames, EndWithAPassThatIsRefused_R_SEC_4) {
 
 TEST(InventedNames, EndWithAChangeThatWaits_R_SEC_4) {
   TestClock clock;
-  Peer victim(1, EngineOptions{.early_bytes_max = 64 * many});
+  Peer victim(1, EngineOptions{.tuning = engine_tuning({.early_bytes_max = 64 * many})});
   victim.put(clock, {leaf("a")});
   const std::string key = leaf("b");
   const std::vector<RowView> rows{{key, {}, true, 0, "x"}};
@@ -272,7 +273,7 @@ TEST(InventedNames, AreBoundedOnEachLink_R_SEC_4) {
   TestClock clock;
   Peer victim(1);
   const Dot known = victim.put(clock, {leaf("a")});
-  Liar liar(clock, victim, SessionOptions{.strangers_max = many});
+  Liar liar(clock, victim, SessionSetup{.strangers_max = many});
   std::vector<ActorId> ids = invented(many);
   EXPECT_TRUE(liar.takes(Status{.definitions = {known.actor}}));
   EXPECT_TRUE(liar.takes(Status{.definitions = ids}));

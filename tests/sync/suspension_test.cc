@@ -16,7 +16,7 @@ class LateHub : public ::testing::Test {
     for (int i = 0; i < 20; ++i) giver.put(clock, {leaf(std::to_string(i))});
     between.emplace(clock, giver, writer);
     between->run(50ms);
-    slow.emplace(clock, giver, late, SessionOptions{.chunk_bytes = 1});
+    slow.emplace(clock, giver, late, SessionSetup{.chunk_bytes = 1});
     while (slow->session(1).metrics().leaves_in == 0) move_slowly();
     pushes.emplace(clock, writer, late);
     pushes->operate_on(0, [release_of_writer](Message& message) {

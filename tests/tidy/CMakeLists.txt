@@ -8,7 +8,6 @@ syncline_test(tidy_test
     layers.cc
     layers.h
     layers_test.cc
-    promised_functions_test.cc
     source_text.cc
     source_text.h
     type_names.cc

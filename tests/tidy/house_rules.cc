@@ -147,7 +147,7 @@ bool is_example_service(std::string_view path) {
 
 // Returns whether the file puts a replica together, or defines the calls of its handles.
 bool knows_all_parts(std::string_view path) {
-  return path.starts_with("store/calls/replica_state.") ||
+  return path == "store/core/replica_state.h" || path.starts_with("store/open/") ||
          (path.starts_with("store/") && path.ends_with("_calls.cc"));
 }
 
@@ -178,6 +178,7 @@ class Checker {
         check_tokens(line);
         check_portable_tokens(line);
         if (folder_ == "store") check_store_tokens(line);
+        if (folder_ == "store" || folder_ == "sync") check_metrics(line);
       }
     });
   }
@@ -267,12 +268,11 @@ class Checker {
     if (mine && name.starts_with("crdt/adapters/"))
       report("only apps may include an adapter: " + std::string(name));
     check_owner(name);
-    if (name == "store/calls/replica_state.h" && !knows_all_parts(path_))
+    if (name == "store/core/replica_state.h" && !knows_all_parts(path_))
       report("only the *_calls.cc of store/ may include this: " + std::string(name));
-    if (name.starts_with("sync/engine/") && name != "sync/engine/engine_internals.h" &&
-        !path_.starts_with("sync/engine/"))
+    if (name.starts_with("sync/engine/") && !path_.starts_with("sync/engine/"))
       report("only sync/engine/ may see the inside of the engine: " + std::string(name));
-    if (name == "sync/parts/engine_parts.h" && !builds_engine_parts(path_))
+    if (name == "sync/replica/engine_parts.h" && !builds_engine_parts(path_))
       report("take the parts that you use in the constructor, not all of " + std::string(name));
     const bool own = include.quoted && (its || aside || target.empty());
     const bool has_unicode = path_ == "crdt/sequence/graphemes.cc" && name == "utf8proc.h";
@@ -329,10 +329,18 @@ class Checker {
     }
   }
 
+  void check_metrics(std::string_view line) {
+    const std::size_t at = std::min(line.find("metrics."), line.find("metrics()."));
+    if (at == std::string_view::npos || line.substr(0, at).find("++") != std::string_view::npos) return;
+    const std::string_view rest = line.substr(std::min(line.find(' ', at), line.size()));
+    if (!rest.starts_with(" += ") && !rest.starts_with(" = "))
+      report("no decision may read a metric: keep a count of your own");
+  }
+
   void check_store_tokens(std::string_view line) {
-    static const Words handles = {"store/replica_handle.h",        "store/watch/companion.h",
-                                  "store/watch/stale_keys.h",      "store/attachments/file_host.h",
-                                  "store/grants/replica_grants.h", "store/rules/rules_admin.h"};
+    static const Words handles = {"store/replica_handle.h",        "store/core/watch/companion.h",
+                                  "store/core/watch/stale_keys.h", "store/attachments/file_host.h",
+                                  "store/grants/replica_grants.h", "store/grants/rules_admin.h"};
     static const Words whole = {"ReplicaState&", "ReplicaState*", "CallTurn&", "CallTurn*"};
     static const Words of_commit = {"CommitQueue", "CommitSchedule", "DiskFlight", "RecordWriter"};
     static const Words of_gate = {"unique_ptr<Engine>", "shared_ptr<Engine>", "show_persisted"};
@@ -341,12 +349,13 @@ class Checker {
                          [line](std::string_view token) { return mentions(line, token); });
     };
     const bool may_share = knows_all_parts(path_) || is_one_of(path_, handles);
-    if (path_ != "store/calls/replica_state.h" && (may_share ? has(whole) : mentions(line, "ReplicaState")))
+    if (path_ != "store/core/replica_state.h" && path_ != "store/open/replica_state.cc" &&
+        (may_share ? has(whole) : mentions(line, "ReplicaState")))
       report("pass an access and the parts that are needed, not the whole replica");
-    if (!path_.starts_with("store/commit/") && has(of_commit))
-      report("only store/commit/ may know the schedule and the writer: tell the Committer your Need");
-    if (!path_.starts_with("store/access/") && has(of_gate))
-      report("only store/access/ may own the engine and its view: use a ReadAccess or a WriteAccess");
+    if (!path_.starts_with("store/core/commit/") && has(of_commit))
+      report("only store/core/commit/ may know the schedule and the writer: tell the Committer your Need");
+    if (!path_.starts_with("store/core/access/") && has(of_gate))
+      report("only store/core/access/ may own the engine and its view: use a ReadAccess or a WriteAccess");
   }
 
   void check_pure_include(std::string_view name) {

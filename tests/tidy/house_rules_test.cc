@@ -70,7 +70,8 @@ TEST(HouseRules, PublicHeadersFindEachOtherWithoutTheIncludePath) {
   for (const std::string& path : headers)
     EXPECT_THAT(check_public_header(path, read(root / path), headers), IsEmpty());
 
-  for (const std::string wrong : {"\"store/event.h\"", "<store/event.h>", "\"../store/access/guarded.h\""})
+  for (const std::string wrong :
+       {"\"store/event.h\"", "<store/event.h>", "\"../store/core/access/guarded.h\""})
     EXPECT_THAT(check_public_header("net/node.h", "#include " + wrong, headers),
                 ElementsAre(HasSubstr("by their path from this one")));
 }
@@ -104,7 +105,7 @@ INSTANTIATE_TEST_SUITE_P(
         Planted{"store/replica.h", "#include \"sim/world.h\"", "wrong way"},
         Planted{"sim/world.h", "#include \"net/node.h\"", "wrong way"},
         Planted{"net/node.h", "#include \"sim/world.h\"", "wrong way"},
-        Planted{"store/keyspaces/turn.cc", "#include <uv.h>", "only net/"},
+        Planted{"store/core/keyspaces/turn.cc", "#include <uv.h>", "only net/"},
         Planted{"tests/sim/sim.cc", "#include <uv.h>", "only net/"},
         Planted{"net/mesh/node.cc", "#include <sqlite3.h>", "sqlite3.h"},
         Planted{"net/mesh/node.cc", "#include <openssl/ssl.h>", "only net/tls/"},
@@ -137,11 +138,11 @@ INSTANTIATE_TEST_SUITE_P(
         Planted{"crdt/leaf_map.h", "#ifdef SYNCLINE_WITHOUT_FILES", "the same code"},
         Planted{"wire/codec.cc", "#if !defined(SYNCLINE_WITHOUT_FILES)", "the same code"},
         Planted{"sync/session/features.cc", "#ifndef SYNCLINE_WITHOUT_FILES  // Smaller.", "the same code"},
-        Planted{"store/file/vote_seal.cc", "#include <sys/stat.h>", "only store/system/"},
-        Planted{"store/keyspaces/turn.cc", "#include <filesystem>", "only store/system/"},
+        Planted{"store/disk/file/vote_seal.cc", "#include <sys/stat.h>", "only store/system/"},
+        Planted{"store/core/keyspaces/turn.cc", "#include <filesystem>", "only store/system/"},
         Planted{"net/tcp/dial.cc", "#include <netdb.h>", "only store/system/"},
-        Planted{"store/chores/purging.cc", "if (::unlink(path) != 0) return;", "operating system"},
-        Planted{"store/keyspaces/turn.cc", "getentropy(bits, 8);", "operating system"},
+        Planted{"store/core/chores/purging.cc", "if (::unlink(path) != 0) return;", "operating system"},
+        Planted{"store/core/keyspaces/turn.cc", "getentropy(bits, 8);", "operating system"},
         Planted{"net/mesh/node.cc", "auto now = std::chrono::system_clock::now();", "operating system"},
         Planted{"net/mesh/node.cc", "#ifdef __APPLE__", "operating system"},
         Planted{"crdt/counter.h", "__int128 sum = 0;", "32-bit"},
@@ -160,28 +161,36 @@ TEST(HouseRules, AHeaderNeedsItsGuardAndANameOfItsOwn) {
 }
 
 TEST(HouseRules, OnlyPublicCallsKnowTheWholeReplica) {
-  const char* include = "#include \"store/calls/replica_state.h\"\n";
-  EXPECT_THAT(check_file("store/calls/watch_calls.cc", include), IsEmpty());
-  EXPECT_THAT(check_file("store/watch/notifier.cc", include), ElementsAre(HasSubstr("_calls.cc")));
-  EXPECT_THAT(check_file("store/watch/notifier.cc", "std::shared_ptr<ReplicaState> state;\n"),
+  const char* include = "#include \"store/core/replica_state.h\"\n";
+  EXPECT_THAT(check_file("store/core/calls/watch_calls.cc", include), IsEmpty());
+  EXPECT_THAT(check_file("store/core/watch/notifier.cc", include), ElementsAre(HasSubstr("_calls.cc")));
+  EXPECT_THAT(check_file("store/core/watch/notifier.cc", "std::shared_ptr<ReplicaState> state;\n"),
               ElementsAre(HasSubstr("whole replica")));
-  EXPECT_THAT(check_file("store/calls/watch_calls.cc", "void tend(ReplicaState& state);\n"),
+  EXPECT_THAT(check_file("store/core/calls/watch_calls.cc", "void tend(ReplicaState& state);\n"),
               ElementsAre(HasSubstr("whole replica")));
 }
 
 TEST(HouseRules, TheCommitAndTheEngineHaveOneOwner) {
-  EXPECT_THAT(check_file("store/commit/committer.cc", "CommitSchedule schedule;\n"), IsEmpty());
+  EXPECT_THAT(check_file("store/core/commit/committer.cc", "CommitSchedule schedule;\n"), IsEmpty());
   EXPECT_THAT(check_file("store/agreed/agreeing.cc", "CommitSchedule schedule;\n"),
-              ElementsAre(HasSubstr("only store/commit/")));
-  EXPECT_THAT(check_file("store/chores/chores.cc", "std::unique_ptr<Engine> engine;\n"),
-              ElementsAre(HasSubstr("only store/access/")));
+              ElementsAre(HasSubstr("only store/core/commit/")));
+  EXPECT_THAT(check_file("store/core/chores/chores.cc", "std::unique_ptr<Engine> engine;\n"),
+              ElementsAre(HasSubstr("only store/core/access/")));
+}
+
+TEST(HouseRules, NoDecisionReadsAMetric) {
+  EXPECT_THAT(
+      check_file("sync/gossip/pusher.cc", "++link.metrics.passes_out;\nlink.metrics.leaves_in += n;\n"),
+      IsEmpty());
+  EXPECT_THAT(check_file("store/health/currency.cc", "if (session.metrics().frames_in > 0) return;\n"),
+              ElementsAre(HasSubstr("metric")));
 }
 
 TEST(HouseRules, APartDoesNotSeeTheWholeEngine) {
-  EXPECT_THAT(check_file("store/chores/chores.cc", "#include \"sync/engine/engine_impl.h\""),
+  EXPECT_THAT(check_file("store/core/chores/chores.cc", "#include \"sync/engine/engine_impl.h\""),
               ElementsAre(HasSubstr("inside of the engine")));
-  EXPECT_THAT(check_file("store/chores/chores.cc", "#include \"sync/engine/engine_internals.h\""), IsEmpty());
-  EXPECT_THAT(check_file("sync/gossip/pusher.cc", "#include \"sync/parts/engine_parts.h\""),
+  EXPECT_THAT(check_file("store/core/chores/chores.cc", "#include \"sync/engine.h\""), IsEmpty());
+  EXPECT_THAT(check_file("sync/gossip/pusher.cc", "#include \"sync/replica/engine_parts.h\""),
               ElementsAre(HasSubstr("constructor")));
 }
 
@@ -219,8 +228,9 @@ TEST(HouseRules, LeaveAloneWhatIsAllowed) {
               IsEmpty());
   EXPECT_THAT(check_file("tests/net/echo_test.cc", "#include <uv.h>\n#include \"net/node.h\"\n"), IsEmpty());
   EXPECT_THAT(check_file("store/system/files.cc", "#include <unistd.h>\nint x = ::fsync(1);\n"), IsEmpty());
-  EXPECT_THAT(check_file("store/keyspaces/turn.cc", "auto x = os::exists(Limits<int>::max());\n"), IsEmpty());
-  EXPECT_THAT(check_file("store/calls/replica_calls.cc", "#ifdef SYNCLINE_WITHOUT_FILES\n"), IsEmpty());
+  EXPECT_THAT(check_file("store/core/keyspaces/turn.cc", "auto x = os::exists(Limits<int>::max());\n"),
+              IsEmpty());
+  EXPECT_THAT(check_file("store/open/replica_calls.cc", "#ifdef SYNCLINE_WITHOUT_FILES\n"), IsEmpty());
   EXPECT_THAT(check_file("bench/echo.cc", "#include <uv.h>\n"), IsEmpty());
   EXPECT_THAT(check_file("wire/codec.cc", "#include <capnp/message.h>\n#include \"wire/schema.capnp.h\"\n"),
               IsEmpty());

@@ -20,20 +20,22 @@ std::string component_of(const std::string& path) {
   return path.substr(0, path.find('/', path.starts_with(bridges) ? bridges.size() : 0) + 1);
 }
 
-// Returns "sync/state/" for a path in that folder or below it, and "sync/" for one at the top of sync/.
-std::string folder_of(const std::string& path) {
-  std::string component = component_of(path);
-  const std::size_t end = path.find('/', component.size());
-  return end == std::string::npos ? component : path.substr(0, end + 1);
-}
-
 }  // namespace
+
+std::vector<std::string> quoted_includes(const std::string& path, std::string_view text, bool is_public) {
+  const std::filesystem::path folder = is_public ? std::filesystem::path(path).parent_path() : "";
+  std::vector<std::string> names;
+  while (!text.empty())
+    if (const std::string name = take_between(text, "#include \"", '"'); !name.empty())
+      names.push_back((folder / name).lexically_normal().generic_string());
+  return names;
+}
 
 Layers::Layers(std::string_view page, std::set<std::string> public_headers)
     : public_headers_(std::move(public_headers)) {
   for (std::string_view rest = page; !rest.empty();) {
     const std::string folder = take_between(rest, "\n| `", '`');
-    if (folder.empty() || folder_of(folder) != folder) continue;
+    if (!folder.ends_with('/')) continue;
     heights_.emplace(folder, heights_.size());
     unused_.insert(folder);
   }
@@ -45,10 +47,15 @@ Layers::Layers(std::string_view page, std::set<std::string> public_headers)
   }
 }
 
+// Returns the innermost folder of the path that is a layer, or else the folder at the top of its component.
 // Returns nothing for a public header at the top of a component, which all layers may include.
 std::string Layers::layer_of(const std::string& path) const {
-  std::string folder = folder_of(path);
-  return folder == component_of(path) && public_headers_.contains(path) ? "" : folder;
+  const std::string component = component_of(path);
+  const std::size_t top = path.find('/', component.size());
+  if (top == std::string::npos) return public_headers_.contains(path) ? "" : component;
+  std::size_t end = path.rfind('/');
+  while (end > top && !heights_.contains(path.substr(0, end + 1))) end = path.rfind('/', end - 1);
+  return path.substr(0, end + 1);
 }
 
 std::vector<std::string> Layers::check(const std::string& path, std::string_view text) {
@@ -60,10 +67,7 @@ std::vector<std::string> Layers::check(const std::string& path, std::string_view
   if (!heights_.contains(layer)) return {path + ": add its folder to the layers in ARCHITECTURE.md"};
   unused_.erase(layer);
   std::vector<std::string> found;
-  while (!text.empty()) {
-    std::string name = take_between(text, "#include \"", '"');
-    if (is_public)
-      name = (std::filesystem::path(path).parent_path() / name).lexically_normal().generic_string();
+  for (const std::string& name : quoted_includes(path, text, is_public)) {
     const auto other = heights_.find(layer_of(name));
     if (other == heights_.end() || other->second <= heights_.at(layer)) continue;
     if (exceptions_.contains({path, name})) {

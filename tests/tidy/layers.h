@@ -11,9 +11,12 @@
 
 namespace syncline::tidy {
 
+// Returns the paths from the root that a file includes. A public header writes them relative to itself.
+std::vector<std::string> quoted_includes(const std::string& path, std::string_view text, bool is_public);
+
 class Layers {
  public:
-  // Reads a page such as docs/architecture.md. A row that begins with "| `sync/state/` |" is the next layer
+  // Reads a page such as ARCHITECTURE.md. A row that begins with "| `sync/state/` |" is the next layer
   // from the bottom, and a line "- `a.h` includes `b.h`" is an exception. The row of a component's own
   // folder, such as `service/`, stands for the files at its top that aren't public headers.
   Layers(std::string_view page, std::set<std::string> public_headers);

@@ -21,14 +21,19 @@ Layers two_layers() {
           {"net/node.h", "net/low/open.h"}};
 }
 
+std::string text_of(const std::filesystem::path& path) {
+  std::ifstream file(path);
+  return {std::istreambuf_iterator<char>(file), {}};
+}
+
+std::set<std::string> installed_headers() {
+  std::ifstream list(SYNCLINE_PUBLIC_HEADERS);
+  return {std::istream_iterator<std::string>(list), {}};
+}
+
 TEST(Layers, HoldInTheSourceTree) {
   const std::filesystem::path root(source_root());
-  const auto text_of = [](const std::filesystem::path& path) {
-    std::ifstream file(path);
-    return std::string(std::istreambuf_iterator<char>(file), {});
-  };
-  std::ifstream list(SYNCLINE_PUBLIC_HEADERS);
-  std::set<std::string> public_headers{std::istream_iterator<std::string>(list), {}};
+  std::set<std::string> public_headers = installed_headers();
   public_headers.insert("bridges/postgres/postgres.h");  // A build without libpq doesn't list it.
   Layers order(text_of(root / "ARCHITECTURE.md"), public_headers);
   ASSERT_GT(order.unused().size(), 30U);
@@ -40,6 +45,38 @@ TEST(Layers, HoldInTheSourceTree) {
     }
   }
   EXPECT_THAT(order.unused(), IsEmpty());
+}
+
+TEST(Layers, TheCoreAndTheDiskOfTheStoreMayIncludeNoSubject) {
+  const std::filesystem::path root(source_root());
+  Layers order(text_of(root / "ARCHITECTURE.md"), installed_headers());
+  std::size_t folders = 0;
+  for (const auto& entry : std::filesystem::directory_iterator(root / "store")) {
+    if (!entry.is_directory()) continue;
+    ++folders;
+    const std::string name = entry.path().filename().string();
+    if (name == "system" || name == "disk" || name == "core") continue;
+    for (const char* low : {"store/core/calls/a.cc", "store/core/commit/a.cc", "store/disk/file/a.cc"})
+      EXPECT_THAT(order.check(low, "#include \"store/" + name + "/b.h\""), ElementsAre(HasSubstr("higher")));
+  }
+  EXPECT_THAT(folders, testing::AllOf(testing::Gt(3U), testing::Le(16U)));
+}
+
+TEST(Layers, NoInstalledHeaderReachesTheEngine) {
+  const std::filesystem::path root(source_root());
+  const std::set<std::string> installed = installed_headers();
+  ASSERT_TRUE(installed.contains("store/replica.h"));
+  for (const char* inner : {"sync/engine.h", "sync/session.h", "wire/message.h"})
+    EXPECT_FALSE(installed.contains(inner)) << inner;
+  for (const std::string& header : installed)
+    EXPECT_THAT(quoted_includes(header, text_of(root / header), true), testing::IsSubsetOf(installed))
+        << header;
+}
+
+TEST(Layers, AFolderInsideOneCanBeOne) {
+  Layers order("\n| `net/core/low/` |\n| `net/core/` |\n", {});
+  EXPECT_THAT(order.check("net/core/other/a.cc", "#include \"net/core/low/b.h\""), IsEmpty());
+  EXPECT_THAT(order.check("net/core/low/b.h", "#include \"net/core/a.h\""), ElementsAre(HasSubstr("higher")));
 }
 
 TEST(Layers, IncludesPointDown) {

@@ -370,16 +370,16 @@ TEST(Hostile, ListsBeyondTheirLimitsAreRefused_R_RES_4) {
   std::vector<ChangePrint> prints(Prints::prints_max + 1);
   for (std::size_t i = 0; i < prints.size(); ++i) prints[i].last = i + 1;
   EXPECT_TRUE(refused(Prints{.known = {{{}, 1, prints}}}));
-  EXPECT_TRUE(refused(Presence{.present = std::vector<Presence::Entry>(Presence::nodes_max + 1)}));
-  EXPECT_TRUE(refused(Presence{.gone = std::vector<Presence::Id>(Presence::nodes_max + 1)}));
-  EXPECT_TRUE(refused(Presence{.present = {{.name = text}}}));
-  Presence::Tags tags{1, {{"a", std::string(Presence::Tags::bytes_max - 1, 'v')}}};
-  EXPECT_FALSE(refused(Presence{.tags = tags}));
+  EXPECT_TRUE(refused(NodeList{.present = std::vector<NodeList::Entry>(NodeList::nodes_max + 1)}));
+  EXPECT_TRUE(refused(NodeList{.gone = std::vector<NodeList::Id>(NodeList::nodes_max + 1)}));
+  EXPECT_TRUE(refused(NodeList{.present = {{.name = text}}}));
+  NodeList::Tags tags{1, {{"a", std::string(NodeList::Tags::bytes_max - 1, 'v')}}};
+  EXPECT_FALSE(refused(NodeList{.tags = tags}));
   tags.values["b"];
-  EXPECT_TRUE(refused(Presence{.tags = tags}));
+  EXPECT_TRUE(refused(NodeList{.tags = tags}));
   tags.values.clear();
-  for (char name = 'a'; tags.values.size() <= Presence::Tags::count_max; ++name) tags.values[{name}];
-  EXPECT_TRUE(refused(Presence{.present = {{.tags = tags}}}));
+  for (char name = 'a'; tags.values.size() <= NodeList::Tags::count_max; ++name) tags.values[{name}];
+  EXPECT_TRUE(refused(NodeList{.present = {{.tags = tags}}}));
   EXPECT_TRUE(refused(Hello{.cluster = text}));
   EXPECT_TRUE(refused(Hello{.address = text}));
   EXPECT_TRUE(refused(Keyspaces{std::vector<std::string>(limits.keyspaces_max + 1)}));
@@ -423,8 +423,8 @@ TEST(Hostile, DisorderedAndInvalidContentIsMalformed) {
   };
   refused(Feed{static_cast<Feed::Kind>(3)});
   refused(AskCount{.kind = static_cast<AskCount::Kind>(6)});
-  refused(Presence{.tags = {1, {{"a b", "c"}}}});
-  refused(Presence{.tags = {1, {{"a", "\x1b"}}}});
+  refused(NodeList{.tags = {1, {{"a b", "c"}}}});
+  refused(NodeList{.tags = {1, {{"a", "\x1b"}}}});
   const auto change = [&](std::vector<RowView> rows, std::uint64_t first = 1) {
     return Push{.changes = {{.first = first, .rows = box.keep(std::move(rows))}}};
   };

@@ -195,20 +195,20 @@ class Describer {
     }
   }
   void operator()(const Feed& feed) { add("feed", static_cast<std::uint64_t>(feed.kind)); }
-  void operator()(const Presence& presence) {
+  void operator()(const NodeList& presence) {
     add("presence", presence.asks, presence.restarts);
-    const auto add_tags = [this](const Presence::Tags& tags) {
+    const auto add_tags = [this](const NodeList::Tags& tags) {
       add("\ntags", tags.revision);
       for (const auto& [name, value] : tags.values) add("\ntag", name, value);
     };
     add_tags(presence.tags);
-    for (const Presence::Entry& entry : presence.present) {
+    for (const NodeList::Entry& entry : presence.present) {
       add("\nnode", ActorId{entry.node}.view(), ActorId{entry.hub}.view(), entry.name, entry.address,
           entry.age_ms);
       add_tags(entry.tags);
     }
-    for (const Presence::Id& id : presence.gone) add("\ngone", ActorId{id}.view());
-    for (const Presence::Id& id : presence.left) add("\nleft", ActorId{id}.view());
+    for (const NodeList::Id& id : presence.gone) add("\ngone", ActorId{id}.view());
+    for (const NodeList::Id& id : presence.left) add("\nleft", ActorId{id}.view());
   }
   void operator()(const AskCount& ask) {
     add("ask count", ask.keyspace, ask.number, static_cast<std::uint64_t>(ask.kind), ask.needed);

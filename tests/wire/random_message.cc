@@ -258,30 +258,30 @@ Cut random_cut(Random& random) {
   return cut;
 }
 
-Presence random_presence(Random& random) {
+NodeList random_node_list(Random& random) {
   const auto ids = [&](std::size_t count) {
-    std::vector<Presence::Id> found;
+    std::vector<NodeList::Id> found;
     for (const ActorId& actor : random_actors(random, count)) found.push_back(actor.bytes);
     return found;
   };
-  Presence presence{.asks = random.one_in(4), .restarts = random.one_in(2)};
-  const Presence::Id hub = ids(1).front();
-  for (const Presence::Id& node : ids(random.below(5)))
-    presence.present.push_back({.node = node,
-                                .hub = random.one_in(3) ? node : hub,
-                                .name = std::string(random.below(20), 'n'),
-                                .address = std::string(random.below(20), 'a'),
-                                .age_ms = random.skewed()});
-  presence.gone = ids(random.below(4));
-  presence.left = ids(random.below(3));
-  const auto draw_tags = [&](Presence::Tags& tags) {
+  NodeList list{.asks = random.one_in(4), .restarts = random.one_in(2)};
+  const NodeList::Id hub = ids(1).front();
+  for (const NodeList::Id& node : ids(random.below(5)))
+    list.present.push_back({.node = node,
+                            .hub = random.one_in(3) ? node : hub,
+                            .name = std::string(random.below(20), 'n'),
+                            .address = std::string(random.below(20), 'a'),
+                            .age_ms = random.skewed()});
+  node_list.gone = ids(random.below(4));
+  node_list.left = ids(random.below(3));
+  const auto draw_tags = [&](NodeList::Tags& tags) {
     tags.revision = random.one_in(2) ? 0 : 1 + random.below(1'000);
     for (std::size_t left = tags.revision == 0 ? 0 : random.below(4); left > 0; --left)
       tags.values[std::string(left, 'n')] = std::string(random.below(20), ' ');
   };
-  draw_tags(presence.tags);
-  for (Presence::Entry& entry : presence.present) draw_tags(entry.tags);
-  return presence;
+  draw_tags(list.tags);
+  for (NodeList::Entry& entry : list.present) draw_tags(entry.tags);
+  return list;
 }
 
 Beacon random_beacon(Random& random) {
@@ -377,7 +377,7 @@ Message random_message(Random& random, MessageBox& box, std::size_t index, std::
     case 17:
       return Feed{static_cast<Feed::Kind>(random.below(3))};
     case 18:
-      return random_presence(random);
+      return random_node_list(random);
     case 19:
       return random_ask_count(random);
     case 20:

@@ -4,11 +4,12 @@
 #include <string>
 
 #include "bindings/js/module/boundary.h"
-#include "store/journal/pasted_keyspace.h"
-#include "store/links/hub_doubts.h"
+#include "store/core/links/hub_doubts.h"
+#include "store/core/links/pasted_keyspace.h"
+#include "store/delivery/delivery_admin.h"
 #include "store/replica.h"
 #include "sync/delivery/delivery_tracker.h"
-#include "sync/parts/known_grants.h"
+#include "sync/replica/known_grants.h"
 #include "sync/state/keyspace_state.h"
 
 namespace syncline::web {
@@ -70,10 +71,12 @@ SYNCLINE_CALL(keeper_check_loading) int keeper_check_loading(Replica* keeper) {
   return loaded || loaded.error().code == Errc::timeout ? 0 : fail(loaded.error());
 }
 
-SYNCLINE_CALL(keeper_note_denied) void keeper_note_denied(Replica* keeper) { keeper->note_denied(); }
+SYNCLINE_CALL(keeper_note_denied) void keeper_note_denied(Replica* keeper) {
+  DeliveryAdmin(*keeper).note_denied();
+}
 
 SYNCLINE_CALL(keeper_needs_login) void keeper_needs_login(Replica* keeper, bool on) {
-  keeper->set_needs_login(on);
+  DeliveryAdmin(*keeper).set_needs_login(on);
 }
 
 // Input: a keyspace and an actor. Returns a ChangeFate.
@@ -81,7 +84,7 @@ SYNCLINE_CALL(keeper_fate) int keeper_fate(Replica* keeper, double counter) {
   Input in;
   const std::string_view keyspace = in.bytes();
   const Dot dot{ActorId::from(in.bytes()).value_or(ActorId()), static_cast<std::uint64_t>(counter)};
-  return static_cast<int>(keeper->fate_of(keyspace, dot));
+  return static_cast<int>(DeliveryAdmin(*keeper).fate_of(keyspace, dot));
 }
 
 // Input: a keyspace, which may be absent.
@@ -100,7 +103,7 @@ SYNCLINE_CALL(front_unsaved_values) void front_unsaved_values(Replica* front) {
 SYNCLINE_CALL(keeper_keep_unsaved) int keeper_keep_unsaved(Replica* keeper) {
   Input in;
   const std::string keyspace(in.bytes());
-  return status(keeper->keep_unsaved(keyspace, std::string(in.bytes())));
+  return status(DeliveryAdmin(*keeper).keep_unsaved(keyspace, std::string(in.bytes())));
 }
 
 }  // namespace syncline::web

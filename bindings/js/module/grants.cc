@@ -6,8 +6,8 @@
 
 #include "bindings/js/module/boundary.h"
 #include "bindings/js/module/keyspace_handle.h"
-#include "store/journal/pasted_keyspace.h"
-#include "sync/parts/known_grants.h"
+#include "store/core/links/pasted_keyspace.h"
+#include "sync/replica/known_grants.h"
 
 namespace syncline::web {
 

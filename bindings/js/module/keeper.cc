@@ -11,10 +11,12 @@
 
 #include "bindings/js/module/boundary.h"
 #include "store/agreed/voter_admin.h"
-#include "store/journal/journal_store.h"
-#include "store/journal/pasted_keyspace.h"
+#include "store/core/links/pasted_keyspace.h"
+#include "store/delivery/delivery_admin.h"
+#include "store/disk/journal/journal_store.h"
 #include "store/replica.h"
-#include "sync/parts/known_grants.h"
+#include "sync/replica/known_grants.h"
+#include "sync/tuning.h"
 
 namespace syncline::web {
 namespace {
@@ -27,7 +29,7 @@ std::string entry_buffer;
 // Fronts and keepers have one peer each that takes their changes. A longer log would only serve passes.
 ReplicaOptions device_options() {
   ReplicaOptions options = host_options();
-  options.engine.has_one_hub = true;
+  tune(options.engine).has_one_hub = true;
   options.engine.log_bytes_max = std::size_t{1} << 20;
   return options;
 }
@@ -110,7 +112,7 @@ std::size_t journal_take(const JournalHandle* journal, Replica* keeper, int comp
 // Answer: the id of the store.
 SYNCLINE_CALL(keeper_open) Replica* keeper_open(const JournalHandle* journal, std::size_t judged) {
   ReplicaOptions options = device_options();
-  options.engine.stores_pending = true;
+  tune(options.engine).stores_pending = true;
   options.store = *journal;
   Replica* const keeper = open_device(std::move(options), judged);
   if (keeper != nullptr) answer().text(keeper->member_id());
@@ -162,7 +164,8 @@ SYNCLINE_CALL(front_borrow) int front_borrow(Replica* front) {
   Input in;
   const std::string keyspace(in.bytes());
   const auto loan = Loan::from_bytes(in.bytes());
-  const Result<bool> starts_over = loan ? front->borrow(keyspace, *loan) : tl::unexpected(loan.error());
+  const Result<bool> starts_over =
+      loan ? DeliveryAdmin(*front).borrow(keyspace, *loan) : tl::unexpected(loan.error());
   if (!starts_over) return fail(starts_over.error());
   answer().bytes(loan->version.to_bytes());
   return *starts_over ? 1 : 0;

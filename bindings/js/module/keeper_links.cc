@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "bindings/js/module/boundary.h"
+#include "store/open/peer_link.h"
 #include "store/replica.h"
 #include "wire/frame.h"
 #include "wire/message.h"
@@ -15,15 +16,15 @@ namespace syncline::web {
 namespace {
 
 // Between a front and its keeper, bytes cost less than the time to compress them.
-SessionOptions near_options() {
-  SessionOptions options;
+SessionSetup near_options() {
+  SessionSetup options;
   options.compress = false;
   return options;
 }
 
 // JavaScript asks all links for frames after each event, so none needs to wake it.
-Replica::Link* open_link(Replica& replica, SessionOptions options) {
-  return replica.connect(std::move(options), [] {}).release();
+Replica::Link* open_link(Replica& replica, SessionSetup options) {
+  return PeerLink::open(replica, std::move(options), [] {}).release();
 }
 
 // As `Arrival` in src/core/link.ts.
@@ -50,7 +51,7 @@ Arrival arrival_of(std::string_view bytes) {
 
 // Input: the cluster.
 SYNCLINE_CALL(link_to_hub) Replica::Link* link_to_hub(Replica* keeper, std::uint32_t idle_ms) {
-  SessionOptions options;
+  SessionSetup options;
   options.cluster = Input().bytes();
   options.idle_interval = std::chrono::milliseconds(idle_ms);
   options.wants_offers = false;
@@ -61,7 +62,7 @@ SYNCLINE_CALL(link_to_hub) Replica::Link* link_to_hub(Replica* keeper, std::uint
 // Input: the name that the front's presence gets.
 SYNCLINE_CALL(link_to_front)
 Replica::Link* link_to_front(Replica* keeper, std::uint32_t slot, bool only_reads) {
-  SessionOptions options = near_options();
+  SessionSetup options = near_options();
   options.front = slot;
   options.front_only_reads = only_reads;
   options.ack_delay = {};  // The front waits to hear that its change is saved.
@@ -71,7 +72,7 @@ Replica::Link* link_to_front(Replica* keeper, std::uint32_t slot, bool only_read
 }
 
 SYNCLINE_CALL(link_to_keeper) Replica::Link* link_to_keeper(Replica* front) {
-  SessionOptions options = near_options();
+  SessionSetup options = near_options();
   options.attached = true;
   return open_link(*front, std::move(options));
 }
@@ -80,7 +81,7 @@ SYNCLINE_CALL(link_close) void link_close(Replica::Link* link) { delete link; }
 
 // Input: a keyspace. Answer: the loan, and its actor.
 SYNCLINE_CALL(link_lend) int link_lend(Replica::Link* link) {
-  const auto loan = link->lend(Input().bytes());
+  const auto loan = PeerLink::of(*link).lend(Input().bytes());
   if (loan) answer().bytes(loan->to_bytes()).text(to_string(loan->actor));
   return status(loan);
 }
@@ -89,7 +90,7 @@ SYNCLINE_CALL(link_lend) int link_lend(Replica::Link* link) {
 SYNCLINE_CALL(link_receive) int link_receive(Replica::Link* link) {
   const std::string_view bytes = Input().bytes();
   const bool is_taken = link->receive(bytes).has_value();
-  while (link->poll_event()) continue;  // They are for nodes, and would pile up.
+  while (with_session(*link, &Session::poll_event)) continue;  // They are for nodes, and would pile up.
   return static_cast<int>(is_taken ? arrival_of(bytes) : Arrival::other);
 }
 
@@ -122,19 +123,21 @@ SYNCLINE_CALL(link_error) int link_error(const Replica::Link* link) {
 }
 
 SYNCLINE_CALL(link_is_established) int link_is_established(const Replica::Link* link) {
-  return link->established() ? 1 : 0;
+  return with_session(*link, &Session::established) ? 1 : 0;
 }
 SYNCLINE_CALL(link_is_in_sync) int link_is_in_sync(const Replica::Link* link) {
   return link->in_sync() ? 1 : 0;
 }
-SYNCLINE_CALL(link_pace) int link_pace(const Replica::Link* link) { return static_cast<int>(link->pace()); }
+SYNCLINE_CALL(link_pace) int link_pace(const Replica::Link* link) {
+  return static_cast<int>(with_session(*link, &Session::pace));
+}
 SYNCLINE_CALL(link_begin_probe) double link_begin_probe(Replica::Link* link) {
-  return static_cast<double>(link->begin_probe());
+  return static_cast<double>(PeerLink::of(*link).begin_probe());
 }
 SYNCLINE_CALL(link_probe) int link_probe(Replica::Link* link, std::uint32_t number) {
-  return link->probe(number) >= number ? 1 : 0;
+  return PeerLink::of(*link).probe(number) >= number ? 1 : 0;
 }
-SYNCLINE_CALL(link_tick) void link_tick(Replica::Link* link) { link->tick_now(); }
+SYNCLINE_CALL(link_tick) void link_tick(Replica::Link* link) { PeerLink::of(*link).tick_now(); }
 
 // Input: a keyspace and a version.
 SYNCLINE_CALL(link_peer_has) int link_peer_has(const Replica::Link* link) {
@@ -142,7 +145,7 @@ SYNCLINE_CALL(link_peer_has) int link_peer_has(const Replica::Link* link) {
   const std::string_view keyspace = in.bytes();
   const auto version = Version::from_bytes(in.bytes());
   if (!version) return fail(version.error());
-  return link->peer_has(keyspace, *version) ? 1 : 0;
+  return with_session(*link, &Session::peer_has, keyspace, *version) ? 1 : 0;
 }
 
 }  // namespace syncline::web

@@ -8,8 +8,8 @@
 #include <utility>
 
 #include "bindings/js/module/boundary.h"
-#include "store/journal/journal_store.h"
-#include "store/journal/pasted_keyspace.h"
+#include "store/core/links/pasted_keyspace.h"
+#include "store/disk/journal/journal_store.h"
 #include "sync/names/names.h"
 #include "sync/state/keyspace_state.h"
 

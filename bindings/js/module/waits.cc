@@ -9,9 +9,9 @@
 #include "bindings/js/module/boundary.h"
 #include "bindings/js/module/data/address.h"
 #include "bindings/js/module/keyspace_handle.h"
+#include "store/core/operations/rights.h"
 #include "store/edits/edit_reading.h"
 #include "store/edits/edits_json.h"
-#include "store/operations/rights.h"
 
 namespace syncline::web {
 

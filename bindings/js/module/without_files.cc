@@ -1,6 +1,6 @@
 // Stands in for the code for files, which this build leaves out. A replica calls these functions only if it
 // has a file, and with SYNCLINE_WITHOUT_FILES it never has one. If the linker misses another, add it here.
-#include "store/file/sqlite_store.h"
+#include "store/disk/file/sqlite_store.h"
 #include "store/system/files.h"
 
 namespace syncline {

@@ -34,23 +34,24 @@ write_unit = $(call write,$(patsubst %,'#include "%"',$(1)))
 # The units are large, so that their sources share the work for templates. The module has all of crdt/, wire/ and
 # sync/. It lacks the parts of store/ that need files or threads, and those that none of its calls reaches.
 rooms   := crdt wire sync store
-native  := store/file% store/async store/attachments/native store/calls/native store/dependents store/expiry store/leases
+native  := store/disk/file% %/native store/agreed/leases store/core/async store/core/dependents store/expiry
 folders := $(filter-out $(native),$(shell cd $(root) && find $(rooms) -name '*.cc' -exec dirname {} + | sort -u))
-unused  := $(addprefix store/,chores/record_backup.cc attachments/attachment_json.cc \
-           grants/grant_request.cc \
-           journal/journal.cc json/json_writer.cc json/json_outline.cc json/untyped_json.cc \
-           operations/json.cc watch/open_waits.cc system/file_lock.cc system/files.cc system/publishing.cc) \
+unused  := $(addprefix store/,attachments/attachment_json.cc disk/journal/journal.cc grants/grant_request.cc \
+           system/file_lock.cc system/files.cc system/publishing.cc) \
+           $(patsubst %,store/core/%.cc,json/json_writer json/json_outline json/untyped_json \
+             operations/json watch/open_waits) \
            $(patsubst %,store/health/%.cc,departure diagnosis file_findings finding member_findings origin_words \
              peer_findings roll_call store_findings sync_point unsent_work voter_report)
 # The ways of a write and of its events leave their folders, to be compiled for speed.
 writing  := $(addprefix sync/,engine/engine_commit.cc transaction/transaction.cc transaction/run_edits.cc \
             transaction/second_types.cc)
-watching := $(addprefix store/,calls/keyspace_calls.cc reading/leaf_group.cc keyspaces/updater.cc \
+watching := store/disk/leaf_group.cc $(addprefix store/core/,calls/keyspace_calls.cc keyspaces/updater.cc \
             keyspaces/turn.cc watch/notifier.cc watch/sequence_events.cc watch/typed_changes.cc \
-            callbacks/watch_queue.cc callbacks/callback_queue.cc) sync/engine/engine.cc sync/parts/intake.cc \
-            $(patsubst %,sync/%.cc,parts/event_queue parts/engine_reports own/change_applier own/writers)
+            callbacks/watch_queue.cc callbacks/callback_queue.cc) sync/engine/engine.cc \
+            sync/intake/intake.cc $(patsubst %,sync/%.cc,replica/event_queue replica/engine_reports \
+              own/change_applier own/writers)
 # So does the way of each leaf at the start of a page.
-copying := store/journal/packed_leaves.cc bindings/js/module/keyspace_copy.cc
+copying := store/disk/journal/packed_leaves.cc bindings/js/module/keyspace_copy.cc
 # These leave their folders to be compiled for size, because no keystroke waits for them.
 apart   := $(patsubst %,sync/state/%.cc,id_source lost_leaves record sketch staging_area step_back) \
            $(patsubst %,crdt/%.cc,causal_context distribution error hidden_leaves leaf_chain leaf_map \

@@ -17,7 +17,7 @@
 #include "bridges/postgres/database/layout.h"
 #include "bridges/postgres/edits/backlog.h"
 #include "bridges/postgres/rows/marks.h"
-#include "store/watch/stale_keys.h"
+#include "store/core/watch/stale_keys.h"
 
 namespace syncline::postgres {
 

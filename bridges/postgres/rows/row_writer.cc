@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "bridges/postgres/database/failure.h"
-#include "store/keyspaces/update_batch.h"
+#include "store/core/keyspaces/update_batch.h"
 
 namespace syncline::postgres {
 namespace {

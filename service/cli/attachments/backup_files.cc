@@ -10,7 +10,7 @@
 #include "service/cli/commands.h"
 #include "service/cli/new_file.h"
 #include "service/cli/pages.h"
-#include "store/file/backup_reader.h"
+#include "store/disk/file/backup_reader.h"
 #include "sync/delivery/delivery_tracker.h"
 #include "sync/state/sha256.h"
 

@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "fmt/core.h"
-#include "store/access/guarded_parts.h"
-#include "store/access/replica_gate.h"
+#include "store/core/access/guarded_parts.h"
+#include "store/core/access/replica_gate.h"
 #include "store/system/files.h"
 #include "store/system/machine.h"
 #include "store/system/write_back.h"

@@ -3,7 +3,7 @@
 #include <cstring>
 #include <utility>
 
-#include "store/file/sqlite.h"
+#include "store/disk/file/sqlite.h"
 #include "store/system/files.h"
 #include "sync/attachment.h"
 

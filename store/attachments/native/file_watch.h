@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "store/watch/notifier.h"
+#include "store/core/watch/notifier.h"
 #include "wire/file_message.h"
 
 namespace syncline {

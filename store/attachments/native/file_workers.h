@@ -20,7 +20,7 @@
 #include "store/attachments/native/file_ledger.h"
 #include "store/attachments/native/file_watch.h"
 #include "store/attachments/native/job_queue.h"
-#include "store/keyspaces/turn.h"
+#include "store/core/keyspaces/turn.h"
 #include "store/system/thread.h"
 
 namespace syncline {

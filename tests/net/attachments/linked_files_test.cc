@@ -7,7 +7,7 @@
 #include <sstream>
 #include <string>
 
-#include "store/keyspaces/keyspace_admin.h"
+#include "store/dropping/drop_admin.h"
 #include "tests/net/attachments/file_world.h"
 #include "tests/net/certificates.h"
 #include "tests/net/fixture.h"
@@ -160,7 +160,7 @@ TEST_F(LinkedFiles, NeitherDropNorHandOverGivesUpTheLastCopy) {
     ASSERT_TRUE(a.gets(reference, "here storage") && b.shop.wait_for(a.shop.version(), patience));
     const auto leave = [&](milliseconds timeout) {
       if (hands_over) return Result<void>(a.replica.hand_over("shop", timeout).map([](std::size_t) {}));
-      return KeyspaceAdmin(a.replica).drop_copies(std::vector<std::string>{"shop"}, timeout);
+      return DropAdmin(a.replica).drop_copies(std::vector<std::string>{"shop"}, timeout);
     };
     EXPECT_TRUE(eventually([&] {
       const Result<void> left = leave(200ms);

@@ -9,6 +9,7 @@
 #include "absl/strings/escaping.h"
 #include "sim/disk.h"
 #include "store/attachments/native/file_folder.h"
+#include "store/open/peer_link.h"
 #include "store/store.h"
 #include "tests/net/attachments/file_world.h"
 #include "tests/support/folder.h"
@@ -448,7 +449,7 @@ TEST_F(StoredFiles, NothingIsDeletedDuringAPass) {
     for (int i = 0; i < 100; ++i) tx.reg(std::to_string(i)).set(reference);
   }));
   ASSERT_TRUE(peer.purge());  // Without a log, only a pass brings the change.
-  TwoLinks links{replica->connect({}, {}), peer.connect({.chunk_bytes = 1'000}, {})};
+  TwoLinks links{replica->connect({}, {}), PeerLink::open(peer, {.chunk_bytes = 1'000}, {})};
   for (int i = 0; i < 100 && (replica->passes().empty() || replica->passes().front().bytes == 0); ++i) {
     now += 50ms;
     links.run();

@@ -5,6 +5,7 @@
 #include <deque>
 #include <map>
 
+#include "net/peers/tuning.h"
 #include "tests/net/lives/host.h"
 #include "tests/net/lives/search.h"
 #include "tests/support/folder.h"
@@ -113,7 +114,7 @@ TEST_F(Dialling, SilentLookupsLeaveTheirPlacesToOtherDials) {
   for (const char* const kind : {"memory", "memory-device"}) {
     Host& host = add_host(kind);
     world_.names().set_answers(host.machine(), Answers::silent);
-    NodeOptions options{.dials_max = 2};
+    NodeOptions options{.tuning = node_tuning({.dials_max = 2})};
     (host.kind().is_hub ? options.join : options.attach) = {"one.test:1", "two.test:1"};
     start(host, options);
     world_.pass_time(Seconds(1));

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "net/peers/tuning.h"
 #include "tests/support/random.h"
 
 namespace syncline::lives {
@@ -40,6 +41,13 @@ void read_word(const std::string& word, T& field) {
 template <class T>
 OptionRow::Setter field(T NodeOptions::*member) {
   return [member](Host::Plan& plan, const std::string& value, auto&) { read_word(value, plan.node.*member); };
+}
+
+template <class T>
+OptionRow::Setter field(T NodeTuning::*member) {
+  return [member](Host::Plan& plan, const std::string& value, auto&) {
+    read_word(value, tune(plan.node).*member);
+  };
 }
 
 template <class T>
@@ -87,15 +95,15 @@ const std::vector<OptionRow>& option_rows() {
       {"backoff_max", all, {"3s", "30s"}, field(&N::backoff_max)},
       {"resolve_timeout", all, {"8s"}, field(&N::resolve_timeout)},
       {"forget_after", all, {"90s"}, field(&N::forget_after)},
-      {"failures_max", all, {"3"}, field(&N::failures_max)},
-      {"write_queue_bytes_max", all, {"4096"}, field(&N::write_queue_bytes_max)},
+      {"failures_max", all, {"3"}, field(&NodeTuning::failures_max)},
+      {"write_queue_bytes_max", all, {"4096"}, field(&NodeTuning::write_queue_bytes_max)},
       {"read_bytes_per_second_min", all, {"0"}, field(&N::read_bytes_per_second_min)},
       {"devices_max", hubs, {"16"}, field(&N::devices_max)},
       {"device_bytes_per_second", hubs, {"50000"}, field(&N::device_bytes_per_second)},
       {"device_changes_per_second", hubs, {"10"}, field(&N::device_changes_per_second)},
       {"peers_max", all, {"16"}, field(&N::peers_max)},
       {"handshakes_max", hubs, {"16"}, field(&N::handshakes_max)},
-      {"dials_max", all, {"8"}, field(&N::dials_max)},
+      {"dials_max", all, {"8"}, field(&NodeTuning::dials_max)},
       {"reuse_ids", all, {"on", "off"}, field(&N::reuse_ids)},
       {"durability",
        all,

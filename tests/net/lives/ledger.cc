@@ -6,7 +6,7 @@
 #include <filesystem>
 #include <utility>
 
-#include "store/keyspaces/keyspace_admin.h"
+#include "store/core/keyspaces/keyspace_admin.h"
 
 namespace syncline::lives {
 namespace {

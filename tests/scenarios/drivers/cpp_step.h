@@ -6,7 +6,7 @@
 #include <string>
 
 #include "crdt/document/json_tree.h"
-#include "store/operations/rights.h"
+#include "store/core/operations/rights.h"
 
 namespace syncline::scenarios {
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "sync/tuning.h"
 #include "tests/sim/delivery/audit.h"
 
 namespace syncline::sim {
@@ -18,7 +19,7 @@ Fleet::Options draw_fleet(Rng& rng) {
   if (rng.one_in(2)) options.faults.set(Fault::cut, 300).set(Fault::loss, 100).set(Fault::partition, 20);
   options.engine.log_bytes_max = rng.one_in(2) ? 2'048 : 65'536;
   options.engine.log_unsent_bytes_max = rng.one_in(2) ? 16'384 : 131'072;
-  options.engine.has_one_hub = options.hubs == 1 && rng.one_in(2);
+  tune(options.engine).has_one_hub = options.hubs == 1 && rng.one_in(2);
   return options;
 }
 

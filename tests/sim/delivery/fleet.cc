@@ -5,6 +5,9 @@
 #include <utility>
 #include <vector>
 
+#include "store/open/peer_link.h"
+#include "sync/tuning.h"
+
 namespace syncline::sim {
 namespace {
 
@@ -30,7 +33,7 @@ class Fleet::Plug : public End {
   Replica::Link& link() { return *link_; }
   bool is_active() const { return feed_ == Feed::Kind::all; }
   void choose(Feed::Kind feed) {
-    if (std::exchange(feed_, feed) != feed) link_->choose_feed(feed);
+    if (std::exchange(feed_, feed) != feed) with_session(*link_, &Session::choose_feed, feed);
   }
 
  private:
@@ -87,7 +90,8 @@ bool Fleet::is_in_sync(Host host) {
 bool Fleet::was_greeted(Host host, Host by) {
   bool is_open = false;
   network_.for_each_end([&](Host here, Host peer, End& end) {
-    is_open = is_open || (here == host && peer == by && static_cast<Plug&>(end).link().established());
+    is_open = is_open || (here == host && peer == by &&
+                          with_session(static_cast<Plug&>(end).link(), &Session::established));
   });
   return is_open;
 }
@@ -97,8 +101,8 @@ bool Fleet::was_greeted(Host host, Host by) {
 void Fleet::start(Host host) {
   Station& machine = machines_[host];
   ReplicaOptions options{.store = machine.disk, .engine = options_.engine, .host_runs = true};
-  for (std::uint64_t& word : options.engine.entropy) word = rng_.next();
-  const std::uint64_t store_id = mix(options.engine.entropy[0], host);
+  for (std::uint64_t& word : tune(options.engine).entropy) word = rng_.next();
+  const std::uint64_t store_id = mix(tuning_of(options.engine).entropy[0], host);
   machine.disk->set_store_id(store_id);
   std::memcpy(machine.node.data(), &store_id, sizeof store_id);
   options.clock = [this, host] { return clock(host).read(now()); };
@@ -134,7 +138,7 @@ bool Fleet::set_online(Host host, bool is_online) {
 void Fleet::adopt(Host device, const std::string& keyspace) {
   machines_[device].to_adopt = keyspace;
   network_.for_each_end([&](Host, Host peer, End& end) {
-    if (peer == device) static_cast<Plug&>(end).link().adopt(keyspace);
+    if (peer == device) PeerLink::of(static_cast<Plug&>(end).link()).adopt(keyspace);
   });
 }
 
@@ -165,18 +169,19 @@ bool Fleet::run_until(const std::function<bool()>& is_met, Micros within) {
 // ---- for the network ----
 
 std::unique_ptr<End> Fleet::connect(Host host, Host peer) {
-  auto link = replica(host).connect({.node = machines_[host].node,
-                                     .relay = false,
-                                     .attached = !is_hub(host),
-                                     .has_hubs = is_hub(host) && hubs() > 1,
-                                     .tells_health = true},
-                                    [] {});
+  auto link = PeerLink::open(replica(host),
+                             {.node = machines_[host].node,
+                              .relay = false,
+                              .attached = !is_hub(host),
+                              .has_hubs = is_hub(host) && hubs() > 1,
+                              .tells_health = true},
+                             [] {});
   if (!is_hub(peer)) {
     // A device without access still gets a link, as most policies have some keyspace for everyone.
     AccessRules rules({{"shop*", access(peer)}, {"agreed/*", access(peer)}, {"menu", Access::read}},
                       prefix_of(peer));
     if (options_.on_login) options_.on_login(host, peer, rules);
-    link->limit_peer(std::move(rules));
+    with_session(*link, &Session::limit_peer, std::move(rules));
     link->name_peer((machines_[peer].is_of_user ? "user:" : "") + name_of(peer));
   }
   return std::make_unique<Plug>(std::move(link));
@@ -194,8 +199,9 @@ void Fleet::tend_adoptions(Host hub) {
     if (here != hub) return;
     Replica::Link& link = static_cast<Plug&>(end).link();
     std::string& keyspace = machines_[peer].to_adopt;
-    while (const auto event = link.poll_event()) {
-      if (std::holds_alternative<PeerGreeted>(*event) && !keyspace.empty()) link.adopt(keyspace);
+    while (const auto event = with_session(link, &Session::poll_event)) {
+      if (std::holds_alternative<PeerGreeted>(*event) && !keyspace.empty())
+        PeerLink::of(link).adopt(keyspace);
       if (std::holds_alternative<PeerAdopted>(*event)) keyspace.clear();
     }
   });
@@ -206,7 +212,7 @@ void Fleet::choose_hubs(Host device) {
   std::vector<Plug*> plugs;
   network_.for_each_end([&](Host here, Host, End& end) {
     auto& plug = static_cast<Plug&>(end);
-    if (here == device && plug.link().established()) plugs.push_back(&plug);
+    if (here == device && with_session(plug.link(), &Session::established)) plugs.push_back(&plug);
   });
   std::stable_partition(plugs.begin(), plugs.end(), [](const Plug* plug) { return plug->is_active(); });
   for (Plug* const plug : plugs) plug->choose(plug == plugs.front() ? Feed::Kind::all : Feed::Kind::none);

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "sim/network.h"
-#include "store/keyspaces/keyspace_admin.h"
+#include "store/core/keyspaces/keyspace_admin.h"
 #include "store/replica.h"
 #include "tests/sim/delivery/small_disk.h"
 

@@ -8,7 +8,9 @@
 #include <string>
 #include <vector>
 
-#include "store/file/backup_reader.h"
+#include "store/disk/file/backup_reader.h"
+#include "store/open/peer_link.h"
+#include "sync/tuning.h"
 #include "tests/store/child.h"
 #include "tests/store/damage/damage_fixture.h"
 #include "tests/store/delivery_fixture.h"
@@ -36,7 +38,7 @@ class BusyHub : public DamagedFiles {
   }
   Result<Replica> try_hub(const std::string& at, ReplicaOptions options = {}) {
     options.path = at;
-    options.engine.entropy = {seed += 10, 1, 2, 3};
+    tune(options.engine).entropy = {seed += 10, 1, 2, 3};
     options.clock = clock.reader();
     options.host_runs = true;
     options.scrub_period = 0ms;
@@ -338,7 +340,7 @@ TEST_F(MixedCopy, IsRepairedByABusyDeviceThatHasMoreOnceItIsAdopted) {
   });
   expect_withheld(mixed);
   meet(mixed, Access::write, [&](Replica::Link& link, int step) {
-    if (step == 10) link.adopt("shop");
+    if (step == 10) PeerLink::of(link).adopt("shop");
     if (step < 100) edit(device, 1);
     if (step == 99) must(mixed.check_ready());
   });

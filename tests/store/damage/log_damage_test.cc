@@ -1,7 +1,7 @@
 // Damage in the write-ahead log is mended or reported.
 #include <filesystem>
 
-#include "store/file/continuation.h"
+#include "store/disk/file/continuation.h"
 #include "store/system/files.h"
 #include "tests/store/child.h"
 #include "tests/store/damage/damage_fixture.h"

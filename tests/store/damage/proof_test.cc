@@ -1,9 +1,11 @@
 // No replica claims more than it has proven: neither a hub that confirms a drop, nor a device's delivery.
 #include <filesystem>
 
+#include "store/delivery/delivery_admin.h"
+#include "store/dropping/drop_admin.h"
 #include "store/health/departure.h"
 #include "store/health/health_admin.h"
-#include "store/keyspaces/keyspace_admin.h"
+#include "store/open/peer_link.h"
 #include "tests/store/damage/damage_fixture.h"
 #include "tests/store/delivery_fixture.h"
 
@@ -59,7 +61,7 @@ TEST_F(Heir, ReadsItsCopyOnceBeforeItConfirms) {
   EXPECT_THAT(hand_over(), HasSubstr("is still reading its copy"));
   EXPECT_THAT(hand_over(), HasSubstr("is still reading its copy"));
   run(1s);
-  EXPECT_EQ(heir->metrics().leaves_scrubbed, KeyspaceAdmin(old).copies("shop", {}).leaves);
+  EXPECT_EQ(heir->metrics().leaves_scrubbed, DropAdmin(old).copies("shop", {}).leaves);
   EXPECT_EQ(hand_over(), "dropped");
   EXPECT_EQ(warnings, "");
 }
@@ -146,7 +148,7 @@ std::string reread_answers(Replica& hub, std::string_view question, const Access
   Decoder decoder;
   decoder.accept_all();
   const auto link = hub.connect({}, nullptr);
-  link->limit_peer(rules);
+  with_session(*link, &Session::limit_peer, rules);
   const auto received = link->receive(encoder.encode(Hello{.cluster = "default"}).front() +
                                       encoder.encode(Keyspaces{.names = {"absent", "shop"}}).front() +
                                       encoder.encode_feature({42, question}).front());
@@ -204,9 +206,9 @@ TEST_F(DamagedDelivery, ADamagedCopyShowsUntilAHubHasRepairedIt) {
   must(device->scrub());
   device->run();
   EXPECT_EQ(seen, std::vector<std::string>{"offline 0 damaged"});
-  device->set_needs_login(true);
+  DeliveryAdmin(*device).set_needs_login(true);
   EXPECT_EQ(device_says(), "offline 0 needs_login") << "no hub repairs it without a token";
-  device->set_needs_login(false);
+  DeliveryAdmin(*device).set_needs_login(false);
   connect();
   device->run();
   EXPECT_EQ(seen.back(), "synced 0");
@@ -404,7 +406,7 @@ TEST_F(LostWrite, UnequalDigestsMakeBothSidesCheckAndAnAdoptionKeepsTheGoodCopy)
   put(*hub, "k250", 3);  // This takes the wrong value out of the digest.
   {
     Wire wire(clock, *hub, *device);
-    wire.a().limit_peer(may(Access::write));
+    with_session(wire.a(), &Session::limit_peer, may(Access::write));
     carry(wire);
   }
   start_device();  // It forgets the dispute, so that only the digests can begin its check.
@@ -418,7 +420,7 @@ TEST_F(LostWrite, UnequalDigestsMakeBothSidesCheckAndAnAdoptionKeepsTheGoodCopy)
   EXPECT_EQ(device->metrics().leaves_scrubbed, checked) << "the keyspace rests";
   const std::string good = must(shop().to_json());
   ASSERT_THAT(good, HasSubstr("NEWER 251"));
-  line->at_hub().adopt("shop");
+  PeerLink::of(line->at_hub()).adopt("shop");
   run_with_chores(40s);
   EXPECT_FALSE(hub_reports_damage());
   EXPECT_EQ(must(hub->keyspace("shop").to_json()), good);

@@ -1,9 +1,9 @@
 // A backup without room for a second copy overwrites the unused bytes of its only one.
-#include "store/file/wiping.h"
+#include "store/disk/file/wiping.h"
 
 #include <string>
 
-#include "store/file/compacting.h"
+#include "store/disk/file/compacting.h"
 #include "tests/store/damage/damage_fixture.h"
 #include "tests/support/random.h"
 

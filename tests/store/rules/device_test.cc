@@ -1,6 +1,8 @@
 // A device that knows its rules: offline, after a restart, in its fronts, and when the rules change.
-#include "store/journal.h"
-#include "store/rules/rules_admin.h"
+#include "store/delivery/delivery_admin.h"
+#include "store/disk/journal/journal.h"
+#include "store/grants/rules_admin.h"
+#include "store/open/peer_link.h"
 #include "sync/grants/peer_roles.h"
 #include "tests/store/rules/rules_fixture.h"
 
@@ -140,8 +142,9 @@ TEST_F(RuledDevice, ASeedThatTheRoleForbidsDoesNothing) {
 TEST_F(RuledDevice, AFrontFollowsItsKeeper) {
   connect(as("editor"));
   Replica front = open_replica(clock, 900);
-  TwoLinks inner{front.connect({.attached = true}, nullptr), device->connect({.front = 0}, nullptr)};
-  must(front.borrow("shop", must(Loan::from_bytes(must(inner.b().lend("shop")).to_bytes()))));
+  TwoLinks inner{front.connect({.attached = true}, nullptr), PeerLink::open(*device, {.front = 0}, nullptr)};
+  must(DeliveryAdmin(front).borrow(
+      "shop", must(Loan::from_bytes(must(PeerLink::of(inner.b()).lend("shop")).to_bytes()))));
   Keyspace tab = front.keyspace("shop");
   EXPECT_FALSE(must(tab.may_write("settings")));
   EXPECT_EQ(code_of(tab.confirm({}, Quorum::hubs(1), 0ms)), "unsupported");
@@ -244,7 +247,7 @@ TEST_F(RuledDevice, MessagesKeepTheirBytes) {
   for (const bool is_device : {true, false}) {
     const auto up = device->connect({.attached = is_device}, nullptr);
     const auto down = hub->connect({}, nullptr);
-    if (is_device) down->limit_peer(as("guest"));
+    if (is_device) with_session(*down, &Session::limit_peer, as("guest"));
     Decoder decoder{WireLimits()};
     decoder.accept_all();
     Lane from_hub(*down, *up, [&](const std::string& frame) {

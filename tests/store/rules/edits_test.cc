@@ -1,9 +1,10 @@
 // Judged keyspaces. The hub plays the judge through JudgeAccess.
 #include "crdt/document/json_scalars.h"
 #include "fmt/core.h"
+#include "store/core/keyspaces/open_update.h"
+#include "store/core/keyspaces/update_batch.h"
 #include "store/edits/judge_access.h"
-#include "store/keyspaces/open_update.h"
-#include "store/keyspaces/update_batch.h"
+#include "store/open/peer_link.h"
 #include "tests/store/rules/rules_fixture.h"
 #include "wire/codec.h"
 
@@ -282,7 +283,7 @@ class AnnouncedPrefixes : public JudgedEdits {
   // Returns the error of the link, or else the access that the hub lists for the keyspace.
   std::string answer_to(const std::vector<std::string>& bodies) {
     write_unrecorded(hubs(), [](Update& tx) { tx.doc("free/1").put("{}"); });
-    const auto link = hub->connect({.relay = false}, nullptr);
+    const auto link = PeerLink::open(*hub, {.relay = false}, nullptr);
     Encoder encoder;
     Hello hello;
     hello.cluster = "default";

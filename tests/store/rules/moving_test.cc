@@ -3,8 +3,10 @@
 
 #include "fmt/core.h"
 #include "sim/disk.h"
-#include "store/file/sqlite_store.h"
-#include "store/journal.h"
+#include "store/delivery/delivery_admin.h"
+#include "store/disk/file/sqlite_store.h"
+#include "store/disk/journal/journal.h"
+#include "sync/tuning.h"
 #include "tests/store/rules/rules_fixture.h"
 
 namespace syncline {
@@ -196,7 +198,8 @@ TEST_F(MovedWork, TypedTextReturnsAfterItsPlaceWasCollected) {
 TEST_F(MovedWork, AJournalKeepsMarksItemsAndFates) {
   auto journal = must(Journal::open({}));
   device_options = [&journal] {
-    return ReplicaOptions{.store = journal, .engine = {.stores_pending = true}, .host_runs = true};
+    return ReplicaOptions{
+        .store = journal, .engine = {.tuning = engine_tuning({.stores_pending = true})}, .host_runs = true};
   };
   start_device();
   go_offline();
@@ -209,15 +212,15 @@ TEST_F(MovedWork, AJournalKeepsMarksItemsAndFates) {
   const std::string written = journal->take_entry(true)->bytes;
   journal = must(Journal::open(written));
   start_device();
-  EXPECT_EQ(device->fate_of("shop", forbidden), ChangeFate::set_aside);
-  EXPECT_EQ(device->fate_of("shop", kept), ChangeFate::delivered);
-  EXPECT_EQ(device->fate_of("shop", held), ChangeFate::waiting);
+  EXPECT_EQ(DeliveryAdmin(*device).fate_of("shop", forbidden), ChangeFate::set_aside);
+  EXPECT_EQ(DeliveryAdmin(*device).fate_of("shop", kept), ChangeFate::delivered);
+  EXPECT_EQ(DeliveryAdmin(*device).fate_of("shop", held), ChangeFate::waiting);
 
   journal = must(Journal::open(golden_of_rules("device-2.journal")));
   start_device();
   const ActorId writer{{1, 2, 3, 0, 0, 0, 0, 0, 0, 0, 0xc7, 0xd7, 0x80, 0x12, 0xff, 0x30}};
-  EXPECT_EQ(device->fate_of("shop", {writer, 1}), ChangeFate::set_aside);
-  EXPECT_EQ(device->fate_of("shop", {writer, 3}), ChangeFate::delivered);
+  EXPECT_EQ(DeliveryAdmin(*device).fate_of("shop", {writer, 1}), ChangeFate::set_aside);
+  EXPECT_EQ(DeliveryAdmin(*device).fate_of("shop", {writer, 3}), ChangeFate::delivered);
   start_hub();
   must(device->restore(1, {.skip_forbidden = true}));
   meet(as("guest"));
@@ -406,7 +409,8 @@ TEST_F(MovedWiki, FormatsKeepTheirCharacters) {
 TEST_F(MovedWork, AStoredItemKeepsThePlacesOfItsCharacters) {
   auto journal = must(Journal::open({}));
   device_options = [&journal] {
-    return ReplicaOptions{.store = journal, .engine = {.stores_pending = true}, .host_runs = true};
+    return ReplicaOptions{
+        .store = journal, .engine = {.tuning = engine_tuning({.stores_pending = true})}, .host_runs = true};
   };
   start_device();
   go_offline();

@@ -3,7 +3,8 @@
 
 #include "fmt/core.h"
 #include "sim/disk.h"
-#include "store/journal.h"
+#include "store/disk/journal/journal.h"
+#include "sync/tuning.h"
 #include "tests/store/rules/rules_fixture.h"
 
 namespace syncline {
@@ -292,7 +293,8 @@ class ReturningWorkInJournal : public ReturningWork {
   void open_journal(const std::string& bytes) {
     journal = must(Journal::open(bytes));
     device_options = [this] {
-      return ReplicaOptions{.store = journal, .engine = {.stores_pending = true}, .host_runs = true};
+      return ReplicaOptions{
+          .store = journal, .engine = {.tuning = engine_tuning({.stores_pending = true})}, .host_runs = true};
     };
     start_device();
   }

@@ -1,6 +1,6 @@
 // No user can change or erase a sealed record. Each forgery here breaks a simpler rule
 // (sync/rules/format.md).
-#include "store/operations/sealing.h"
+#include "store/core/operations/sealing.h"
 #include "sync/rules/leaf_place.h"
 #include "tests/store/rules/rules_fixture.h"
 

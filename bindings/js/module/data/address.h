@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "bindings/js/module/boundary.h"
-#include "store/operations/operation.h"
+#include "store/core/operations/operation.h"
 
 namespace syncline::web {
 

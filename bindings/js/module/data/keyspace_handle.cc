@@ -1,7 +1,7 @@
 #include "bindings/js/module/keyspace_handle.h"
 
 #include "fmt/core.h"
-#include "store/operations/path.h"
+#include "store/core/operations/path.h"
 #include "sync/seed.h"
 
 // Runs the function that the app gave to update() or seed(). Returns false if that threw.

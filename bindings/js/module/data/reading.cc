@@ -8,8 +8,8 @@
 
 #include "bindings/js/module/data/address.h"
 #include "bindings/js/module/keyspace_handle.h"
-#include "store/reading/leaf_group.h"
-#include "store/reading/listed_leaves.h"
+#include "store/disk/leaf_group.h"
+#include "store/disk/listed_leaves.h"
 
 namespace syncline::web {
 namespace {

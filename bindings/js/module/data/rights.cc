@@ -1,5 +1,5 @@
 // The calls for the rights of bounded counters. module/waits.cc has the request.
-#include "store/operations/rights.h"
+#include "store/core/operations/rights.h"
 
 #include "bindings/js/module/data/address.h"
 #include "bindings/js/module/keyspace_handle.h"

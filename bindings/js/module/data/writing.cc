@@ -9,8 +9,8 @@
 #include "bindings/js/module/data/address.h"
 #include "bindings/js/module/keyspace_handle.h"
 #include "crdt/document/calls.h"
-#include "store/operations/declaring_writer.h"
-#include "store/operations/operation.h"
+#include "store/core/operations/declaring_writer.h"
+#include "store/core/operations/operation.h"
 #include "sync/rules/sealed_record.h"
 
 namespace syncline::web {
