@@ -7,6 +7,7 @@
 
 #include "net/grants/grant_change.h"
 #include "store/reader.h"
+#include "sync/engine.h"
 
 namespace syncline::granting {
 namespace {

@@ -6,6 +6,7 @@
 
 #include "fmt/format.h"
 #include "store/update.h"
+#include "sync/engine.h"
 
 namespace syncline::granting {
 namespace {

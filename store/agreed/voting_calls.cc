@@ -1,5 +1,6 @@
 
 #include "store/agreed/voter_facts.h"
+#include "store/core/reading/members.h"
 #include "store/core/replica_state.h"
 #include "store/voting.h"
 #include "sync/names/names.h"

@@ -16,6 +16,7 @@
 #include "sim/rng.h"
 #include "store/disk/journal/journal.h"
 #include "store/replica.h"
+#include "sync/loan.h"
 
 namespace syncline::sim {
 

@@ -272,8 +272,8 @@ NodeList random_node_list(Random& random) {
                             .name = std::string(random.below(20), 'n'),
                             .address = std::string(random.below(20), 'a'),
                             .age_ms = random.skewed()});
-  node_list.gone = ids(random.below(4));
-  node_list.left = ids(random.below(3));
+  list.gone = ids(random.below(4));
+  list.left = ids(random.below(3));
   const auto draw_tags = [&](NodeList::Tags& tags) {
     tags.revision = random.one_in(2) ? 0 : 1 + random.below(1'000);
     for (std::size_t left = tags.revision == 0 ? 0 : random.below(4); left > 0; --left)

@@ -5,6 +5,7 @@
 #include <string_view>
 #include <utility>
 
+#include "store/core/reading/members.h"
 #include "store/core/replica_state.h"
 #include "store/core/watch/companion.h"
 #include "store/core/watch/stale_set.h"

@@ -265,10 +265,13 @@ Result<CheckedBackup> check_backup(const std::string& path) {
                                               health.error().detail));
   if (!health) return tl::unexpected(health.error());
   const auto file = os::File::open(path, os::File::Use::read);
-  const auto facts = file ? file->facts() : std::nullopt;
-  std::string version(4, '\0');
-  if (!facts || !file->read_at(format_in_header, version))
+  const auto unreadable = [&] {
     return failure(Errc::storage, path + " can't be read: check its permissions");
+  };
+  if (!file) return unreadable();
+  const auto facts = file->facts();
+  std::string version(4, '\0');
+  if (!facts || !file->read_at(format_in_header, version)) return unreadable();
   return CheckedBackup{std::move(*health), static_cast<int>(format_of_version(number32(version, 0))),
                        facts->size, unsigned_of(facts->size) % file_page_bytes != 0};
 }
