@@ -14,7 +14,6 @@
 #include <vector>
 
 #include "crdt/export.h"
-#include "store/dropping/drop_admin.h"
 #include "sync/member_share.h"
 #include "sync/names/keyspace_prefixes.h"
 

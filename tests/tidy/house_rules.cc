@@ -333,7 +333,7 @@ class Checker {
     const std::size_t at = std::min(line.find("metrics."), line.find("metrics()."));
     if (at == std::string_view::npos || line.substr(0, at).find("++") != std::string_view::npos) return;
     const std::string_view rest = line.substr(std::min(line.find(' ', at), line.size()));
-    if (!rest.starts_with(" += ") && !rest.starts_with(" = "))
+    if (!rest.starts_with(" +=") && !rest.starts_with(" = "))
       report("no decision may read a metric: keep a count of your own");
   }
 

@@ -15,6 +15,8 @@
 
 namespace syncline {
 
+class Transaction;
+
 class KeyScreens {
  public:
   // Takes the path of a key that a read has met, and a time until which the read's answer for it holds. For a
