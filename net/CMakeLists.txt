@@ -209,7 +209,6 @@ syncline_library(net UMBRELLA
     web/fetch_schedule.h
     web/fetched_keys.cc
     web/fetched_keys.h
-    web/retry_after.h
     web/web_socket.cc
     web/web_socket.h
     web/web_tunnel.cc

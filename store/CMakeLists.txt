@@ -320,7 +320,6 @@ syncline_library(store UMBRELLA
     disk/file/damage/log_frames.h
     disk/file/damage/log_guard.cc
     disk/file/damage/log_guard.h
-    disk/file/damage/log_mark.h
     disk/file/damage/mixed_store.cc
     disk/file/damage/overwrite_check.cc
     disk/file/damage/overwrite_check.h
@@ -575,7 +574,6 @@ syncline_library(store UMBRELLA
     system/thread.h
     system/thread_waits.cc
     system/thread_waits.h
-    system/turn_credit.h
     system/write_back.h
     upkeep/chore_calls.cc
     upkeep/native/backup_calls.cc

@@ -181,7 +181,6 @@ syncline_library(sync
     link/relay_message.h
     link/request_queue.cc
     link/request_queue.h
-    link/reread_questions.h
     link/rules_exchange.cc
     link/rules_exchange.h
     link/session_peer.h
