@@ -44,10 +44,9 @@ std::string for_operator(std::string_view message) {
       {"only Keyspace::agree() writes", "only the voters write"},
       {"use Keyspace::agree()", "make an ordinary write, on which the voters decide"},
       {"EngineOptions::begun_by_name", "its daily number of new writers and keyspaces"},
-      {"EngineOptions::keyspaces_max keyspaces: drop one, or raise the limit",
+      {"as many keyspaces as a replica can hold: drop one",
        "as many keyspaces as a daemon can hold: drop one, or divide them among hubs with --keyspaces"},
-      {"EngineOptions::staged_bytes_max: raise it", "a daemon can receive: split the keyspace"},
-      {"raise SessionSetup::strangers_max", "the peer has too many writers, or is faulty"}};
+      {"EngineOptions::staged_bytes_max: raise it", "a daemon can receive: split the keyspace"}};
   return absl::StrReplaceAll(absl::string_view(message.data(), message.size()), phrases);
 }
 

@@ -51,8 +51,7 @@ Result<OpenKeyspace*> Engine::add_keyspace(std::string_view name) {
   if (awaits_drop(name))
     return failure(Errc::storage, fmt::format("the store still contains the dropped keyspace \"{}\"", name));
   if (impl_->keyspaces.size() >= tuning_of(impl_->options).keyspaces_max)
-    return failure(Errc::limit,
-                   "there are already EngineOptions::keyspaces_max keyspaces: drop one, or raise the limit");
+    return failure(Errc::limit, "there are already as many keyspaces as a replica can hold: drop one");
   auto keyspace = impl_->make_keyspace(std::string(name));
   keyspace->stability.take_members(impl_->members.of(name));
   impl_->delivery.note_news(*keyspace);

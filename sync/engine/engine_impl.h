@@ -56,6 +56,10 @@ struct Engine::Impl : EngineParts {
   std::set<Dot> restored_writers;  // See Head::restored_writers.
 };
 
-inline auto& KeyspaceReading::impl() const { return *static_cast<const Engine&>(*this).impl_; }
+inline auto& KeyspaceReading::impl() const {
+  auto* const impl =
+      static_cast<const Engine&>(*this).impl_.get();  // `*impl_` would add a check to each read.
+  return *impl;
+}
 
 }  // namespace syncline

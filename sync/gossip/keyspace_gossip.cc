@@ -351,8 +351,9 @@ Result<void> KeyspaceGossip::define(const std::vector<ActorId>& definitions) {
   if (!answer) return tl::unexpected(answer.error());
   link_.metrics.strangers_in += link_.stranger_total - before;
   if (link_.stranger_total > link_.options.strangers_max)
-    return failure(Errc::limit, "more than " + std::to_string(link_.options.strangers_max) +
-                                    " unknown actors were named: raise SessionSetup::strangers_max");
+    return failure(Errc::limit,
+                   "more than " + std::to_string(link_.options.strangers_max) +
+                       " unknown actors were named: the peer has too many writers, or is faulty");
   if (*answer) status_.request(StatusSender::Reason::tell);
   return {};
 }

@@ -26,7 +26,7 @@ ONLY_FOR_PROGRAMMERS = [
     *("idle_interval", "forget_after must", "function check_hub", "function choose_proxy"),
     *("push_interval", "bootstrap_after must", "resolve_timeout must", "rebalance_interval must"),
     *("check_token", "wait_until_synced()", "give_rights threw", "std::exception", "write_json: "),
-    *("call wait_for() first", "SessionOptions::front", "can't follow append()"),
+    *("call wait_for() first", "SessionSetup::front", "can't follow append()"),
     *("cast it to std::int64_t", "WireLimits::", "a FeatureMessage", "on trial: call", "needs_details threw"),
     *("raise events_max", "after fork() or daemon()", "RecordStore::commit() threw", "give_rights called"),
     *("host_runs forbids", "wouldn't read back as it was saved"),

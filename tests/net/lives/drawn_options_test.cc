@@ -33,6 +33,8 @@ std::set<std::string> fields_of(const std::string& type, const std::string& head
 TEST(DrawnOptions, EachOptionIsDrawnOrExcused) {
   std::set<std::string> fields = fields_of("NodeOptions", "net/node.h");
   fields.merge(fields_of("ReplicaOptions", "store/replica.h"));
+  fields.merge(fields_of("NodeTuning", "net/peers/tuning.h"));
+  fields.erase("tuning");
   std::set<std::string> known = drawn_options();
   for (const auto& [name, reason] : excused_options()) EXPECT_TRUE(known.insert(name).second) << name;
   EXPECT_THAT(known, testing::ContainerEq(fields));

@@ -21,6 +21,7 @@ OF_THE_WORLD = re.compile(
 )
 HARMLESS = re.compile(
     r"""uv_(buf_init|strerror|ip[46]_(addr|name)|fs_.*)  # They only compute, or use a file at once.
+    |uv_dl(open|sym|close)  # They load libcurl for a URL of keys, which no life has.
     |socket|send|recv|__recv_chk|getsockname|getpeername  # Only for real descriptors, which it lacks.
     |pthread_(attr_.*|atfork|sigmask|mutex_trylock)
     |pthread_once  # No fiber waits inside it.
