@@ -101,7 +101,7 @@ class SYNCLINE_EXPORT Engine : public KeyspaceReading {
   // Continues with the data of a store. Reads leaves through `source`, which must outlive the engine. Fails
   // as `damaged` if `head` can't be the sum of an engine's records; the error says why. Doesn't read the
   // leaves to check that.
-  static Result<std::unique_ptr<Engine>> restore(EngineOptions options, LeafSource& source, Head head);
+  static Result<std::unique_ptr<Engine>> restore(const EngineOptions& options, LeafSource& source, Head head);
   // Adds the logs that the heads left out. A keyspace that isn't in `logs` has an empty log. Call it before
   // sessions begin. Until then, passes may be larger, a reused dot may go unnoticed, and no log is cut. Fails
   // as `damaged` like restore(), but keeps the logs before the damaged one.

@@ -34,7 +34,7 @@ Result<void> Engine::Impl::restore(Head head) {
   return {};
 }
 
-Result<std::unique_ptr<Engine>> Engine::restore(EngineOptions options, LeafSource& source, Head head) {
+Result<std::unique_ptr<Engine>> Engine::restore(const EngineOptions& options, LeafSource& source, Head head) {
   auto impl = std::make_unique<Impl>(options, &source);
   impl->restore_number = head.restore_number;
   impl->restored_writers.insert(head.restored_writers.begin(), head.restored_writers.end());

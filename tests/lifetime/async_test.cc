@@ -208,9 +208,8 @@ TEST_F(AsyncCalls, ACallInTheBackgroundGivesItsResultOrWhatItThrew) {
   const auto fail = [](Replica&, auto) -> Result<int> { throw std::runtime_error("no"); };
   replica->in_background<int>(1h, fail, note("thrown"));
   const auto name = [](Replica& db, auto) -> Result<std::string> { return db.member_id(); };
-  replica->in_background<std::string>(1h, name, [&, id = replica->member_id()](Result<std::string> got) {
-    note(got == id ? "same" : "other")(std::move(got));
-  });
+  replica->in_background<std::string>(
+      1h, name, [&, id = replica->member_id()](const auto& got) { note(got == id ? "same" : "other")(got); });
   EXPECT_EQ(take(2), (Lines{"thrown aborted", "same ok"}));
 }
 

@@ -147,7 +147,7 @@ struct InnerLink {
 class InnerLinks : public testing::Test {
  protected:
   static ReplicaOptions still(EngineOptions engine = {}) {
-    return {.engine = engine,
+    return {.engine = std::move(engine),
             .clock =
                 [] {
                   return Time{{}, std::chrono::hours(500'000)};
