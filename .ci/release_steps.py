@@ -16,7 +16,7 @@ CI = (
     *(".ci/source_tree.py", "tests/ci/*"),
 )
 REFERENCE = ("docs/openapi.yaml", "docs/reference/*", "docs/site/*")
-NEVER_BUILT = (*LINT, *CI, *PAGES, *REFERENCE, "docs/make_*")
+NEVER_BUILT = (*LINT, *CI, *PAGES, *REFERENCE, "docs/make_*", "docs/limits.md.in")
 JAVASCRIPT = ("bindings/js/*", "demos/board/*")
 JAVASCRIPT_TESTS = ("bindings/js/test/*.test.mjs",)
 KOTLIN = ("bindings/kotlin/*",)

@@ -16,6 +16,11 @@ findings:
 	@mkdir -p build
 	@docs/make_findings > build/findings.md
 	@mv build/findings.md store/health/findings.md
+# Run it after a change to a limit, to a default, or to docs/limits.md.in.
+limits:
+	@mkdir -p build
+	@docs/make_limits > build/limits.md
+	@mv build/limits.md docs/limits.md
 # Run it after a change to the tables of bench/README.md.
 chart:
 	@mkdir -p build
@@ -38,4 +43,4 @@ picture: deps build/release/build.ninja
 	@docs/make_picture build/release/demos/gossip --trace build/shop.jsonl --seed 42 > build/demo.svg
 	@mv build/demo.svg docs/demo.svg
 
-.PHONY: docs site site-test findings chart commands calls picture
+.PHONY: docs site site-test findings limits chart commands calls picture

@@ -1,15 +1,18 @@
-"""Checks the list of headers, and the scripts for the chart, the reference and the page of findings."""
+"""Checks the list of headers, and the scripts for the chart, the reference, the findings and the limits."""
 
 import os
 import re
 import runpy
+import tempfile
 import unittest
 from pathlib import Path
+from unittest import mock
 
 ROOT = Path(__file__).resolve().parents[2]
 CHART = runpy.run_path(str(ROOT / "docs/make_chart"))
 FILTER = runpy.run_path(str(ROOT / "docs/reference/comments.py"))
 FINDINGS = runpy.run_path(str(ROOT / "docs/make_findings"))
+LIMITS = runpy.run_path(str(ROOT / "docs/make_limits"))
 
 PAGE = """
 ## Times
@@ -141,6 +144,49 @@ class Findings(unittest.TestCase):
         for comment in "", "// It is new. Remedy: Wait.", "// Error: It is new.", "// Error: Remedy: Wait.":
             with self.subTest(comment), self.assertRaisesRegex(SystemExit, "`fresh,` isn't explained"):
                 FINDINGS["entries_in"]("store/finding.h", f"enum class Code {{\n{comment}\nfresh,\n}};")
+
+
+class Limits(unittest.TestCase):
+    def filled(self, text, members):
+        """Returns the text as on the page, if `struct Box` has these members."""
+        with tempfile.NamedTemporaryFile("w") as header, mock.patch.dict(LIMITS["SOURCES"], Box=header.name):
+            header.write(f"struct Box {{\n{members}\n}};\nstruct Other {{\n  int size = 7;\n}};\n")
+            header.flush()
+            return LIMITS["page_of"](f"# Title\n\n{text}").split("-->\n\n")[1]
+
+    def test_the_page_agrees_with_the_constants(self):
+        page = LIMITS["page_of"]((ROOT / "docs/limits.md.in").read_text())
+        self.assertEqual((ROOT / "docs/limits.md").read_text(), page, "run make limits")
+
+    def test_a_field_shows_the_value_of_its_constant(self):
+        for form, members, shown in (
+            ("bytes", "std::size_t size = std::size_t{3} << 20;", "3 MiB"),
+            ("bytes", "int part = 512; int size = 2 * part + 1;", "1,025 bytes"),
+            ("count", "int size = 1'000'000;  // Not: int size = 2;", "1,000,000"),
+            ("count", "struct Inner { int size = 1; }; int size = 2;", "2"),
+            ("count", "char end = '}'; int size = 2;", "2"),
+            ("time", "std::chrono::milliseconds size{1'500};", "1,500 ms"),
+            ("time", "std::chrono::milliseconds size = std::chrono::seconds(60);", "1 minute"),
+        ):
+            with self.subTest(members):
+                self.assertEqual(self.filled("{{" + form + " Box::size}}", members), shown)
+
+    def test_a_field_that_cant_be_filled_fails(self):
+        for text, members, message in (
+            ("{{count Box::size}}", "int renamed = 1;", "declares `size` with a value 0 times"),
+            ("{{count Box::size}}", "int size = sizeof(long);", "can't evaluate `sizeof"),
+            ("{{count Box::size}}", "int size = 010;", "can't evaluate `010`"),
+            ("{{count Crate::size}}", "", "add the file of `Crate`"),
+            ("{{time Box::size}}", "Ticks size{5};", "`time` doesn't fit 5"),
+            ("{{count Box::size == 2}}", "int size = 1;", "1 differs from 2"),
+            ("{{Box::size}}", "int size = 1;", "write each field as"),
+        ):
+            with self.subTest(message), self.assertRaisesRegex(SystemExit, message):
+                self.filled(text, members)
+
+    def test_prose_is_wrapped_after_it_is_filled(self):
+        text = "- It has\n  {{count Box::size}}\n  parts.\n- It is\n  short."
+        self.assertEqual(self.filled(text, "int size = 3;"), "- It has 3 parts.\n- It is\n  short.")
 
 
 unittest.main()
