@@ -31,6 +31,8 @@ add_library(syncline_c SHARED
   syncing.cc
   text_units.h
   texts.cc
+  type_checks.cc
+  type_checks.h
   version_differences.h
   writing.cc)
 add_library(syncline::c ALIAS syncline_c)

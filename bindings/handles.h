@@ -8,6 +8,7 @@
 #include "bindings/call.h"
 #include "bindings/log_watchers.h"
 #include "bindings/parts.h"
+#include "bindings/type_checks.h"
 #include "calls/open_calls.h"
 #include "store/core/operations/positions.h"
 #include "store/lease.h"
@@ -29,6 +30,7 @@ struct sl_keyspace {
   syncline::Keyspace keyspace;
   syncline::operations::Positions positions{};  // Those of its replica.
   syncline::document::Integers integers{};      // Those of its replica.
+  syncline::bindings::TypeChecks type_checks{};
 };
 
 struct sl_node {

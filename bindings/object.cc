@@ -56,11 +56,14 @@ std::string read_place(R& reader, Place place, Type type, sl_text element) {
 }
 
 template <LeafReader R>
-std::string read_at(R& reader, sl_text place, sl_text type, sl_text element) {
+std::string read_at(R& reader, TypeChecks& checks, sl_text place, sl_text type, sl_text element) {
   const operations::Path path = parse_place(place);
   const Type wanted = parse_type(type);
   const auto found = path.to_read(reader);
-  return found ? read_place(reader, Place::at(*found), wanted, element) : "";
+  if (!found) return "";
+  std::string json = read_place(reader, Place::at(*found), wanted, element);
+  if (json.empty()) checks.expect(reader, Place::at(*found), wanted);
+  return json;
 }
 
 }  // namespace
@@ -160,12 +163,23 @@ void Object::add(std::int64_t by) const {
   apply(operations::Add{by});
 }
 
-void Object::remove(sl_text element) const {
+void Object::remove(sl_text element, TypeChecks& checks) const {
   name_view(element);
+  // A check in a loop of removals would pass all that the loop has removed, so a hit needs none.
+  const auto check_unless = [&](absl::FunctionRef<bool(Place)> has_element) {
+    transaction_.regardless_of_state([&] {
+      const auto found = path_.to_read(transaction_);
+      if (found && !has_element(Place::at(*found))) checks.expect(transaction_, Place::at(*found), type_);
+    });
+  };
   if (type_ == Type::or_set || type_ == Type::rw_set) {
-    apply(operations::EraseElement{parse_value(element)});
+    const Value value = parse_value(element);
+    check_unless([&](Place set) { return set_contains(transaction_, type_, set, value.to_bytes()); });
+    apply(operations::EraseElement{value});
   } else if (type_ == Type::lww_map || type_ == Type::or_map) {
-    apply(operations::EraseName{parse_name(element)});
+    const std::string name = parse_name(element);
+    check_unless([&](Place map) { return type_ == Type::lww_map && map_get(transaction_, map, name); });
+    apply(operations::EraseName{name});
   } else if (type_ == Type::list) {
     apply(operations::EraseItem{parse_element(element)});
   } else {
@@ -182,12 +196,13 @@ void Object::refuse_type(const char* operation, const char* advice, Errc code) c
   throw refused(code, operation, type_, Place::at(target.place), advice);
 }
 
-std::string read_object(Transaction& transaction, sl_text place, sl_text type, sl_text element) {
-  return read_at(transaction, place, type, element);
+std::string read_object(Transaction& transaction, TypeChecks& checks, sl_text place, sl_text type,
+                        sl_text element) {
+  return read_at(transaction, checks, place, type, element);
 }
 
-std::string read_object(Reader& reader, sl_text place, sl_text type, sl_text element) {
-  return read_at(reader, place, type, element);
+std::string read_object(Reader& reader, TypeChecks& checks, sl_text place, sl_text type, sl_text element) {
+  return read_at(reader, checks, place, type, element);
 }
 
 }  // namespace syncline::bindings

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "bindings/syncline.h"
+#include "bindings/type_checks.h"
 #include "store/core/operations/operation.h"
 
 namespace syncline::bindings {
@@ -24,7 +25,7 @@ class Object {
 
   void put(sl_text element, sl_text value) const;
   void add(std::int64_t by) const;
-  void remove(sl_text element) const;
+  void remove(sl_text element, TypeChecks& checks) const;
   void apply(operations::Action action) const;
 
  private:
@@ -38,7 +39,8 @@ class Object {
 };
 
 // These implement sl_peek() and sl_get().
-std::string read_object(Transaction& transaction, sl_text place, sl_text type, sl_text element);
-std::string read_object(Reader& reader, sl_text place, sl_text type, sl_text element);
+std::string read_object(Transaction& transaction, TypeChecks& checks, sl_text place, sl_text type,
+                        sl_text element);
+std::string read_object(Reader& reader, TypeChecks& checks, sl_text place, sl_text type, sl_text element);
 
 }  // namespace syncline::bindings

@@ -124,7 +124,9 @@ sl_code sl_get(sl_keyspace* keyspace, sl_text place, sl_text type, sl_text eleme
   return call([&] {
     sl_bytes& out = required(json, "json");
     std::string found;
-    read_repeatable(keyspace, [&](Reader& reader) { found = read_object(reader, place, type, element); });
+    read_repeatable(keyspace, [&](Reader& reader) {
+      found = read_object(reader, keyspace->type_checks, place, type, element);
+    });
     out = copy_out(found);
   });
 }
@@ -135,8 +137,10 @@ sl_code sl_spans(sl_keyspace* keyspace, sl_text place, sl_bytes* json) {
     const operations::Path path = parse_place(place);
     std::vector<TextSpan> spans;
     take(unwrap(keyspace).read([&](Reader& reader) {
-      if (const auto found = path.to_read(reader))
-        spans = shown_spans(Reader::View<Text>(ReadHome<Reader>(reader, *found)), keyspace->positions);
+      const auto found = path.to_read(reader);
+      if (!found) return;
+      spans = shown_spans(Reader::View<Text>(ReadHome<Reader>(reader, *found)), keyspace->positions);
+      if (spans.empty()) keyspace->type_checks.expect(reader, Place::at(*found), Type::text);
     }));
     out = copy_out(dump(operations::spans_to_json(spans)));
   });

@@ -8,6 +8,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "bindings/syncline.h"
+#include "bindings/type_checks.h"
 #include "crdt/document/calls.h"
 #include "store/core/operations/positions.h"
 #include "sync/transaction.h"
@@ -44,6 +45,7 @@ struct sl_update {
   syncline::bindings::BegunUpdate* begun = nullptr;       // Null unless it is from sl_begin().
   std::string id_member{};                                // From sl_doc_identified_by().
   std::string declared{};                                 // From sl_doc_declare(), for the next write.
+  syncline::bindings::TypeChecks type_checks{};
 };
 
 namespace syncline::bindings {

@@ -357,6 +357,8 @@ sl_code sl_redo(sl_update* update, sl_history* history, size_t* cursor);
 // Returns the value of an object, or 0 bytes if there is none. A set or mv_register reads as an array. With
 // `element`, returns only this element of a set or this field of an lww_map. For whole maps, use sl_json().
 // A list reads as an array, or as one `element`. Each element has an "id", and a "value" or a "type".
+// Fails with sl_wrong_type if the place has only other types, unless `type` is document. So do sl_size(),
+// sl_spans() and sl_remove(). To ask for a type, call sl_exists().
 sl_code sl_get(sl_keyspace* keyspace, sl_text place, sl_text type, sl_text element, sl_bytes* json);
 // Returns a JSON array of a text's formats. Each has "begin", "end", "attribute" and "value".
 sl_code sl_spans(sl_keyspace* keyspace, sl_text place, sl_bytes* json);

@@ -84,17 +84,11 @@ class SequenceAddress {
   }
 
   template <LeafReader R>
-  std::size_t size(R& reader, Positions positions) const {
+  std::size_t size(R& reader, TypeChecks& checks, Positions positions) const {
     const auto place = path_.to_read(reader);
     if (!place) return 0;
-    if (!is_sequence(type_) && type_ != Type::document) return count_names(reader, Place::at(*place));
-    document::SourceOf<R> source(reader);
-    std::size_t size =
-        type_ == Type::document ? document::Reading(source, Place::at(*place), pointer_).size() : 0;
-    if (size != 0) return size;
-    read(source, Place::at(*place), [&](const sequence::Index& index) {
-      size = type_ == Type::list ? index.size() : TextUnits(index, positions).size();
-    });
+    const std::size_t size = size_at(reader, Place::at(*place), positions);
+    if (size == 0) checks.expect(reader, Place::at(*place), type_);
     return size;
   }
 
@@ -111,6 +105,18 @@ class SequenceAddress {
   }
 
  private:
+  template <LeafReader R>
+  std::size_t size_at(R& reader, Place place, Positions positions) const {
+    if (!is_sequence(type_) && type_ != Type::document) return count_names(reader, place);
+    document::SourceOf<R> source(reader);
+    std::size_t size = type_ == Type::document ? document::Reading(source, place, pointer_).size() : 0;
+    if (size != 0) return size;
+    read(source, place, [&](const sequence::Index& index) {
+      size = type_ == Type::list ? index.size() : TextUnits(index, positions).size();
+    });
+    return size;
+  }
+
   // One name of a map may have objects of several types.
   template <LeafReader R>
   std::size_t count_names(R& reader, Place place) const {
@@ -229,7 +235,9 @@ sl_code sl_size(sl_keyspace* keyspace, sl_text place, sl_text type, sl_text poin
     size_t& out = required(size, "size");
     const SequenceAddress address(place, type, pointer, SequenceAddress::Collections::accept);
     std::size_t found = 0;
-    read_repeatable(keyspace, [&](Reader& reader) { found = address.size(reader, keyspace->positions); });
+    read_repeatable(keyspace, [&](Reader& reader) {
+      found = address.size(reader, keyspace->type_checks, keyspace->positions);
+    });
     out = found;
   });
 }
@@ -238,7 +246,7 @@ sl_code sl_peek_size(sl_update* update, sl_text place, sl_text type, sl_text poi
   return step(update, [&](Transaction& transaction) {
     size_t& out = required(size, "size");
     const SequenceAddress address(place, type, pointer, SequenceAddress::Collections::accept);
-    const std::size_t found = address.size(transaction, update->positions);
+    const std::size_t found = address.size(transaction, update->type_checks, update->positions);
     if (!transaction.failed()) out = found;
   });
 }

@@ -181,7 +181,7 @@ sl_code sl_add(sl_update* update, sl_text place, sl_text type, int64_t by) {
 
 sl_code sl_remove(sl_update* update, sl_text place, sl_text type, sl_text element) {
   return step(update, [&](Transaction& transaction) {
-    Object(transaction, place, parse_type(type)).remove(element);
+    Object(transaction, place, parse_type(type)).remove(element, update->type_checks);
   });
 }
 
@@ -241,7 +241,7 @@ sl_code sl_merge_json(sl_update* update, sl_text json) {
 sl_code sl_peek(sl_update* update, sl_text place, sl_text type, sl_text element, sl_bytes* json) {
   return step(update, [&](Transaction& transaction) {
     sl_bytes& out = required(json, "json");
-    const std::string found = read_object(transaction, place, type, element);
+    const std::string found = read_object(transaction, update->type_checks, place, type, element);
     if (!transaction.failed()) out = copy_out(found);
   });
 }

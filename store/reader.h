@@ -96,6 +96,8 @@ class Reader {
   bool is_judged() const { return engine_.records_edits(keyspace_name()); }
   // Returns what the replica has at this moment.
   Version version() const { return engine_.version(keyspace_); }
+  // Returns a hash of version(), in constant time.
+  std::uint64_t version_hash() const { return engine_.version_hash(keyspace_); }
   // Like these three calls of Keyspace, at this moment. After a restart, the log only reaches back before it
   // once the replica has written, connected, or run Keyspace::changes_since().
   SYNCLINE_EXPORT Result<std::vector<std::string>> changes_since(const Version& version) const;

@@ -51,6 +51,8 @@ class SYNCLINE_EXPORT KeyspaceReading {
   bool is_sum_behind(const KeyspaceState& keyspace, std::string_view object) const;
   // Returns the version, with changes that aren't on disk yet.
   Version version(const KeyspaceState& keyspace) const;
+  // Returns a hash of version(), in constant time.
+  std::uint64_t version_hash(const KeyspaceState& keyspace) const;
   // Returns the actor under which this replica writes. Returns nothing before the first write.
   std::optional<ActorId> own_actor(const KeyspaceState& keyspace) const;
   // Returns how often leaves changed in a way that versions and the log don't show; see Keyspace::repairs().

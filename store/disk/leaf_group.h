@@ -4,7 +4,9 @@
 // Internal to store/ and service/.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -71,9 +73,9 @@ void for_each_group(Reader& reader, std::string_view prefix,
 void for_each_stored_group(Reader& reader, std::string_view prefix,
                            absl::FunctionRef<bool(const LeafGroup& group)> visit, std::string_view first_key);
 
-// Returns the types of the objects that readers see at a place. O(types · log leaves).
+// Returns the types of the objects that readers see at a place, except `skipped`. O(types · log leaves).
 template <LeafReader R>
-std::vector<Type> types_at(R& reader, Place place) {
+std::vector<Type> types_at(R& reader, Place place, std::span<const Type> skipped = {}) {
   const std::string path = place.path();
   std::vector<Type> types;
   for (std::string from = path;;) {
@@ -83,7 +85,8 @@ std::vector<Type> types_at(R& reader, Place place) {
       return !type;
     });
     if (!type) return types;
-    if (!is_hidden(*type) && object_exists(reader, place, *type)) types.push_back(*type);
+    if (!is_hidden(*type) && std::ranges::count(skipped, *type) == 0 && object_exists(reader, place, *type))
+      types.push_back(*type);
     from = prefix_end(leaf_prefix(place, *type));
   }
 }

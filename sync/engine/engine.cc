@@ -183,6 +183,9 @@ std::string KeyspaceReading::step_back(const KeyspaceState& keyspace, std::strin
 Version KeyspaceReading::version(const KeyspaceState& keyspace) const {
   return to_version(keyspace, impl().shows_persisted ? keyspace.persisted_version() : keyspace.version());
 }
+std::uint64_t KeyspaceReading::version_hash(const KeyspaceState& keyspace) const {
+  return (impl().shows_persisted ? keyspace.persisted_digests() : keyspace.digests()).context.low;
+}
 Version Engine::persisted_version(const KeyspaceState& keyspace) const {
   return to_version(keyspace, keyspace.persisted_version());
 }

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -36,6 +37,9 @@ class KeyspaceHandle {
   void run_apart(Update& update);
   // Reads what the running update shows, or else the keyspace. Returns 0, or fails.
   int read(absl::FunctionRef<void(document::Source&)> look);
+  // Like read(), for an object of one of these types. `look` returns whether it has found something. If not,
+  // fails if the place has only other types.
+  int read_object(Place place, std::span<const Type> types, absl::FunctionRef<bool(document::Source&)> look);
 
   // Returns the version of the last change that write() made in a judged keyspace.
   const Version& last_change() const { return last_change_; }

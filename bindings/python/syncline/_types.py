@@ -81,7 +81,13 @@ class Object(Bound):
         return read(self._target, self._place, self._type, pointer)
 
     def _whole(self, absent: Any) -> Any:
-        return object_of(self._type, self._objects(self._place).get(self._type, absent))
+        objects = self._objects(self._place)
+        if self._type not in objects:
+            self._size()  # Raises if the place has another type.
+        return object_of(self._type, objects.get(self._type, absent))
+
+    def _exists(self) -> bool:
+        return self._has(self._place, self._type) or self._size() > 0  # Raises like _whole().
 
     def _inside(self, step: Step) -> bytes:
         return b"%s,%s]" % (self._place[:-1], encode_step(step))
@@ -92,6 +98,8 @@ class Object(Bound):
     def _clear(self) -> None:
         def write(update: Handle) -> None:
             found = decode_json(_native.sl_peek_objects(update, self._place)).get(self._type, [])
+            if not found:
+                _native.sl_peek_size(update, self._place, self._type, "")  # Raises like _whole().
             for name in object_of(self._type, found):
                 _native.sl_remove(update, self._place, self._type, encode_value(name))
 
@@ -188,7 +196,7 @@ class Set(Collection, MutableSet[Value]):
         return self._size()
 
     def __bool__(self) -> bool:
-        return self._has(self._place, self._type)
+        return self._exists()
 
     def clear(self) -> None:
         """Removes all elements in one change."""
@@ -237,7 +245,7 @@ class Map(Collection, MutableMapping[str, Any]):
         return self._size()
 
     def __bool__(self) -> bool:
-        return self._has(self._place, self._type)
+        return self._exists()
 
     def clear(self) -> None:
         """Removes all names in one change."""
@@ -307,6 +315,9 @@ class List(Object):
 
     def __iter__(self) -> Iterator[Any]:
         return iter(read_only(self._whole([]), self._type))
+
+    def __contains__(self, value: object) -> bool:
+        return value in iter(self)  # Python's own `in` would hide a WrongTypeError.
 
     def __len__(self) -> int:
         return self._size()

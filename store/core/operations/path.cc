@@ -38,16 +38,27 @@ Type existing_type(R& reader, Place place, std::span<const Type> types) {
   return unusual == types.end() || exists(types.front()) ? types.front() : *unusual;
 }
 
+Error wrong_type_at(Place place, Type there, Type wanted, const char* advice) {
+  return {Errc::wrong_type, fmt::format("{} has the type {}, not {}: {}", place_text(place), type_name(there),
+                                        type_name(wanted), advice)};
+}
+
+// Looks at the wanted types last, because an object's existence can cost as much as its size.
+Result<void> expect_types_at(document::Source& source, Place place, std::span<const Type> types) {
+  const std::vector<Type> others = types_at(source, place, types);
+  const auto exists = [&](Type type) { return object_exists(source, place, type); };
+  if (others.empty() || std::ranges::any_of(types, exists)) return {};
+  return tl::unexpected(wrong_type_at(place, others.front(), types.front(), "use the calls of that type"));
+}
+
 // Like existing_type(), but fails the change if the place only has other types.
 Type only_type(Transaction& transaction, Place place, std::span<const Type> types) {
   const std::vector<Type> there = types_at(transaction, place);
   const auto found = std::find_first_of(types.begin(), types.end(), there.begin(), there.end());
   if (found != types.end()) return *found;
-  if (!there.empty()) {
-    transaction.fail({Errc::wrong_type,
-                      fmt::format("{} has the type {}, not {}: erase it first, or use another key",
-                                  place_text(place), type_name(there.front()), type_name(types.front()))});
-  }
+  if (!there.empty())
+    transaction.fail(
+        wrong_type_at(place, there.front(), types.front(), "erase it first, or use another key"));
   return types.front();
 }
 
@@ -93,6 +104,17 @@ std::optional<std::string> place_to_read(R& reader, const std::string& key,
 }
 
 }  // namespace
+
+Result<void> expect_types(document::Source& source, Place place, std::span<const Type> types) {
+  if (types.empty() || types.front() == Type::document) return {};
+  const PathNames parts = path_names(place.path());
+  std::string path = Place(parts.key).path();
+  for (const auto& [container, name] : parts.names) {
+    if (auto fits = expect_types_at(source, Place::at(path), {&container, 1}); !fits) return fits;
+    path = child_path(Place::at(path), container, name);
+  }
+  return expect_types_at(source, place, types);
+}
 
 std::optional<ListItem> ElementName::item(Reader& reader, Place list) const {
   return item_at(reader, list, find_element(reader, list, name_));

@@ -9,6 +9,7 @@
 #include <variant>
 #include <vector>
 
+#include "crdt/document/leaves.h"
 #include "crdt/export.h"
 #include "store/reader.h"
 #include "sync/transaction.h"
@@ -43,6 +44,11 @@ enum class OtherTypes {
   ignore,   // Doesn't look for them. The update fails at its end if they are still there.
   replace,  // Erases them at the end of the path, and refuses them on the way.
 };
+
+// Fails with `wrong_type` if the place has objects, but none of these types, or if that holds for a map or
+// list on the way to it. Call it when a read or a removal has found nothing: the caller would take another
+// type's data for absent. Documents are exempt, because their reads say that there is no document.
+SYNCLINE_EXPORT Result<void> expect_types(document::Source& source, Place place, std::span<const Type> types);
 
 // A key, and the steps from the key to a nested object.
 class SYNCLINE_EXPORT Path {

@@ -11,6 +11,13 @@
 
 namespace syncline::web {
 
+// Reads bytes with types.
+inline std::vector<Type> types_from(Input& in) {
+  std::vector<Type> types;
+  for (const char type : in.bytes()) types.push_back(static_cast<Type>(type));
+  return types;
+}
+
 class Address {
  public:
   enum class Kind : std::uint8_t {

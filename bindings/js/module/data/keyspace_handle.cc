@@ -73,6 +73,15 @@ int KeyspaceHandle::read(absl::FunctionRef<void(document::Source&)> look) {
   }));
 }
 
+int KeyspaceHandle::read_object(Place place, std::span<const Type> types,
+                                absl::FunctionRef<bool(document::Source&)> look) {
+  Result<void> fits;
+  const int failure = read([&](document::Source& source) {
+    if (!look(source)) fits = operations::expect_types(source, place, types);
+  });
+  return failure != 0 ? failure : status(fits);
+}
+
 double KeyspaceHandle::edits_revision() {
   if (edits_revision_ > 0) return edits_revision_;
   edits_ = keyspace_.watch_edits([this] { ++edits_revision_; });

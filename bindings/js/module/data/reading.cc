@@ -2,6 +2,7 @@
 #include "crdt/reading.h"
 
 #include <algorithm>
+#include <array>
 #include <string>
 #include <utility>
 #include <vector>
@@ -109,13 +110,15 @@ SYNCLINE_CALL(read_object) int read_object(KeyspaceHandle* handle, Address::Kind
   Input in;
   const std::string path = Address(in, kind).place();
   const Place place = Place::at(path);
-  const std::string_view types = in.bytes();
-  return handle->read([&](Source& source) {
-    for (const char each : types) {
-      const auto type = static_cast<Type>(each);
-      if (object_exists(source, place, type)) return write_object(answer(), source, place, type);
+  const std::vector<Type> types = types_from(in);
+  return handle->read_object(place, types, [&](Source& source) {
+    for (const Type type : types) {
+      if (!object_exists(source, place, type)) continue;
+      write_object(answer(), source, place, type);
+      return true;
     }
     answer().none();
+    return false;
   });
 }
 
@@ -158,9 +161,10 @@ SYNCLINE_CALL(map_find) int map_find(KeyspaceHandle* handle, Address::Kind kind)
   const std::string path = Address(in, kind).place();
   const Place place = Place::at(path);
   const std::string_view field = in.bytes();
-  return handle->read([&](Source& source) {
+  return handle->read_object(place, std::array{Type::lww_map}, [&](Source& source) {
     const std::optional<Value> value = map_get(source, place, field);
     value ? answer().value(*value) : answer().none();
+    return value.has_value();
   });
 }
 
@@ -169,11 +173,13 @@ SYNCLINE_CALL(set_has) int set_has(KeyspaceHandle* handle, Address::Kind kind) {
   Input in;
   const std::string path = Address(in, kind).place();
   const Place place = Place::at(path);
-  const std::string_view types = in.bytes();
+  const std::vector<Type> types = types_from(in);
   const std::string element = in.value().to_bytes();
-  return handle->read([&](Source& source) {
-    const auto has = [&](char type) { return set_contains(source, static_cast<Type>(type), place, element); };
-    answer().flag(std::ranges::any_of(types, has));
+  return handle->read_object(place, types, [&](Source& source) {
+    const auto has = [&](Type type) { return set_contains(source, type, place, element); };
+    const bool is_there = std::ranges::any_of(types, has);
+    answer().flag(is_there);
+    return is_there;
   });
 }
 
@@ -205,9 +211,10 @@ SYNCLINE_CALL(summary_quantile)
 int summary_quantile(KeyspaceHandle* handle, Address::Kind kind, double share) {
   Input in;
   const std::string path = Address(in, kind).place();
-  return handle->read([&](Source& source) {
+  return handle->read_object(Place::at(path), std::array{Type::histogram}, [&](Source& source) {
     const auto found = Histogram::View<ReadHome<Source>>(ReadHome<Source>(source, path)).quantile(share);
     found ? answer().number(*found) : answer().none();
+    return found.has_value();
   });
 }
 
@@ -215,8 +222,11 @@ SYNCLINE_CALL(list_length) int list_length(KeyspaceHandle* handle, Address::Kind
   Input in;
   const std::string path = Address(in, kind).place();
   const std::string list = leaf_prefix(Place::at(path), Type::list);
-  return handle->read(
-      [&](Source& source) { answer().number(static_cast<double>(source.index(list).size())); });
+  return handle->read_object(Place::at(path), std::array{Type::list}, [&](Source& source) {
+    const std::size_t length = source.index(list).size();
+    answer().number(static_cast<double>(length));
+    return length > 0;
+  });
 }
 
 // Answers at most `count` elements from position `first` on, each with its id and its value.
@@ -225,13 +235,15 @@ int list_slice(KeyspaceHandle* handle, Address::Kind kind, std::size_t first, st
   Input in;
   const std::string path = Address(in, kind).place();
   const Place place = Place::at(path);
-  return handle->read([&](Source& source) {
+  return handle->read_object(place, std::array{Type::list}, [&](Source& source) {
+    const std::vector<ListItem> items = sequence::list_items(source, place, first, count);
     Output& out = answer().begin_array();
-    for (const ListItem& item : sequence::list_items(source, place, first, count)) {
+    for (const ListItem& item : items) {
       write_item(out.begin_object().text("id").text(item.id).text("value"), source, place, item);
       out.end();
     }
     out.end();
+    return !items.empty();
   });
 }
 

@@ -27,18 +27,23 @@ double offset_of(const Index& index, std::size_t position) {
 // document as a text without formats, and any other value there as an empty one.
 int read_text(KeyspaceHandle& handle, const Address& address, bool needs_marks,
               absl::FunctionRef<void(const Index&, const std::vector<sequence::Mark>&)> look) {
-  return handle.read([&](document::Source& source) {
-    const std::string place = address.place();
+  const std::string place = address.place();
+  const Type type = address.is_in_document() ? Type::document : Type::text;
+  return handle.read_object(Place::at(place), {&type, 1}, [&](document::Source& source) {
     const document::Reading reading(source, Place::at(place), address.pointer());
     if (const auto path = address.is_in_document() ? reading.text_path() : place) {
       const std::string object = leaf_prefix(Place::at(*path), Type::text);
       const auto marks = needs_marks ? sequence::read_marks(object, sequence::scan_of(source))
                                      : std::vector<sequence::Mark>();
-      return look(source.index(object), marks);
+      const Index& index = source.index(object);
+      const bool has_text = index.size() > 0;
+      look(index, marks);
+      return has_text;
     }
     Text plain;
     static_cast<void>(plain.splice({}, 0, 0, reading.value().value_or(Value()).text().value_or("")));
     look(Index::build(leaf_prefix({}, Type::text), sequence::scan_of(plain.state())), {});
+    return true;
   });
 }
 

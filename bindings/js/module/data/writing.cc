@@ -37,8 +37,7 @@ int apply_typed(KeyspaceHandle& handle, Address::Kind kind,
                 absl::FunctionRef<operations::Action(Input&)> read_action) {
   Input in;
   const Address address(in, kind);
-  std::vector<Type> types;
-  for (const char type : in.bytes()) types.push_back(static_cast<Type>(type));
+  std::vector<Type> types = types_from(in);
   return apply(handle, address, std::move(types), read_action(in));
 }
 
@@ -85,10 +84,13 @@ SYNCLINE_CALL(erase_objects) int erase_objects(KeyspaceHandle* handle, Address::
   Input in;
   const std::string path = Address(in, kind).place();
   const Place place = Place::at(path);
-  const std::string_view types = in.bytes();
+  const std::vector<Type> types = types_from(in);
   handle->forget_type();
   return handle->write([&](Transaction& transaction) {
-    for (const char type : types) erase_object(transaction, place, static_cast<Type>(type));
+    document::SourceOf source(transaction);
+    if (auto fits = operations::expect_types(source, place, types); !fits)
+      return transaction.fail(fits.error());
+    for (const Type type : types) erase_object(transaction, place, type);
   });
 }
 

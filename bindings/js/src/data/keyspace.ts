@@ -25,8 +25,8 @@ type KeyOf<Schema> = keyof Schema & string;
 const addressOfKey = (key: string) => new Address(key);
 
 /**
- * The reads and writes of a keyspace. A key gets its type from its first write, and a write of another type
- * fails with `wrong_type`.
+ * The reads and writes of a keyspace. A key gets its type from its first write. Calls of another type then fail
+ * with `wrong_type`, except that `doc()` reads no document there. `get()` reads any type, and `types()` names it.
  *
  * Inside an update, reads see its writes. If a write fails there, so does the whole update.
  */

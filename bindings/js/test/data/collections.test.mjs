@@ -138,6 +138,30 @@ test('a key keeps its type until it is erased', async () => {
   }
 });
 
+test('reads and removals of another type fail, instead of finding nothing', async () => {
+  const shop = await newKeyspace();
+  const [map, set, list] = [shop.map('key'), shop.set('key'), shop.list('key')];
+  const [text, counter, register] = [shop.text('key'), shop.counter('key'), shop.register('key')];
+  const types = {
+    document: [() => shop.doc('key').put(['eve'])],
+    lww_map: [() => map.set('eve', 1), () => map.get('eve'), () => map.toObject(), () => map.clear()],
+    or_set: [() => set.add('eve'), () => set.has('eve'), () => set.size, () => set.clear()],
+    list: [() => list.push('eve'), () => list.length, () => list.items()],
+    text: [() => text.insert(0, 'eve'), () => text.toString(), () => text.length],
+    pn_counter: [() => counter.add(1), () => counter.get(), () => counter.reset()],
+    lww_register: [() => register.set('eve'), () => register.get()],
+    or_map: [() => shop.objectMap('key').counter('n').add(1), () => shop.objectMap('key').counter('n').get()],
+  };
+  for (const [type, [write]] of Object.entries(types)) {
+    const others = Object.entries(types).flatMap(([other, [, ...calls]]) => (other === type ? [] : calls));
+    for (const call of others) call();
+    write();
+    for (const call of others) assert.throws(call, { code: 'wrong_type' }, `${call} on ${type}`);
+    assert.equal(shop.doc('key').exists(), type === 'document');
+    shop.erase('key');
+  }
+});
+
 test('keys are the same array until one comes or goes', async () => {
   const shop = await newKeyspace();
   for (const key of ['b/2', 'a', 'b/1', 'b/1\0', 'c']) shop.counter(key).add(1);
