@@ -23,6 +23,9 @@ namespace {
 
 using JournalHandle = std::shared_ptr<JournalStore>;
 
+// A start needs the saved entries and their data at once, and the module has 2 GiB of memory.
+constexpr std::size_t database_bytes_max = std::size_t{512} << 20;
+
 // Entries cross the boundary in this buffer. They may be too large to be copied as input or answer.
 std::string entry_buffer;
 
@@ -83,6 +86,7 @@ SYNCLINE_CALL(journal_open) JournalHandle* journal_open(int on_damage, int may_b
   JournalOptions options;
   options.on_damage = static_cast<JournalOptions::OnDamage>(on_damage);
   options.may_be_copy = may_be_copy != 0;
+  options.bytes_max = database_bytes_max;
   auto store = std::make_shared<JournalStore>();
   return status(store->open(*saved, saved, options)) == 0 ? new JournalHandle(std::move(store)) : nullptr;
 }

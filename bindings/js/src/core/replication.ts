@@ -58,7 +58,8 @@ interface ReplicationCalls {
 export const SLOTS_MAX = 48;
 
 const ACTOR_BYTES = 16;
-const journalBytesMax = 2 ** 29;
+/** Saved entries take up to half as much again as their data, which the module limits to half of this. */
+export const JOURNAL_BYTES_MAX = 2 ** 30;
 /** The copies of one message may have so many bytes, because browsers limit its size. */
 export const COPY_BYTES_MAX = 96 << 20;
 
@@ -207,7 +208,7 @@ export class Keeper extends Device {
   ): Keeper {
     const calls = core.calls<ReplicationCalls>();
     const size = entries.reduce((sum, entry) => sum + entry.length, 0);
-    if (size > journalBytesMax) throw new SynclineError('too_large', 'the stored data has more than 512 MiB');
+    if (size > JOURNAL_BYTES_MAX) throw new SynclineError('too_large', 'the stored data has more than 1 GiB');
     let at = calls.journal_buffer(size);
     for (const entry of entries) {
       core.memory.set(entry, at);

@@ -5,7 +5,7 @@ import { type FileHandle, mkdir, open, readdir, rename, rm, rmdir } from 'node:f
 import { dirname, join, resolve } from 'node:path';
 
 import { SynclineError } from '../core/errors.js';
-import type { JournalEntry } from '../core/replication.js';
+import { JOURNAL_BYTES_MAX, type JournalEntry } from '../core/replication.js';
 import { storageKey } from '../link/options.js';
 import { messageOf } from '../link/problem.js';
 import type { OwnJournal } from '../link/single-replica.js';
@@ -16,8 +16,6 @@ const JOURNAL = 'journal';
 const DRAFT = 'journal.new';
 /** The folder with attached files. */
 export const FILES = 'files';
-// The module has 32-bit addresses, and needs room for the data beside the journal.
-const BYTES_MAX = 2 ** 30;
 
 /** Returns the folder of a database. The hash tells names apart on file systems that ignore case. */
 export function folderOf(name: string, user: string | undefined, directory = 'syncline-data'): string {
@@ -104,7 +102,7 @@ export class FileJournal implements OwnJournal {
     try {
       await rm(join(this.#folder, DRAFT), { force: true });
       const file = await this.#openFile();
-      if (this.#size > BYTES_MAX)
+      if (this.#size > JOURNAL_BYTES_MAX)
         throw new SynclineError('too_large', `the journal in ${this.#folder} exceeds 1 GiB: use the daemon`);
       // A killed process may have written entries without syncing them. Peers must not see these before (I4).
       await file.datasync();

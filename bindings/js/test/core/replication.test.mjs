@@ -205,3 +205,10 @@ test('a keeper holds the journal that it opens only once, and follows large chan
     [1, 2, 2, 1],
   );
 });
+
+test('the entries of the largest database are read, and larger ones are refused', async () => {
+  const zeros = (mib) => Array(mib).fill(new Uint8Array(2 ** 20));
+  const ownCore = await newCore();
+  assert.throws(() => Keeper.open(ownCore, zeros(770)), { code: 'damaged' });
+  assert.throws(() => Keeper.open(ownCore, zeros(1_025)), { code: 'too_large' });
+});
