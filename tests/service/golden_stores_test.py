@@ -74,6 +74,33 @@ class Grants(Case):
         [finding] = eventually(lambda: outdated(hub))
         self.assertEqual((finding["subject"], finding["level"]), ("bob", "info"))
 
+    def test_a_role_from_before_the_restore_stays_paused(self) -> None:
+        """The golden hub was restored with Bob's role, and has then given Carl his."""
+        unpack("paused_1")
+        hub = Hub(self, "hub")
+        self.assertEqual([hub.write("bob"), hub.write("carl")], [503, 200])
+        hub.cli("restored", "--confirm-roles")
+        self.assertEqual(hub.write("bob"), 200)
+
+    def test_a_restore_that_no_voter_has_heard_of_pauses_all_roles(self) -> None:
+        """The golden hub was restored, and has then waited in vain for the hub that it should join."""
+        unpack("undecided_1")
+        hub = Hub(self, "hub")
+        self.assertEqual(hub.write("bob"), 503)
+        hub.cli("restored", "--confirm-roles")
+        self.assertEqual(hub.write("bob"), 200)
+
+
+class Tokens(Case):
+    def test_a_print_tells_a_retry_from_another_write(self) -> None:
+        unpack("print_1")
+        hub = Daemon(self, "hub")
+        again, other = (
+            hub.ask("PUT", "/v1/documents", {"a": a}, keyspace="shop", key="k", once="7") for a in (1, 2)
+        )
+        self.assertEqual(again.body, {"repeated": True})
+        self.assertRefused(other, 400, "invalid_argument")
+
 
 class Rights(Case):
     def test_a_former_id_still_has_its_rights(self) -> None:

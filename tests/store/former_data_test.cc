@@ -143,6 +143,18 @@ TEST_F(OldHub, DropsNothingWithoutAFreshAnswer) {
   EXPECT_EQ(old->keyspaces(), heir.keyspaces());
 }
 
+void expect_golden_notes(Engine& engine, const std::string& name) {
+  std::string lines;
+  Reader(engine, *engine.find_keyspace("syncline.dropped"))
+      .scan({}, [&](std::string_view leaf, std::span<const LiveDotView> live) {
+        lines += absl::BytesToHexString(std::string(leaf)) + " " +
+                 absl::BytesToHexString(std::string(live.front().bytes)) + "\n";
+        return true;
+      });
+  std::ifstream golden(source_path("tests/store/golden_journal/") + name);
+  EXPECT_EQ(lines, std::string(std::istreambuf_iterator<char>(golden), {}));
+}
+
 TEST(DropNotes, KeepTheirBytes) {
   const DropNote note{DropNote::Fate::awaited, "0123456789abcdef",
                       Version::up_to({*ActorId::from("AAAAAAAAAAAAAAAA"), 5})};
@@ -151,19 +163,19 @@ TEST(DropNotes, KeepTheirBytes) {
   must(notes.put("x/shop", note, {}));
   must(notes.add_prefix("x/", {}));
   must(notes.add_tokens("x/shop", std::array{std::string("order-7")}, {}));
-  std::string lines;
-  Reader(engine, *engine.find_keyspace("syncline.dropped"))
-      .scan({}, [&](std::string_view leaf, std::span<const LiveDotView> live) {
-        lines += absl::BytesToHexString(std::string(leaf)) + " " +
-                 absl::BytesToHexString(std::string(live.front().bytes)) + "\n";
-        return true;
-      });
-  std::ifstream golden(source_path("tests/store/golden_journal/drop-notes-1.txt"));
-  EXPECT_EQ(lines, std::string(std::istreambuf_iterator<char>(golden), {}));
+  expect_golden_notes(engine, "drop-notes-1.txt");
   const std::string bytes = note.to_bytes();
   EXPECT_EQ(DropNote::from_bytes(bytes).value().to_bytes(), bytes);
   for (std::size_t size = 0; size < bytes.size(); ++size)
     EXPECT_FALSE(DropNote::from_bytes(bytes.substr(0, size)));
+}
+
+TEST(DropNotes, KeepTheBytesOfAPrint) {
+  Engine engine(EngineOptions{});
+  DropNotes notes(engine);
+  must(notes.add_tokens("x/shop", std::array{std::string("order-7\x1fprint:db2c8b6852cd6391")}, {}));
+  expect_golden_notes(engine, "drop-notes-2.txt");
+  EXPECT_EQ(notes.print_of_token("x/shop", "order-7"), "db2c8b6852cd6391");
 }
 
 TEST(DropNotes, ForgetTheOldestTokensBeyondTheLimit) {
