@@ -14,7 +14,7 @@ namespace {
 std::string parse_name(sl_text element) {
   if (const auto plain = plain_string(name_view(element))) return std::string(*plain);
   const auto name = parse_value(element).text();
-  if (!name) refuse_text(element, "a name as a JSON string");
+  if (!name) refuse_text(element, "a name, which is a string");
   return *name;
 }
 
@@ -145,19 +145,19 @@ operations::Action Object::put_action(const Value& value) const {
       if (!value.real() && !value.integer()) refuse_type("put into", "pass a number");
       return operations::CountValue{value};
     case Type::text:
-      if (!value.text()) refuse_type("put into", "pass a JSON string");
+      if (!value.text()) refuse_type("put into", "pass a string");
       return operations::AssignText{*value.text()};
     case Type::list:
       return operations::InsertItem{std::nullopt, value, std::nullopt};
     default:
-      refuse_type("put into", "use sl_add() for a counter, and a longer place for an object in a map");
+      refuse_type("put into", "add to a counter, and name a longer place for an object in a map");
   }
 }
 
 void Object::add(std::int64_t by) const {
   if (!is_resettable_counter(type_) && type_ != Type::bounded_counter)
-    refuse_type("add to",
-                type_ == Type::document ? "use sl_doc_add()" : "it isn't a counter, so use sl_put()");
+    refuse_type("add to", type_ == Type::document ? "use the calls of documents"
+                                                  : "it isn't a counter, so assign a value");
   if (type_ == Type::bounded_counter && by == std::numeric_limits<std::int64_t>::min())
     refuse_type("spend from", "spend at most 2^63 - 1 at once", Errc::overflow);
   apply(operations::Add{by});
@@ -183,7 +183,7 @@ void Object::remove(sl_text element, TypeChecks& checks) const {
   } else if (type_ == Type::list) {
     apply(operations::EraseItem{parse_element(element)});
   } else {
-    refuse_type("remove from", "use sl_erase() to remove the whole key");
+    refuse_type("remove from", "erase the whole key instead");
   }
 }
 
