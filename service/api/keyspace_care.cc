@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <span>
 
+#include "net/admission/entrance.h"
 #include "net/crypto/identity.h"
 #include "service/api/call.h"
 #include "service/daemon/restore_steps.h"
@@ -321,6 +322,8 @@ Response post_drop(Call& call) {
   check_takes_removals(daemon.replica);
   if (may_lose_data) {
     for (const Dropping& each : plan) give_up(call, each.keyspace.name());
+    // Otherwise writes are sent to a lost hub until its next visit fails, which may take an hour.
+    if (daemon.node) Entrance::of(*daemon.node).visit_hubs();
   } else {
     drop_spare_copies(call, names);
   }

@@ -117,9 +117,8 @@ class AfterAHandOver(Case):
         self.assertEqual([self.new.value(key) for key in ("paid", "plain")], [30, 1])
 
     def test_the_data_of_a_lost_hub_can_be_given_up(self) -> None:
+        eventually(lambda: not self.old.ask("GET", "/v1/status").body["peers"])
         self.new.stop()
-        self.old.kill()  # If the hubs had parted already, it would notice the loss only at its next visit.
-        self.old.start()
         self.old.cli("drop", "shop", "--really", "shop", "--last-copy")
         self.assertFalse(self.old.update(PAY, {"erase": "d"}, once="7")["repeated"])
 
