@@ -14,6 +14,12 @@ export function refuseMore(call: string, [given]: readonly unknown[]): void {
     throw new SynclineError('invalid_argument', `${call} takes no further argument: name a place with at()`);
 }
 
+/** Throws `invalid_argument` for a second argument of a write, which would be lost. */
+export function refuseSecond(call: string, [given]: readonly unknown[]): void {
+  if (given !== undefined)
+    throw new SynclineError('invalid_argument', `${call} takes one value, and no pointer or second value`);
+}
+
 /**
  * Returns the options. Throws `invalid_argument` if one is neither among `names` nor among `switches`, or if a switch
  * is no boolean.

@@ -3,7 +3,7 @@ import { invalidArgument, SynclineError } from '../core/errors.js';
 import type { Value } from '../core/items.js';
 import { parseJson } from '../core/json.js';
 import { keepRaw } from '../core/kinds.js';
-import { refuseMore } from '../core/options.js';
+import { refuseMore, refuseSecond } from '../core/options.js';
 import type { Binding, Scope } from './binding.js';
 import { type Address, atEnd, position } from './calls.js';
 import { Counter } from './counter.js';
@@ -76,7 +76,8 @@ export class Doc<T = unknown> {
   // ---- reading ----
 
   /** Returns the value, or undefined if the place is absent. It is frozen, and the same object until it changes. */
-  get(): Frozen<T> | undefined {
+  get(...more: []): Frozen<T> | undefined {
+    refuseMore('get()', more);
     const { key, inKey, steps } = this.#address;
     const read = () => {
       const json = this.json();
@@ -87,11 +88,13 @@ export class Doc<T = unknown> {
   }
 
   /** Returns the JSON with all digits of its numbers, or undefined if the place is absent. */
-  json(): string | undefined {
+  json(...more: []): string | undefined {
+    refuseMore('json()', more);
     return this.#read('document_json') as string | undefined;
   }
 
-  exists(): boolean {
+  exists(...more: []): boolean {
+    refuseMore('exists()', more);
     return this.#read('document_exists') as boolean;
   }
 
@@ -101,7 +104,8 @@ export class Doc<T = unknown> {
   }
 
   /** Returns the writes here and below that don't show, even if the place is erased. set() and erase() end them. */
-  conflicts(): readonly Conflict[] {
+  conflicts(...more: []): readonly Conflict[] {
+    refuseMore('conflicts()', more);
     return this.#read('document_conflicts') as Conflict[];
   }
 
@@ -115,6 +119,7 @@ export class Doc<T = unknown> {
    * that has lost.
    */
   put(value: Written<T>, base?: Frozen<T> | T): Change {
+    this.#refusePointer('put()', value, base);
     const json = new DocumentJson(value);
     if (base !== undefined) return this.#save(json, base).change;
     // The module takes a bigint beside a stored double for another spelling of it, unless the base says otherwise.
@@ -127,7 +132,8 @@ export class Doc<T = unknown> {
   }
 
   /** Writes a default, which yields to each concurrent write, member by member. Returns false if the place exists. */
-  putIfAbsent(value: Written<T>): boolean {
+  putIfAbsent(value: Written<T>, ...more: []): boolean {
+    refuseSecond('putIfAbsent()', more);
     const to = this.#prepare(new DocumentJson(value));
     const status = to.calls.document_put_if_absent(to.handle, this.#address.kind);
     const isPut = to.answer(status).flag();
@@ -143,6 +149,7 @@ export class Doc<T = unknown> {
    * it becomes a conflict, and the rest is written. To get the Change, call this inside update().
    */
   save(value: Written<T>, base: Frozen<T> | T | undefined): boolean {
+    this.#refusePointer('save()', value, base);
     return this.#save(new DocumentJson(value), base).isSaved;
   }
 
@@ -161,7 +168,8 @@ export class Doc<T = unknown> {
   }
 
   /** Like put(), but also ends the conflicts here and below, even if the place has this value already. */
-  set(value: Written<T>): Change {
+  set(value: Written<T>, ...more: []): Change {
+    refuseSecond('set()', more);
     const given: unknown = value;
     if (typeof given === 'object' && given !== null) {
       const to = this.#prepare(new DocumentJson(given));
@@ -214,7 +222,8 @@ export class Doc<T = unknown> {
   }
 
   /** Like insert(), at the end. */
-  push(element: Written<ElementOf<T>>): Change {
+  push(element: Written<ElementOf<T>>, ...more: []): Change {
+    refuseSecond('push()', more);
     return this.#insert(atEnd, element);
   }
 
@@ -262,7 +271,19 @@ export class Doc<T = unknown> {
     return { change: to.wrote(status), isSaved };
   }
 
+  // Refuses a call like put('/status', 'paid'), which would replace a whole record by the pointer.
+  #refusePointer(call: string, value: unknown, base: unknown): void {
+    if (base !== undefined && typeof value === 'string' && value.startsWith('/') && this.#hasParts())
+      throw new SynclineError('invalid_argument', `${call} takes no pointer: name a place with at()`);
+  }
+
+  #hasParts(): boolean {
+    return /^[[{]/.test(this.json() ?? '');
+  }
+
   #merge(patch: unknown, needsExisting: boolean): Change {
+    // Such a patch would replace the whole record. It is a pointer or unparsed JSON.
+    if (typeof patch === 'string' && this.#hasParts()) throw invalidArgument('an object as the patch', patch);
     const to = this.#prepare(new DocumentJson(patch));
     return to.wrote(to.calls.document_merge(to.handle, this.#address.kind, needsExisting));
   }

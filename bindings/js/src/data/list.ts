@@ -1,6 +1,7 @@
 import { invalidArgument } from '../core/errors.js';
 import type { Value } from '../core/items.js';
 import { isBytes, keepRaw } from '../core/kinds.js';
+import { refuseSecond } from '../core/options.js';
 import { atEnd, choice, position, positionMax } from './calls.js';
 import type { Doc } from './doc.js';
 import { itemsFollower } from './following.js';
@@ -68,7 +69,8 @@ export class List<T = unknown> {
     return this.#insert(position(at), element);
   }
 
-  push(element: Written<T>): Change {
+  push(element: Written<T>, ...more: []): Change {
+    refuseSecond('push()', more);
     return this.#insert(atEnd, element);
   }
 

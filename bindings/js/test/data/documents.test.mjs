@@ -145,9 +145,18 @@ test('a pointer in the wrong place erases and replaces nothing', async () => {
     () => shop.doc('k').erase('/a'),
     () => shop.erase('k', { pointer: '/a' }),
     () => shop.doc('k', '/a').put(5),
+    ...['put', 'putIfAbsent', 'save', 'set', 'merge', 'mergeExisting'].flatMap((write) =>
+      [5, 'x', null, { c: 3 }].map((value) => () => shop.doc('k')[write]('/a', value)),
+    ),
+    ...['get', 'json', 'exists', 'conflicts'].map((read) => () => shop.doc('k')[read]('/a')),
+    () => shop.doc('k').merge('{"a":5}'),
+    () => shop.doc('k').at('/lines').push('tea', 'jam'),
+    () => shop.list('lines').push('tea', 'jam'),
   ];
   for (const call of calls) assert.throws(call, { code: 'invalid_argument' });
   assert.deepEqual(shop.get('k'), { a: 1, b: 2 });
+  shop.doc('k').at('/a').put('/home', 1);
+  assert.deepEqual(shop.get('k'), { a: '/home', b: 2 });
   ['k'].forEach(shop.erase, shop);
   assert.equal(shop.get('k'), undefined);
 });
