@@ -137,7 +137,8 @@ ImportReport write_import(const CommandLine& line, ImportReader& reader, ImportF
   if (importer.is_judged())
     notes.add("the database may still reject them: see syncline edits and syncline rejections");
   return {{{"keys", importer.written()}},
-          fmt::format("Imported {} {}.\n", importer.written(), reader.is_export() ? "keys" : "records")};
+          fmt::format("Imported {} {}{}.\n", importer.written(), reader.is_export() ? "key" : "record",
+                      importer.written() == 1 ? "" : "s")};
 }
 
 // Returns null if the import needs no check. It can then write the records of a stream while more come.
