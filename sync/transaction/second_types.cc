@@ -179,9 +179,8 @@ class SecondTypeCheck {
       if (object_exists(open_, place, type)) other = other_type_at(place, type);
     });
     if (!other) return;
-    open_.fail(
-        {Errc::wrong_type, fmt::format("{} has the type {}, not {}: erase it first, or use another key",
-                                       place_text(place), type_name(*other), type_name(type))});
+    open_.fail({Errc::wrong_type, fmt::format("{} has the type {}, not {}: use that type, or another key",
+                                              place_text(place), type_name(*other), type_name(type))});
   }
 
   std::optional<Type> other_type_at(Place place, Type own) {

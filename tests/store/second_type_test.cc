@@ -22,9 +22,8 @@ TEST_F(SecondType, IsRefusedAndNothingChanges) {
     tx.counter("stock").add(-1);
   });
   ASSERT_FALSE(written);
-  EXPECT_EQ(
-      to_string(written.error()),
-      R"(wrong_type: "stock" has the type document, not pn_counter: erase it first, or use another key)");
+  EXPECT_EQ(to_string(written.error()),
+            R"(wrong_type: "stock" has the type document, not pn_counter: use that type, or another key)");
   auto open = OpenUpdate::begin(adas, std::nullopt);
   Update(open->transaction()).text("stock").insert(0, "ten");
   EXPECT_EQ(code_of(open->commit()), "wrong_type");

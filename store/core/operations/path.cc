@@ -57,8 +57,7 @@ Type only_type(Transaction& transaction, Place place, std::span<const Type> type
   const auto found = std::find_first_of(types.begin(), types.end(), there.begin(), there.end());
   if (found != types.end()) return *found;
   if (!there.empty())
-    transaction.fail(
-        wrong_type_at(place, there.front(), types.front(), "erase it first, or use another key"));
+    transaction.fail(wrong_type_at(place, there.front(), types.front(), "use that type, or another key"));
   return types.front();
 }
 
