@@ -417,6 +417,20 @@ TEST_F(StoredFiles, ARestoredHubKeepsFilesWithoutAReferenceForAMonth) {
   EXPECT_EQ(replica->purge().value().files_deleted, 1U);
 }
 
+// The golden store is that of the test above, after its restore. Without files, its copy begins no new pause.
+TEST_F(StoredFiles, AStoredPauseKeepsItsEnd) {
+  replica.reset();
+  std::filesystem::copy_file(source_path("tests/store/golden_recovery/files-paused-1.db"), folder / "shop.db",
+                             std::filesystem::copy_options::overwrite_existing);
+  now += 14 * 24h;
+  reopen();
+  attach("tea");
+  now += 14 * 24h;
+  EXPECT_EQ(replica->purge().value().files_kept, 1U);
+  now += 3 * 24h;
+  EXPECT_EQ(replica->purge().value().files_deleted, 1U);
+}
+
 TEST_F(StoredFiles, AFailedSearchDeletesNothing) {
   const auto disk = std::make_shared<sim::Disk>();
   replica = Replica::open({.store = disk,
