@@ -170,7 +170,10 @@ const SummaryJudge::Names& SummaryJudge::unserved(Time now) {
 void SummaryJudge::handle_work(const Session& session, Time now) {
   constexpr Millis pause{250};
   if (engine_.is_hub()) return;
+  const auto former_hubs = hubs_;
   count_hubs();
+  if (hubs_ != former_hubs) remember_unserved(engine_, links_, now);
+  forget_served(engine_, session);
   if (!session.is_to_active_hub() && !currency_.follows_hubs()) return;
   if (is_current_ && now.monotonic < follow_at_) return currency_.listen(now);
   follow_at_ = now.monotonic + pause;

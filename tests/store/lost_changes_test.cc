@@ -3,10 +3,14 @@
 #include <fstream>
 #include <sstream>
 
+#include "store/core/commit/told_store.h"
+#include "store/core/links/pasted_keyspace.h"
 #include "store/disk/journal/journal.h"
 #include "store/health/health_admin.h"
 #include "store/open/peer_link.h"
+#include "sync/delivery/delivery_tracker.h"
 #include "sync/grants/peer_roles.h"
+#include "sync/grants/told_facts.h"
 #include "tests/store/delivery_fixture.h"
 #include "tests/support/source_path.h"
 
@@ -192,6 +196,50 @@ TEST_F(StoredDoubts, ADeviceRemembersThatItsHubsWereEphemeral) {
   put(*hub, "tea", 1);
   connect();
   expect_after_restarts("ephemeral-hubs-1.journal", LastCopy::Cause::unheld);
+}
+
+// The hub awaits its own first sync, so it lists nothing.
+class LeftOutKeyspace : public StoredDoubts {
+ protected:
+  LeftOutKeyspace() {
+    put(*hub, "tea", 1);
+    connect();
+    line.reset();
+    std::swap(*hub, other);
+    hub->declare_hub();
+    PastedKeyspace(*hub, {}).engine().delivery_desk().set_joining(1);
+    connect(may(Access::none));
+  }
+
+  Replica other = open_replica(clock, 500, {});
+};
+
+TEST_F(LeftOutKeyspace, IsALastCopyAfterARestart) {
+  expect_after_restarts("unserved-1.journal", LastCopy::Cause::refused);
+}
+
+TEST_F(LeftOutKeyspace, IsALastCopyOfflineUntilAHubListsIt) {
+  line.reset();
+  run(1s);
+  EXPECT_FALSE(device->summary().safe);
+  std::swap(*hub, other);
+  connect();
+  line.reset();
+  run(1s);
+  EXPECT_TRUE(device->summary().safe);
+}
+
+TEST_F(StoredDoubts, ADeviceRemembersThatItsHubLeftOutTheKeyspaceOfARole) {
+  AccessRules rules = nothing();
+  rules.set_roles(std::make_shared<PeerRoles>(
+      "ada", std::vector{Grant{"shop", "editor", Access::write, 1, false, true}}));
+  put(*hub, "tea", 1);
+  connect(rules);
+  line.reset();
+  // Only a node pauses roles, so grants.test.mjs of the npm package shows how this fact comes about.
+  PastedKeyspace(*device, {}).engine().told().set("unserved:shop", "2");
+  must(save_told(PastedKeyspace(*device, {}).engine()));
+  expect_after_restarts("unserved-role-1.journal", LastCopy::Cause::refused);
 }
 
 TEST_F(DeviceAndHub, OnlyAStrictWaitFailsForChangesInADeniedKeyspace) {

@@ -18,7 +18,7 @@ enum class HubDoubt : std::uint8_t {
   none,
   differs,    // A hub has the same changes, but other data. So the copy here may be the only good one.
   lost_role,  // The hubs deny a keyspace in which no manager has ended the user's role.
-  unserved,   // The linked hubs leave the keyspace out without a word. They may be new, or restored.
+  unserved,   // The last hubs left the keyspace out without a word. They may be new, or restored.
   fleeting,   // No hub is connected, and the last ones were ephemeral. So they may have ended.
 };
 
@@ -35,9 +35,13 @@ std::optional<Version> version_of_failing_hub(Engine& engine, const Links& links
 
 // Remembers for offline use that hubs differ in these keyspaces. Forgets those in which a hub is equal again.
 void remember_differences(Engine& engine, const Links& links, std::span<const std::string> keyspaces);
+// Remembers for offline use which keyspaces the linked hubs leave out. Call it when a hub has sent its lists.
+void remember_unserved(Engine& engine, const Links& links, Time now);
+// Ends that doubt in the keyspaces that this session's hub lists. Call it after the session has worked.
+void forget_served(Engine& engine, const Session& session);
 // Remembers whether all hubs of a device are ephemeral. Call it after this session has worked.
 void remember_kind_of_hubs(Engine& engine, const Links& links, const Session& session);
-// Call it when the device gives up its copy.
+// Forgets the stored doubts about a keyspace. Call it when the device gives up its copy.
 void forget_difference(Engine& engine, std::string_view keyspace);
 
 }  // namespace syncline

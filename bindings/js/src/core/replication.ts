@@ -312,7 +312,7 @@ export class Keeper extends Device {
     return this.calls.keeper_knows_loss(this.about(keyspace)) !== 0;
   }
 
-  /** Returns whether the connected hub leaves out a keyspace that this device has loaded, and gives no reason. */
+  /** Returns whether the last hub left out a keyspace that this device has loaded, and gave no reason. */
   isUnserved(keyspace: string): boolean {
     return this.calls.keeper_is_unserved(this.about(keyspace)) !== 0;
   }

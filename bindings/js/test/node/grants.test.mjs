@@ -318,6 +318,11 @@ test('logout() asks while a restored hub has paused the role', async (t) => {
   await assert.rejects(again.logout(), { code: 'unsynced', message: /confirms the roles/ });
   assert.equal(again.status.summary.safe, false);
   await assert.rejects(again.synced({ timeout: 50 }), { code: 'timeout' });
+
+  await again.close();
+  const offline = await openDevice(t, own, 'bob', { directory, online: false });
+  await assert.rejects(offline.logout(), { code: 'unsynced' });
+  assert.equal(offline.status.summary.safe, false);
 });
 
 test('nothing is safe while a hub that has lost its disk awaits bootstrap', async (t) => {
