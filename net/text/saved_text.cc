@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cctype>
 #include <cstdint>
 #include <optional>
 #include <system_error>
@@ -45,6 +46,15 @@ std::optional<std::string> from_utf16(std::string_view bytes) {
   return bytes.size() % 2 != 0 || hides_newline ? std::nullopt : os::utf8_of(units);
 }
 
+// Returns whether a name may be a secret, a token or a key that was passed instead of its file.
+bool may_be_content(std::string_view name) {
+  constexpr std::size_t word_bytes_max = 24;
+  if (name.find('\n') != std::string_view::npos) return true;
+  if (name.starts_with('/') || name.starts_with('.')) return false;
+  const auto is_in_word = [](char c, bool) { return std::isalnum(static_cast<unsigned char>(c)) != 0; };
+  return std::search_n(name.begin(), name.end(), word_bytes_max, true, is_in_word) != name.end();
+}
+
 }  // namespace
 
 Result<std::string> read_saved(std::string_view what, const std::string& file) {
@@ -52,6 +62,10 @@ Result<std::string> read_saved(std::string_view what, const std::string& file) {
     return failure(Errc::invalid_argument, fmt::format("{} can't be read: {} ({})", what, file, cause));
   };
   auto bytes = os::read_until_end(file, saved_bytes_max);
+  if (!bytes && may_be_content(file))
+    return failure(Errc::invalid_argument,
+                   fmt::format("{} can't be read: {:.4}... ({}): name a file, instead of passing its content",
+                               what, file, bytes.error().message()));
   if (!bytes) return unreadable(bytes.error().message());
   if (bytes->size() > saved_bytes_max)
     return unreadable(fmt::format("it has more than {} MiB", saved_bytes_max >> 20));

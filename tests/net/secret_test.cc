@@ -211,5 +211,17 @@ TEST_F(SharedSecret, AMissingFileIsNamed) {
             "invalid_argument: the secret can't be read: nowhere.secret (No such file or directory)");
 }
 
+TEST_F(SharedSecret, AnErrorDoesNotShowASecretThatWasPassedAsItsFile) {
+  const std::string word = "0123456789abcdef0123456789abcdef";
+  for (const std::string& content : {word + word, "ey." + word + ".c2ln", "-----BEGIN\nab/" + word}) {
+    Peer a;
+    auto options = quick();
+    options.security.secret = content;
+    const std::string error = to_string(Node::start(a.replica, std::move(options)).error());
+    EXPECT_EQ(error.find("456789"), std::string::npos) << error;
+    EXPECT_NE(error.find("name a file"), std::string::npos) << error;
+  }
+}
+
 }  // namespace
 }  // namespace syncline
