@@ -50,16 +50,14 @@ std::string_view checked_pointer(sl_text pointer) {
 
 // Runs one step of an update, which does what `parse` returns to a place in a document.
 sl_code edit_document(sl_update* update, sl_text key, sl_text pointer,
-                      absl::FunctionRef<operations::Action()> parse) {
+                      absl::FunctionRef<operations::Action()> parse,
+                      operations::OtherTypes others = operations::OtherTypes::ignore) {
   return step(update, [&](Transaction&) {
     std::string place(checked_pointer(pointer));
     operations::Path path(std::string(name_view(key)));
     operations::Action action = parse();
-    syncline::bindings::apply_for_caller(*update, {std::move(path),
-                                                   {syncline::Type::document},
-                                                   std::move(action),
-                                                   operations::OtherTypes::ignore,
-                                                   std::move(place)});
+    syncline::bindings::apply_for_caller(
+        *update, {std::move(path), {syncline::Type::document}, std::move(action), others, std::move(place)});
   });
 }
 
@@ -321,7 +319,9 @@ sl_code sl_doc_patch(sl_update* update, sl_text key, sl_text pointer, sl_text js
 }
 
 sl_code sl_doc_erase(sl_update* update, sl_text key, sl_text pointer) {
-  return edit_document(update, key, pointer, [] { return operations::EraseJson{}; });
+  // An erasure writes no object, so the end of the update wouldn't notice another type.
+  return edit_document(
+      update, key, pointer, [] { return operations::EraseJson{}; }, operations::OtherTypes::refuse);
 }
 
 sl_code sl_doc_insert(sl_update* update, sl_text key, sl_text pointer, size_t at, sl_text json) {

@@ -57,4 +57,5 @@ class WrongTypes(Case):
 
     def test_a_document_is_absent_where_another_type_is(self):
         self.shop.set("k").add("eve")
+        self.assertRaises(syncline.WrongTypeError, self.shop.doc("k").erase)
         self.assertEqual((self.shop.doc("k").exists(), self.shop.get("k")), (False, ["eve"]))
