@@ -136,10 +136,11 @@ def _parameter(value: Any) -> bytes:
 
 
 def _parameters(given: Parameters) -> bytes:
-    if type(given) not in (list, tuple) and isinstance(given, Mapping):  # The test for Mapping is slow.
-        return b"{%s}" % b",".join(encode_json(name) + b":" + _parameter(given[name]) for name in given)
-    if isinstance(given, (str, bytes)):
-        raise WrongTypeError("the parameters are a single string: pass a list or a dict")
+    if type(given) is not list and type(given) is not tuple:  # The test for Mapping is slow.
+        if isinstance(given, Mapping):
+            return b"{%s}" % b",".join(encode_json(name) + b":" + _parameter(given[name]) for name in given)
+        if isinstance(given, (str, bytes)):
+            raise WrongTypeError("the parameters are a single string: pass a list or a dict")
     return b"[%s]" % b",".join(map(_parameter, given))
 
 
@@ -165,7 +166,7 @@ class Tables:
             self.wait()
             text = _native.sl_query(self._handle, sql, *given)
         found = decode_json(text)
-        return Rows(found["columns"], found["rows"], b'{"$' not in text)
+        return Rows(found["columns"], found["rows"], text.find(b'{"$') < 0)  # `in` first tries an integer.
 
     async def query_async(self, sql: str = "", parameters: Parameters = (), **options: str) -> Rows:
         await self.wait_async()
