@@ -7,6 +7,7 @@ import os
 import re
 import runpy
 import shutil
+import subprocess
 import sys
 import unittest
 from pathlib import Path
@@ -56,8 +57,11 @@ class Operating(Case):
     @unittest.skipUnless(shutil.which("curl"), "curl isn't installed")
     def test_service(self):
         path = f"{Path(sys.executable).parent}:{BUILD}/service:{BUILD}/tools:{os.environ['PATH']}"
+        self.db.keyspace("edge").counter("visits").add(5)
+        events = {"Merge such a file": lambda: self.db.backup("unsent-4711.db")}
         with mock.patch.dict(os.environ, PATH=path, no_proxy="*"):
-            Reader(self, {}).follow(page("service.md"), {})
+            Reader(self, {}).follow(page("service.md"), events)
+            self.assertEqual(subprocess.check_output("syncline --data hub get edge visits".split()), b"6\n")
 
     def test_instances(self):
         stop, load, attach = examples_of("instances.md")
