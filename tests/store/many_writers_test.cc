@@ -125,6 +125,7 @@ TEST(ManyWriters, WatchersPeersAndChoresKeepUp) {
   const Values known = write_and_read(shop, 25);
   is_over = true;
   transport.join();
+  await_watchers(shop);
   EXPECT_EQ(told, writers * 25);
   EXPECT_EQ(values_in(shop), known);
   while (wire.drain() && shop.digests() != theirs.digests()) wire.a().run(), wire.b().run();

@@ -100,6 +100,7 @@ TEST_F(RareCalls, AWatchSeesEachChangeOnce) {
         "c", [&](Reader& reader) { total = reader.counter("c").total(); },
         [&](const EventBatch& batch) { EXPECT_EQ(batch.events.front().after, Value(++total)); }));
   });
+  await_watchers(shop);
   EXPECT_EQ(total, must(shop.counter("c").total()));
 }
 
@@ -112,6 +113,7 @@ TEST_F(RareCalls, AWatchFromAVersionEndsWithTheNewestOne) {
       last = batch.version;
     }));
   });
+  await_watchers(shop);
   EXPECT_EQ(last, shop.version());
 }
 
