@@ -31,6 +31,19 @@ void HubList::handle_admitted(const LinkPeer& peer) {
     unlisted_[peer.address] = store_of(*peer.node);
 }
 
+// The last run may have left the listing to a peer that was cut off. A joined address stays in the book when
+// its hub leaves, and without any list, all hubs seem unlisted.
+void HubList::recall_unlisted() {
+  if (listed_.empty()) return;
+  std::set<std::string_view> stores;
+  for (const auto& [_, store] : listed_) stores.insert(store);
+  for (const auto& [address, entry] : topology_.book().entries()) {
+    if (!entry.is_first_hand || !entry.node || entry.is_seed()) continue;
+    if (std::string store = store_of(*entry.node); !stores.contains(store))
+      unlisted_.emplace(address, std::move(store));
+  }
+}
+
 bool HubList::misses_unlisted(const LinkPeers& links) const {
   return std::ranges::any_of(unlisted_, [&](const auto& each) { return !links.lead_to(each.first); });
 }

@@ -28,6 +28,8 @@ class HubList {
   void handle_joined(const std::string& address) { forgotten_.handle_joined(address); }
   // Notes a hub that must get on the list even if its link ends before a peer has listed it.
   void handle_admitted(const LinkPeer& peer);
+  // Notes such hubs of earlier runs. Call it once, after tend(), when the book has the addresses to join.
+  void recall_unlisted();
   // Returns whether the link to such a hub has ended. Call tend() at once then, because this hub may soon go,
   // too.
   bool misses_unlisted(const LinkPeers& links) const;
@@ -51,7 +53,7 @@ class HubList {
   const bool is_kept_;
   ForgottenHubs forgotten_{replica_, options_, topology_};
   Stores listed_;
-  Stores unlisted_;                 // Lasting hubs that were met in this run, and haven't been listed since.
+  Stores unlisted_;                 // Lasting hubs that were met, and haven't been listed since.
   Version read_at_;                 // The keyspace's version when `listed_` was read.
   std::set<std::string> removals_;  // Addresses whose removal isn't written yet.
 };

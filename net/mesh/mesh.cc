@@ -111,6 +111,7 @@ void Mesh::start() {
   if (!dials_urls(options_)) stored_.own.load(topology_.book(), now());
   stored_.shared.tend(links_.peers(), now());
   for (const std::string& address : options_.join) join(address);
+  stored_.shared.recall_unlisted();
   if (topology_.is_device()) topology_.attach(options_.attach, now());
   if (!topology_.is_device()) inherit_doubts();
   links_.check();

@@ -167,6 +167,7 @@ void Oracle::check_majorities(Host& hub) {
 }
 
 void Oracle::check_loads(Host& hub) {
+  if (!was_ready(hub)) check_ready();  // It may have become ready while it gave its findings.
   const Micros age = site_.world().age();
   // A hub that has just begun its cluster had nothing to give before.
   if (age - changed_at_ < load_time + site_.lag() || age - copy_of(hub).ready_at < health_time) return;

@@ -229,6 +229,21 @@ TEST(Stories, ANewHubMissesALastingOneThatWasLinkedOnlyForAMoment) {
       "start a lasting; start b lasting; await b; stop a; start c lasting; await c; leave b; wait 32s; calm");
 }
 
+TEST(Stories, AllHubsMissALastingOneThatOnlyOneHasMetBeforeItsRestart) {
+  for (const std::string end : {"stop", "kill"}) {
+    expect_to_pass(
+        "set seed 1011287; set options defaults; start a lasting; start b lasting; start c lasting; settle; "
+        "isolate c; isolate d; start d memory; await d; " +
+        end + " c; stop d; calm");
+  }
+}
+
+TEST(Stories, AHubThatBeginsItsClusterJustNowOwesNoData) {
+  expect_to_pass(
+      "set join addresses; set profile instances; start a ephemeral; start b device; settle; wait 1s; "
+      "wait 3s; sync b; wait 1s; deliver b tenant; wait 32s; wait 6s");
+}
+
 TEST(Stories, DoubtEndsAmongFixedAddresses) {
   expect_to_pass(
       "set join pods; start a ephemeral; start b ephemeral; wait 100ms; lose a; wait 32s; "
