@@ -2,6 +2,7 @@
 #include <atomic>
 #include <functional>
 #include <future>
+#include <mutex>
 #include <string>
 #include <thread>
 #include <vector>
@@ -9,11 +10,13 @@
 #include "store/core/keyspaces/keyspace_admin.h"
 #include "store/health/health_admin.h"
 #include "tests/store/held_disk.h"
+#include "tests/support/eventually.h"
 #include "tests/support/folder.h"
 
 namespace syncline::rare_calls_test {
 namespace {
 
+using test::eventually;
 using ::testing::Contains;
 using ::testing::Not;
 
@@ -100,21 +103,26 @@ TEST_F(RareCalls, AWatchSeesEachChangeOnce) {
         "c", [&](Reader& reader) { total = reader.counter("c").total(); },
         [&](const EventBatch& batch) { EXPECT_EQ(batch.events.front().after, Value(++total)); }));
   });
-  await_watchers(shop);
-  EXPECT_EQ(total, must(shop.counter("c").total()));
+  // With several writers, the callback thread may tell the last batch after its update has returned.
+  EXPECT_TRUE(eventually([&] { return total == must(shop.counter("c").total()); }));
 }
 
 TEST_F(RareCalls, AWatchFromAVersionEndsWithTheNewestOne) {
+  std::mutex mutex;
   Version last = shop.version();
   Subscription watch;
   expect_free_lock([&] {
     watch = must(shop.watch("", Version(last), [&](const EventBatch& batch) {
+      const std::lock_guard lock(mutex);
       EXPECT_TRUE(batch.version.includes(last) && shop.durable(batch.version));
       last = batch.version;
     }));
   });
-  await_watchers(shop);
-  EXPECT_EQ(last, shop.version());
+  const Version newest = shop.version();
+  EXPECT_TRUE(eventually([&] {
+    const std::lock_guard lock(mutex);
+    return last == newest;
+  }));
 }
 
 TEST_F(RareCalls, AWatchThatFailsToBeginLeavesNoEvents) {
