@@ -32,6 +32,8 @@ class Simulation : public testing::TestWithParam<std::uint64_t> {
       if (is_rare(static_cast<Mark>(i))) continue;
       if (static_cast<Mark>(i) == Mark::sequence_moved) continue;  // It has its own test.
       if (static_cast<Mark>(i) == Mark::pass_sliced) continue;     // So has this one.
+      // This one is too rare for two blocks. tests/regress has cases for it.
+      if (static_cast<Mark>(i) == Mark::divergence_repaired) continue;
       EXPECT_GT(marks.counts[i], 0U) << name(static_cast<Mark>(i)) << " was never reached";
     }
   }

@@ -107,11 +107,15 @@ class RandomHistory {
     world_.connect();
   }
   bool receive() {
+    world_.overtaken.clear();
     world_.connect();
     for (int frames = 0; frames < 1'000; ++frames) {
       if (world_.move()) return true;
       if (world_.taker.version().includes(world_.giver.version())) return false;
-      if (random_.chance(1, 12)) change(random_.chance(1, 2) ? world_.giver : world_.taker);
+      if (random_.chance(1, 12)) {
+        world_.overtaken.emplace_back(world_.giver);
+        change(random_.chance(1, 2) ? world_.giver : world_.taker);
+      }
       if (random_.chance(1, 100)) world_.connect();
       if (random_.chance(1, 100)) world_.taker.persist(), restart();
     }

@@ -95,9 +95,16 @@ class Slices {
     clock.pass(milliseconds(1));
     link->session(1).handle_timeout(clock.now);
     const bool is_merged = taker.engine->metrics().passes_merged > merged;
-    if (is_merged && sent != nullptr) expected.merge(*sent);
+    if (is_merged && sent != nullptr) expected.merge(end_of_pass(*sent));
     if (!is_merged || (sent != nullptr && !has_early)) expect_state(expected);
     return stage() == Stage::merging;
+  }
+  // A pass that writers outpace ends at a snapshot, which is older than its closing chunk.
+  const State& end_of_pass(const State& sent) const {
+    if (taker.version().includes(sent.version)) return sent;
+    for (auto each = overtaken.rbegin(); each != overtaken.rend(); ++each)
+      if (taker.version().includes(each->version)) return *each;
+    return sent;
   }
   // Runs slices without reading the state, which may be damaged.
   void run_slices(int count) {
@@ -162,6 +169,7 @@ class Slices {
   Peer other{3};
   SessionSetup options;
   std::optional<State> closing;  // The giver's state when it read the last closing chunk.
+  std::vector<State> overtaken;  // Its states before the writes during this pass, the oldest first.
   std::optional<Link> link;
   std::optional<Link> pushes;
 };
