@@ -100,7 +100,7 @@ class Slices {
     return stage() == Stage::merging;
   }
   // A pass that writers outpace ends at a snapshot, which is older than its closing chunk.
-  const State& end_of_pass(const State& sent) const {
+  State end_of_pass(const State& sent) const {
     if (taker.version().includes(sent.version)) return sent;
     for (auto each = overtaken.rbegin(); each != overtaken.rend(); ++each)
       if (taker.version().includes(each->version)) return *each;
