@@ -126,6 +126,9 @@ syncline_library(crdt UMBRELLA
     document/line_notes.h
     document/moved_cards.cc
     document/moved_cards.h
+    document/moved_notes.cc
+    document/moved_notes.h
+    document/note_payload.h
     document/patches.cc
     document/pieces.cc
     document/pieces.h

@@ -151,6 +151,8 @@ syncline_library(sync
     keyspace/keyspace_table.h
     keyspace/log_cutting.cc
     keyspace/log_cutting.h
+    keyspace/moved_rows.cc
+    keyspace/moved_rows.h
     keyspace/open_keyspace.cc
     keyspace/open_keyspace.h
     keyspace/taking_back.cc

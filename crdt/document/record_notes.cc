@@ -8,6 +8,7 @@
 
 #include "crdt/bytes.h"
 #include "crdt/document/layout.h"
+#include "crdt/document/note_payload.h"
 #include "crdt/document/snapshot.h"
 
 namespace syncline::document {
@@ -38,45 +39,17 @@ bool is_object_marker(const LiveDotView& dot) {
   return dot.bytes.size() == 1 && Form{dot.bytes.front()} == Form::object;
 }
 
-bool names_marker(const LiveDotView& note, const LiveDotView& marker) {
-  const std::uint32_t name = name_of_marker(marker.stamp);
-  if (name_at(note.bytes.substr(1)) == name) return true;
-  ByteReader in(note.bytes.substr(note_head_bytes));
-  if (!in.varint()) return false;
-  while (const auto further = in.take(name_bytes))
-    if (name_at(*further) == name) return true;
-  return false;
-}
-
-bool names_present_record(const LiveDotView& note, std::span<const LiveDotView> object) {
-  return std::ranges::any_of(
-      object, [&](const LiveDotView& dot) { return is_object_marker(dot) && names_marker(note, dot); });
-}
-
-// Concurrent creations are one object. An edit replaces the members of all, so it must show while any lives.
-std::vector<const LiveDotView*> markers_in(std::span<const LiveDotView> object) {
-  std::vector<const LiveDotView*> markers;
-  for (const LiveDotView& dot : object)
-    if (is_object_marker(dot) && markers.size() < names_max) markers.push_back(&dot);
-  return markers;
-}
-
-std::string note_for(std::span<const LiveDotView* const> markers, std::uint64_t first_counter) {
-  std::string note(1, record_note_mark);
-  const auto append = [&note](std::uint32_t name) {
-    note.append({static_cast<char>(name), static_cast<char>(name >> 8), static_cast<char>(name >> 16)});
-  };
-  append(markers.empty() ? 0 : name_of_marker(markers.front()->stamp));
-  if (first_counter != 0 || markers.size() > 1) put_varint(note, first_counter);
-  for (std::size_t at = 1; at < markers.size(); ++at) append(name_of_marker(markers[at]->stamp));
-  return note;
-}
-
-// Each instance of a service is a new writer. So only the newest notes of others stay.
-void drop_oldest(std::vector<const LiveDotView*>& notes) {
-  constexpr std::size_t notes_max = 4;
+// Each instance of a service is a new writer. So only the notes of the newest others stay.
+void keep_newest(std::vector<const LiveDotView*> notes, std::vector<Dot>& kept) {
+  constexpr std::size_t writers_max = 4;
   std::ranges::sort(notes, std::greater<>(), &LiveDotView::stamp);
-  notes.resize(std::min(notes.size(), notes_max));
+  std::vector<ActorId> writers;
+  for (const LiveDotView* const note : notes) {
+    const bool is_known = std::ranges::find(writers, note->dot.actor) != writers.end();
+    if (!is_known && writers.size() == writers_max) continue;
+    if (!is_known) writers.push_back(note->dot.actor);
+    kept.push_back(note->dot);
+  }
 }
 
 // Returns false if the objects inside need no notes, because this one is new or erased.
@@ -96,6 +69,9 @@ bool name_object(Sink& sink, std::string_view object) {
   std::vector<Dot> kept;
   std::vector<const LiveDotView*> of_others;
   const LiveDotView* own = nullptr;
+  // If the new note moves to a fresh actor, this one still speaks for the writes that stay. It is the last
+  // that was sent. A tab only knows what its keeper has, so after a former note, it is the first.
+  const LiveDotView* staying = nullptr;
   bool has_former = false;
   for (const LiveDotView& dot : live) {
     const bool is_note = is_record_note(dot.bytes);
@@ -104,24 +80,28 @@ bool name_object(Sink& sink, std::string_view object) {
     if (!is_note || !names_present_record(dot, live)) {
       if (is_own && is_erased) continue;
       kept.push_back(dot.dot);
-      if (is_own) has_former = true, own = nullptr;
+      if (is_own) has_former = true, own = staying = nullptr;
     } else if (is_own) {
       own = &dot;
+      if (staying == nullptr || (!has_former && !sink.is_unsent(dot.dot))) staying = &dot;
     } else {
       first_counter_in(dot) == 0 ? of_others.push_back(&dot) : kept.push_back(dot.dot);
     }
   }
   const auto is_unsent = [&sink](const LiveDotView* each) { return sink.is_unsent(each->dot); };
-  const auto is_named = [own](const LiveDotView* each) { return names_marker(*own, *each); };
-  if (own != nullptr ? std::ranges::all_of(markers, is_named) : !has_former) {
-    // No peer can erase a marker or a note that it has never got.
+  const auto names_all = [&markers](const LiveDotView* note) {
+    return std::ranges::all_of(markers, [note](const auto* each) { return names_marker(*note, *each); });
+  };
+  if (own != nullptr ? names_all(own) : !has_former) {
+    // No peer can erase a marker or a note that it has never got. Beside a former note, each change needs its
+    // own, because the others may be set aside.
     const bool is_safe =
-        !is_erased &&
+        !is_erased && !has_former &&
         (!sink.is_offline() || (own != nullptr ? is_unsent(own) : std::ranges::all_of(markers, is_unsent)));
     if (is_safe || !sink.takes_record_note(object)) return !is_erased;
   }
-  drop_oldest(of_others);
-  for (const LiveDotView* const note : of_others) kept.push_back(note->dot);
+  keep_newest(std::move(of_others), kept);
+  if (staying != nullptr && (has_former || names_all(staying))) kept.push_back(staying->dot);
   const std::uint64_t first_counter = !has_former      ? 0
                                       : own != nullptr ? first_counter_in(*own)
                                                        : sink.call_counter();
@@ -130,6 +110,39 @@ bool name_object(Sink& sink, std::string_view object) {
 }
 
 }  // namespace
+
+bool names_marker(const LiveDotView& note, const LiveDotView& marker) {
+  const std::uint32_t name = name_of_marker(marker.stamp);
+  if (name_at(note.bytes.substr(1)) == name) return true;
+  ByteReader in(note.bytes.substr(note_head_bytes));
+  if (!in.varint()) return false;
+  while (const auto further = in.take(name_bytes))
+    if (name_at(*further) == name) return true;
+  return false;
+}
+
+bool names_present_record(const LiveDotView& note, std::span<const LiveDotView> object) {
+  return std::ranges::any_of(
+      object, [&](const LiveDotView& dot) { return is_object_marker(dot) && names_marker(note, dot); });
+}
+
+std::vector<const LiveDotView*> markers_in(std::span<const LiveDotView> object) {
+  std::vector<const LiveDotView*> markers;
+  for (const LiveDotView& dot : object)
+    if (is_object_marker(dot) && markers.size() < names_max) markers.push_back(&dot);
+  return markers;
+}
+
+std::string note_for(std::span<const LiveDotView* const> markers, std::uint64_t first_counter) {
+  std::string note(1, record_note_mark);
+  const auto append = [&note](std::uint32_t name) {
+    note.append({static_cast<char>(name), static_cast<char>(name >> 8), static_cast<char>(name >> 16)});
+  };
+  append(markers.empty() ? 0 : name_of_marker(markers.front()->stamp));
+  if (first_counter != 0 || markers.size() > 1) put_varint(note, first_counter);
+  for (std::size_t at = 1; at < markers.size(); ++at) append(name_of_marker(markers[at]->stamp));
+  return note;
+}
 
 bool is_record_note(std::string_view payload) {
   return payload.size() >= note_head_bytes &&

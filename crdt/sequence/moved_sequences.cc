@@ -93,7 +93,8 @@ void MovedSequences::move_list(LeafEdit& edit, const Index& now) {
   for (const std::size_t at : moved) editor.place(std::min(at, editor.index().size()), now.element_at(at));
 }
 
-std::vector<MovedSequences::Write> MovedSequences::writes(const ActorId& fresh) {
+std::vector<MovedSequences::Write> MovedSequences::writes(const ActorId& fresh, std::uint64_t first) {
+  if (first > 1) staying_.apply({}, {fresh, first - 1}, {}, std::nullopt);
   LeafEdit edit(staying_, fresh);
   for (const std::string& object : objects_)
     type_of(object) == Type::text ? move_text(edit, now_.index(object)) : move_list(edit, now_.index(object));
@@ -103,7 +104,7 @@ std::vector<MovedSequences::Write> MovedSequences::writes(const ActorId& fresh) 
     for (const LiveDot& live : leaf->dots())
       by_counter.try_emplace(live.dot.counter, leaf->key(), &live.payload);
   std::vector<Write> all;
-  std::uint64_t next = 1;
+  std::uint64_t next = first;
   for (const auto& [counter, written] : by_counter) {
     const auto [leaf, payload] = written;
     while (next++ < counter) all.push_back({std::string(leaf), {}});

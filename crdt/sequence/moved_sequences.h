@@ -39,8 +39,8 @@ class SYNCLINE_EXPORT MovedSequences {
   void see(std::string_view leaf, const LiveDotView& live, bool moves);
   // Takes a dot that isn't written again, but on which the places of moving dots may depend. Borrows `leaf`.
   void leave_out(std::string_view leaf, const LiveDotView& live);
-  // Returns the dots of `fresh`, in the order of their counters, from 1 on. Call it once.
-  std::vector<Write> writes(const ActorId& fresh);
+  // Returns the dots of `fresh`, in the order of their counters, from `first` on. Call it once.
+  std::vector<Write> writes(const ActorId& fresh, std::uint64_t first = 1);
   // Returns links that borrow from this object. Those of left-out dots are in reading order. Call it once,
   // after writes().
   std::vector<Link> links();

@@ -8,10 +8,8 @@
 #include "sync/keyspace/taking_back.h"
 
 #include <algorithm>
-#include <deque>
 #include <set>
 
-#include "crdt/moved_totals.h"
 #include "sync/state/dot_ranges.h"
 #include "sync/state/live_views.h"
 #include "sync/state/replayed_leaves.h"
@@ -200,8 +198,7 @@ Result<void> TakingBack::read_leaves(const ActorId& fresh) {
       const auto entry = keyspace_.log().find(live.dot.actor, live.dot.counter);
       // If the other store wrote the dot, it will come again.
       if (!takes_all_ && (!entry || !entry->is_own())) return;
-      row.puts[{keyspace_.actors()[live.dot.actor], live.dot.counter}] = {live.payload.stamp,
-                                                                          std::string(live.payload.bytes)};
+      row.puts[{keyspace_.actors()[live.dot.actor], live.dot.counter}] = live.payload;
     });
     if (leaf.before && totals.see(key, sorted_views(*leaf.before, keyspace_.actors()),
                                   sorted_views(leaf.now, keyspace_.actors()))) {
@@ -209,51 +206,55 @@ Result<void> TakingBack::read_leaves(const ActorId& fresh) {
       if (!has_other_dots(leaf.undone, *leaf.before)) leaf.undone = *leaf.before;
       continue;
     }
-    row.known = leaf.undone;
     if (!row.puts.empty() || !row.removed.empty()) rows_.emplace(key, std::move(row));
   }
-  for (MovedTotals::Write& write : totals.writes(fresh)) {
+  totals_ = totals.writes(fresh);
+  for (const MovedTotals::Write& write : totals_) {
     NewRow row;
-    row.puts[{fresh, 0}].bytes = std::move(write.payload);
-    if (const auto touched = leaves_.find(write.leaf); touched != leaves_.end()) {
-      row.known = touched->second.undone;
-    } else {
-      auto found = read_leaf(write.leaf);
-      if (!found) return tl::unexpected(found.error());
-      row.known = std::move(*found);
-    }
-    for_each_live_in(row.known, [&](const IndexedLive& live) {
+    row.puts[{fresh, 0}].bytes = write.payload;
+    const auto known = value_before(write.leaf);
+    if (!known) return tl::unexpected(known.error());
+    for_each_live_in(*known, [&](const IndexedLive& live) {
       row.removed.push_back({live.dot.actor, live.dot.counter});
     });
-    rows_.insert_or_assign(std::move(write.leaf), std::move(row));
+    rows_.insert_or_assign(write.leaf, std::move(row));
   }
+  for (const auto& [key, row] : rows_) moved_.add(key, row.removed, row.puts);
   return {};
 }
 
+// Returns what the leaf holds when the new change is applied.
+Result<std::string> TakingBack::value_before(std::string_view key) const {
+  const auto touched = leaves_.find(key);
+  return touched != leaves_.end() ? touched->second.undone : read_leaf(key);
+}
+
+// A register that the changes haven't touched may only now be found lost. That must not stop the move.
+Result<std::string> TakingBack::read_register(std::string_view key) const {
+  auto value = read_leaf(key);
+  return !value && keyspace_.leaves().lost().waits(key) ? std::string() : value;
+}
+
 // Computes the new dots of texts and lists. Call it after read_leaves().
-Result<void> TakingBack::read_sequences(const ActorId& fresh) {
+Result<void> TakingBack::read_sequences() {
   std::set<std::string_view> objects;
   for (const auto& [key, leaf] : leaves_)
     if (leaf.undone != leaf.now) objects.insert(sequence::object_of_any_page(key));
   objects.erase(std::string_view());
-  sequence::MovedSequences moved;
   for (const std::string_view object : objects) {
     const auto see = [&](std::string_view leaf, std::string_view value) {
       if (sequence::object_of_any_page(leaf) != object) return leaf.starts_with(object);
-      const auto touched = leaves_.find(leaf);
-      pages_.emplace(leaf, touched != leaves_.end() ? touched->second.undone : value);
       for_each_live_in(value, [&](const IndexedLive& live) {
         const bool is_taken = has(live.dot);
         if (!is_taken || takes_all_ ||
             keyspace_.log().find(live.dot.actor, live.dot.counter).value_or(LogEntry()).is_own())
-          moved.see(leaf, view_of(live, keyspace_.actors()), is_taken);
+          moved_.see_page(leaf, view_of(live, keyspace_.actors()), is_taken);
       });
       return true;
     };
     if (const auto scanned = keyspace_.leaves().scan_sound(object, see); !scanned) return scanned;
     for (const auto& [leaf, value] : lost_) see(leaf, value);
   }
-  inserted_ = moved.writes(fresh);
   return {};
 }
 
@@ -278,35 +279,20 @@ Result<std::size_t> TakingBack::run(std::uint64_t from, const ActorId& fresh, st
   read_unsent(from);
   if (const auto read = replay_lost(); !read) return tl::unexpected(read.error());
   if (const auto read = read_leaves(fresh); !read) return tl::unexpected(read.error());
-  if (const auto read = read_sequences(fresh); !read) return tl::unexpected(read.error());
+  if (const auto read = read_sequences(); !read) return tl::unexpected(read.error());
+  const auto rows = moved_.rows(fresh);
+  if (!rows) return tl::unexpected(rows.error());
+  LeafValues values;
+  for (const RowView& row : *rows) {
+    auto value = value_before(row.leaf);
+    if (!value) return tl::unexpected(value.error());
+    values.emplace(row.leaf, std::move(*value));
+  }
   const std::size_t first_event = keyspace_.feed().size();
   keyspace_.feed().begin(keyspace_.name(), fresh, hlc, true);
   undo_unsent(from);
   keyspace_.writers.write_as(keyspace_.actors().intern(fresh));
-  std::vector<RowView> rows;
-  std::deque<FoundLeaf> known;
-  for (const auto& [page, payload, count] : inserted_) {
-    rows.push_back({page, {}, !payload.bytes.empty(), payload.stamp, payload.bytes, count});
-    known.push_back({pages_[page], {}});
-  }
-  for (const auto& [key, row] : rows_) {
-    std::span<const IndexedRange> removed = row.removed;
-    if (row.puts.empty()) rows.push_back({key, removed, false, 0, {}});
-    for (const auto& [dot, put] : row.puts)
-      rows.push_back({key, std::exchange(removed, {}), true, put.stamp, put.bytes});
-    known.resize(rows.size(), {row.known, {}});
-  }
-  if (!rows.empty()) {
-    std::vector<const FoundLeaf*> places;
-    for (const FoundLeaf& leaf : known) places.push_back(&leaf);
-    // In memory, apply() finds the leaves itself, and can't fail.
-    if (keyspace_.in_memory()) places.clear();
-    const std::vector<IndexedDot> follows = keyspace_.dependencies();
-    const auto applied = keyspace_.changes.apply(
-        {keyspace_.self(), keyspace_.version()[keyspace_.self()] + 1, hlc, follows, rows, need_runs(rows)},
-        Origin::here, places);
-    SYNCLINE_ASSERT(applied.has_value());
-  }
+  write_first_change(keyspace_, keyspace_.self(), hlc, *rows, values);
   keyspace_.feed().unite_from(first_event);
   keyspace_.end_rewind();
   return changes_;

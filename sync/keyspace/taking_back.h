@@ -3,7 +3,8 @@
 
 #include <map>
 
-#include "crdt/sequence/moved_sequences.h"
+#include "crdt/moved_totals.h"
+#include "sync/keyspace/moved_rows.h"
 #include "sync/keyspace/open_keyspace.h"
 
 namespace syncline {
@@ -20,7 +21,9 @@ void leave_to_pass(OpenKeyspace& keyspace, std::uint32_t actor, std::size_t byte
 
 class TakingBack {
  public:
-  explicit TakingBack(OpenKeyspace& keyspace) : keyspace_(keyspace) {}
+  explicit TakingBack(OpenKeyspace& keyspace)
+      : keyspace_(keyspace),
+        moved_(keyspace.actors(), [this](std::string_view leaf) { return read_register(leaf); }) {}
 
   // Takes back our unsent changes from that place in the log on. Writes their net effect again, as one change
   // by `fresh`. Returns how many changes it took back. If the disk fails, nothing happens.
@@ -38,9 +41,7 @@ class TakingBack {
   };
   struct NewRow {
     std::vector<IndexedRange> removed;
-    // Several if fronts wrote at the same time. They are sorted by actor, so that the same one wins a tie.
-    std::map<Dot, Payload> puts;
-    std::string known;  // What the leaf holds when the row is applied.
+    MovedRows::Puts puts;
   };
 
   bool has(const IndexedDot& dot) const {
@@ -53,7 +54,9 @@ class TakingBack {
   Result<void> replay_lost();
   Result<std::string> read_leaf(std::string_view key) const;
   Result<void> read_leaves(const ActorId& fresh);
-  Result<void> read_sequences(const ActorId& fresh);
+  Result<void> read_sequences();
+  Result<std::string> read_register(std::string_view key) const;
+  Result<std::string> value_before(std::string_view key) const;
   void undo_unsent(std::uint64_t from);
 
   OpenKeyspace& keyspace_;
@@ -61,9 +64,8 @@ class TakingBack {
   std::vector<std::uint32_t> followed_;          // Actors that the changes depend on.
   std::map<std::string, OldLeaf, std::less<>> leaves_;
   std::map<std::string, NewRow, std::less<>> rows_;
-  // The new dots of texts and lists, whose rows come first, and what their pages hold before.
-  std::vector<sequence::MovedSequences::Write> inserted_;
-  std::map<std::string, std::string, std::less<>> pages_;
+  std::vector<MovedTotals::Write> totals_;
+  MovedRows moved_;
   LeafValues lost_;  // What the log knows of the leaves whose stored records are lost.
   std::size_t changes_ = 0;
   bool takes_all_ = false;  // All dots are own ones and move, even those that the log lacks.

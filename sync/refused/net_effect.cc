@@ -32,18 +32,18 @@ void NetEffect::remove(std::string_view leaf, std::span<const IndexedRange> dots
 }
 
 void NetEffect::leave_out(const LoggedRow& row) {
-  if (row.has_payload && !sequence::object_of_page(row.leaf).empty())
+  if (!row.removed.empty() && !row.names_record()) leaves_[row.leaf].may_lack_notes = true;
+  if (row.has_payload && (!sequence::object_of_page(row.leaf).empty() || row.names_record()))
     leaves_[row.leaf].left_out.push_back(row.live());
 }
 
 Result<std::vector<RowView>> NetEffect::rows(const ActorId& fresh, const LeafValues& known) {
+  known_ = &known;
   for (auto& [leaf, touched] : leaves_) sort_and_join(touched.removed);
-  std::vector<RowView> all;
-  if (const auto written = write_sequences(fresh, known, all); !written)
-    return tl::unexpected(written.error());
+  if (const auto seen = see_sequences(); !seen) return tl::unexpected(seen.error());
   move_totals(fresh);
-  for (auto& [leaf, touched] : leaves_) write_leaf(leaf, touched, all);
-  return all;
+  for (auto& [leaf, touched] : leaves_) add_leaf(leaf, touched);
+  return rows_.rows(fresh);
 }
 
 // Leaves out the dots of `before` that the base lacks.
@@ -76,8 +76,24 @@ std::string_view NetEffect::newest_payload(std::string_view page, const PayloadV
   return keep(position->to_payload());
 }
 
-Result<void> NetEffect::write_sequences(const ActorId& fresh, const LeafValues& known,
-                                        std::vector<RowView>& rows) {
+// Returns a register with the notes that the writers of the changes had, also those of left-out rows.
+Result<std::string> NetEffect::register_after(std::string_view leaf) const {
+  const auto found = keyspace_.leaves().find_for_write(leaf);
+  if (!found) return tl::unexpected(found.error());
+  const auto changed = leaves_.find(leaf);
+  Touched touched = changed != leaves_.end() ? changed->second : Touched();
+  touched.added.insert(touched.added.end(), touched.left_out.begin(), touched.left_out.end());
+  const auto known = known_->find(leaf);
+  const std::string_view before = known != known_->end() ? known->second : found->value;
+  for_each_live_in(before, [&](const IndexedLive& live) {
+    if (touched.may_lack_notes && document::is_record_note(live.payload.bytes) && base_.contains(live.dot))
+      touched.removed.push_back({live.dot.actor, live.dot.counter});
+  });
+  sort_and_join(touched.removed);
+  return value_after(touched, before);
+}
+
+Result<void> NetEffect::see_sequences() {
   LeafValues pages;
   std::string_view scanned_object;
   for (const auto& [leaf, touched] : leaves_) {
@@ -90,7 +106,7 @@ Result<void> NetEffect::write_sequences(const ActorId& fresh, const LeafValues& 
       return page.starts_with(object);
     };
     if (auto scanned = keyspace_.leaves().scan(object, read, object); !scanned) return scanned;
-    for (auto at = known.lower_bound(object); at != known.end() && read(at->first, at->second);) ++at;
+    for (auto at = known_->lower_bound(object); at != known_->end() && read(at->first, at->second);) ++at;
   }
   for (const auto& page : pages) {
     const std::string_view leaf = keep(page.first);
@@ -99,15 +115,13 @@ Result<void> NetEffect::write_sequences(const ActorId& fresh, const LeafValues& 
       const bool moves = !base_.contains(live.dot);
       LiveDotView view = view_of(live, actors_);
       if (moves) view.bytes = newest_payload(leaf, live.payload);
-      sequences_.see(leaf, view, moves);
+      rows_.see_page(leaf, view, moves);
     });
     touched.added = std::move(touched.left_out);
     for_each_live_in(value_after(touched, {}),
-                     [&](const IndexedLive& live) { sequences_.leave_out(leaf, view_of(live, actors_)); });
+                     [&](const IndexedLive& live) { sequences().leave_out(leaf, view_of(live, actors_)); });
     touched.added.clear();
   }
-  for (const auto& [page, payload, count] : sequences_.writes(fresh))
-    rows.push_back({keep(page), {}, !payload.bytes.empty(), payload.stamp, keep(payload.bytes), count});
   return {};
 }
 
@@ -136,43 +150,16 @@ void NetEffect::move_totals(const ActorId& fresh) {
           counter::build_payload(buffer, counted.sum));
 }
 
-void NetEffect::write_leaf(std::string_view leaf, Touched& touched, std::vector<RowView>& rows) const {
-  // Several values are left if fronts wrote at the same time. In this order, the same one wins a tie.
-  std::map<Dot, PayloadView> puts;
+void NetEffect::add_leaf(std::string_view leaf, Touched& touched) {
+  MovedRows::Puts puts;
   for (const IndexedLive& live : touched.added)
     if (!has_any_of(touched.removed, live.dot)) puts[view_of(live, actors_).dot] = live.payload;
-  std::erase_if(touched.removed,
-                [this](const IndexedRange& range) { return !base_.contains(range.first()); });
-  for (IndexedRange& range : touched.removed)
+  for (IndexedRange range : touched.removed) {
+    if (!base_.contains(range.first())) continue;
     range.count = std::min(range.count, base_[range.actor] + 1 - range.counter);
-  std::span<const IndexedRange> removed = touched.removed;
-  if (puts.empty() && !removed.empty()) rows.push_back({leaf, removed, false, 0, {}});
-  for (const auto& [dot, put] : puts)
-    rows.push_back({leaf, std::exchange(removed, {}), true, put.stamp, put.bytes});
-}
-
-Result<void> read_leaves_for(const KeyspaceState& keyspace, std::span<const RowView> rows,
-                             LeafValues& values) {
-  for (const RowView& row : rows) {
-    const auto found = keyspace.leaves().find_for_write(row.leaf);
-    if (!found) return tl::unexpected(found.error());
-    values.emplace(row.leaf, found->value);
+    touched.removed_of_base.push_back(range);
   }
-  return {};
-}
-
-void write_first_change(OpenKeyspace& keyspace, std::uint32_t actor, std::uint64_t hlc,
-                        std::span<const RowView> rows, const LeafValues& values) {
-  if (rows.empty()) return;
-  std::deque<FoundLeaf> known;
-  std::vector<const FoundLeaf*> places;
-  for (const RowView& row : rows)  // In memory, apply() finds the leaves itself.
-    if (!keyspace.in_memory())
-      places.push_back(&known.emplace_back(FoundLeaf{values.find(row.leaf)->second, {}}));
-  const std::vector<IndexedDot> follows = keyspace.dependencies_of(actor);
-  const auto applied =
-      keyspace.changes.apply({actor, 1, hlc, follows, rows, need_runs(rows)}, Origin::here, places);
-  SYNCLINE_ASSERT(applied.has_value());
+  rows_.add(leaf, touched.removed_of_base, puts);
 }
 
 }  // namespace syncline

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "crdt/document/record_notes.h"
 #include "sync/rules/write_check.h"
 #include "sync/state/keyspace_queries.h"
 
@@ -12,12 +11,6 @@ namespace {
 // Insertions and additions add up instead of overwriting each other.
 bool has_plain_value(const LoggedRow& row) {
   return row.totals().empty() && sequence::object_of_any_page(row.leaf).empty();
-}
-
-// Each offline edit of a record may write such a note, whichever member it changes.
-bool only_names_record(const LoggedRow& row) {
-  return row.has_payload && has_plain_value(row) && document::is_record_note(row.payload) &&
-         enclosing_document(row.leaf);
 }
 
 }  // namespace
@@ -45,7 +38,7 @@ LaterEdits::LaterEdits(std::string_view work, const KeyspaceState& keyspace, std
   const auto unpacked = AsideWork::unpack(work, keyspace.actors());
   if (!unpacked) return;  // A restore fails, too.
   for_each_row(unpacked->changes(), [this](const LoggedRow& row) {
-    if (!only_names_record(row)) leaves_[std::string(row.leaf)] = has_plain_value(row);
+    if (!row.names_record()) leaves_[std::string(row.leaf)] = has_plain_value(row);
   });
 }
 
@@ -65,7 +58,7 @@ bool LaterEdits::replaces(const LoggedRow& row) const {
     return next != leaves_.end() && next->first.starts_with(path);
   };
   const std::size_t key_size = rules::key_path_size(row.leaf);
-  if (only_names_record(row) || !has_leaf_under(row.leaf.substr(0, key_size))) return false;
+  if (row.names_record() || !has_leaf_under(row.leaf.substr(0, key_size))) return false;
   if (!row.has_payload || (!row.totals().empty() && !row.is_addition())) return true;
   if (has_plain_value(row) && has_leaf_under(row.leaf)) return true;
   // The work may have replaced or erased a container, into which this row writes.

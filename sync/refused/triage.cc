@@ -19,11 +19,6 @@ bool is_format(const LoggedRow& row) {
          !document::is_line_note(row.leaf);
 }
 
-// Such a row replaces nothing, although it is in a document's own register.
-bool names_record(const LoggedRow& row) {
-  return row.has_payload && document::is_record_note(row.payload) && enclosing_document(row.leaf);
-}
-
 // Follows the ties between changes, each of them once.
 class Entanglement {
  public:
@@ -110,7 +105,7 @@ class Entanglement {
           unit != units_.end() && (object.empty() || is_format(row)))
         take_from(unit->second, 0);
       follow_elements(row, change);
-      if (!enclosing_document(row.leaf) || names_record(row)) return;
+      if (!enclosing_document(row.leaf) || row.names_record()) return;
       if (!above.empty() && row.leaf.starts_with(above)) take_below(std::exchange(above, {}), change);
       if (!object.empty() || !row.totals().empty()) return;
       if (writes_container(row)) take_below(row.leaf, change);
@@ -154,7 +149,7 @@ Triage Triage::of(const OpenKeyspace& keyspace, const Changes& changes, std::vec
   for (std::size_t at = 0; at < changes.size(); ++at) {
     (is_aside[at] ? triage.aside : triage.kept).push_back(changes[at]);
     for_each_row(changes[at], [&](const LoggedRow& row) {
-      if (row.is_addition() || names_record(row)) return;
+      if (row.is_addition() || row.names_record()) return;
       if (is_aside[at]) return add(spared[row.leaf], row.removed);
       if (!sequence::object_of_any_page(row.leaf).empty()) return;  // Its other dots are only neighbours.
       const bool has_parts = enclosing_document(row.leaf).has_value();

@@ -1,5 +1,6 @@
 #include "sync/refused/waiting_changes.h"
 
+#include "crdt/document/moved_notes.h"
 #include "crdt/moved_totals.h"
 
 namespace syncline {
@@ -34,6 +35,8 @@ bool LoggedRow::is_addition() const {
   const auto share = counter::from_bytes(payload);
   return traits_of(type).logic == TypeTraits::Logic::counter && share && (share->at != 0 || removed.empty());
 }
+
+bool LoggedRow::names_record() const { return has_payload && document::is_record_note_at(leaf, payload); }
 
 std::optional<sequence::ElementDot> element_in(std::string_view leaf, const PayloadView& payload) {
   const std::string_view object = sequence::object_of_page(leaf);

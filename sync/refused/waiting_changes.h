@@ -31,6 +31,8 @@ struct LoggedRow : RowView {
   std::string_view totals() const;
   // Returns whether the row only adds to its writer's share of a counter.
   bool is_addition() const;
+  // Returns whether the row is a note, which each offline edit of a record may write. It replaces no value.
+  bool names_record() const;
 };
 
 // Returns the position or the presence that a dot on this leaf is, if the leaf is a page of a list.

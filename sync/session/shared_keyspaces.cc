@@ -83,7 +83,8 @@ void SharedKeyspaces::share(OpenKeyspace& state, const KeyspaceLists::Match& mat
     KeyspaceSession& each = open_slot(slot);
     each.begin_equal();
     schedule(each);
-    if (!rest(each)) link_.agenda.call(match.number);
+    // The other links may have suspended their peers' pushes already.
+    if (state.passes.has_suspension() || !rest(each)) link_.agenda.call(match.number);
   } else if (is_ticking()) {  // Too late for the first tick.
     KeyspaceSession& each = open_slot(slot);
     each.ask_for_status();

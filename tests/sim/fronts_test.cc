@@ -9,6 +9,7 @@
 #include "store/delivery/delivery_admin.h"
 #include "store/open/peer_link.h"
 #include "tests/sim/tab_world.h"
+#include "tests/store/reused_records.h"
 #include "tests/support/lane.h"
 #include "tests/support/scale.h"
 
@@ -328,6 +329,49 @@ TEST(Fronts, ConcurrentWorkOfTabsReadsTheSameAfterItMoved) {
     ASSERT_EQ(world.verdict(), "") << "seed " << seed;
     ASSERT_GT(browser.keeper().metrics().changes_moved, 0U) << "seed " << seed;
     ASSERT_EQ(*world.hub().keyspace("shop").to_json("any/"), before) << "seed " << seed;
+  }
+}
+
+// The hub or the first tab creates the records. Tabs hear at once what a meeting has brought, and the creator
+// what its keeper has. crdt/document/README.md says what can happen otherwise.
+TEST(Fronts, AMoveNeitherShowsEditsOfAFormerRecordNorHidesOthers) {
+  for (std::uint64_t seed = 0; seed < scaled(1'000) && !HasFailure(); ++seed) {
+    SCOPED_TRACE(seed);
+    TabWorld world({.is_copied = true});
+    Browser& browser = world.browser(y);
+    Rng rng(seed);
+    ReusedRecords records("any/doc", seed % 2 == 0);
+    const auto create = [&] {
+      world.take({sync, y, 0});
+      Keyspace creator = seed % 4 < 2 ? world.hub().keyspace("shop") : *browser.shop(0);
+      ASSERT_TRUE(creator.update([&](Update& update) { records.create(update); }));
+    };
+    const auto work = [&](bool meets) {
+      for (std::uint64_t count = rng.between(1, 10); count > 0; --count) {
+        const auto tab = static_cast<std::uint8_t>(rng.below(TabWorld::tabs));
+        if (rng.one_in(3)) world.take({sync, y, tab});
+        if (meets && rng.one_in(3)) world.take({meet}), world.settle(y);
+        world.take({add, y, tab});
+        if (rng.one_in(5)) create();
+        ASSERT_TRUE(browser.shop(tab)->update([&](Update& update) { records.edit(update, rng); }));
+      }
+      world.settle(y);
+    };
+    create();
+    ASSERT_EQ(world.verdict(), "");
+    work(true);
+    world.take({meet}), world.settle(y);
+    world.browser(x).replace_disk(browser.disk());
+    work(false);
+
+    world.settle(x);
+    for (std::uint8_t tab = 0; tab < TabWorld::tabs; ++tab) world.take({add, x, tab});
+    ASSERT_EQ(world.verdict(), "");
+    ASSERT_GT(browser.keeper().metrics().changes_moved, 0U);
+    records.check(world.hub().keyspace("shop"));
+    work(true);
+    ASSERT_EQ(world.verdict(), "");
+    records.check(world.hub().keyspace("shop"));
   }
 }
 

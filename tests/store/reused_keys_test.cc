@@ -84,9 +84,20 @@ TEST_F(ReusedKeys, OneNoteServesUntilItIsSent) {
   EXPECT_EQ(adas_room(), R"({"a":1,"b":1,"guest":"Ada"})");
   reuse_key();
   bob_sets("/c", 1);
-  EXPECT_THAT(bobs_notes(), testing::ElementsAre(testing::Ne(first[0])));
+  EXPECT_THAT(bobs_notes(), testing::ElementsAre(first[0], testing::_));
   meet();
   EXPECT_EQ(adas_room(), R"({"guest":"Eve"})");
+}
+
+// The new note may move to a fresh actor, while the edits that were sent stay.
+TEST_F(ReusedKeys, TheLastSentNoteStaysBesideTheNewOne) {
+  std::vector<Dot> before;
+  for (const char* const member : {"/a", "/b", "/c"}) {
+    before = bobs_notes();
+    meet();
+    bob_sets(member, 1);
+  }
+  EXPECT_THAT(bobs_notes(), testing::ElementsAre(before.back(), testing::_));
 }
 
 TEST_F(ReusedKeys, ASaveOfAnErasedRecordStaysOutOfTheNextOne) {

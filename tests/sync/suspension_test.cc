@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "sync/link/link_delay.h"
+#include "sync/replica/engine_parts.h"
 #include "tests/sync/peers.h"
 
 namespace syncline {
@@ -75,6 +76,20 @@ TEST_F(LateHub, LetsPushesResumeIfThePassBreaksOff) {
   writer.put(clock, {leaf("last")});
   pushes->settle();
   expect_equal(writer, late);
+}
+
+TEST(SuspensionMessages, ReachAnEqualHubThatLinksWhileTheOthersDrain) {
+  TestClock clock;
+  Peer writer(1), late(2);
+  writer.put(clock, {leaf("first")});
+  Link(clock, writer, late).run(2s);
+  Suspension& suspension = EngineParts::of(*late.engine).keyspaces.of(*late.shop).passes.suspension();
+  const auto draining = suspension.drain(clock.now.monotonic + 10s);
+  Link link(clock, writer, late);
+  link.settle();
+  writer.put(clock, {leaf("second")});
+  link.settle();
+  EXPECT_TRUE(late.live(leaf("second")).empty());
 }
 
 // The bytes are part of the protocol: a kind, the sender's index of the keyspace, and a number.
