@@ -306,6 +306,8 @@ TEST(DocumentBase, ArraysTakeBothSidesEdits) {
   EXPECT_EQ(rebased("[1]", "[1,2]", "[1,2,3]"), "[1,2,3]");
   EXPECT_EQ(rebased("[1,2,3,4,5]", "[0,1,3,4,5]", "[3,1,2,4,5]"), "[3,0,1,4,5]");
   EXPECT_EQ(rebased("[1,2]", "[1,9]", "[1]"), "[1]");  // The 9 is a conflict, as it is offline.
+  EXPECT_EQ(rebased("[1,2]", "[9]", "[2]"), "[9]");
+  EXPECT_EQ(rebased(R"([{"id":1}])", R"([{"id":2}])", R"([{"id":3}])"), R"([{"id":2},{"id":3}])");
   EXPECT_EQ(rebased(R"({"photos":[]})", R"({"photos":[1]})", R"({"photos":[2]})"), R"({"photos":[1,2]})");
   EXPECT_EQ(rebased("null", "[1]", "[1,2]"), "[1,2]");
   EXPECT_EQ(rebased(R"([{"id":1},{"id":2}])", R"([{"id":2,"n":1}])", R"([{"id":1,"m":1},{"id":2,"m":2}])"),

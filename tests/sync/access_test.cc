@@ -263,6 +263,25 @@ TEST(Access, AChangeThatTheHubDroppedIsSentAgain_R_SEC_3) {
   expect_equal(hub, shop.x);
 }
 
+TEST(Access, AHubAnswersADeviceThatAsksAgain_R_SEC_3) {
+  Shop shop;
+  Border link(shop.clock, shop.g, shop.x, may(Access::write));
+  Status asking;
+  link.operate_on(1, [&asking](Message& message) {
+    if (const auto* const status = std::get_if<Status>(&message)) asking.keyspace = status->keyspace;
+    return true;
+  });
+  shop.x.put(shop.clock, {k});
+  link.run(milliseconds(1'500));
+  asking.reply = true;
+  for (int round = 0; round < 2; ++round) {
+    const std::uint64_t before = link.session(0).metrics().frames_out;
+    ASSERT_TRUE(link.session(0).handle_frame(shop.clock.now, Encoder().encode(asking).front()));
+    link.settle();
+    EXPECT_GT(link.session(0).metrics().frames_out, before);
+  }
+}
+
 // A hub asks a hub for a pass instead.
 TEST(Access, ALargeChangeArrivesWithoutAPass_R_SEC_3) {
   Shop shop;

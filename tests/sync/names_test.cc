@@ -9,6 +9,7 @@
 
 #include "crdt/counter_logic.h"
 #include "crdt/or_set.h"
+#include "sync/replica/engine_parts.h"
 #include "sync/transaction/erasing.h"
 #include "tests/sync/example_leaves.h"
 #include "tests/sync/peers.h"
@@ -160,7 +161,8 @@ TEST(AnsweredAccess, OpensWhatTheApplicationAllows_R_SEC_3) {
   Peer hub(1);
   hub.engine->hold({""}, 100);
   hub.put(clock, {k});
-  ASSERT_TRUE(hub.engine->open_keyspace("salaries"));
+  // A keyspace that nobody has used is left out anyway.
+  EngineParts::of(*hub.engine).keyspaces.of(**hub.engine->open_keyspace("salaries")).note_use();
   const auto x = device(clock, 2, ada);
   for (const char* name : {"notes", "spam"}) ASSERT_TRUE(x->engine->open_keyspace(name));
   DeviceLink link(clock, hub, *x, AccessRules::answered(ada));

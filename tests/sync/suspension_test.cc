@@ -63,6 +63,13 @@ TEST_F(LateHub, GetsNoPushesDuringAPassAndAllOfThemAfterIt) {
   expect_equal(writer, late);
 }
 
+TEST_F(LateHub, GetsWhatChangedBehindTheCursorWithTheSamePass) {
+  begin({0, 9, 0});
+  giver.put(clock, {leaf("0")}, "new");
+  for (int i = 0; i < 100 && late.engine->metrics().passes_merged == 0; ++i) move_slowly();
+  expect_equal(giver, late);
+}
+
 TEST_F(LateHub, DoesNotAskAPeerOfTheLastRelease) {
   begin({0, 8, 0});
   EXPECT_EQ(count_pushed(), 6U);
