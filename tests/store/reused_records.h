@@ -37,7 +37,7 @@ class ReusedRecords {
     if (seen == present_ && arrives) members_.insert(member);
   }
 
-  void check(Keyspace keyspace) const {
+  void check(const Keyspace& keyspace) const {
     const std::string json = keyspace.doc(key_).at(place_).json().value().value();
     const auto record = document::JsonTree::parse(json).value();
     std::set<std::string> shown;
