@@ -1,4 +1,4 @@
-// How a late hub suspends the pushes of the others, and how it measures the queues of a link.
+// How the pushes to a late hub stop and go on, and how it measures the queues of a link.
 #include <gtest/gtest.h>
 
 #include "sync/link/link_delay.h"
@@ -82,6 +82,23 @@ TEST_F(LateHub, LetsPushesResumeIfThePassBreaksOff) {
   pushes->run(2s);
   writer.put(clock, {leaf("last")});
   pushes->settle();
+  expect_equal(writer, late);
+}
+
+TEST(Pushes, ReturnToASkippedChangeOnceAThirdHubHasFilledTheGap) {
+  TestClock clock;
+  Peer writer(1), third(2), late(3);
+  writer.put(clock, {leaf("first")});
+  Link(clock, writer, third).run(50ms);
+  Link link(clock, writer, late);
+  link.operate_on(1, [](Message& message) { return !std::holds_alternative<Want>(message); });
+  link.settle();
+  writer.put(clock, {leaf("second")});
+  link.settle();
+  ASSERT_TRUE(late.version().empty());
+  Link(clock, third, late).run(60s);
+  ASSERT_EQ(late.version(), third.version());
+  link.run(2s);
   expect_equal(writer, late);
 }
 
