@@ -308,7 +308,9 @@ TEST_F(SlowKafkaBroker, BothDirectionsReadACompactedTopic) {
 
 TEST_F(SlowKafkaBroker, NothingIsLostOrDoubledIfTheBrokerIsKilledInATransaction) {
   write("ab", 1);
-  const KafkaImport importer = KafkaImport::start(replica, import_options(), count).value();
+  KafkaImportOptions options = import_options();
+  options.keyspace = "copy";  // Otherwise the export would send the import's own records.
+  const KafkaImport importer = KafkaImport::start(replica, options, count).value();
   const auto crash = [&](TopicTable::Step step) {
     if (step != TopicTable::Step::commit) return;
     await_uncommitted("b");
@@ -318,7 +320,7 @@ TEST_F(SlowKafkaBroker, NothingIsLostOrDoubledIfTheBrokerIsKilledInATransaction)
   };
   must(open_table(crash, 5 * in_time)->write_changes());
   EXPECT_THAT(ask({"read", topic}), ElementsAre("0\ta\t1", "0\tb\t1"));
-  EXPECT_TRUE(counts(2));
+  EXPECT_TRUE(becomes_true([&] { return replica.keyspace("copy").counter("count").total() == 2; }));
 }
 
 TEST_F(SlowKafkaBroker, TheRightsInTheManualSufficeWithTls) {

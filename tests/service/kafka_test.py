@@ -75,7 +75,7 @@ class Broker(BridgeCase):
 
     def test_an_export_writes_to_no_topic_that_deletes_old_keys(self):
         self.kafka("set", self.topic, "retention.ms", 604_800_000)
-        hub = Hub(self, "a", self.bridge("kafka-export", "shop", 'retry-max = "200ms"'))
+        hub = Hub(self, "a", self.bridge("kafka-export", "shop"))
         hub.update({"reg": "k", "set": 1})
         eventually(lambda: "set cleanup.policy=compact" in hub.doctor())
         self.assertEqual(self.values(), {})
