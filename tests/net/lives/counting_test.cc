@@ -44,10 +44,11 @@ TEST(ReuseStories, DevicesUnderAPolicyKeepToTheIdsOfTheirNames) {
 }
 
 TEST(ReuseStories, ANewHubAsksEachHubBeforeItIsReady) {
-  expect_reuse_to_pass(
-      "set delay 80ms; start a ephemeral; start b ephemeral; start c ephemeral; start d ephemeral; settle; "
-      "count a; count b; count c; count d; wait 1s; " +
-      lives_of("e", "ephemeral", 6) + "ids a 5; calm");
+  for (const std::string delay : {"20ms", "80ms", "200ms"})
+    expect_reuse_to_pass("set delay " + delay +
+                         "; start a ephemeral; start b ephemeral; start c ephemeral; start d ephemeral; "
+                         "settle; count a; count b; count c; count d; wait 1s; " +
+                         lives_of("e", "ephemeral", 6) + "ids a 5; calm");
 }
 
 TEST(ReuseStories, HubsThatLeavePassTheirSpareIdsOn) {

@@ -48,8 +48,8 @@ TEST(Stories, HubsInMemoryWaitForEachAddressThatTheyJoin) {
 
 TEST(Stories, ARefusedHubBeginsNoCluster) {
   expect_to_pass(
-      "set links secret; start a lasting; settle; write a; replace-secret; start b lasting; wait 32s; "
-      "calm");
+      "set links secret; set bootstrap 5s; start a lasting; settle; write a; replace-secret; "
+      "start b lasting; wait 32s; calm");
 }
 
 TEST(Stories, WithNeverTheFirstPodWaitsForTheOthers) {
@@ -281,6 +281,9 @@ TEST(Stories, HalfOfTheClocksEraseNothing) {
   expect_to_pass(
       "set expiry on; start a ephemeral; start b lasting; start c lasting; start d ephemeral; settle; "
       "revoke a; log-in a; clock b 1h; isolate b; clock a 1h; isolate a; wait 32s; calm");
+  expect_to_pass(
+      "set expiry on; start a ephemeral; start b lasting; start c lasting; start d ephemeral; settle; "
+      "log-in a; wait 2s; clock b 1h; clock a 1h; cut a c; cut a d; cut b c; cut b d; wait 62s; calm");
 }
 
 TEST(Stories, AFormerMajorityOfClocksErasesNothing) {
@@ -330,6 +333,9 @@ TEST(Stories, AnEarlierAcknowledgementIsNoProof) {
 TEST(Stories, AnHeirIsReady) {
   expect_to_pass(
       "set bootstrap never; start a ephemeral; start b ephemeral-device; write b; wait 1s; stop b; calm");
+  expect_to_pass(
+      "set bootstrap never; start a ephemeral; bootstrap a; start b ephemeral-device; settle; write b; "
+      "lose a; start a ephemeral; wait 20s; stop b; calm");
 }
 
 TEST(Stories, AnHeirHasEqualDigests) {
