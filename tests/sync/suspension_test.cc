@@ -65,6 +65,7 @@ TEST_F(LateHub, GetsNoPushesDuringAPassAndAllOfThemAfterIt) {
 
 TEST_F(LateHub, GetsWhatChangedBehindTheCursorWithTheSamePass) {
   begin({0, 9, 0});
+  while (slow->session(1).metrics().leaves_in < 10) move_slowly();  // Earlier, the giver takes a snapshot.
   giver.put(clock, {leaf("0")}, "new");
   for (int i = 0; i < 100 && late.engine->metrics().passes_merged == 0; ++i) move_slowly();
   expect_equal(giver, late);
