@@ -110,6 +110,7 @@ syncline_test(expiry_test SOURCES expiry_cluster_test.cc expiry_fixture.h expiry
 syncline_test(expiry_search_test SOURCES expiry_search_test.cc LINKS syncline_dep::absl LABELS slow full OPTIMISED)
 syncline_test(rules_test
   SOURCES rules/device_test.cc rules/edits_test.cc rules/forged_test.cc rules/judge_test.cc
+    rules/moving_order_test.cc rules/moving_records_test.cc rules/searched_pair.h
     rules/moving_search_test.cc rules/moving_test.cc rules/returning_test.cc rules/rules_fixture.h
     rules/sealed_test.cc
   LINKS syncline::sim syncline_dep::sqlite syncline_dep::fmt)
