@@ -75,11 +75,12 @@ std::string addresses_text(const std::vector<PeerState>& hubs) {
   return hubs.size() > absent_named_max ? text + ", ..." : text;
 }
 
-// A peer that answers with a wrong secret or cluster hasn't vanished. People must repair that.
+// A peer that answers with a wrong secret or cluster hasn't vanished. People must repair that. A web server
+// isn't the peer, but has got its port.
 bool has_vanished(const PeerState& hub) {
   using enum LinkFault;
-  return hub.ephemeral &&
-         (hub.fault == none || hub.fault == other || (hub.fault >= nobody_listens && hub.fault <= silent));
+  return hub.ephemeral && (hub.fault == none || hub.fault == other || hub.fault == answers_http ||
+                           (hub.fault >= nobody_listens && hub.fault <= silent));
 }
 
 void take_vanished(std::vector<PeerState>& hubs, Diagnosis& diagnosis) {

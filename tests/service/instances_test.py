@@ -3,11 +3,13 @@
 import collections
 import contextlib
 import http.client
+import http.server
 import json
 import os
 import shutil
 import signal
 import socket
+import socketserver
 import threading
 import unittest
 from pathlib import Path
@@ -38,6 +40,14 @@ def put_tags(daemon, tags):
 def zones(daemon):
     nodes = daemon.ask("GET", "/v1/nodes").body["nodes"]
     return sorted(each["tags"].get("zone", "") for each in nodes)
+
+
+class RefusesAsHttp(socketserver.BaseRequestHandler):
+    def handle(self):
+        self.request.sendall(b"HTTP/1.1 400 Bad Request\r\n\r\n")
+        with contextlib.suppress(OSError):  # A close with unread bytes would reset the connection.
+            while self.request.recv(4096):
+                pass
 
 
 class Leaving(Case):
@@ -162,6 +172,19 @@ class Ephemeral(Case):
         for each in b, c:
             a.cli("forget", each.address)
         eventually(lambda: doctor(a).returncode == 0)
+
+    def test_a_kill_stays_a_notice_when_a_web_server_gets_the_port(self):
+        a = self.instance("a")
+        self.instance("b", a)
+        c = self.instance("c", a)
+        c.kill()
+        address = ("127.0.0.1", int(c.address.rpartition(":")[2]))
+        server = self.enterContext(http.server.ThreadingHTTPServer(address, RefusesAsHttp))
+        threading.Thread(target=server.serve_forever).start()
+        self.addCleanup(server.shutdown)
+        eventually(lambda: "answers with HTTP" in str(a.ask("GET", "/v1/status").body["peers"]))
+        eventually(lambda: "1 hub doesn't answer" in doctor(a).stdout)
+        a.cli("doctor")
 
     @unittest.skipIf(IS_SMALL, "the scale is small")
     def test_an_empty_hub_that_went_on_without_its_seed_is_not_equal(self):
