@@ -6,7 +6,7 @@
 // First prints the address at which it listens, or "device". Then reads commands, and answers each with one
 // line: with "ok", with what it was asked for, or with an error.
 //
-//   add NAME      adds a name to a set, and waits until it's on disk
+//   add NAME      adds a name to a set as soon as the peer is ready, and waits until it's on disk
 //   names COUNT   waits until the set has so many names
 //   hubs COUNT    waits until the peer is connected to so many hubs
 //   show          answers with digests of everything, and then with all names, sorted
@@ -82,7 +82,14 @@ bool set_option(std::string_view name, const std::string& value, ReplicaOptions&
   return true;
 }
 
-std::string add(Keyspace& keyspace, const std::string& name) {
+// A new hub has its links before it has its cluster's data, and refuses to write in between.
+template <class AnyNode>
+std::string add(AnyNode& node, Keyspace& keyspace, const std::string& name) {
+  if constexpr (requires { node.wait_until_ready(patience); }) {
+    const bool is_hub = !node.address().empty();
+    if (const auto ready = is_hub ? node.wait_until_ready(patience) : Result<void>(); !ready)
+      return to_string(ready.error());
+  }
   const auto written = keyspace.update([&](Update& tx) { tx.at<Names>("names").insert(name); });
   return written ? "ok" : to_string(written.error());
 }
@@ -159,7 +166,7 @@ int run(const std::vector<std::string>& arguments) {
     std::string name;
     std::size_t count = 0;
     if (command == "add" && std::cin >> name) {
-      std::cout << add(keyspace, name) << std::endl;
+      std::cout << add(*node, keyspace, name) << std::endl;
     } else if (command == "names" && std::cin >> count) {
       std::cout << wait_for_names(keyspace, count) << std::endl;
     } else if (command == "hubs" && std::cin >> count) {
