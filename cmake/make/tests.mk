@@ -22,7 +22,7 @@ tests-build: deps build/release/build.ninja
 	@$(BUILD) --preset release -j $(JOBS)
 # cmake/compile keeps what the compiler has said about each object.
 warnings:
-	@found=$$(find $(wildcard build/release build/asan-core build/tsan-quick) /dev/null -name '*.warnings' \
+	@found=$$(find $(wildcard build/release build/asan-core) /dev/null -name '*.warnings' \
 	  -exec tail -v -n 40 {} +); \
 	[ -z "$$found" ] || { echo "$$found"; echo "failed check: the compiler has warned of the objects above"; exit 1; }
 
@@ -37,13 +37,6 @@ asan: deps build/asan/build.ninja
 	$(call preset-test,asan)
 tsan: deps build/tsan/build.ninja
 	$(call preset-test,tsan)
-tsan-quick-build: build/tsan-quick/build.ninja
-	@$(BUILD) build/tsan-quick -j $(JOBS) --target shared_commits_test lifetime_test
-tsan-quick: deps-clang
-	@$(MAKE) --no-print-directory tsan-quick-build
-	@SYNCLINE_TEST_SCALE=small TSAN_OPTIONS='suppressions=$(CURDIR)/tests/support/tsan_suppressions.txt' \
-	  $(FIXED_ADDRESSES) ctest --test-dir build/tsan-quick -R '^(shared_commits|lifetime)_test$$' \
-	  --output-on-failure --no-tests=error
 shared: deps build/shared/build.ninja
 	$(call preset-test,shared)
 clang: deps-clang build/release-clang/build.ninja
@@ -53,31 +46,24 @@ asan-clang: deps-clang build/asan-clang/build.ninja
 asan-quick: deps-clang build/asan-clang/build.ninja
 	@$(BUILD) --preset asan-clang -j $(JOBS) --target syncline_small_tests
 	@cmake/run-tests --preset asan-quick -j $(JOBS)
-# The main tests of each folder. The daemon's run against a sanitized daemon.
-CORE_TESTS = crdt_types_test document_test wire_test engine_test keyspace_test watch_test large_pass_test \
-  lifetime_test \
-  bundles_test shared_commits_test disk_faults_test fuzz_test net_node_test net_security_test query_test \
-  service_parts_test bindings_test http_test mirrored_keyspace_test postgres_test \
-  kafka_test etcd_test consul_test zookeeper_test
-# Under the sanitizers, these cases take longer than CI can afford on a slow machine. asan-wide has them.
+# What a peer's bytes reach first. These tests need no library above store/, so CI can afford their build.
+CORE_TESTS = wire_test engine_test
+# Under the sanitizers, these cases take longer than CI can afford. asan-wide has them.
 LONG_CASES = Hostile.BitFlipsWithCorrectChecksums* HostileSession.MutatedConversations* ManyKeyspaces.ALink* \
-  ManyKeyspaces.ASessionMissesNothing* CCalls.EachArgumentOfEachCall* Codec.DecodesWhatWasCompressed \
-  RandomRuns.EachLiveResult* Reading.EndsWithThePresentData*
-CORE_DAEMON_TESTS = $(patsubst %,service_%_test,documents events http json login)
+  ManyKeyspaces.ASessionMissesNothing* Codec.DecodesWhatWasCompressed
 asan-core-build: build/asan-core/build.ninja
-	@$(BUILD) build/asan-core -j $(JOBS) --target $(CORE_TESTS) syncline_program syncline-keys piped_peer
+	@$(BUILD) build/asan-core -j $(JOBS) --target $(CORE_TESTS)
 asan-core: deps-clang
 	@$(MAKE) --no-print-directory asan-core-build
 	@$(SANITIZED) GTEST_FILTER="-$$(echo '$(LONG_CASES)' | tr ' ' :)" cmake/run-tests --test-dir build/asan-core \
-	  -j $(TEST_JOBS) -R $(call named,$(CORE_TESTS) $(CORE_DAEMON_TESTS)) $(ARGS)
-# These two go on in the builds of asan-core and tsan-quick. ARGS are further options of CTest.
+	  -j $(TEST_JOBS) -R $(call named,$(CORE_TESTS)) $(ARGS)
+# The daemon's tests run against a sanitized daemon. In both targets, ARGS are further options of CTest.
 asan-wide: deps-test deps-clang build/asan-core/build.ninja
 	@$(BUILD) build/asan-core -j $(JOBS) --target syncline_small_tests
+	@$(MAKE) --no-print-directory warnings
 	@$(SANITIZED) GTEST_FILTER='-OwnWorkSearch.*' cmake/run-tests --test-dir build/asan-core -j $(TEST_JOBS) \
-	  -LE '^(slow|full)$$' -E $(call named,$(CORE_TESTS) $(CORE_DAEMON_TESTS) drops_search_test succession_search_test) $(ARGS)
-	@$(SANITIZED) cmake/run-tests --test-dir build/asan-core -j $(TEST_JOBS) \
-	  -R $(call named,$(CORE_TESTS)) $(ARGS)
-THREAD_TESTS = net_attachments_test \
+	  -LE '^(slow|full)$$' -E $(call named,drops_search_test succession_search_test) $(ARGS)
+THREAD_TESTS = shared_commits_test lifetime_test net_attachments_test \
   expiry_test keyspace_test watch_test link_test file_test bundles_test store_parts_test net_node_test \
   net_security_test query_test bindings_test http_test etcd_test
 THREAD_DAEMON_TESTS = $(patsubst %,service_%_test,attachments commits events expiry grants providers queries rules)
@@ -112,9 +98,10 @@ test-first-run-sudo test-first-run-conda:
 	@tests/packaging/first_run $(@:test-first-run-%=%)
 damage: syncline
 	@python3 -B tests/service/damage_campaign.py
+# 20,000 lives, in parts that report one by one.
 lives: syncline
 	@$(BUILD) --preset release -j $(JOBS) --target lives_test
-	@build/release/tests/net/lives/lives_test search $(SEED) 20000
+	@seq -f %.0f $(SEED) 500 $$(($(SEED) + 19500)) | xargs -P $(JOBS) -I{} build/release/tests/net/lives/lives_test search {} 500
 # The history stays in its file, so that you can study a failure.
 HISTORY = $(CURDIR)/build/agreed-history.txt
 ifeq ($(shell command -v go),)
@@ -167,7 +154,7 @@ same-trace: deps deps-clang build/release/build.ninja build/release-clang/build.
 	@tests/sim/same_trace build/release/tests/sim/sim_run build/release-clang/tests/sim/sim_run
 
 .PHONY: partners-build tests-build warnings \
-  test-java-servers test-searches test-full asan tsan tsan-quick shared clang asan-clang asan-quick asan-core-build \
-  tsan-quick-build asan-core asan-wide tsan-wide test-all release-check test-newest test-earlier upgrade-from-0.8 deep \
+  test-java-servers test-searches test-full asan tsan shared clang asan-clang asan-quick asan-core-build \
+  asan-core asan-wide tsan-wide test-all release-check test-newest test-earlier upgrade-from-0.8 deep \
   test-first-run-sudo test-first-run-conda damage lives soak fuzz mutants cluster upgrade same-trace \
   tsan-stress linearizability

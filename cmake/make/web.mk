@@ -17,6 +17,8 @@ web: web-build
 web-test: deps-test web-build syncline
 	@cmake/install-packages package=patchelf
 	@$(WEB_NODE) node test/run.mjs $(ARGS)
+web-test-full: web-build syncline
+	@export SYNCLINE_TEST_SCALE=full; $(WEB_NODE) node test/run.mjs $$(grep -rl SYNCLINE_TEST_SCALE test)
 WEB_VITE = $(WEB_NODE) node_modules/.bin/vite build ../../demos/board --logLevel error
 web-demo: web-build syncline
 	@$(WEB_VITE)
@@ -41,5 +43,5 @@ web-test-debian13: web
 web-bench: deps-test web-build syncline
 	@$(WEB_NODE) node bench/run.mjs $(ARGS)
 
-.PHONY: web-build web web-test web-demo web-test-firefox web-test-webkit web-test-bundlers web-test-runtimes \
-  web-test-debian13 web-bench
+.PHONY: web-build web web-test web-test-full web-demo web-test-firefox web-test-webkit web-test-bundlers \
+  web-test-runtimes web-test-debian13 web-bench

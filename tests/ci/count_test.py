@@ -22,8 +22,8 @@ class Count(ScratchCase):
         for program in (*installers, "bindings/js/toolchain/install", "bin/micromamba"):
             self.write(program, "#!/bin/sh\n")
         packages = ("python-test", "web-test", "kotlin-test", "scenarios", "save-search", "site-test")
-        builds = ("partners-build", "tests-build", "asan-core-build", "tsan-quick-build", "web-build")
-        for step in (*builds, "tsan-quick", *packages, "lint", "warnings"):
+        builds = ("partners-build", "tests-build", "asan-core-build", "web-build")
+        for step in (*builds, *packages, "lint", "warnings"):
             self.write(f"steps/{step}", "#!/bin/sh\n")
         self.write("bin/make", '#!/bin/sh\nexec "steps/$1"\n')
         for step in ("test", "test-searches", "asan-core"):
@@ -60,7 +60,7 @@ class Count(ScratchCase):
         self.assertEqual(skips, ["skipped: no reason given (5 cases of t0, t1, t2 and 2 more)"])
 
     def test_background_steps_run_one_after_the_other(self):
-        order = ["tests-build", "asan-core-build", "tsan-quick-build", "lint"]
+        order = ["tests-build", "asan-core-build", "lint"]
         for step in order:
             self.write(f"steps/{step}", f"#!/bin/sh\necho {step} >>order; cmake --help; echo end >>order\n")
         self.must(".ci/run")
@@ -94,8 +94,6 @@ class Count(ScratchCase):
             "steps/test": 2,
             "steps/test-searches": 2,
             "steps/asan-core": 2,
-            "steps/tsan-quick": 3,
-            "steps/tsan-quick-build": 3,
             "steps/web-build": 3,
             "steps/python-test": 3,
             "steps/web-test": 3,

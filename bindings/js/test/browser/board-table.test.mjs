@@ -18,6 +18,10 @@ import { nginxProgram, startNginx } from './harness/nginx.mjs';
 import { buildBoard, startSite } from './harness/site.mjs';
 import { until } from './harness/until.mjs';
 
+const IS_FULL = process.env.SYNCLINE_TEST_SCALE === 'full';
+const RELOADS = IS_FULL ? 20 : 5;
+const KILLS = IS_FULL ? 3 : 1;
+
 let root, site, browser;
 before(async () => {
   root = await buildBoard();
@@ -39,15 +43,18 @@ async function openPair(keyspace) {
   return (await runsKeeper(pages[0])) ? pages : pages.reverse();
 }
 
-test('20 reloads, each with a write, use one actor', async () => {
+test(`${RELOADS} reloads, each with a write, use one actor`, async () => {
   const page = await openBoard(browser, site, 'reloads');
-  const titles = Array.from({ length: 20 }, (_, at) => `card ${10 + at}`);
+  const titles = Array.from({ length: RELOADS }, (_, at) => `card ${10 + at}`);
   for (const title of titles) {
     await addCard(page, title);
     await saved(page);
     await page.reload();
   }
-  await page.getByTestId('card').nth(19).waitFor();
+  await page
+    .getByTestId('card')
+    .nth(RELOADS - 1)
+    .waitFor();
   await synced(page);
   assert.deepEqual(await titlesAtHub(site.hub, 'reloads'), titles);
   assert.equal(await writersOf(page), 1);
@@ -148,8 +155,8 @@ test("saving resumes while the keeper's process is stopped, and that tab goes on
   assert.equal(await writersOf(owner), 2);
 });
 
-for (const seed of process.env.SYNCLINE_TEST_SCALE === 'full' ? [7, 8] : [7])
-  test(`no saved change is lost in 21 closes or crashes and 3 killed browsers, seed ${seed}`, async () => {
+for (const seed of IS_FULL ? [7, 8] : [7])
+  test(`no saved change is lost when tabs close or crash and the browser is killed, seed ${seed}`, async () => {
     const keyspace = `chaos-${seed}`;
     let state = seed;
     const pick = (choices) => (state = (state * 48_271) % 2_147_483_647) % choices;
@@ -178,7 +185,7 @@ for (const seed of process.env.SYNCLINE_TEST_SCALE === 'full' ? [7, 8] : [7])
     const startAll = () => Promise.all([0, 1, 2].map(startWriter));
 
     let pages = await startAll();
-    for (let round = 1; round <= 24; ++round) {
+    for (let round = 1; round <= 8 * KILLS; ++round) {
       if (round % 8 === 0) {
         await restartBrowser();
         pages = await startAll();
@@ -191,7 +198,7 @@ for (const seed of process.env.SYNCLINE_TEST_SCALE === 'full' ? [7, 8] : [7])
     for (const page of pages) await page.evaluate(() => clearInterval(window.writing));
     for (const page of pages) await synced(page);
 
-    assert.equal(reported.size, 33);
+    assert.equal(reported.size, 3 + 10 * KILLS);
     let total = 0;
     for (const [key, number] of reported) {
       const atHub = await site.hub.value(keyspace, key);
