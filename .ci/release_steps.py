@@ -103,7 +103,7 @@ STEPS = {
         not_run=("tests/*", "!tests/ports/*"),
     ),
     "bundled-arm64": Step((*BESIDE_CPP, "demos/*", *tests_except("ports"))),
-    "web-test-full": Step((*BESIDE_WEB, "!bindings/js/test/*", *tests_except())),
+    "web-test-full": Step((*NEVER_BUILT, "!*.md", *KOTLIN, "bench/*")),
     "web-test-webkit": Step((*BESIDE_WEB, "bindings/js/test/package/*", *tests_except())),
     "web-test-bundlers": Step(
         (*BESIDE_WEB, "!packaging/*", "!bindings/python/backend/bundling.py", *tests_except())

@@ -46,11 +46,10 @@ asan-clang: deps-clang build/asan-clang/build.ninja
 asan-quick: deps-clang build/asan-clang/build.ninja
 	@$(BUILD) --preset asan-clang -j $(JOBS) --target syncline_small_tests
 	@cmake/run-tests --preset asan-quick -j $(JOBS)
-# What a peer's bytes reach first. These tests need no library above store/, so CI can afford their build.
-CORE_TESTS = wire_test engine_test
+# What a peer's bytes reach first. It needs only crdt/ and wire/, so CI can afford its build.
+CORE_TESTS = wire_test
 # Under the sanitizers, these cases take longer than CI can afford. asan-wide has them.
-LONG_CASES = Hostile.BitFlipsWithCorrectChecksums* HostileSession.MutatedConversations* ManyKeyspaces.ALink* \
-  ManyKeyspaces.ASessionMissesNothing* Codec.DecodesWhatWasCompressed
+LONG_CASES = Hostile.BitFlipsWithCorrectChecksums* Codec.DecodesWhatWasCompressed
 asan-core-build: build/asan-core/build.ninja
 	@$(BUILD) build/asan-core -j $(JOBS) --target $(CORE_TESTS)
 asan-core: deps-clang

@@ -17,8 +17,8 @@ web: web-build
 web-test: deps-test web-build syncline
 	@cmake/install-packages package=patchelf
 	@$(WEB_NODE) node test/run.mjs $(ARGS)
-web-test-full: web-build syncline
-	@export SYNCLINE_TEST_SCALE=full; $(WEB_NODE) node test/run.mjs $$(grep -rl SYNCLINE_TEST_SCALE test)
+web-test-full:
+	@SYNCLINE_TEST_SCALE=full $(MAKE) --no-print-directory web-test
 WEB_VITE = $(WEB_NODE) node_modules/.bin/vite build ../../demos/board --logLevel error
 web-demo: web-build syncline
 	@$(WEB_VITE)

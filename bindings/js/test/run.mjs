@@ -1,4 +1,5 @@
-// node test/run.mjs [FILE...]: runs the given test files, or else lint and every *.test.mjs under test/.
+// node test/run.mjs [--skip FILE]... [FILE...]
+// Runs the given test files, or else lint and every *.test.mjs under test/ that isn't skipped.
 // Ends with the numbers of passed, failed and skipped tests, and with the status 1 unless all is well.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -8,19 +9,26 @@ import { pipeline } from 'node:stream/promises';
 import { run } from 'node:test';
 import { spec } from 'node:test/reporters';
 import { fileURLToPath } from 'node:url';
+import { parseArgs } from 'node:util';
 
 import { scratchFolder } from './browser/harness/programs.mjs';
 
 const folder = fileURLToPath(new URL('.', import.meta.url));
-const named = process.argv.slice(2).map((file) => resolve(file));
+const { values, positionals } = parseArgs({
+  options: { skip: { type: 'string', multiple: true, default: [] } },
+  allowPositionals: true,
+});
+const named = positionals.map((file) => resolve(file));
 const all = () =>
   readdirSync(folder, { recursive: true })
     .filter((file) => file.endsWith('.test.mjs'))
     .sort()
-    .map((file) => join(folder, file));
+    .map((file) => join(folder, file))
+    .filter((file) => !values.skip.some((each) => resolve(each) === file));
 
-const counts = { passed: 0, failed: 0, skipped: 0 };
-const remarks = []; // Readers of a long log often get only its end.
+const counts = { passed: 0, failed: 0, skipped: values.skip.length };
+// Readers of a long log often get only its end.
+const remarks = values.skip.map((file) => `skipped: ${file}: named by --skip`);
 // Many tests wait for timers, so lint runs beside them.
 const linting = ['-n', '19', 'npm', 'run', '--silent', 'lint'];
 const lint =
