@@ -5,6 +5,7 @@
 #include <string>
 
 #include "fmt/format.h"
+#include "fmt/ranges.h"
 #include "store/update.h"
 #include "sync/engine.h"
 

@@ -169,6 +169,8 @@ class Checker {
       if (code.find("#pragma once") == std::string::npos) report(1, "add #pragma once to this header");
       check_header_name();
     }
+    if (code.find("fmt::join(") != std::string::npos && text.find("fmt/ranges.h") == std::string::npos)
+      report(1, "include fmt/ranges.h, because only that has fmt::join from fmt 11 on");
     each_line(code, [this](std::string_view line) {
       if (const auto include = include_of(line)) {
         const std::string name =

@@ -160,6 +160,12 @@ TEST(HouseRules, AHeaderNeedsItsGuardAndANameOfItsOwn) {
   EXPECT_THAT(check_file("net/if.h", "#pragma once\n"), ElementsAre(HasSubstr("glibc")));
 }
 
+TEST(HouseRules, JoiningNeedsTheHeaderOfNewerFmt) {
+  const std::string call = "auto s = fmt::join(names, comma);\n";
+  EXPECT_THAT(check_file("net/node.cc", call), ElementsAre(HasSubstr("fmt/ranges.h")));
+  EXPECT_THAT(check_file("net/node.cc", "#include \"fmt/ranges.h\"\n" + call), IsEmpty());
+}
+
 TEST(HouseRules, OnlyPublicCallsKnowTheWholeReplica) {
   const char* include = "#include \"store/core/replica_state.h\"\n";
   EXPECT_THAT(check_file("store/core/calls/watch_calls.cc", include), IsEmpty());

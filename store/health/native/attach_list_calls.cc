@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "fmt/format.h"
+#include "fmt/ranges.h"
 #include "store/core/async/shared_replica.h"
 #include "store/core/replica_state.h"
 #include "store/delivery/evictions.h"
