@@ -63,7 +63,9 @@ const Workload workloads[] = {
 Replica open_device(bool has_rules, const std::string& path) {
   constexpr ActorPrefix ada{{1}};
   Replica device = Replica::open({.path = path, .engine = {.log_unsent_bytes_max = SIZE_MAX}}).value();
-  Replica hub = Replica::open({.hold = {""}}).value();
+  ReplicaOptions holds_all;
+  holds_all.hold = {""};
+  Replica hub = Replica::open(holds_all).value();
   SYNCLINE_ASSERT(device.write_as(ada).has_value());
   Keyspace data = device.keyspace(project);
   AccessRules access({{"*", Access::write}}, ada);
