@@ -22,7 +22,7 @@ tests-build: deps build/release/build.ninja
 	@$(BUILD) --preset release -j $(JOBS)
 # cmake/compile keeps what the compiler has said about each object.
 warnings:
-	@found=$$(find $(wildcard build/release build/asan-core) /dev/null -name '*.warnings' \
+	@found=$$(find $(wildcard build/release build/asan-core build/tsan-quick) /dev/null -name '*.warnings' \
 	  -exec tail -v -n 40 {} +); \
 	[ -z "$$found" ] || { echo "$$found"; echo "failed check: the compiler has warned of the objects above"; exit 1; }
 
